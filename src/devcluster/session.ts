@@ -3,8 +3,7 @@
  * machines/dev/devCluster.ts decides when each starts and stops, and wiring.ts connects the two.
  */
 import { randomUUID } from "node:crypto";
-import { accessSync, constants, mkdtempSync, readdirSync, readFileSync, statfsSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { DevClusterError } from "../common/errors.ts";
 import { loadsLua, type LocatedHaproxy, locateHaproxy } from "../haproxy/index.ts";
@@ -22,6 +21,7 @@ import { debugPort, trafficPorts } from "./host/ports.ts";
 import { type ProcessSpec, ProcessSupervisor } from "./host/process-supervisor.ts";
 import { displayName, isPublished } from "./console/object-names.ts";
 import { WebhookRegistration } from "./workloads/webhook-registration.ts";
+import { createWorkingFolder } from "./host/working-folder.ts";
 import { startSharedCache } from "./workloads/shared-cache.ts";
 import { startSharedLimits } from "./workloads/shared-limits.ts";
 import { startSignIn } from "./workloads/sign-in.ts";
@@ -70,22 +70,8 @@ export interface DevListener {
 
 const CONFIG_API = "haproxy-haptic.org/v1alpha1";
 const NODE = "haptic-dev";
-const TMPFS_MAGIC = 0x01021994;
 /** The time between SIGTERM and SIGKILL. */
 const GRACE_MS = 5_000;
-
-/**
- * Creates the working folder, in /dev/shm if that is a writable tmpfs, because the agent's files should be in memory.
- */
-function newFolder(): string {
-  try {
-    accessSync("/dev/shm", constants.W_OK);
-    if (statfsSync("/dev/shm").type === TMPFS_MAGIC) return mkdtempSync("/dev/shm/haptic-dev-");
-  } catch {
-    // Without /dev/shm, fall back to the slower temporary directory.
-  }
-  return mkdtempSync(join(tmpdir(), "haptic-dev-"));
-}
 
 export class DevSession {
   readonly options: DevOptions;
@@ -158,7 +144,7 @@ export class DevSession {
 
   /** Creates the working folder and allocates the addresses. */
   async prepare(): Promise<void> {
-    this.#folder = newFolder();
+    this.#folder = createWorkingFolder();
     this.#supervisor = new ProcessSupervisor(this.#folder, this.options.keep);
     this.#addresses = await takeAddresses();
   }

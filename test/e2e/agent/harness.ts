@@ -26,7 +26,7 @@ export interface Identities {
   readonly controllerDir: string;
 }
 
-/** Creates a temporary directory on tmpfs, where the agent keeps its files in production too. */
+/** Creates a temporary directory on tmpfs, where the agent keeps its files in production too. It may be `noexec`. */
 export function scratch(name: string): string {
   return mkdtempSync(join("/dev/shm", `haptic-${name}-`));
 }

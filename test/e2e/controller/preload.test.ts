@@ -9,6 +9,7 @@ import * as assert from "uvu/assert";
 import { takeAddresses } from "../../../src/devcluster/host/addresses.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { eventually, until } from "../../support/poll.ts";
+import { writeScript } from "../../support/scripts.ts";
 import { route, spec } from "../../unit/controller/isolation/config.ts";
 import { get } from "../agent/harness.ts";
 import { CONFIG } from "../harness/configuration.ts";
@@ -28,9 +29,7 @@ function testStart(title, run) {
   test(title, async () => {
     const block = await takeAddresses();
     const cluster = await new InProcessCluster().open(block.pod(9));
-    const [haproxyBinary, started, released] = ["haproxy", "started", "released"].map((name) =>
-      join(cluster.root, name),
-    );
+    const [started, released] = ["started", "released"].map((name) => join(cluster.root, name));
     const script = `#!/bin/sh
 case " $* " in *" -c "*)
   touch ${started}
@@ -39,7 +38,7 @@ case " $* " in *" -c "*)
 esac
 exec ${testHaproxy("3.4")} "$@"
 `;
-    writeFileSync(haproxyBinary, script, { mode: 0o755 });
+    const haproxyBinary = writeScript("haproxy", script);
     const release = () => writeFileSync(released, "");
     const startPod = (index, options) =>
       cluster.startPod(`pod-${index}`, block.pod(index), { allowsPreload: true, ...options });

@@ -3,11 +3,12 @@
 // runner: limit 300 s
 /** The controller's checks run with their real priority, on a CPU that other processes keep busy. */
 import { type ChildProcess, spawn } from "node:child_process";
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
+import { writeScript } from "../../support/scripts.ts";
 import { needing } from "../../support/skip.ts";
 import { awaitAnswers } from "./answers.ts";
 import { clusterObjects, endpoints, tenant } from "./objects.ts";
@@ -22,9 +23,8 @@ const loops: ChildProcess[] = [];
 
 test.before(async () => {
   const cpu = /Cpus_allowed_list:\s*(\d+)/.exec(readFileSync("/proc/self/status", "utf8"))![1];
-  controller.haproxyBinary = join(system.root, "pinned-haproxy");
   const script = `#!/bin/sh\nnice >>${log}\nexec taskset -c ${cpu} ${testHaproxy("3.4")} "$@"\n`;
-  writeFileSync(controller.haproxyBinary, script, { mode: 0o755 });
+  controller.haproxyBinary = writeScript("pinned-haproxy", script);
   await system.start([...(await clusterObjects()), ...(await tenant("shop"))]);
   for (let count = 0; count < 5; count++)
     loops.push(

@@ -16,6 +16,7 @@ import { send } from "../../libraries/harness/index.ts";
 import { signInContext } from "../../libraries/routes/sessions.ts";
 import { type HaproxyVersion, testHaproxy } from "../../support/parts.ts";
 import { eventually as poll } from "../../support/poll.ts";
+import { writeScript } from "../../support/scripts.ts";
 import type { Pod } from "../agent/harness.ts";
 import { CONFIG } from "../harness/configuration.ts";
 import { InProcessCluster, readObjects } from "../harness/in-process.ts";
@@ -62,6 +63,7 @@ export class System {
   readonly root = this.#cluster.root;
   readonly #options: SystemOptions;
   readonly #binary: string;
+  readonly #checkWrapper: string;
   #addresses!: AddressBlock;
   #webhook!: WebhookRegistration;
   readonly #started: Pod[] = [];
@@ -70,11 +72,11 @@ export class System {
   constructor(options: SystemOptions = {}) {
     this.#options = options;
     this.#binary = testHaproxy(options.version ?? "3.4")!;
+    this.#checkWrapper = this.#writeCheckWrapper();
   }
 
   /** `objects` exist before the controllers start. `snippets` are the user's own. */
   async start(objects: readonly object[], snippets: object = {}): Promise<void> {
-    this.#writeCheckWrapper();
     this.#addresses = await takeAddresses();
     await this.#cluster.open(this.#addresses.api, { now: this.#options.now });
     this.api = this.#cluster.api;
@@ -146,7 +148,7 @@ export class System {
   async startReplica(name: string, isReady = true, options: object = {}): Promise<void> {
     const handle = await this.#cluster.startReplica({
       identity: name,
-      haproxyBinary: join(this.root, "haproxy"),
+      haproxyBinary: this.#checkWrapper,
       relativeBaseDir: true,
       leaseTimes: LEASE_TIMES,
       webhook: { certDir: this.#cluster.webhookCertDir, host: this.#addresses.api, port: 0, timeoutMs: 9_000 },
@@ -190,6 +192,18 @@ export class System {
     const file = join(this.root, `hold-${which}`);
     writeFileSync(file, "");
     await work().finally(() => rmSync(file));
+  }
+
+  /** Whether plans wait for a full check. */
+  async isGateClosed(): Promise<boolean> {
+    return (await this.leader()).handle.states()["planStore"] === "checkFirst";
+  }
+
+  /** Lets checks run, also held ones, until the gate is open. */
+  async openGate(): Promise<void> {
+    const file = join(this.root, "release");
+    writeFileSync(file, "");
+    await eventually("the gate is open", async () => !(await this.isGateClosed())).finally(() => rmSync(file));
   }
 
   /** Stops the agents' clock while `work` runs, so that no reload interval ends, however slow the machine is. */
@@ -257,16 +271,16 @@ export class System {
     this.#addresses?.release();
   }
 
-  #writeCheckWrapper(): void {
+  #writeCheckWrapper(): string {
     // A full check runs in a folder with that name. Admission passes the configuration through a pipe.
     const kind = `$(pwd | grep -q haptic-check-full- && echo full || echo reduced)`;
-    const isHeld = `[ -e ${this.root}/hold-all ] || [ -e "${this.root}/hold-${kind}" ]`;
+    const isHeld = `[ -e ${this.root}/hold-all ] || [ -e "${this.root}/hold-${kind}" ] && [ ! -e ${this.root}/release ]`;
     const hold = `timeout ${this.#options.holdSeconds ?? 120} sh -c 'while ${isHeld}; do sleep 0.1; done'`;
     const wait = `case "$*" in *.pipe) ;; *) ${hold} ;; esac`;
     // In a session of its own, a background check gets CPU time although the test's clients never rest.
     // busy-cpu.test.ts runs without this.
     const interpreter = "#!/usr/bin/env -S setsid --wait sh";
-    writeFileSync(join(this.root, "haproxy"), `${interpreter}\n${wait}\nexec ${this.#binary} "$@"\n`, { mode: 0o755 });
+    return writeScript("haproxy", `${interpreter}\n${wait}\nexec ${this.#binary} "$@"\n`);
   }
 
   #webhookUrl(handle: ControllerHandle): string {
