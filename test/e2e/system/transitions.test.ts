@@ -11,7 +11,7 @@ import { needing } from "../../support/skip.ts";
 import { haproxyVersions, isFullTier } from "../../support/tier.ts";
 import { runTransitions } from "./transitions/run.ts";
 
-const [first, last = first] = (process.env["HAPTIC_SCENARIOS"] ?? (isFullTier ? "1-20" : "1-2")).split("-").map(Number);
+const [first, last = first] = (process.env["HAPTIC_SCENARIOS"] ?? (isFullTier ? "1-20" : "1")).split("-").map(Number);
 const SEEDS_ON_OLDER_HAPROXY = 5;
 
 for (let seed = first; seed <= last; seed++) {

@@ -37,6 +37,9 @@ export const CONDITIONS: Record<string, Condition> = {
       system.withReloadsHeld(() =>
         eventually("a reload is pending", async () => {
           if (await system.hasPendingReload()) return true;
+          // A new leader deploys no such change before a full check, which `slowCheck` may be holding. Any round can
+          // get one: on a busy machine, this process stalls for longer than the Lease lasts.
+          if (await system.isGateClosed()) await system.openGate();
           system.put(nextPassword());
           await sleep(100);
           throw new Error(await system.describe());
