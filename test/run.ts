@@ -11,6 +11,7 @@ import { type TestFile, type Tier, TIERS } from "./support/runner/directives.ts"
 import { execute, type FileResult, killAll } from "./support/runner/execute.ts";
 import { failMissingParts, PRIVILEGES } from "./support/runner/missing-parts.ts";
 import { printResult, printRows, printSummary } from "./support/runner/output.ts";
+import { inStartOrder, parseShard, selectShard, type Shard } from "./support/runner/schedule.ts";
 import { selectFiles } from "./support/runner/select.ts";
 
 interface Options {
@@ -19,6 +20,7 @@ interface Options {
   readonly since?: string;
   readonly watch?: boolean;
   readonly list?: boolean;
+  readonly shard?: Shard;
   readonly jobs?: number;
   readonly limit?: number;
   readonly json?: string;
@@ -39,8 +41,7 @@ async function runInParallel(
   env: NodeJS.ProcessEnv,
 ): Promise<FileResult[]> {
   const results: FileResult[] = [];
-  // Long files start first, so that the workers finish at about the same time.
-  const queue = tests.toSorted((a, b) => b.limitMs - a.limitMs).values();
+  const queue = inStartOrder(tests).values();
   const work = async (): Promise<void> => {
     for (const test of queue) {
       const result = await execute(test, env);
@@ -107,7 +108,9 @@ async function runSelection(selectors: string[], options: Options, changed?: rea
     if (!options.list) console.log(message);
   }
   if (taken.length === 0) return true;
-  tests = taken.map((test) => (options.limit === undefined ? test : { ...test, limitMs: options.limit * 1_000 }));
+  tests = options.shard === undefined ? taken : selectShard(taken, options.shard);
+  if (tests.length === 0) throw new Error(`this shard is empty; use at most ${taken.length} shards for these files`);
+  tests = tests.map((test) => (options.limit === undefined ? test : { ...test, limitMs: options.limit * 1_000 }));
   if (!options.list) return runTests(tests, options);
   for (const test of tests) console.log([test.tier.padEnd(4), test.file, ...new Set(test.needs)].join(" "));
   return true;
@@ -139,6 +142,7 @@ await new Command("npm test --")
   .option("--since <revision>", "like --changed, for everything since the branch left this revision")
   .option("--watch", "run the affected files again whenever a file is saved")
   .option("--list", "list the files with their tiers and parts")
+  .option("--shard <index/count>", "run one share of the files, such as 1/4", parseShard)
   .option("--jobs <count>", "how many files run at a time", parseCount)
   .option("--limit <seconds>", "replace each file's time limit", parseCount)
   .option("--json <file>", "save the rows of benchmarks")

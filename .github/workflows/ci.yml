@@ -16,7 +16,8 @@ jobs:
     # The tests unpack HAProxy from Debian packages, and need privileges for network namespaces.
     container:
       image: node:24-bookworm
-      options: --privileged --init
+      # The agents and checks keep their files in /dev/shm, which Docker limits to 64 MB by default.
+      options: --privileged --init --shm-size=2g
     steps:
       - uses: actions/checkout@v7
         with:

@@ -13,9 +13,14 @@ jobs:
   full:
     runs-on: ${{ vars.FULL_TIER_RUNNER || 'ubuntu-24.04' }}
     timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3, 4, 5, 6, 7, 8]
     container:
       image: node:24-bookworm
-      options: --privileged --init
+      # The agents and checks keep their files in /dev/shm, which Docker limits to 64 MB by default.
+      options: --privileged --init --shm-size=2g
       volumes:
         # containerd cannot keep its overlay mounts on the container's own overlay file system.
         - /tmp
@@ -37,12 +42,12 @@ jobs:
         run: |
           apt-get update
           apt-get install -y --no-install-recommends chromium maven lua-check lua5.1 iproute2 wrk nghttp2-client containerd runc \
-            containernetworking-plugins nftables iptables conntrack socat buildah skopeo debootstrap patchelf python3-venv python3-pip kmod
+            containernetworking-plugins nftables iptables conntrack socat buildah podman skopeo debootstrap patchelf python3-venv python3-pip kmod
       - name: Let the real node filter the traffic on its pods' bridge
         run: test -e /proc/sys/net/bridge || modprobe br_netfilter
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: npm ci
-      - run: npm run test:full -- --strict
+      - run: npm run test:full -- --strict --shard ${{ matrix.shard }}/${{ strategy.job-total }}
         env:
           # As in `npm run test:install`. Without it, the slowest installation tests are skipped.
           HAPTIC_INSTALL_REQUESTS: 50000

@@ -32,8 +32,17 @@ test("the release workflow builds only after the checks and the full test suite,
   const commands = jobs.build.needs
     .flatMap((name: string) => Object.values(read(jobs[name].uses).jobs))
     .flatMap(({ steps }) => steps.map(({ run }) => run));
-  const required = new Set([".ci/run", "npm run test:full -- --strict"]);
+  const shard = "${{ matrix.shard }}/${{ strategy.job-total }}";
+  const required = new Set([".ci/run", `npm run test:full -- --strict --shard ${shard}`]);
   assert.deepEqual(required.difference(new Set(commands)), new Set());
+});
+
+test("the full tier runs every shard, with every system package that the manual lists", () => {
+  const { strategy, steps } = read(".github/workflows/nightly.yml").jobs.full;
+  assert.deepEqual(strategy.matrix, { shard: strategy.matrix.shard.map((_, index) => index + 1) });
+  const packagesOf = (text: string) => new Set(/apt-get install (.*\\\n)*.*/.exec(text)[0].split(/\s+/));
+  const documented = packagesOf(readFileSync(resolve(root, "docs/development/testing.md"), "utf8"));
+  assert.deepEqual(documented.difference(packagesOf(steps.map(({ run }) => run).join("\n"))), new Set());
 });
 
 test("only the jobs that publish a built release or site have a token that can write", () => {
