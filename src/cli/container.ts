@@ -11,7 +11,7 @@ import { exportKubeconfig } from "./container/kubeconfig.ts";
 import { say } from "./output/print.ts";
 import { defineCommand } from "./program/command.ts";
 import { integer } from "./program/flags.ts";
-import { parseCommandLine } from "./program/program.ts";
+import { parseCommandLine, runProgram } from "./program/program.ts";
 
 function parsePortMapping(name: string, text: string): [port: number, hostPort: number] {
   const ports = text.split(":").map((part) => integer(1, 65_535)(name, part));
@@ -44,7 +44,13 @@ export const command = defineCommand({
   },
   epilog: "The exit code is that of the command.",
   async run(flags, args, table) {
-    const invocation = planInvocation(await parseCommandLine(table, args));
+    const line = await parseCommandLine(table, args);
+    // It needs no HAProxy, and a browser cannot reach the loopback address of a container in a virtual machine.
+    if (line.names[0] === "live") {
+      if (flags.publish.length > 0) throw new UsageError("--publish: live runs on the host", "Use live --port.");
+      return runProgram(table, args);
+    }
+    const invocation = planInvocation(line);
     const options = [
       "--rm",
       "--interactive",

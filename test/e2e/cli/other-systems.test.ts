@@ -100,6 +100,14 @@ test("the container gets only the selected context, with the token of the host's
   assert.not.match(readdirSync(join(folder, ".cache/haptic")).join(), "kubeconfig");
 });
 
+test("haptic container live runs on the host, without a container engine", () => {
+  const { status, stderr } = runOnMac(["container", "live", "--kubeconfig=kubeconfig", "--context=kind"], {
+    PATH: "/nowhere",
+  });
+  assert.is(status, 2);
+  assert.match(stderr, "127.0.0.1:41234");
+});
+
 test("a path that the container cannot see, and a missing engine, are reported", () => {
   const outside = runOnMac(["container", "render", "--output-dir", "../out"]);
   assert.is(outside.status, 2);
