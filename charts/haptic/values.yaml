@@ -434,7 +434,7 @@ rateLimit:
       # Runs Valkey with Sentinel, unless there is an external store.
       enabled: true
       # An image with Valkey, a shell, coreutils, sed and grep.
-      image: valkey/valkey:9.1.4
+      image: docker.io/valkey/valkey:9.1.4
       # At least 3. Applies at creation; use `kubectl scale` afterwards.
       replicas: 3
       # Valkey's port.
@@ -464,7 +464,7 @@ cache:
     # Runs Varnish as the shared cache of all HAProxy pods.
     enabled: false
     # An image with Varnish 7.1 or newer, its C compiler and a shell.
-    image: varnish:9.0
+    image: docker.io/library/varnish:9.0
     # statefulset or deployment.
     workload: statefulset
     # Number of shards. Each holds a part of the entries.

@@ -26,6 +26,15 @@ test("the rate limit sidecar and the bundled Valkey store use the same generated
   assert.deepEqual(sharedRateLimit, { enabled: true, failClosed: true, timeoutMs: 50 });
 });
 
+test("the default images of Valkey and Varnish name their registry, which CRI-O requires", async () => {
+  const release = await renderChart({
+    rateLimit: { shared: { enabled: true } },
+    cache: { varnish: { enabled: true } },
+  });
+  for (const { spec } of [storeOf(release.get("HAProxyTemplateConfig")), release.get("StatefulSet", "haptic-cache")])
+    for (const { image } of spec.template.spec.containers) assert.match(image, /^docker\.io\/\w+\//);
+});
+
 test("with externalStore, the rate limit sidecar uses that URL and no Valkey store is rendered", async () => {
   const release = await render({ existingSecret: "own", externalStore: { urls: ["rediss://edge@store:6380/2"] } });
   assert.ok(sidecar(release).args.includes("--store=rediss://edge@store:6380/2"));
