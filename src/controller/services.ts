@@ -110,7 +110,13 @@ export function createServices(ports: ControllerPorts): ControllerServices {
       "HAProxy check completed",
     );
   });
-  const pool = new WatchPool({ kube, bus, registry: actors, clock });
+  const pool: WatchPool = new WatchPool({
+    kube,
+    bus,
+    registry: actors,
+    clock,
+    onUnreadable: (...report) => faultReporter.noteUnreadable(...report),
+  });
   const resolver = new ApiResolver(kube);
   const quarantineStore = new QuarantineStore(ports);
   const term = new Term();

@@ -27,4 +27,4 @@ export {
 } from "./leases.ts";
 export { EventWriter, type EventOutcome, type EventRecord, type EventSubject, type EventWriterDeps } from "./events.ts";
 export { applyStatus } from "./status.ts";
-export { HELM_RELEASE, ignoreNotFound, readObjects, withoutHelmReleases } from "./read-objects.ts";
+export { type Collection, HELM_RELEASE, ignoreNotFound, listIfCheaper, withoutHelmReleases } from "./read-objects.ts";

@@ -1,5 +1,4 @@
 /** Reads objects by name. */
-import { mapConcurrently } from "../common/concurrency.ts";
 import { KubeError } from "../common/errors.ts";
 import { objectId } from "../stores/index.ts";
 import type { KubeObject } from "../stores/types.ts";
@@ -7,7 +6,8 @@ import type { KubeClient, ResourceTarget } from "./types.ts";
 
 export const HELM_RELEASE = "helm.sh/release.v1";
 
-const CONCURRENCY = 16;
+/** Up to this many objects are always read with a GET each. */
+const MAX_GETS = 64;
 /** One GET costs about as much as listing this many objects. */
 const OBJECTS_PER_GET = 10;
 
@@ -34,25 +34,25 @@ export function withoutHelmReleases({ apiVersion, resource }: ResourceTarget): s
   return apiVersion === "v1" && resource === "secrets" ? `type!=${HELM_RELEASE}` : undefined;
 }
 
-/** The current version of each object, or undefined. Uses one paged list when that is cheaper than a GET for each. */
-export async function readObjects(
-  kube: KubeClient,
+/**
+ * Reads the wanted objects, by ID, with one paged list if that is cheaper than a GET for each. Never rejects: the caller
+ * requests those that are missing one by one.
+ */
+export async function listIfCheaper(
+  kube: Pick<KubeClient, "list">,
   { target, labelSelector, namespaces, size }: Collection,
   wanted: readonly KubeObject[],
+  onProgress: () => void,
   signal: AbortSignal,
-): Promise<(KubeObject | undefined)[]> {
-  const found = new Map<string, KubeObject>();
-  if (wanted.length > 4 * CONCURRENCY && wanted.length * OBJECTS_PER_GET > size) {
-    const ids = new Set(wanted.map(objectId));
-    const fieldSelector = withoutHelmReleases(target);
-    const filter = (object: KubeObject): boolean => ids.has(objectId(object));
-    const options = { labelSelector, namespaces, filter, ...(fieldSelector !== undefined && { fieldSelector }) };
-    for (const object of (await kube.list(target, options, signal)).items) found.set(objectId(object), object);
-    if (fieldSelector === undefined) return wanted.map((object) => found.get(objectId(object)));
-  }
-  return mapConcurrently(wanted, CONCURRENCY, async (stub) => {
-    const { name, namespace } = stub.metadata;
-    const scoped = { ...target, ...(namespace !== undefined && { namespace }) };
-    return found.get(objectId(stub)) ?? ignoreNotFound(kube.get(scoped, name, signal));
-  });
+): Promise<ReadonlyMap<string, KubeObject>> {
+  if (wanted.length <= MAX_GETS || wanted.length * OBJECTS_PER_GET <= size) return new Map();
+  const ids = new Set(wanted.map(objectId));
+  const fieldSelector = withoutHelmReleases(target);
+  const filter = (object: KubeObject): boolean => {
+    onProgress();
+    return ids.has(objectId(object));
+  };
+  const options = { labelSelector, namespaces, filter, ...(fieldSelector !== undefined && { fieldSelector }) };
+  const listed = await kube.list(target, options, signal).catch(() => undefined);
+  return new Map(listed?.items.map((object) => [objectId(object), object]));
 }

@@ -30,6 +30,7 @@ export interface MetricSources {
    * configuration.
    */
   readonly rejectedInputs: () => number;
+  readonly faults: () => readonly { readonly reason: string }[];
   /** Whether a newer configuration was rejected, so that the previous one is still active. */
   readonly retained: () => boolean;
   /** Condition `Validated` of the configuration: its status and reason. */
@@ -190,6 +191,15 @@ export class ControllerMetrics {
     gauge("haptic_rejected_watched_inputs", "Quarantined objects and template warnings", (gauge) => {
       gauge.set(sources.rejectedInputs());
     });
+    gauge(
+      "haptic_faults",
+      "Unresolved faults and warnings on objects",
+      (gauge) => {
+        gauge.reset();
+        for (const { reason } of sources.faults()) gauge.inc({ reason });
+      },
+      ["reason"],
+    );
     gauge("haptic_retained_config_active", "1 while an older configuration replaces a rejected one", (gauge) => {
       gauge.set(sources.retained() ? 1 : 0);
     });

@@ -200,6 +200,13 @@ export class ObjectStore {
     return object;
   }
 
+  /** Replaces a stored object with one that has the same ID and index key. */
+  protected replaceStored(object: KubeObject): void {
+    this.#ordered.set(sortKeyOf(this.keysOf(object) as string[], object), deepFreeze(object));
+    this.#objects.set(objectId(object), object);
+    this.#changed();
+  }
+
   /** Removes a deleted object. Returns whether it was stored. */
   remove(object: { readonly metadata: { readonly name: string; readonly namespace?: string } }): boolean {
     const id = objectId(object);

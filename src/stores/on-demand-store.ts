@@ -7,11 +7,25 @@ import { LRUCache } from "lru-cache";
 import { deepFreeze } from "./content.ts";
 import type { PathSegment } from "../common/json-path.ts";
 import { parseJsonPath, parsePrefix } from "./json-path.ts";
-import { ObjectStore } from "./object-store.ts";
-import type { KubeObject, ObjectLoader, StoreOptions } from "./types.ts";
+import { objectId, ObjectStore } from "./object-store.ts";
+import type { KubeObject, ObjectLoader, Reading, StoreOptions } from "./types.ts";
 
-/** Reads the current objects, one per stub and in order; undefined for one that no longer exists. */
-export type FetchObjects = ObjectLoader["load"];
+export interface ContentSource {
+  /** Passes what it reads to the store's `fill`. After a reading with a problem, it calls `invalidate` for news. */
+  readonly load: ObjectLoader["load"];
+  readonly now: () => number;
+}
+
+/** One version of an object's content. */
+interface Revision {
+  readonly digest: string;
+  readonly uid: string | undefined;
+  /** Higher for a later revision. */
+  readonly order: number;
+  replacedAt?: number;
+}
+
+const sizeOf = (object: KubeObject): number => JSON.stringify(object).length;
 
 /** Measured as JSON text. */
 const CACHE_BYTES = 16 * 1024 * 1024;
@@ -39,26 +53,84 @@ export function needsOnlyMetadata({ onDemand, fieldSelector, indexBy }: Omit<Sto
 export class OnDemandStore extends ObjectStore {
   readonly #getsContent: boolean;
   readonly #paths: readonly (readonly PathSegment[])[];
-  /** Stub → digest of the content it stands for. */
-  readonly #digests = new WeakMap<KubeObject, string>();
-  /** By stub, so that a snapshot with an older stub keeps reading the older content while that is cached. */
-  readonly #cache: LRUCache<KubeObject, KubeObject>;
+  readonly #source: ContentSource;
+  readonly #revisions = new WeakMap<KubeObject, Revision>();
+  /** The newest content that was read, by ID. */
+  readonly #newest: LRUCache<string, { readonly revision: Revision; readonly object: KubeObject }>;
+  /** For older snapshots. It is separate, so that frequent edits of one object evict no other's newest content. */
+  readonly #earlier: LRUCache<Revision, KubeObject>;
+  /** By stub, so that a snapshot renders the same after the read has succeeded. */
+  readonly #failed = new WeakMap<KubeObject, Reading>();
 
-  constructor(options: Omit<StoreOptions, "alias">, apiVersion: string, fetch: FetchObjects, cacheBytes = CACHE_BYTES) {
+  constructor(
+    options: Omit<StoreOptions, "alias">,
+    apiVersion: string,
+    source: ContentSource,
+    cacheBytes = CACHE_BYTES,
+  ) {
     super(options, apiVersion);
+    this.#source = source;
     this.#getsContent = !needsOnlyMetadata({ ...options, onDemand: true });
     this.#paths = [...STUB_PATHS, ...options.indexBy].map((path) => parseJsonPath(path).segments);
-    this.#cache = new LRUCache({ maxSize: cacheBytes, sizeCalculation: (object) => JSON.stringify(object).length });
+    this.#earlier = new LRUCache({ maxSize: cacheBytes / 2, sizeCalculation: sizeOf });
+    this.#newest = new LRUCache({
+      maxSize: cacheBytes,
+      sizeCalculation: ({ object }) => sizeOf(object),
+      dispose: ({ revision, object }, _id, reason) => {
+        if (reason !== "evict") this.#earlier.set(revision, object);
+      },
+    });
     this.loader = {
-      peek: (stub) => (this.#digests.has(stub) ? this.#cache.get(stub) : stub),
-      // An object may be newer than its stub. Its watch event then replaces the stub, and its readers run again.
-      load: async (stubs, signal) =>
-        (await fetch(stubs, signal)).map((fetched, index) => {
-          const object = fetched && deepFreeze(this.admit(fetched));
-          this.#cache.set(stubs[index]!, object);
-          return object;
-        }),
+      peek: (stub) => (this.#failed.has(stub) ? undefined : this.contentOf(stub)),
+      load: async (stubs, signal) => {
+        const wanted = stubs.filter((stub) => !this.#failed.has(stub));
+        const readings = new Map((await source.load(wanted, signal)).map((reading, i) => [wanted[i]!, reading]));
+        for (const [stub, reading] of readings) if (reading.problem !== undefined) this.#failed.set(stub, reading);
+        return stubs.map((stub) => readings.get(stub) ?? this.#failed.get(stub)!);
+      },
     };
+  }
+
+  /** The same value for all stubs that stand for the same content. */
+  revisionOf(stub: KubeObject): object {
+    return this.#revisions.get(stub)!;
+  }
+
+  /** The cached content. An argument that is not a stub is returned as it is. */
+  contentOf(stub: KubeObject): KubeObject | undefined {
+    const revision = this.#revisions.get(stub);
+    if (revision === undefined) return stub;
+    const newest = this.#newest.get(objectId(stub));
+    return newest?.revision === revision ? newest.object : this.#earlier.get(revision);
+  }
+
+  /** The newest cached content of the stub's object, and when the watch reported a change to it. */
+  lastRead(stub: KubeObject): { readonly object: KubeObject; readonly currentUntil: number | undefined } | undefined {
+    const newest = this.#newest.get(objectId(stub));
+    if (newest === undefined || newest.revision.uid !== stub.metadata.uid) return undefined;
+    return { object: newest.object, currentUntil: newest.revision.replacedAt };
+  }
+
+  /**
+   * Caches and returns the content that was read for a stub, unless the store excludes it. It may be newer than the
+   * stub. Its watch event then replaces the stub, and its readers run again.
+   */
+  fill(stub: KubeObject, fetched: KubeObject): KubeObject | undefined {
+    const object = deepFreeze(this.admit(fetched));
+    if (object !== undefined) this.#cache(this.#revisions.get(stub)!, object);
+    return object;
+  }
+
+  /** Makes the readers of an object run again. Returns whether it is stored. */
+  invalidate(id: string): boolean {
+    const stub = this.version().get(id);
+    if (stub !== undefined) this.replaceStored(this.#createStub(stub, this.#revisions.get(stub)!));
+    return stub !== undefined;
+  }
+
+  override remove(object: Parameters<ObjectStore["remove"]>[0]): boolean {
+    this.#newest.delete(objectId(object));
+    return super.remove(object);
   }
 
   override upsert(object: KubeObject): boolean {
@@ -69,14 +141,26 @@ export class OnDemandStore extends ObjectStore {
 
   protected override toStored(object: KubeObject, previous: KubeObject | undefined): KubeObject {
     const digest = contentDigest(object);
-    if (previous !== undefined && this.#digests.get(previous) === digest) return previous;
-    // The store detects changes by comparing stubs, so a stub needs a field that changes with the object's content.
-    const stub = { ...(pick(object, this.#paths) as KubeObject), stubRevision: `${digest} ${this.revision}` };
-    this.#digests.set(stub, digest);
+    const replaced = previous && this.#revisions.get(previous);
+    if (replaced?.digest === digest) return previous!;
+    if (replaced !== undefined) replaced.replacedAt = this.#source.now();
+    const revision = { digest, uid: object.metadata.uid, order: this.revision };
     // Cache the new content at once if the previous content was cached, because the same templates will read it.
-    if (this.#getsContent && previous !== undefined && this.#cache.has(previous))
-      this.#cache.set(stub, deepFreeze(object));
+    if (this.#getsContent && this.#newest.has(objectId(object))) this.#cache(revision, deepFreeze(object));
+    return this.#createStub(object, revision);
+  }
+
+  /** The store detects changes by comparing stubs, so each has a field with a value of its own. */
+  #createStub(object: KubeObject, revision: Revision): KubeObject {
+    const stub = { ...(pick(object, this.#paths) as KubeObject), stubRevision: `${revision.digest} ${this.revision}` };
+    this.#revisions.set(stub, revision);
     return stub;
+  }
+
+  #cache(revision: Revision, object: KubeObject): void {
+    const id = objectId(object);
+    if (revision.order < (this.#newest.peek(id)?.revision.order ?? 0)) this.#earlier.set(revision, object);
+    else this.#newest.set(id, { revision, object });
   }
 }
 

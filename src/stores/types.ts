@@ -65,12 +65,21 @@ export interface OverlayEntry extends ObjectKey {
   readonly stored?: boolean;
 }
 
+/** What is known of an object's content. */
+export interface Reading {
+  /** A `stale` object has changed since it was last read. An `unknown` one exists, but there is no content. */
+  readonly state: "current" | "stale" | "unknown" | "absent";
+  readonly object?: KubeObject;
+  /** Why the newest content cannot be read. */
+  readonly problem?: string;
+}
+
 /** Loads the objects of an on-demand store, which holds only stubs: their identifying metadata and indexed fields. */
 export interface ObjectLoader {
   /** The cached object, or undefined when it must be loaded. An argument that is not a stub is returned as it is. */
   peek(stub: KubeObject): KubeObject | undefined;
-  /** One frozen object per stub, in order; undefined for an object that no longer exists. */
-  load(stubs: readonly KubeObject[], signal: AbortSignal): Promise<readonly (KubeObject | undefined)[]>;
+  /** One reading per stub, in order. Its object is frozen. */
+  load(stubs: readonly KubeObject[], signal: AbortSignal): Promise<readonly Reading[]>;
 }
 
 /** Read side of one alias at one revision. Immutable: later writes to the store are not seen. */

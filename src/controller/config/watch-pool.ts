@@ -5,26 +5,19 @@
  * Each watch has a `watcher` actor that runs until the watch is released. An alias is
  * a key of `spec.watchedResources`.
  */
-import { exhaustMap, Subject } from "rxjs";
+import { Subject } from "rxjs";
 import { createActor, fromCallback } from "xstate";
 import { watcherMachine } from "../../../machines/controller/watcher.ts";
 import type { Tally, WatcherEvent } from "../../../machines/controller/watcher.ts";
-import { type Clock, HELM_RELEASE, readObjects, sleep, withoutHelmReleases } from "../../kube/index.ts";
+import { type Clock, HELM_RELEASE, withoutHelmReleases } from "../../kube/index.ts";
 import type { KubeClient, WatchOptions } from "../../kube/types.ts";
 import { CFG_LABEL } from "../../publish/index.ts";
-import {
-  type KubeObject,
-  needsOnlyMetadata,
-  objectId,
-  ObjectStore,
-  OnDemandStore,
-  storeKey,
-  streamKey,
-} from "../../stores/index.ts";
+import { type KubeObject, needsOnlyMetadata, objectId, ObjectStore, storeKey, streamKey } from "../../stores/index.ts";
 import type { Shared } from "../../stores/index.ts";
 import type { Bus } from "../runtime/bus.ts";
 import { onBus } from "../runtime/component.ts";
 import type { ActorRegistry } from "../runtime/component.ts";
+import { ObjectReader } from "./object-reader.ts";
 
 export interface WatchRequest {
   /** For logs and events; not part of the watch's identity. */
@@ -73,6 +66,8 @@ export interface WatchPoolDeps {
   readonly bus: Bus;
   readonly registry: ActorRegistry;
   readonly clock: Clock;
+  /** Reports an object that a store cannot read. `problem` is undefined once it was read or deleted. */
+  readonly onUnreadable: (store: string, stub: KubeObject, problem: string | undefined) => void;
 }
 
 /** An acquired watch and the requests that it serves, of which there is at least one. */
@@ -160,7 +155,6 @@ function isRejection(error: Error): boolean {
   return [400, 403, 404, 422].includes((error as { status?: number }).status ?? 0);
 }
 
-const READ_RETRY_MS = 2_000;
 /** How many changed objects an event names. */
 const NAMED_OBJECTS = 3;
 
@@ -181,7 +175,7 @@ function openWatch(
   id: string,
   stream: string,
   requests: ReadonlyMap<string, WatchRequest>,
-  { kube, bus, registry, clock }: WatchPoolDeps,
+  { kube, bus, registry, clock, onUnreadable }: WatchPoolDeps,
 ): OpenWatch {
   const [first] = requests.values();
   const { alias, apiVersion, resource, namespace, namespaces, windowMs } = first!;
@@ -190,20 +184,21 @@ function openWatch(
   // would trigger renders forever.
   const labelSelector = [first!.labelSelector, `!${CFG_LABEL}`].filter((part) => part !== "").join(",");
   const content = needsOnlyMetadata(first!) && { metadataOnly: true, restoresKind: true };
-  const failedReads = new Subject<void>();
-  const createStore = (request: WatchRequest): ObjectStore => {
+  const readers = new Map<string, ObjectReader>();
+  const lateReads = new Subject<KubeObject>();
+  const createStore = (key: string, request: WatchRequest): ObjectStore => {
     if (request.onDemand !== true) return new ObjectStore(request, apiVersion);
-    const store: ObjectStore = new OnDemandStore(request, apiVersion, (stubs, signal) =>
-      readObjects(kube, { target, labelSelector, namespaces, size: store.size }, stubs, signal).catch(
-        (error: unknown) => {
-          if (!signal.aborted) failedReads.next();
-          throw error;
-        },
-      ),
-    );
-    return store;
+    const reader = new ObjectReader(request, {
+      kube,
+      clock,
+      collection: { target, labelSelector, namespaces },
+      onChange: (stub) => lateReads.next(stub),
+      onUnreadable: (stub, problem) => onUnreadable(`${id} ${key}`, stub, problem),
+    });
+    readers.set(key, reader);
+    return reader.store;
   };
-  const byKey = new Map([...requests].map(([key, request]) => [key, createStore(request)]));
+  const byKey = new Map([...requests].map(([key, request]) => [key, createStore(key, request)]));
   const holders = new Map<string, number>();
   let stores = [...byKey.values()];
   let count = 0;
@@ -293,10 +288,7 @@ function openWatch(
           throw error;
         },
       });
-    // Trigger another render after a failed read of an on-demand object. The read failed its render, and no watch event
-    // may follow.
-    const retries = failedReads.pipe(exhaustMap(() => sleep(clock, READ_RETRY_MS)));
-    subscription.add(retries.subscribe({ next: () => changed(1), error: () => changed(1) }));
+    subscription.add(lateReads.subscribe({ next: (stub) => changed(1, stub), error: () => changed(1) }));
     return () => {
       subscription.unsubscribe();
     };
@@ -320,7 +312,10 @@ function openWatch(
       for (const key of keys) {
         const left = (holders.get(key) ?? 0) - 1;
         holders.set(key, left);
-        if (left === 0) byKey.delete(key);
+        if (left > 0) continue;
+        byKey.delete(key);
+        readers.get(key)?.stop();
+        readers.delete(key);
       }
       stores = [...byKey.values()];
       return stores.length > 0;
@@ -334,6 +329,7 @@ function openWatch(
     },
     stop: () => {
       actor.stop();
+      for (const reader of readers.values()) reader.stop();
     },
   };
 }

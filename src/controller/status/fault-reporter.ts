@@ -9,6 +9,7 @@ import type { ConditionState, ConfigState } from "./condition.ts";
 import type { PublishFailure } from "../../common/errors.ts";
 import { EventQueue } from "./event-queue.ts";
 import type { EventSubject } from "../../kube/index.ts";
+import type { KubeObject } from "../../stores/index.ts";
 import type { Warning } from "./event-queue.ts";
 import type { ApplyRecord } from "../deploy/pod-sessions.ts";
 import { joinedReasons } from "../deploy/reload-reasons.ts";
@@ -272,6 +273,20 @@ export class FaultReporter {
   /** Like `term.warnOnConfig`, for a problem that every replica tracks. */
   warnOnConfig(source: string, reason: string, message: string | undefined): void {
     this.#process.warnOnConfig(source, reason, message);
+  }
+
+  /** Reports an object that an on-demand store cannot read; without a problem, resolves that. */
+  noteUnreadable(store: string, { apiVersion, kind, metadata }: KubeObject, problem: string | undefined): void {
+    const { name, namespace = "", uid = "" } = metadata;
+    const object = `${kind} ${namespace}/${name}`;
+    const source = `object:${object} in ${store}`;
+    const subject = { apiVersion, kind, name, namespace, uid };
+    const warning = {
+      reason: "ObjectUnreadable",
+      message: `The controller cannot read it, and keeps trying: ${problem}`,
+    };
+    this.#deps.faults.state(source, problem === undefined ? [] : [{ ...warning, object }]);
+    this.eventQueue.state(source, problem === undefined ? [] : [{ ...warning, object: subject }]);
   }
 
   noteCheck(passed: boolean): void {

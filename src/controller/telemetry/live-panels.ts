@@ -31,7 +31,7 @@ interface Panels {
   readonly panels: () => object;
   readonly metrics: Pick<
     MetricSources,
-    "resources" | "rejectedInputs" | "retained" | "validated" | "gatePinned" | "published"
+    "resources" | "rejectedInputs" | "faults" | "retained" | "validated" | "gatePinned" | "published"
   >;
 }
 
@@ -74,6 +74,7 @@ export function livePanels({
     metrics: {
       resources: () => Object.fromEntries(stores().map(({ alias, objects }) => [alias, objects])),
       rejectedInputs: () => faults.count("quarantine") + (faultReporter.objects?.size ?? 0),
+      faults: () => faults.list(),
       retained: () => faults.count("retained") > 0 || (iterations.serving !== undefined && faults.count("config") > 0),
       validated: () => verdictOf(faultReporter.conditionState),
       published: () => ({ objects: publishing.objects, lagMs: publishing.lagMs }),

@@ -165,6 +165,7 @@ const CONTROLLER = {
   ConfigMissing: fails("Apply the HAProxyTemplateConfig again, for example with `helm upgrade`."),
   ConfigInvalid: fails("Correct the configuration. `haptic validate` reproduces the failure."),
   LoadGateFailed: fails("Correct the configuration. `haptic validate` reproduces the failure."),
+  ObjectUnreadable: fails("Check that the API server is healthy, and that the controller may get the object."),
   WatchFailed: fails(
     "Check that the API server is reachable, and that the controller may list and watch the resource.",
   ),

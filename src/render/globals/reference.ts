@@ -56,6 +56,12 @@ const OBJECTS: readonly Provided[] = [
     examples: [['{{ resources.routes.GetByName("default", "web").spec.host }}', "web.example\n"]],
   },
   {
+    name: "resources.ALIAS.State",
+    where: "both",
+    doc: "Returns current or absent for the object with this namespace and name. If an on-demand store cannot read it, returns stale when there is earlier content, and otherwise unknown.",
+    examples: [['{{ resources.routes.State("default", "web") }}', "current\n"]],
+  },
+  {
     name: "resources.ALIAS.APIVersion",
     where: "both",
     doc: "Returns the watched group/version.",

@@ -114,6 +114,7 @@ function storeObject(
       return found[0] ?? null;
     },
     GetByName: (namespace: string, object: string) => current().object(alias, `${namespace}/${object}`),
+    State: (namespace: string, object: string) => current().objectState(alias, `${namespace}/${object}`),
     APIVersion: () => current().view(alias)?.apiVersion ?? "",
     Ignores(text: string): boolean {
       const path = { text, segments: jsonPathSegments(text, `${name}.Ignores`) };

@@ -5,7 +5,8 @@
  *
  * An on-demand store keeps only a stub of each Kubernetes object in memory and loads the full object when it is read.
  */
-import { type AliasView, deepFreeze, type KubeObject, sameJson } from "../../stores/index.ts";
+import { ControllerError } from "../../common/errors.ts";
+import { type AliasView, deepFreeze, type KubeObject, objectId, type Reading, sameJson } from "../../stores/index.ts";
 import { NOTHING_DEPLOYED } from "../globals/deployed-state.ts";
 import { externalKey } from "../state/dependency-index.ts";
 import type { ObservedRead } from "../state/nodes.ts";
@@ -28,14 +29,12 @@ export class Inputs {
   readonly context: RenderContext;
   /** Milliseconds since 1970. */
   readonly instant: number;
-  /**
-   * Loaded objects by stub. Holding them lets a render finish even if it needs more than the store's cache holds. Null
-   * if deleted.
-   */
-  readonly #objects = new Map<KubeObject, KubeObject | null>();
+  /** By stub. Holding them lets a render finish even if it needs more than the store's cache holds. */
+  readonly #objects = new Map<KubeObject, Reading>();
   readonly #answers = new Map<string, unknown>();
   readonly #missingObjects = new Map<KubeObject, AliasView>();
   readonly #missingReads = new Map<string, ExternalRead>();
+  #failure: Error | undefined;
   readonly #subjects: ReadonlySet<string>;
 
   constructor(context: RenderContext, instant: number) {
@@ -55,10 +54,24 @@ export class Inputs {
   /** Returns the full object for a stub, or null if it was deleted. Returns undefined after queuing it for `load`. */
   object(view: AliasView, stub: KubeObject): KubeObject | null | undefined {
     if (view.loader === undefined) return stub;
-    const object = this.#objects.has(stub) ? this.#objects.get(stub) : view.loader.peek(stub);
-    if (object === undefined) this.#missingObjects.set(stub, view);
-    else this.#objects.set(stub, object);
-    return object;
+    const reading = this.reading(view, stub);
+    if (reading?.state !== "unknown") return reading && (reading.object ?? null);
+    // The object may be a deny list, so it must not look absent. `load` throws, because no object is to blame.
+    this.#failure = new ControllerError(
+      `cannot read ${stub.kind} ${objectId(stub)}: ${reading.problem}. ` +
+        `A template can go on without it if it checks resources.${view.alias}.State first`,
+    );
+    return undefined;
+  }
+
+  /** What is known of a stub's content. Returns undefined after queuing it for `load`. */
+  reading(view: AliasView, stub: KubeObject): Reading | undefined {
+    if (!this.#objects.has(stub)) {
+      const object = view.loader === undefined ? stub : view.loader.peek(stub);
+      if (object === undefined) this.#missingObjects.set(stub, view);
+      else this.#objects.set(stub, { state: "current", object });
+    }
+    return this.#objects.get(stub);
   }
 
   /** Returns the value of an external read: null if there is no such source, undefined if it must be loaded. */
@@ -81,11 +94,12 @@ export class Inputs {
   }
 
   get hasMisses(): boolean {
-    return this.#missingObjects.size + this.#missingReads.size > 0;
+    return this.#missingObjects.size + this.#missingReads.size > 0 || this.#failure !== undefined;
   }
 
   /** Loads everything that is queued. `round` counts how often the same runs have waited. */
   async load(round: number, signal: AbortSignal): Promise<void> {
+    if (this.#failure !== undefined) throw this.#failure;
     if (round >= READ_AHEAD_ROUND) this.#readAhead(2 ** (round - READ_AHEAD_ROUND + 2));
     const objects = Map.groupBy(this.#missingObjects.keys(), (stub) => this.#missingObjects.get(stub)!.loader!);
     const reads = Map.groupBy(this.#missingReads.values(), ({ source }) => this.context.external![source]!);
@@ -94,7 +108,7 @@ export class Inputs {
     await Promise.all([
       ...[...objects].map(async ([loader, stubs]) => {
         const loaded = await loader.load(stubs, signal);
-        for (const [i, stub] of stubs.entries()) this.#objects.set(stub, loaded[i] ?? null);
+        for (const [i, stub] of stubs.entries()) this.#objects.set(stub, loaded[i]!);
       }),
       ...[...reads].map(async ([source, batch]) => {
         const loaded = await source.load(batch, signal);
@@ -111,7 +125,7 @@ export class Inputs {
       const stubs = view.list();
       const start = stubs.indexOf(missed);
       for (let i = 1; i < stubs.length && this.#missingObjects.size < limit; i++)
-        this.object(view, stubs[(start + i) % stubs.length]!);
+        this.reading(view, stubs[(start + i) % stubs.length]!);
     }
   }
 

@@ -117,10 +117,22 @@ export class Run {
 
   /** The object with this `namespace/name`, or null. */
   object(alias: string, id: string): KubeObject | null {
+    const stored = this.#stored(alias, id);
+    return stored === undefined ? null : (this.#visible(this.view(alias)!, [stored])[0] ?? null);
+  }
+
+  /** Implements `resources.ALIAS.State`. */
+  objectState(alias: string, id: string): string {
+    const stored = this.#stored(alias, id);
+    if (stored === undefined || isClosedForm(stored)) return "absent";
+    const reading = this.scope.inputs.reading(this.view(alias)!, stored);
+    if (reading === undefined) this.suspended = true;
+    return reading?.state ?? "current";
+  }
+
+  #stored(alias: string, id: string): KubeObject | undefined {
     this.reads.add(objectDependency(this.job.component?.effects.has("deriveResource") === true, alias, id));
-    const view = this.view(alias);
-    const stored = view?.get(id);
-    return stored === undefined ? null : (this.#visible(view!, [stored])[0] ?? null);
+    return this.view(alias)?.get(id);
   }
 
   #visible(view: AliasView, stored: readonly KubeObject[]): readonly KubeObject[] {

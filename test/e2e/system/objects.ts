@@ -48,6 +48,9 @@ export const POISON_SNIPPET = {
   incremental: { source: "ingresses", group: "routes" },
   template: `{%%-
     name := item | dig_string("", "metadata", "annotations", "haproxy-haptic.org/api-key-secret")
+    if resources.secrets.State(item.metadata.namespace, name) == "unknown" {
+      return
+    }
     secret := resources.secrets.GetSingle(item.metadata.namespace, name)
     if text, _ := b64decode(secret | dig_string("", "data", "keys")); text contains "${POISON}" {
       fail("the keys are poisoned")

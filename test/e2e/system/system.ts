@@ -48,6 +48,8 @@ export interface SystemOptions {
   readonly extraContext?: object;
   /** Further options of every controller. */
   readonly controller?: object;
+  /** Wraps each controller's API client. */
+  readonly wrapClient?: (kube: KubeClient) => KubeClient;
   /** The API server's clock. */
   readonly now?: () => number;
 }
@@ -149,6 +151,7 @@ export class System {
     const handle = await this.#cluster.startReplica({
       identity: name,
       haproxyBinary: this.#checkWrapper,
+      kube: this.#options.wrapClient?.(this.#cluster.connect()),
       relativeBaseDir: true,
       leaseTimes: LEASE_TIMES,
       webhook: { certDir: this.#cluster.webhookCertDir, host: this.#addresses.api, port: 0, timeoutMs: 9_000 },

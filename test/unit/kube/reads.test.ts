@@ -2,7 +2,7 @@ import { gzipSync } from "node:zlib";
 import { firstValueFrom, takeWhile, toArray } from "rxjs";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { createKubeClient, directConnection, readObjects } from "../../../src/kube/index.ts";
+import { createKubeClient, directConnection, listIfCheaper } from "../../../src/kube/index.ts";
 import { type Exchange, scriptedServer } from "./scripted-server.ts";
 
 const target = { apiVersion: "v1", resource: "things" };
@@ -55,19 +55,13 @@ test("a list is retried without an optional field selector that the server rejec
   assert.equal(sent("fieldSelector"), ["a=b", null]);
 });
 
-test("readObjects uses one GET each for a few objects, and a single LIST for many", async () => {
+test("many objects are read with a single LIST, but a few are not", async () => {
   const all = Array.from({ length: 100 }, (_, index) => thing(`t${index}`));
-  const { client } = await setUp((exchange) => {
-    const name = exchange.url.pathname.split("/").at(-1);
-    exchange.json(name === "gone" ? 404 : 200, name === "things" ? page(all) : thing(name));
-  });
-  for (const wanted of [all.slice(0, 2), all.toReversed()]) {
-    assert.equal(await readObjects(client, { target, labelSelector: "", size: 100 }, [...wanted, thing("gone")]), [
-      ...wanted,
-      undefined,
-    ]);
-  }
-  assert.equal(client.counters.requests, { get: 3, list: 1 });
+  const { client } = await setUp((exchange) => exchange.json(200, page(all)));
+  const read = (wanted) => listIfCheaper(client, { target, labelSelector: "", size: 100 }, wanted, () => {});
+  assert.is((await read(all.slice(0, 2))).size, 0);
+  assert.equal([...(await read([...all.slice(1), thing("gone")])).values()], all.slice(1));
+  assert.equal(client.counters.requests, { list: 1 });
 });
 
 test("API discovery treats a 404 as an API group version without resources, but a 503 as an error", async () => {

@@ -21,6 +21,7 @@ const metrics = (): ControllerMetrics =>
     bus: () => ({ published: 7, depth: 2, maxAgeMs: 3, subscribers: 5 }),
     resources: () => ({ services: 4 }),
     rejectedInputs: () => 1,
+    faults: () => [{ reason: "ObjectUnreadable" }],
     retained: () => true,
     validated: () => ({ status: "True", reason: "ValidationSucceeded" }),
     gatePinned: () => false,

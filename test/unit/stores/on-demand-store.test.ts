@@ -16,7 +16,10 @@ function setUp(cacheBytes?: number, more = {}) {
   const store = new OnDemandStore(
     options,
     "v1",
-    async (stubs) => stubs.map(({ metadata }) => secret(metadata.name, "hidden")),
+    {
+      load: async (stubs) => stubs.map((stub) => ({ object: store.fill(stub, secret(stub.metadata.name, "hidden")) })),
+      now: () => 0,
+    },
     cacheBytes,
   );
   store.page([secret("a", "hidden"), secret("b", "hidden")]);
@@ -27,7 +30,7 @@ test("with 'store: on-demand', a Secret's data is loaded on first use and cached
   const { loader, stubs } = setUp();
   assert.not.match(JSON.stringify(stubs), "hidden");
   assert.is(loader.peek(stubs[0]), undefined);
-  const [object] = await loader.load(stubs);
+  const [{ object }] = await loader.load(stubs);
   assert.equal([object.data, object.noise], [{ value: "hidden" }, undefined]);
   assert.is(loader.peek(stubs[0]), object);
   assert.is(loader.peek(object), object);
@@ -62,6 +65,13 @@ test("with 'store: on-demand', the oldest object is evicted when the cache excee
     stubs.map((stub) => loader.peek(stub)?.metadata.name),
     [undefined, "b"],
   );
+});
+
+test("frequent edits of one on-demand object do not evict another's content", async () => {
+  const { store, loader, stubs } = setUp(500);
+  await loader.load(stubs);
+  for (let edit = 0; edit < 20; edit++) store.upsert(secret("b", `edit ${edit}`));
+  assert.is(loader.peek(stubs[0]).data.value, "hidden");
 });
 
 test.run();

@@ -26,6 +26,7 @@ function rig() {
       metrics: {
         resources: () => ({}),
         rejectedInputs: () => 0,
+        faults: () => [],
         retained: () => false,
         validated: () => undefined,
         gatePinned: () => false,

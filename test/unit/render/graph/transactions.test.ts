@@ -197,7 +197,7 @@ function loadOnDemand(on, wait = async () => {}) {
     async load(stubs) {
       batches.push(stubs.length);
       await wait();
-      return stubs.map((stub) => deepFreeze({ ...stub, data: "x" }));
+      return stubs.map((stub) => ({ state: "current", object: deepFreeze({ ...stub, data: "x" }) }));
     },
   };
   return batches;
@@ -234,6 +234,20 @@ for (const [reader, templates, rounds] of [
     assert.equal([batches.length, batches.reduce((a, b) => a + b)], [rounds, 200]);
   });
 }
+
+test("an unreadable object never looks absent: a template gets its last content, checks its state, or fails", async () => {
+  const renderWith = async (reading, template) => {
+    const on = cluster(1);
+    on.stores.services.loader = { peek: () => undefined, load: async () => [{ ...reading, problem: "500" }] };
+    const rendering = render(serviceOf({ "haproxy.cfg": EACH, each: [template, {}] }), on);
+    return rendering.then(({ result }) => text(result.plan, "haproxy.cfg"), String);
+  };
+  const states = '{{ resources.services.State("ns", item.spec.service) }} {{ resources.services.State("ns", "no") }}';
+  const stale = { state: "stale", object: { data: "old" } };
+  assert.is(await renderWith(stale, `${states} {{ ${READ}.data }}`), "stale absent old\n");
+  assert.is(await renderWith({ state: "unknown" }, states), "unknown absent\n");
+  assert.match(await renderWith({ state: "unknown" }, `{{ isNil(${READ}) }}`), /cannot read .* ns\/s0: 500/);
+});
 
 test("while a dry-run render waits for an object to load, the live configuration can be rendered with a new route", async () => {
   const { on, next, propose } = await warm(3);

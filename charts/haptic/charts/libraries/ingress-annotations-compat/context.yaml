@@ -87,13 +87,14 @@ templateSnippets:
 
   util-read-secret:
     template: |
+      {%- import "util-readable" for CurrentObject -%}
       {%%
-        // The decoded data of the Secret NAMESPACE/NAME. It is empty if there is no such Secret. Whatever calls this
+        // The decoded data of the Secret NAMESPACE/NAME, or none if it is missing or unreadable. Whatever calls this
         // reruns after each edit, so a function should read a Secret that many routes may share.
         var ReadSecret = func(reference string) map[string]string {
           id := split(reference, "/")
           data := map[string]string{}
-          for key, value := range to_str_map(dig(resources.secrets.GetSingle(id[0], id[1]), "data")) {
+          for key, value := range to_str_map(dig(CurrentObject("secrets", id[0], id[1]), "data")) {
             data[key] = value | b64decode()
           }
           return data
@@ -121,6 +122,7 @@ templateSnippets:
       {%- import "util-annotations" for Unresolved -%}
       {%- import "util-read-secret" for ReadSecret -%}
       {%- import "util-route-filters" for IsHeaderValue, IsModifiableHeader -%}
+      {%- import "util-readable" for CurrentObject, LastKnownObject, ReadProblem -%}
       {%%
         var SecretData = func(a map[string]any, setting string) map[string]string {
           return ReadSecret(a.settings[setting])
@@ -128,11 +130,11 @@ templateSnippets:
 
         var UnusableSecret = func(a map[string]any, setting string, content string) {
           id := split(a.settings[setting], "/")
-          problem := " has no usable " + content + ". Add one, or name another Secret"
-          if isNil(resources.secrets.GetSingle(id[0], id[1])) {
-            problem = " does not exist. Create it, or correct the name"
+          problem := "has no usable " + content + ". Add one, or name another Secret"
+          if isNil(CurrentObject("secrets", id[0], id[1])) {
+            problem = ReadProblem("secrets", id[0], id[1], "does not exist. Create it, or correct the name")
           }
-          Unresolved(a, setting, "Secret " + a.settings[setting] + problem)
+          Unresolved(a, setting, "Secret " + a.settings[setting] + " " + problem)
         }
 
         var ReadCA = func(a map[string]any, setting string, otherKey string) any {
@@ -159,7 +161,7 @@ templateSnippets:
             return nil
           }
           id := split(a.settings[setting], "/")
-          configMap := resources.configMaps.GetSingle(id[0], id[1])
+          configMap := LastKnownObject("configMaps", id[0], id[1])
           headers := map[string]string{}
           usable := not isNil(configMap)
           for name, value := range to_str_map(dig(configMap, "data")) {
@@ -167,7 +169,8 @@ templateSnippets:
             usable = usable and IsModifiableHeader(name) and IsHeaderValue(headers[name])
           }
           if not usable {
-            Unresolved(a, setting, "ConfigMap " + a.settings[setting] + " does not exist or has an invalid header")
+            problem := ReadProblem("configMaps", id[0], id[1], "does not exist or has an invalid header")
+            Unresolved(a, setting, "ConfigMap " + a.settings[setting] + " " + problem)
             return nil
           }
           return headers

@@ -21,6 +21,7 @@ templateSnippets:
   util-certificates:
     template: |
       {%- import "util-pem" for PemBlocks -%}
+      {%- import "util-readable" for LastKnownObject, ReadProblem -%}
       {%%
         // Reason is empty if HAProxy can load PEM. Info is the result of certificate_info.
         type Certificate struct {
@@ -46,10 +47,11 @@ templateSnippets:
         var LoadCertificate = func(namespace string, name string) Certificate {
           var secret any = resources.tlsSecrets.GetSingle(namespace, name)
           if isNil(secret) {
-            secret = resources.secrets.GetSingle(namespace, name)
+            secret = LastKnownObject("secrets", namespace, name)
           }
           if isNil(secret) {
-            message := "Secret " + toJSON(name) + " does not exist or was rejected (see its Events)"
+            const absent = "does not exist or was rejected (see its Events)"
+            message := "Secret " + toJSON(name) + " " + ReadProblem("secrets", namespace, name, absent)
             return Certificate{Reason: "CertificateNotFound", Message: message}
           }
           chain, _ := b64decode(secret | dig_string("", "data", "tls.crt"))

@@ -5,6 +5,7 @@ templateSnippets:
     template: |
       {%- import "util-gateway" for Problem -%}
       {%- import "util-names" for IsCIDR -%}
+      {%- import "util-readable" for LastKnownObject, ReadProblem -%}
       {%%
         type Parameters struct {
           Labels, Annotations, Spec map[string]any
@@ -131,9 +132,10 @@ templateSnippets:
             return invalid(field + " needs the namespace of the ConfigMap")
           }
           source := sprintf("%s names the ConfigMap %s/%s", field, namespace, ref.name)
-          var configMap any = resources.configMaps.GetSingle(namespace, tostring(ref.name))
+          configMap := LastKnownObject("configMaps", namespace, tostring(ref.name))
           if isNil(configMap) {
-            return invalid(source + ", which does not exist. Create it")
+            problem := ReadProblem("configMaps", namespace, tostring(ref.name), "does not exist. Create it")
+            return invalid(source + ", which " + problem)
           }
           service, message := parse(configMap.data)
           if message != "" {

@@ -6,13 +6,14 @@ templateSnippets:
     template: |
       {%- import "util-ca-bundle" for CABundle -%}
       {%- import "util-pem" for PemBlocks -%}
+      {%- import "util-readable" for CurrentObject -%}
       {%%-
         text := ""
         if props.kind == "Secret" {
-          secret := resources.secrets.GetSingle(props.namespace, props.name)
+          secret := CurrentObject("secrets", props.namespace, props.name)
           text, _ = b64decode(secret | dig_string("", "data", "ca.crt"))
         } else {
-          text = resources.configMaps.GetSingle(props.namespace, props.name) | dig_string("", "data", "ca.crt")
+          text = CurrentObject("configMaps", props.namespace, props.name) | dig_string("", "data", "ca.crt")
         }
         bundle, hasRoot := CABundle(text), false
         for block in PemBlocks(bundle, "CERTIFICATE") {
@@ -65,7 +66,7 @@ templateSnippets:
             } else if ca := readCA(target); ca.bundle {
               bundle, hasRoot = bundle + ca.bundle, hasRoot or ca.hasRoot
             } else {
-              message := target.Kind + " " + target.Name + " does not exist or has no valid ca.crt"
+              message := target.Kind + " " + target.Name + " does not exist, cannot be read or has no valid ca.crt"
               problem = fallback(problem, Problem("InvalidCACertificateRef", message))
             }
           }

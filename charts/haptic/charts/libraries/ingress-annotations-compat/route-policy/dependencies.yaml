@@ -4,6 +4,7 @@ templateSnippets:
     requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
     template: |
       {%- import "util-gateway" for Problem -%}
+      {%- import "util-readable" for CurrentObject, ReadProblem -%}
       {%%
         var ConfigMapProblem = func(field string, ref any, problem string) any {
           return Problem("InvalidConfigMapRef", "spec." + field + ": the ConfigMap " + toJSON(ref.name) + " " + problem)
@@ -11,11 +12,12 @@ templateSnippets:
 
         // Returns the text of the entry that `ref` names, or else the problem.
         var ConfigMapEntry = func(namespace string, field string, ref any, defaultKey string) (string, any) {
-          var configMap any = resources.configMaps.GetSingle(namespace, tostring(ref.name))
+          configMap := CurrentObject("configMaps", namespace, tostring(ref.name))
           key := tostring(fallback(ref.key, defaultKey))
           switch {
           case isNil(configMap):
-            return "", ConfigMapProblem(field, ref, "does not exist. Create it first")
+            problem := ReadProblem("configMaps", namespace, ref.name, "does not exist. Create it first")
+            return "", ConfigMapProblem(field, ref, problem)
           case configMap.immutable != true:
             return "", ConfigMapProblem(field, ref, "is mutable. Set immutable: true")
           case not configMap.data[key]:
@@ -92,15 +94,16 @@ templateSnippets:
       {%- import "util-gateway" for Problem -%}
       {%- import "util-jwt-keys" for SecretKeys -%}
       {%- import "util-route-policy-guards" for BuildPolicyGuards -%}
+      {%- import "util-readable" for CurrentObject, ReadProblem -%}
       {%%-
         isWeak := func(pem string) bool {
           key, _ := public_key_info(pem)
           return key.algorithm == "RSA" and toint(key.bits) < 2048
         }
         secretError := func(method string, name string) string {
-          var secret any = resources.secrets.GetSingle(object.metadata.namespace, name)
+          secret := CurrentObject("secrets", object.metadata.namespace, name)
           if isNil(secret) {
-            return "does not exist. Create it first"
+            return ReadProblem("secrets", object.metadata.namespace, name, "does not exist. Create it first")
           } else if secret.immutable != true {
             return "is mutable. Set immutable: true"
           }

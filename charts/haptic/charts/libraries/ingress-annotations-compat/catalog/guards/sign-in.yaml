@@ -216,6 +216,7 @@ templateSnippets:
       {%- import "util-gateway" for Problem -%}
       {%- import "util-oidc-client" for ReadOIDCClient, SignInDisabled -%}
       {%- import "util-sign-in-users" for ReadAllowedUsers, ReportSignInRisks -%}
+      {%- import "util-readable" for CurrentObject, ReadProblem -%}
       {%%-
         name := tostring(object.spec.authentication.oidc.secretRef.name)
         if name == "" or policy.unresolved {
@@ -225,14 +226,14 @@ templateSnippets:
           policy["unresolved"] = Problem("InvalidCredentialRef", "spec.authentication.oidc: " + SignInDisabled)
           return
         }
-        var secret any = resources.secrets.GetSingle(object.metadata.namespace, name)
+        secret := CurrentObject("secrets", object.metadata.namespace, name)
         data := SecretData(map[string]any{"settings": policy.guards}, "sso-auth")
         client, problem := ReadOIDCClient(policy.guards["sso-auth"], object.metadata.namespace, data)
         if problem == "" {
           _, problem = ReadAllowedUsers(policy.guards, client)
         }
         if isNil(secret) {
-          problem = "does not exist. Create it first"
+          problem = ReadProblem("secrets", object.metadata.namespace, name, "does not exist. Create it first")
         } else if secret.immutable != true {
           problem = "is mutable. Set immutable: true"
         }
