@@ -8,7 +8,7 @@ import type { TestFile } from "./directives.ts";
 
 /** The Node.js hardening flags that HAPTIC runs with. The directive `open realm` turns them off for a test file. */
 const CLOSED_REALM = ["--disallow-code-generation-from-strings", "--disable-proto=throw"];
-const COMMON = ["--max-semi-space-size=4", "--enable-source-maps", "-C", "development"];
+const COMMON = ["--max-semi-space-size=4", "-C", "development"];
 
 export interface Outcome {
   readonly passed: number;
