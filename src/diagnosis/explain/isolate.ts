@@ -1,6 +1,7 @@
 /** Rewrites haproxy.cfg so that it routes as before, but listens and connects only on Unix sockets in its directory. */
 import { ConfigError } from "../../common/errors.ts";
 import { sectionKeyword } from "../../plan/index.ts";
+import { isLoader } from "./lua.ts";
 
 export interface Bind {
   readonly frontend: string;
@@ -200,6 +201,12 @@ class Rewriter {
     if (keyword === "lua-load" || keyword === "lua-load-per-thread") {
       if (DNS_SCRIPT.test(first)) return [];
       this.scripts.add(first);
+      if (isLoader(first)) {
+        // Confined scripts cannot read files, so HAProxy loads each one.
+        const folder = first.slice(0, first.lastIndexOf("/") + 1);
+        for (const name of words.slice(2)) this.scripts.add(folder + unquote(name));
+        return [`lua-load ${PROBE_FILE}`, ...words.slice(2).map((name) => `lua-load ${folder}${name}`)];
+      }
       // Load the Lua script that reports routing decisions before every other script, because `.if` conditions decide
       // which of those is loaded first.
       return [`lua-load ${PROBE_FILE}`, `lua-load ${words.slice(1).join(" ")}`];

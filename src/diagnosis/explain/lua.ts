@@ -1,9 +1,14 @@
 /** Lua in the sandboxed HAProxy: decides which scripts may run, and defines the probe that reports their decisions. */
 import { globSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { packagePath } from "../../common/package-path.ts";
 
 const COMMENT_OR_STRING = /(--)?\[(=*)\[[^]*?\]\2\]|(--).*|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'/g;
+
+const LOADER = "haptic-loader.lua";
+
+/** Whether this is the path of the bundled script that runs the scripts in its arguments. */
+export const isLoader = (path: string): boolean => basename(path) === LOADER;
 
 /** Whether a script calls no function, and so only holds data, such as generated settings. */
 function isDataOnly(script: string): boolean {
@@ -14,10 +19,14 @@ function isDataOnly(script: string): boolean {
 /** The scripts that are neither part of the bundled libraries nor plain data. */
 export function findForeignScripts(scripts: Iterable<string>, files: ReadonlyMap<string, Buffer>): string[] {
   const cwd = packagePath("charts/haptic/charts/libraries");
-  const bundled = new Set(globSync("**/*.lua", { cwd }).map((path) => readFileSync(join(cwd, path), "utf8").trim()));
+  const read = (path: string): string => readFileSync(join(cwd, path), "utf8").trim();
+  const bundled = new Map(globSync("**/*.lua", { cwd }).map((path) => [read(path), path]));
   return [...scripts].filter((path) => {
     const script = files.get(path)?.toString().trim();
-    return script === undefined || !(bundled.has(script) || isDataOnly(script));
+    if (script === undefined) return true;
+    const source = bundled.get(script);
+    // Under another name, the loader would run scripts that are not among `scripts`.
+    return source === undefined ? !isDataOnly(script) : isLoader(source) && !isLoader(path);
   });
 }
 

@@ -70,7 +70,7 @@ function readStepCatalog(files: readonly LibraryFile[]): Map<string, string[]> {
 function checkLoadOrder(files: readonly LibraryFile[]): string[] {
   const scripts = new Map(files.filter(isLua).map((file) => [basename(file.path), file]));
   return files.flatMap(({ path, text }) => {
-    const loads = [...text.matchAll(/LoadLua\("([^"]+)"/g)].filter(([, name]) => scripts.has(name!));
+    const loads = [...text.matchAll(/\b(?:LoadLua|script)\("([^"]+)"/g)].filter(([, name]) => scripts.has(name!));
     const topLevel = loads.map(([, name]) => accessesOf(scripts.get(name!)!).filter(({ owner }) => owner === "R"));
     return loads.flatMap(({ 1: script, index }, position) =>
       topLevel[position]!.filter(({ isWrite, statement }) => !isWrite && !/\bfunction\b|\{$/.test(statement)).flatMap(

@@ -80,7 +80,7 @@ templateSnippets:
           tune.lua.bool-sample-conversion normal
           .endif
 
-  # A file may use the ones before it while it loads.
+  # A file may use the ones before it while it loads. HAProxy allows 64 words in the loader's line.
   global-settings-400-route-filters:
     template: |
       {%- import "util-internal-socket" for InternalSocket -%}
@@ -90,43 +90,50 @@ templateSnippets:
         _ = render_glob "uses-route-filters-*"
         sockets := []string{InternalSocket("subrequest"), InternalSocket("check"), InternalSocket("mirror")}
         show LoadLua("route-settings.lua", render "route-settings.lua", sockets...)
-        show LoadLua("route-core.lua", render "route-core.lua")
-        show LoadLua("route-memo.lua", render "route-memo.lua")
-        show LoadLua("route-catalog.lua", render "route-catalog.lua")
-        show LoadLua("route-codec.lua", render "route-codec.lua")
-        show LoadLua("route-policy.lua", render "route-policy.lua")
-        show LoadLua("route-regex.lua", render "route-regex.lua")
-        show LoadLua("route-variables.lua", render "route-variables.lua")
-        show LoadLua("route-subrequests.lua", render "route-subrequests.lua")
-        show LoadLua("route-candidate-index.lua", render "route-candidate-index.lua")
-        show LoadLua("route-candidates.lua", render "route-candidates.lua")
-        show LoadLua("route-match.lua", render "route-match.lua")
-        show LoadLua("route-readings.lua", render "route-readings.lua")
-        show LoadLua("route-ambiguity.lua", render "route-ambiguity.lua")
-        show LoadLua("route-headers.lua", render "route-headers.lua")
-        show LoadLua("route-identity.lua", render "route-identity.lua")
-        show LoadLua("route-session-cookies.lua", render "route-session-cookies.lua")
-        show LoadLua("route-paths.lua", render "route-paths.lua")
-        show LoadLua("route-redirects.lua", render "route-redirects.lua")
-        show LoadLua("route-cors.lua", render "route-cors.lua")
-        show LoadLua("route-backends.lua", render "route-backends.lua")
-        show LoadLua("route-sessions.lua", render "route-sessions.lua")
-        show LoadLua("route-mirror.lua", render "route-mirror.lua")
-        show LoadLua("route-error-filter.lua", render "route-error-filter.lua")
-        show LoadLua("route-errors.lua", render "route-errors.lua")
-        show LoadLua("route-client-cas.lua", render "route-client-cas.lua")
-        show LoadLua("route-access.lua", render "route-access.lua")
-        show LoadLua("route-limits.lua", render "route-limits.lua")
-        show LoadLua("route-verdicts.lua", render "route-verdicts.lua")
-        show LoadLua("route-passwords.lua", render "route-passwords.lua")
-        show LoadLua("route-json.lua", render "route-json.lua")
-        show LoadLua("route-claims.lua", render "route-claims.lua")
-        show LoadLua("route-tokens.lua", render "route-tokens.lua")
-        show LoadLua("route-request-body.lua", render "route-request-body.lua")
-        show LoadLua("route-auth-services.lua", render "route-auth-services.lua")
-        show LoadLua("route-external-auth.lua", render "route-external-auth.lua")
-        show LoadLua("route-grpc.lua", render "route-grpc.lua")
-        show LoadLua("route-grpc-auth.lua", render "route-grpc-auth.lua")
+        script := func(name string, text string) string {
+          fileRegistry.Register("file", name, text)
+          return name
+        }
+        names := []string{
+          script("route-core.lua", render "route-core.lua"),
+          script("route-memo.lua", render "route-memo.lua"),
+          script("route-catalog.lua", render "route-catalog.lua"),
+          script("route-codec.lua", render "route-codec.lua"),
+          script("route-policy.lua", render "route-policy.lua"),
+          script("route-regex.lua", render "route-regex.lua"),
+          script("route-variables.lua", render "route-variables.lua"),
+          script("route-subrequests.lua", render "route-subrequests.lua"),
+          script("route-candidate-index.lua", render "route-candidate-index.lua"),
+          script("route-candidates.lua", render "route-candidates.lua"),
+          script("route-match.lua", render "route-match.lua"),
+          script("route-readings.lua", render "route-readings.lua"),
+          script("route-ambiguity.lua", render "route-ambiguity.lua"),
+          script("route-headers.lua", render "route-headers.lua"),
+          script("route-identity.lua", render "route-identity.lua"),
+          script("route-session-cookies.lua", render "route-session-cookies.lua"),
+          script("route-paths.lua", render "route-paths.lua"),
+          script("route-redirects.lua", render "route-redirects.lua"),
+          script("route-cors.lua", render "route-cors.lua"),
+          script("route-backends.lua", render "route-backends.lua"),
+          script("route-sessions.lua", render "route-sessions.lua"),
+          script("route-mirror.lua", render "route-mirror.lua"),
+          script("route-error-filter.lua", render "route-error-filter.lua"),
+          script("route-errors.lua", render "route-errors.lua"),
+          script("route-client-cas.lua", render "route-client-cas.lua"),
+          script("route-access.lua", render "route-access.lua"),
+          script("route-limits.lua", render "route-limits.lua"),
+          script("route-verdicts.lua", render "route-verdicts.lua"),
+          script("route-passwords.lua", render "route-passwords.lua"),
+          script("route-json.lua", render "route-json.lua"),
+          script("route-claims.lua", render "route-claims.lua"),
+          script("route-tokens.lua", render "route-tokens.lua"),
+          script("route-request-body.lua", render "route-request-body.lua"),
+          script("route-auth-services.lua", render "route-auth-services.lua"),
+          script("route-external-auth.lua", render "route-external-auth.lua"),
+          script("route-grpc.lua", render "route-grpc.lua"),
+          script("route-grpc-auth.lua", render "route-grpc-auth.lua"),
+        }
+        show LoadLua("haptic-loader.lua", render "haptic-loader.lua", names...)
       -%%}
 
   # After the scripts of all libraries and users.
