@@ -19,6 +19,10 @@ export function isSettingsMap(path: string): boolean {
 export const settingLookup = (variable: string, path: string): string =>
   `http-request set-var(${variable}) be_name,map_str(${path})`;
 
+/** The paths of the settings maps that a rule reads by itself. */
+export const settingsMapsIn = (line: string): string[] =>
+  Array.from(line.matchAll(/\bmap\w*\(([^,)]+)/g), ([, path]) => path!).filter(isSettingsMap);
+
 /** The arguments of `settingLookup`, or undefined for any other line. */
 export function parseSettingLookup(line: string): { readonly variable: string; readonly path: string } | undefined {
   const [, variable, path] = /^http-request set-var\((\S+)\) be_name,map_str\((\S+)\)$/.exec(line) ?? [];

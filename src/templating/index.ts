@@ -18,7 +18,7 @@ export { UnitFile } from "./cache/unit-file.ts";
 export { isWatchdogTimeout, watched } from "./runtime/watchdog.ts";
 export { runSync } from "./driver.ts";
 export { callFunction, hostObject, HostObject, type HostMethod } from "./runtime/host.ts";
-export { Provenance, type ExplainedLine, type LineOrigin, type ObjectName } from "./provenance.ts";
+export { Provenance, withoutMarks, type ExplainedLine, type LineOrigin, type ObjectName } from "./provenance.ts";
 export { Profile, type ProfileRow } from "./profile.ts";
 export { Interruption } from "./runtime/runtime.ts";
 export { LimitFault, TemplateFault } from "./runtime/faults.ts";

@@ -37,6 +37,8 @@ export interface ExplainedLine {
 const EDGE = "\u0002";
 const MARK = new RegExp(`${EDGE}(\\d+)${EDGE}`, "g");
 
+export const withoutMarks = (text: string): string => text.replace(MARK, "");
+
 interface MarkedLine {
   readonly text: string;
   /** The mark in effect at the line's first character that is not blank. */
@@ -58,7 +60,7 @@ function readMarks(marked: string): MarkedLine[] {
       current = Number(number);
       if (blank) [id, isMarked] = [current, true];
     }
-    return { text: line.replace(MARK, ""), id, isMarked };
+    return { text: withoutMarks(line), id, isMarked };
   });
 }
 

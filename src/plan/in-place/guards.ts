@@ -6,7 +6,7 @@
 import { valuesOf } from "../files/maps.ts";
 import { pemBlocks } from "../files/pem.ts";
 import { isServerLine } from "../plan.ts";
-import { parseSettingLookup } from "../settings.ts";
+import { parseSettingLookup, settingsMapsIn } from "../settings.ts";
 import { isMarkedNoGuard } from "../structure.ts";
 import type { BackendRecord, PlanFile, RenderPlan, ServerRecord } from "../types.ts";
 import type { WorkerView } from "./worker-view.ts";
@@ -63,7 +63,9 @@ class Side {
     const settings = lines
       .flatMap((line) => parseSettingLookup(line) ?? [])
       .filter(({ variable }) => rules.some((rule) => rule.includes(`(${variable})`)))
-      .map(({ path }) => [path, this.#settingOf(path, record.name)])
+      .map(({ path }) => path)
+      .concat(rules.flatMap(settingsMapsIn))
+      .map((path) => [path, this.#settingOf(path, record.name)])
       .flatMap(([path, value]) => (value === undefined ? [] : `${path} ${value}`));
     this.#rules.set(record, [...rules, ...settings]);
     return this.rules(record);

@@ -46,7 +46,7 @@ import { FileSet } from "./file-set.ts";
 import { Mounts } from "./mounts.ts";
 import { Profiles } from "./profiles.ts";
 import { ProvenanceIndex } from "./provenance.ts";
-import { type FragmentSlot, type MountSlot, type Slot, resolveText } from "./segments.ts";
+import { type FragmentSlot, type MountSlot, type ProfileGroupSlot, type Slot, resolveText } from "./segments.ts";
 import { SettingsMaps } from "./settings-maps.ts";
 import type { MountTree } from "./snippet-output.ts";
 import { ConfigStructure, type StructureChanges } from "./structure.ts";
@@ -106,7 +106,7 @@ export class Assembly {
 
     await this.#declareAll(changes, slices);
     const conflicting = await this.#settleBackends(stale, slices);
-    if (stale.has(this.#main.id.order)) this.#inheritBase();
+    if (stale.has(this.#main.id.order)) this.#readProfileGroup();
     this.#settleProfiles();
     await this.#updateInstanceTexts(stale.values(), structure, slices);
     await this.#mounts.updateFragments(cells, slices);
@@ -257,10 +257,11 @@ export class Assembly {
     return conflicting;
   }
 
-  #inheritBase(): void {
-    const { segments } = outputOf(this.#graph.node(this.#main.id));
+  #readProfileGroup(): void {
+    const { segments, declared } = outputOf(this.#graph.node(this.#main.id));
     const group = segments.findIndex((segment) => typeof segment === "object" && segment.kind === "profiles");
     this.profiles.inherit(findInheritance(resolveText(segments.slice(0, group + 1), this.slotText)));
+    this.profiles.setLayout((segments[group] as ProfileGroupSlot | undefined)?.layout ?? {}, declared.purposes);
   }
 
   #settleProfiles(): void {

@@ -50,7 +50,7 @@ export function splitParts(segments: readonly Segment[], textOf: (slot: Slot) =>
     if (typeof segment === "string") {
       // The profile group's text ends with a newline, so a newline directly after it would leave an empty line.
       run.push(afterGroup && segment.startsWith("\n") ? segment.slice(1) : segment);
-    } else if (segment.kind === "backend" || segment.kind === "section") {
+    } else if (segment.kind === "backend" || segment.kind === "section" || segment.kind === "profile-target") {
       run.push(segment);
     } else {
       flush();

@@ -1,9 +1,11 @@
 /** Tracks the declared profiles (shared `defaults` sections), and the undeclared ones that backends refer to. */
+import { isDeepStrictEqual } from "node:util";
 import { ChunkedTree, cutBlocks, profileDigest } from "../../plan/index.ts";
 import type { Block, PlanProfile } from "../../plan/types.ts";
 import { OrderedTree } from "../../stores/index.ts";
 import type { Declared } from "../registry/plan-registry.ts";
 import { inheritBase } from "../registry/base-profile.ts";
+import { type GroupLayout, printGroup } from "./profile-text.ts";
 
 interface Entry {
   readonly profile: PlanProfile;
@@ -25,6 +27,8 @@ export class Profiles {
   #grouped = 0;
   #stale = false;
   #inheritance = "";
+  #layout: GroupLayout = {};
+  #purposes: Declared["purposes"] = new Map();
 
   constructor(from?: Profiles) {
     this.undeclared = new Set(from?.undeclared);
@@ -35,11 +39,21 @@ export class Profiles {
     this.#blocks = from.groupBlocks();
     this.#grouped = from.grouped;
     this.#inheritance = from.#inheritance;
+    this.#layout = from.#layout;
+    this.#purposes = from.#purposes;
+  }
+
+  setLayout(layout: GroupLayout, purposes: Declared["purposes"]): void {
+    if (isDeepStrictEqual([layout, ...purposes], [this.#layout, ...this.#purposes])) return;
+    this.#layout = layout;
+    this.#purposes = purposes;
+    this.#stale = true;
   }
 
   inherit(inheritance: string): void {
     if (inheritance === this.#inheritance) return;
     this.#inheritance = inheritance;
+    this.#stale = true;
     for (const { profile } of this.#entries.values()) this.#touched.add(profile.name);
   }
 
@@ -92,7 +106,7 @@ export class Profiles {
     return this.#grouped;
   }
 
-  /** The text of `planRegistry.ProfileGroup()`: all profiles that are not printed elsewhere, sorted by name. */
+  /** The text of `planRegistry.ProfileGroup()`: all profiles that are not printed elsewhere. */
   groupBlocks(): readonly Block[] {
     this.#refresh();
     return this.#blocks;
@@ -100,14 +114,9 @@ export class Profiles {
 
   #refresh(): void {
     if (!this.#stale) return;
-    let text = "";
-    this.#grouped = 0;
-    for (const [name, profile] of this.tree.entries()) {
-      if ((this.#entries.get(name)?.placed ?? 0) > 0) continue;
-      this.#grouped++;
-      text += profile.text;
-    }
-    this.#blocks = cutBlocks(text);
+    const grouped = [...this.tree.values()].filter(({ name }) => (this.#entries.get(name)?.placed ?? 0) <= 0);
+    this.#grouped = grouped.length;
+    this.#blocks = cutBlocks(printGroup(grouped, this.#purposes, this.#layout, this.#inheritance));
     this.#stale = false;
   }
 }

@@ -5,10 +5,17 @@
  */
 import { TemplateFault } from "../../templating/index.ts";
 import type { BackendDeclaration } from "../registry/backend-declaration.ts";
+import type { GroupLayout } from "./profile-text.ts";
 
 /** The slot where all shared `defaults` sections (profiles) are printed. */
 export interface ProfileGroupSlot {
   readonly kind: "profiles";
+  readonly layout: GroupLayout;
+}
+
+/** The place to which the profiles move if they can. It is removed when the run ends. */
+interface ProfileTargetSlot {
+  readonly kind: "profile-target";
 }
 
 /** The slot for a declared backend. It stays empty if another declaration of that name wins. */
@@ -40,7 +47,7 @@ export interface FragmentSlot {
   readonly separator: string;
 }
 
-export type Slot = FragmentSlot | ProfileGroupSlot | BackendSlot | SectionSlot | MountSlot;
+export type Slot = FragmentSlot | ProfileGroupSlot | ProfileTargetSlot | BackendSlot | SectionSlot | MountSlot;
 export type Segment = string | Slot;
 
 const MARK = "\u0001";

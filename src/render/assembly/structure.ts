@@ -111,6 +111,12 @@ function readMain(segments: readonly Segment[]): { own: Map<string, Digest>; mou
     if (typeof segment === "object" && segment.kind === "mount") {
       flush();
       mounts.push({ snippet: segment.snippet, header });
+    } else if (typeof segment === "object" && segment.kind === "profiles") {
+      // The text around the profiles has keys of its own, because a move of the group needs no reload.
+      const { before = "", after = "" } = segment.layout;
+      for (const [index, piece] of structurePieces(`${before}\n${after}`, PREAMBLE).pieces.entries())
+        own.set(structureKey(piece.header, `profile group ${index}`), structureValue(piece));
+      run.push(segment);
     } else {
       run.push(segment);
     }

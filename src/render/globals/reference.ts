@@ -226,7 +226,7 @@ const OUTPUTS: readonly Provided[] = [
   {
     name: "planRegistry.Profile",
     where: "both",
-    doc: "Declares a shared defaults section and returns its name. Keys: mode, balance, hashType, defaultServer (a string or a list of {name, args}), and profile or body (a string or a list of lines). With backend and settings, per-backend values go into maps where possible, so they change without a reload. The section inherits from haptic-base if that precedes ProfileGroup. Directives that crash HAProxy in a defaults section are rejected.",
+    doc: "Declares a shared defaults section and returns its name. Keys: mode, balance, hashType, defaultServer (a string or a list of {name, args}), and profile or body (a string or a list of lines). With backend and settings, per-backend values go into maps where possible, so they change without a reload; inlineTimeouts writes one rule for each timeout instead of two. Outside incremental snippets, purpose adds a comment to the header and keeps the name. The section inherits from haptic-base if that precedes ProfileGroup. Directives that crash HAProxy in a defaults section are rejected.",
     examples: [
       [
         '{% profile := planRegistry.Profile(map[string]any{"mode": "http", "balance": "leastconn"}) %}{{ planRegistry.ProfileGroup() }}backend web from {{ profile }}',
@@ -242,11 +242,23 @@ const OUTPUTS: readonly Provided[] = [
   {
     name: "planRegistry.ProfileGroup",
     where: "root",
-    doc: "Marks where the profiles are inserted. Print it exactly once.",
+    doc: "Marks where the profiles are inserted. Print it exactly once. An optional map sets their layout: before and after (text around them), purpose (the comment for profiles without one), and common (a list of mode, balance, retry-on and http-reuse lines to print once, in a section that they inherit from).",
     examples: [
       [
         'global\n{{ planRegistry.ProfileGroup() }}{% planRegistry.Profile(map[string]any{"mode": "tcp"}) %}frontend f',
         "global\ndefaults haptic-be-894c025885794f82\n    mode tcp\nfrontend f\n",
+      ],
+    ],
+    inConfiguration: true,
+  },
+  {
+    name: "planRegistry.MoveProfileGroup",
+    where: "root",
+    doc: "Moves the profile group down to this place. The group stays if the text in between uses a profile, or has a defaults section, a declared backend or the output of an incremental snippet. Sections without from inherit the last defaults section, so put equal ones above the group and in its after text.",
+    examples: [
+      [
+        'global\n{{ planRegistry.ProfileGroup() }}{% planRegistry.Profile(map[string]any{"mode": "tcp"}) %}frontend f\n{{ planRegistry.MoveProfileGroup() }}',
+        "global\nfrontend f\ndefaults haptic-be-894c025885794f82\n    mode tcp\n",
       ],
     ],
     inConfiguration: true,

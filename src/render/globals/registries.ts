@@ -40,7 +40,8 @@ export function planRegistries({ paths }: Program, current: () => Run): Record<"
       Section: (kind: string, name: string, text: string) =>
         sections(current(), "planRegistry.Section", text).section(kind, name, text),
       Fragment: (_name: string, text: string) => text,
-      ProfileGroup: () => sections(current(), "planRegistry.ProfileGroup").profileGroup(),
+      ProfileGroup: (layout?: unknown) => sections(current(), "planRegistry.ProfileGroup").profileGroup(layout),
+      MoveProfileGroup: () => sections(current(), "planRegistry.MoveProfileGroup").moveProfileGroup(),
       MapMeta: (path: string, ordered: boolean) => plan().mapMeta(path, ordered),
       MapFields: (name: string, fields: unknown) => plan().mapFields(paths.resolveNameOrPath(name, "map"), fields),
       CrtListMeta: (path: string, defaultFirst: boolean) => plan().crtListMeta(path, defaultFirst),

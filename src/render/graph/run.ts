@@ -5,6 +5,7 @@
  */
 import { type AliasView, isClosedForm, type KubeObject, objectId } from "../../stores/index.ts";
 import { type Suspension, TemplateFault } from "../../templating/index.ts";
+import { positionProfiles } from "../assembly/profile-position.ts";
 import { type Segment, Tokens } from "../assembly/segments.ts";
 import type { Component } from "../compile/components.ts";
 import type { Program } from "../compile/program.ts";
@@ -155,7 +156,7 @@ export class Run {
    */
   finish(segments: readonly Segment[]): RunResult {
     if (this.job.id.kind === "function") return { ...this.recorder.result(NONE), returned: { value: this.returned } };
-    const result = this.recorder.result(segments, this.sequence?.finish());
+    const result = this.recorder.result(this.isMain ? positionProfiles(segments) : segments, this.sequence?.finish());
     for (const { path } of result.files) {
       const root = this.scope.program.roots.find((each) => each.path === path);
       if (root !== undefined)

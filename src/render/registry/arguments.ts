@@ -6,6 +6,8 @@ import { isRecord } from "../../common/json.ts";
 import { compileFieldPattern } from "../../plan/index.ts";
 import type { BackendRecord, FieldPattern, MapFields, ServerRecord } from "../../plan/types.ts";
 import { TemplateFault } from "../../templating/index.ts";
+import { type GroupLayout, INHERITED_KEYWORDS, keywordOf } from "../assembly/profile-text.ts";
+import type { Tokens } from "../assembly/segments.ts";
 
 type Plain = Readonly<Record<string, unknown>>;
 
@@ -35,6 +37,8 @@ const PROFILE_KEYS = new Set([
   "body",
   "backend",
   "settings",
+  "inlineTimeouts",
+  "purpose",
 ]);
 
 export interface ProfileRecord {
@@ -43,6 +47,8 @@ export interface ProfileRecord {
   readonly hashType?: string;
   readonly defaultServer?: string;
   readonly body: string;
+  readonly inlineTimeouts: boolean;
+  readonly purpose?: string;
   /** The name of the backend that `settings` apply to. */
   readonly backend?: string;
   /** The per-backend settings, such as timeouts. `settleSettings` validates them later. */
@@ -116,7 +122,39 @@ export function profileRecord(value: unknown): ProfileRecord {
     .replace(/\n+$/, "");
   const mode = text(record, "mode", "a profile") ?? "http";
   const settings = record["settings"];
-  return { mode, body, settings, ...texts(record, ["balance", "hashType", "defaultServer", "backend"], "a profile") };
+  return {
+    mode,
+    body,
+    settings,
+    inlineTimeouts: record["inlineTimeouts"] === true,
+    ...purposeOf(record, "a profile"),
+    ...texts(record, ["balance", "hashType", "defaultServer", "backend"], "a profile"),
+  };
+}
+
+/** A purpose becomes a comment, so it must stay on one line. */
+function purposeOf(record: Plain, where: string): { purpose?: string } {
+  const purpose = text(record, "purpose", where);
+  return purpose === undefined ? {} : { purpose: purpose.replaceAll(/[\s\p{Cc}]+/gu, " ") };
+}
+
+const LAYOUT_KEYS = new Set(["before", "after", "common", "purpose"]);
+
+export function groupLayout(value: unknown, tokens: Tokens): GroupLayout {
+  const where = "planRegistry.ProfileGroup";
+  const record = plainObject(value, where);
+  rejectUnknownKeys(record, LAYOUT_KEYS, where);
+  const common = list(record["common"], `${where}: common`).map((line) => scalar(line, `${where}: common`).trim());
+  const unused = new Set(INHERITED_KEYWORDS);
+  for (const line of common)
+    if (line.includes("\n") || !unused.delete(keywordOf(line)))
+      throw new TemplateFault(
+        `${where}: profiles cannot share ${JSON.stringify(line)}`,
+        `list at most one line for each of ${INHERITED_KEYWORDS.join(", ")}`,
+      );
+  const surroundings = texts(record, ["before", "after"], where);
+  tokens.forbid(Object.values(surroundings).join(), "the text around the profiles");
+  return { common, ...surroundings, ...purposeOf(record, where) };
 }
 
 const MAP_FIELD_KEYS = new Set(["backends", "keys", "files", "guards", "plain"]);

@@ -22,6 +22,8 @@ export interface SettingsContext {
   readonly mode: string;
   /** HAProxy is version 3.4 or later. */
   readonly latest: boolean;
+  /** Each timeout is one rule that reads its map, instead of a lookup and a rule. */
+  readonly inlineTimeouts: boolean;
   /** Returns the path of a setting's map, as haproxy.cfg refers to it. */
   readonly mapPath: (setting: string) => string;
   /** A cache that the caller keeps between calls. */
@@ -31,10 +33,10 @@ export interface SettingsContext {
 /** Caches how to apply each setting, by proxy mode, HAProxy version, setting name and rules. */
 export type KnownSettings = Map<string, Reader>;
 
-/** How to apply a setting. `lines` read it from a map; if there are none, the value is written into the profile. */
+/** How to apply a setting. `lines` read it from a map; without them, the value is written into the profile. */
 interface Reader {
   readonly key: string;
-  readonly lines: readonly string[];
+  readonly lines?: readonly string[];
   readonly value: (value: string, name: string) => string;
 }
 
@@ -83,7 +85,7 @@ export function settleSettings(value: unknown, context: SettingsContext): Settle
   for (const [name, given] of settings) {
     const setting = readSetting(name, given);
     const reader = readerOf(name, setting.rules, context);
-    if (reader.lines.length === 0) {
+    if (reader.lines === undefined) {
       if (setting.value !== "") text.push(`${name} ${reader.value(setting.value, name)}`);
       continue;
     }
@@ -95,8 +97,8 @@ export function settleSettings(value: unknown, context: SettingsContext): Settle
 }
 
 function readerOf(name: string, own: string | undefined, context: SettingsContext): Reader {
-  const { known, mode, latest, mapPath } = context;
-  const identity = `${mode} ${latest} ${name}\n${own ?? ""}`;
+  const { known, mode, latest, inlineTimeouts, mapPath } = context;
+  const identity = `${mode} ${latest} ${inlineTimeouts} ${name}\n${own}`;
   let reader = known.get(identity);
   if (reader !== undefined) return reader;
   if (!/^[a-z][a-z0-9]*([ -][a-z0-9]+)*$/.test(name) || name.length > 64)
@@ -106,12 +108,18 @@ function readerOf(name: string, own: string | undefined, context: SettingsContex
     );
   const rule = own ?? knownRule(name, context);
   const key = name.replaceAll(" ", "-");
-  if (rule === undefined) reader = { key, lines: [], value: textValue };
+  if (rule === undefined) reader = { key, value: textValue };
+  else if (rule === "") reader = { key, lines: [], value: mapValue };
   else {
     const variable = `txn.haptic_${key.replaceAll("-", "_")}`;
     const read = settingLookup(variable, mapPath(key));
     const value = own === undefined ? RULES[name]!.value : mapValue;
-    reader = { key, lines: [read, ...ruleLines(rule, variable)], value };
+    // set-timeout does nothing if the map has no entry.
+    const lines =
+      inlineTimeouts && own === undefined
+        ? [rule.replace("$value", () => `be_name,map_str(${mapPath(key)}),set-var(${variable})`)]
+        : [read, ...ruleLines(rule, variable)];
+    reader = { key, lines, value };
   }
   if (known.size >= MAX_KNOWN) known.clear();
   known.set(identity, reader);
@@ -130,18 +138,22 @@ function byName<V>(entries: readonly (readonly [string, V])[]): readonly (readon
   return [...entries].sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
+const SETTING_KEYS = new Set(["value", "rules", "mapOnly"]);
+
+/** `rules` is "" for a setting whose map the profile's own lines read. */
 function readSetting(name: string, given: unknown): { readonly value: string; readonly rules?: string } {
   if (given === undefined || given === null || typeof given === "string") return { value: (given ?? "").trim() };
   const entries = typeof given === "object" && !Array.isArray(given) ? settingsOf(given) : undefined;
   const record = entries === undefined ? undefined : new Map(entries);
-  const unknown =
-    record === undefined ? undefined : [...record.keys()].find((key) => key !== "value" && key !== "rules");
+  const unknown = record === undefined ? undefined : [...record.keys()].find((key) => !SETTING_KEYS.has(key));
   if (record === undefined || unknown !== undefined)
     throw new TemplateFault(
       `setting ${JSON.stringify(name)} ${unknown === undefined ? "is not a string" : `has the key ${JSON.stringify(unknown)}`}`,
       "use a string, or a map with value and rules",
     );
   const [value, rules] = [record.get("value") ?? "", record.get("rules") ?? ""];
+  if (record.get("mapOnly") === true && typeof value === "string" && rules === "")
+    return { value: value.trim(), rules };
   if (typeof value !== "string" || typeof rules !== "string" || rules.trim() === "" || !rules.includes("$value"))
     throw new TemplateFault(
       `setting ${JSON.stringify(name)}: value and rules must be strings, and rules must contain $value`,

@@ -7,10 +7,11 @@
 import { canonicalJson, planProfile, meaningfulLines, isServerLine, sha256 } from "../../plan/index.ts";
 import type { BackendRecord, MapFields, PlanProfile } from "../../plan/types.ts";
 import { TemplateFault } from "../../templating/index.ts";
+import { PROFILE_PREFIX } from "../assembly/profile-text.ts";
 import type { Tokens } from "../assembly/segments.ts";
 import { BackendDeclaration } from "./backend-declaration.ts";
 import { rejectUnsafeDirectives } from "./unsafe-directives.ts";
-import { backendRecord, mapFields, type ProfileRecord, profileRecord } from "./arguments.ts";
+import { backendRecord, groupLayout, mapFields, type ProfileRecord, profileRecord } from "./arguments.ts";
 import { type KnownSettings, type SettledSettings, settleSettings } from "./backend-settings.ts";
 
 /** The `planRegistry` declarations of one run. */
@@ -19,6 +20,8 @@ export interface Declared {
   readonly profiles: ReadonlyMap<string, PlanProfile>;
   /** Profiles that the template prints itself with `planRegistry.Section`, instead of in the profile group. */
   readonly placedProfiles: ReadonlySet<string>;
+  /** The comments for profiles, by name. Only those of haproxy.cfg are printed. */
+  readonly purposes: ReadonlyMap<string, string>;
   readonly mapOrder: ReadonlyMap<string, boolean>;
   readonly mapFields: ReadonlyMap<string, MapFields>;
   /** Whether a crt-list's first entry is its default certificate, by path. */
@@ -34,6 +37,7 @@ export const NOTHING_DECLARED: Declared = {
   backends: [],
   profiles: new Map(),
   placedProfiles: new Set(),
+  purposes: new Map(),
   mapOrder: new Map(),
   mapFields: new Map(),
   crtLists: new Map(),
@@ -111,7 +115,7 @@ function profileOf(record: ProfileRecord, { rules, text }: SettledSettings): Pla
     if (line.trim() !== "") lines.push(`    ${line.trim()}`);
   const body = `${lines.join("\n")}\n`;
   rejectUnsafeDirectives("a profile", body);
-  const name = `haptic-be-${sha256(body).slice(0, 16)}`;
+  const name = PROFILE_PREFIX + sha256(body).slice(0, 16);
   return planProfile(name, `defaults ${name}\n${body}`);
 }
 
@@ -123,6 +127,7 @@ export class PlanRecorder {
   readonly #profiles = new Map<string, PlanProfile>();
   // Allocated on first use, because most runs declare only one backend and one profile.
   #placed: Set<string> | undefined;
+  #purposes: Map<string, string> | undefined;
   #sensitive: Set<string> | undefined;
   #sections: Map<string, { readonly text: string; readonly token: string }> | undefined;
   #mapOrder: Map<string, boolean> | undefined;
@@ -156,6 +161,7 @@ export class PlanRecorder {
       backends: backends.slice(),
       profiles: profile !== undefined && profiles.size === 1 ? this.#context.profiles.alone(profile) : profiles,
       placedProfiles: this.#placed ?? NOTHING_DECLARED.placedProfiles,
+      purposes: this.#purposes ?? NOTHING_DECLARED.purposes,
       mapOrder: this.#mapOrder ?? NOTHING_DECLARED.mapOrder,
       mapFields: this.#mapFields ?? NOTHING_DECLARED.mapFields,
       crtLists: this.#crtLists ?? NOTHING_DECLARED.crtLists,
@@ -187,10 +193,21 @@ export class PlanRecorder {
   profile(value: unknown): string {
     const record = profileRecord(value);
     const { profiles, mapPath, latest } = this.#context;
-    const settled = settleSettings(record.settings, { mode: record.mode, latest, mapPath, known: profiles.settings });
+    const { mode, inlineTimeouts, purpose } = record;
+    const settled = settleSettings(record.settings, {
+      mode,
+      inlineTimeouts,
+      latest,
+      mapPath,
+      known: profiles.settings,
+    });
     if (settled.values.size > 0) this.#settle(record.backend, settled.values);
     const profile = profiles.profile(record, settled);
     this.#profiles.set(profile.name, profile);
+    if (purpose !== undefined) {
+      this.#purposes ??= new Map();
+      if (!this.#purposes.has(profile.name)) this.#purposes.set(profile.name, purpose);
+    }
     return profile.name;
   }
 
@@ -221,9 +238,14 @@ export class PlanRecorder {
   }
 
   /** Returns the placeholder token for all profiles. haproxy.cfg must print it exactly once. */
-  profileGroup(): string {
+  profileGroup(layout?: unknown): string {
     this.#groups++;
-    return this.#tokens.make({ kind: "profiles" });
+    return this.#tokens.make({ kind: "profiles", layout: groupLayout(layout ?? {}, this.#tokens) });
+  }
+
+  /** Returns the placeholder token for the preferred position of the profile group. */
+  moveProfileGroup(): string {
+    return this.#tokens.make({ kind: "profile-target" });
   }
 
   markSensitive(path: string): void {

@@ -60,6 +60,8 @@ test("until a reload adds its backend, a new route does not borrow a running bac
   assert.is(standIn(app(), app(), { profiles: profiles(guard), maps: { [path]: "planned 1\n" } }), CLOSED);
   assert.is(standIn(app(), app(), { profiles: profiles(guard), maps: { [path]: "loaded 1\nplanned 1\n" } }), "loaded");
   assert.is(standIn(app(), app(), { profiles: profiles(timeout), maps: { [path]: "planned 1\n" } }), "loaded");
+  const direct = profiles(`http-request deny if { be_name,map_str(${path}) -m found }`);
+  assert.is(standIn(app(), app(), { profiles: direct, maps: { [path]: "planned 1\n" } }), CLOSED);
   assert.is(standIn(app(), app(), { maps: { "maps/sizes.map": "planned 1\n" } }), CLOSED);
 });
 

@@ -35,6 +35,7 @@ export const EXTERNAL_FIELDS: readonly string[] = [
 
 export const EXTERNAL_LUA_FIELDS: readonly string[] = [
   "__index",
+  "getinfo",
   // HAProxy's Lua API.
   ...words(`
     _beg _reg _str backends channel code del_map ERROR FLT_CFG_FL_HTX get_info msleep register_action register_cli

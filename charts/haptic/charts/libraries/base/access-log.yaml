@@ -20,6 +20,7 @@ templateSnippets:
       {% if extraContext.accessLog.enabled %}
       {% fields := on_own_lines(render_glob "log-fields-*") %}
       {{ render "access-log-target" }}
+          # Snippets: log-fields-*
           log-format "%{+json}o {{ fields | strip() | replace("\n", " ") }}" # haptic:no-guard
       {% end %}
       {{ render "telemetry-log" }}

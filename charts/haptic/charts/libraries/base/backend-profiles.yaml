@@ -14,6 +14,14 @@ templatingSettings:
         - all-retryable-errors
 
 templateSnippets:
+  profiles-heading:
+    template: |
+      # ==== PART 3: Profiles ====
+      # HAProxy 3.4 adds a backend without a reload only from a loaded defaults section, so common ones are preloaded.
+      # They cannot inherit rules, so each repeats them: they apply the backend's timeouts from maps, limit its share of
+      # the connections, and note failures for the agent. "Tuned" ones read all timeouts and request buffering.
+      # Snippets: backend-profile-* and tcp-backend-profile-*, in each profile of that mode
+
   util-backend-profiles:
     template: |
       {%%
@@ -75,18 +83,22 @@ templateSnippets:
             const allow = "http-request set-var(txn.repeatable) bool(1) if { method %s } # haptic:no-guard\n"
             common = sprintf(allow, join(methods, " ")) + common
           }
+          purpose := options | dig_string("", "purpose")
           if mode == "http" and isTuned(options) {
+            if purpose != "" {
+              purpose += ", tuned"
+            }
             for name in runtimeTimeouts {
               settings[name] = ""
             }
             // The wait follows the common rules, so that a request that they reject does not hold a connection.
-            const remember = "http-request set-var(txn.buffered) $value # haptic:no-guard"
-            buffering := map[string]any{"value": "", "rules": remember}
+            buffering := map[string]any{"value": "", "mapOnly": true}
             if options.buffersRequests {
               buffering["value"] = "on"
             }
             settings["request buffering"] = buffering
-            condition := "{ var(txn.buffered) -m found } { req.hdr_val(content-length) gt 0 }"
+            buffered := pathResolver.GetPath("haptic-setting-request-buffering.map", "map")
+            condition := "{ be_name,map_str(" + buffered + ") -m found } { req.hdr_val(content-length) gt 0 }"
             common += sprintf("\nhttp-request wait-for-body time %s if %s", extraContext.timeouts.client, condition)
           }
           return planRegistry.Profile(map[string]any{
@@ -95,6 +107,8 @@ templateSnippets:
             "hashType": options.hashType,
             "body": common + "\n" + join(lines, "\n"),
             "backend": backend,
+            "purpose": purpose,
+            "inlineTimeouts": true,
             "settings": merge(settings, options.settings | fallback(map[string]any{})),
           })
         }
@@ -119,24 +133,26 @@ templateSnippets:
       {%- import "util-backend" for Profile -%}
       {%- import "util-route-sessions" for WithSessions -%}
       {%%
-        Profile("", map[string]any{"mode": "http"})
-        Profile("", map[string]any{"mode": "tcp"})
+        Profile("", map[string]any{"mode": "http", "purpose": "HTTP/1.1, the default"})
+        Profile("", map[string]any{"mode": "tcp", "purpose": "TCP and TLS passthrough"})
         if not capabilities.supports_dynamic_backends {
           return
         }
         for balance in []string{"roundrobin", "leastconn", "random"} {
-          Profile("", map[string]any{"balance": balance, "settings": map[string]any{"timeout tunnel": ""}})
+          settings := map[string]any{"timeout tunnel": ""}
+          Profile("", map[string]any{"balance": balance, "settings": settings, "purpose": "Balancing by " + balance})
         }
         for balance in []string{"hash var(txn.hash_key)", "source"} {
-          Profile("", map[string]any{"balance": balance, "hashType": "consistent"})
+          Profile("", map[string]any{"balance": balance, "hashType": "consistent", "purpose": "Consistent hashing"})
         }
-        Profile("", WithSessions(map[string]any{}))
+        Profile("", WithSessions(map[string]any{"purpose": "Session persistence"}))
         preloaded := extraContext.preloadedRetries
-        Profile("", map[string]any{"retry": map[string]any{"attempts": 0}})
+        Profile("", map[string]any{"retry": map[string]any{"attempts": 0}, "purpose": "No retries"})
         for attempts in append([]any{nil}, toSlice(preloaded.attempts)...) {
           for conditions in append([]string{""}, toStringSlice(preloaded.conditions)...) {
             retry := map[string]any{"attempts": attempts, "conditions": regexp(`\S+`).FindAll(conditions, -1)}
-            Profile("", map[string]any{"retry": retry})
+            purpose := trimSuffix(sprintf("Retries (%v) on %s", attempts | fallback("default"), conditions), " on ")
+            Profile("", map[string]any{"retry": retry, "purpose": purpose})
           }
         }
       %%}

@@ -10,7 +10,9 @@ templateSnippets:
 
   frontend-filters-999-degraded:
     template: |
-      {{ render_glob "degraded-rules-*" }}
+      {% if rules := render_glob "degraded-rules-*"; rules %}
+      {{ rules }}
+      {% end %}
 
   degraded-rules-100-rate-limit:
     template: |

@@ -39,8 +39,9 @@ templateSnippets:
   frontend-forwarded-headers:
     template: |
       {% modes := render_glob "forwarded-for-mode-*" %}
-      {% const noGuard = " # haptic:no-guard" %}
+      {% const noGuard = " # haptic:no-guard" -%}
       {% proxied := len(extraContext.trustedProxies) > 0 %}
+          # Snippets: forwarded-for-mode-*
       {% if proxied or strip(modes) != "" %}
           {% if proxied %}
           http-request set-var(txn.xff_mode) str(append) if via_proxy

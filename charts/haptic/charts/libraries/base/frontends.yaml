@@ -12,6 +12,7 @@ templateSnippets:
           maxconn {{ StatusLimit }}
           {{ Bind(toint(extraContext.ports.status)) }}
           option idle-close-on-response
+          # Snippets: status-extra-*
       {{- on_own_lines(render_glob "status-extra-*") }}
           # A draining pod still serves, but should get no new clients.
           acl draining var(proc.haptic.draining) -m bool
@@ -30,12 +31,15 @@ templateSnippets:
 
       frontend http from haptic-frontend
           {{ Bind(toint(extraContext.ports.http)) }}
+          # Snippets: http-bind-extra-*
       {{- on_own_lines(render_glob "http-bind-extra-*") }}
       {{ render "frontend-connection" }}
           http-request set-var(txn.listener_port) int({{ extraContext.publicPorts.http }})
       {{ render "frontend-request" }}
+          # Snippets: frontend-before-routing-*
       {{- on_own_lines(render_glob "frontend-before-routing-*") }}
       {{ render "frontend-routing" }}
+          # Snippets: frontend-after-routing-*
       {{- on_own_lines(render_glob "frontend-after-routing-*") }}
       {{ render "frontend-dispatch" }}
 
@@ -53,6 +57,7 @@ templateSnippets:
           {% end %}
           tcp-request connection expect-proxy layer4 if {{ condition }}
       {% end %}
+          # Snippets: client-connection-*
       {{ render_glob "client-connection-*" }}
           # A dual-stack socket reports IPv4 clients as ::ffff:a.b.c.d.
           tcp-request session set-src src,field(4,:) if { src -m beg ::ffff: }
@@ -69,8 +74,10 @@ templateSnippets:
           http-request set-var(txn.grpc) int(1) if { req.fhdr(content-type) -m beg application/grpc }
           http-request set-var(txn.expects_continue) int(1) if { req.fhdr(expect) -m found } { fc_http_major 1 }
       {{ render "frontend-reserved-headers" }}
+          # Snippets: frontend-routing-listener-port-*
       {{- on_own_lines(render_glob "frontend-routing-listener-port-*") }}
       {{ render "frontend-client-address" }}
+          # Snippets: frontend-extra-*, for rules before routing
       {{ render_glob "frontend-extra-*" }}
       {{ render "frontend-normalize-path" }}
 
@@ -86,11 +93,14 @@ templateSnippets:
           http-request set-var(txn.resource_{{ name }}) var(txn.route_id),field({{ fields }})
           {% end %}
       {% end %}
+          # ---- 2. Run the steps ----
+          # Snippets: frontend-routing-owner-*
       {{- on_own_lines(render_glob "frontend-routing-owner-*") }}
       {{ render "frontend-forwarded-headers" }}
-          # Filters
+          # Snippets: frontend-filters-*, for your rules. Guards are number 200, and filters 400.
       {{- on_own_lines(render_glob "frontend-filters-*") }}
-          # Backend selection
+          # ---- 3. Choose the backend ----
+          # Snippets: frontend-switching-*, for use_backend rules
       {{- on_own_lines(render_glob "frontend-switching-*") }}
           use_backend %[var(txn.backend_name)]
           default_backend default_backend

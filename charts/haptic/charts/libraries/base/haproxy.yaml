@@ -8,10 +8,28 @@ haproxyConfig:
       _ = render_glob "status-patches-*"
     -%%}
     # Rendered by HAPTIC. Manual changes are overwritten.
+    #
+    # Contents
+    #   PART 1  Global settings, defaults and shared tables
+    #   PART 2  Frontends: status, those for clients (http, https, gateway-*), then internal ones
+    #   PART 3  Profiles: the defaults sections of the backends
+    #   PART 4  Backends
+    #
+    # Routes are not in this file. Each is an entry in maps/ with a backend and steps, such as an allow list or a
+    # rewrite. A client frontend has four stages: 1. Find the route, 2. Run the steps, 3. Choose the backend,
+    # 4. Return the response. "haptic explain URL" traces a request through them.
+    #
+    # To add your own lines, add an entry to templateSnippets whose name matches a "Snippets:" comment. Snippets appear
+    # there in name order, among the bundled ones. Most rules belong in one like frontend-filters-300-NAME.
+    # Comments that start with "haptic:" tell the controller which changes can wait for a reload.
+
+    # ==== PART 1: Global settings ====
     global
+        # Snippets: global-settings-*
     {{- on_own_lines(render_glob "global-settings-*") }}
     defaults haptic-base
         mode http
+        # Snippets: defaults-settings-*
     {{- on_own_lines(render_glob "defaults-settings-*") }}
     defaults haptic-tcp from haptic-base
         mode tcp
@@ -25,14 +43,24 @@ haproxyConfig:
     {{ render "frontend-error-files" }}
     {{ render "access-log-http" }}
 
-    {{ planRegistry.ProfileGroup() }}
     # Sections without "from" inherit the last defaults section.
     defaults haptic-implicit from haptic-base
-
+    {# The profiles stay here if a user's global-top-* or frontends-* snippet depends on that. #}
+    {{ planRegistry.ProfileGroup(map[string]any{
+      "before": render "profiles-heading",
+      "common": []string{"mode http", "balance roundrobin", "retry-on conn-failure empty-response", "http-reuse safe"},
+      "purpose": "Not preloaded: for the backends that name it",
+      "after": "defaults haptic-implicit-after-profiles from haptic-base",
+    }) }}
+    # Snippets: global-top-*
     {{ render_glob "global-top-*" }}
-
+    # ==== PART 2: Frontends ====
+    # Snippets: frontends-*
     {{ render_glob "frontends-*" }}
+    {{ planRegistry.MoveProfileGroup() }}
 
+    # ==== PART 4: Backends ====
+    # Snippets: backends-*; default-backend-* replaces default_backend, and backend-directives-* adds to an Ingress's.
     {{ render_glob "backends-*" }}
 
 templateSnippets:

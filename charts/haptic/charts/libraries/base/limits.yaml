@@ -102,6 +102,7 @@ templateSnippets:
         isBusy := sprintf("{ act_conn gt %d } { src -m found }", toint(extraContext.maxconn))
       %%}
           {# A single full frontend stops accepting instead, and its clients wait. #}
+          # All client frontends share one connection limit. Snippets: client-frontends-*
           tcp-request connection track-sc4 int(0) table client_connections if {{ isCounted }} # haptic:no-guard
           {{ setSum }} int(0),table_conn_cur(client_connections) if {{ isBusy }} # haptic:no-guard
           {% for count in counts %}

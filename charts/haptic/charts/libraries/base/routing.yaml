@@ -95,8 +95,10 @@ templateSnippets:
           http-request set-var(txn.host_match) {{ sample }} unless host_matched
       {%- end -%}
       {% wildcard := "var(txn.host),regsub(^[^.]+,),map_str(" + MapPath("host") + ")" %}
+          # ---- 1. Find the route ----
           acl routed var(txn.path_match) -m found
           acl host_matched var(txn.host_match) -m len gt 0
+          # Snippets: frontend-routing-host-match-*
       {{- on_own_lines(render_glob "frontend-routing-host-match-*") }}
       {{ MatchHost("var(txn.host),map_str(" + MapPath("host") + ")") }}
       {{ MatchHost(wildcard) }}
@@ -106,12 +108,15 @@ templateSnippets:
           {% if HasSnippets("map-hostaliasregex-*") %}
       {{ MatchHost("var(txn.host),map_reg(" + MapPath("host-alias-regex") + ")") }}
           {% end %}
+          # The first lookup that matches stores the route in txn.path_match, as BACKEND:backend:id:flags:steps. They
+          # try exact, regex and prefix paths: of the host, of its wildcard, then of rules without a host.
           acl finds_route var(txn.path_match) -m found
       {{ MatchPath("var(txn.host_match)") }}
       {{ MatchPath(wildcard) }}
       {{ MatchPath("str()") }}
           acl needs_matcher var(txn.path_match) -m str {{ needsLua }}
-      {{ render "route-native-match" -}}
+      {{ render "route-native-match" }}
           http-request lua.route_match if needs_matcher
+          # Snippets: frontend-matchers-advanced-*, which may set txn.path_match
       {{- on_own_lines(render_glob "frontend-matchers-advanced-*") }}
       {{ render "frontend-weighted-backends" }}

@@ -111,5 +111,5 @@ templateSnippets:
     template: |
       {%- import "util-backend" for Profile -%}
       {%- if capabilities.supports_dynamic_backends -%}
-      {%- Profile("", map[string]any{"profile": []string{"http-reuse always"}}) -%}
+      {%- Profile("", map[string]any{"profile": []string{"http-reuse always"}, "purpose": "Auth services"}) -%}
       {%- end -%}

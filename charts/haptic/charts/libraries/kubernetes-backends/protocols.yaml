@@ -62,19 +62,23 @@ templateSnippets:
       {%- import "util-backend" for Profile -%}
       {%- import "util-backend-protocols" for HTTP2Rules -%}
       {%%
+        names := map[bool]string{false: "HTTP/2", true: "HTTP/2 with TLS"}
         for tls in []bool{false, true} {
-          Profile("", map[string]any{"mode": "http", "profile": HTTP2Rules(tls)})
+          Profile("", map[string]any{"mode": "http", "profile": HTTP2Rules(tls), "purpose": names[tls]})
         }
         if not capabilities.supports_dynamic_backends {
           return
         }
-        // For gRPC auth services.
         for tls in []bool{false, true} {
-          Profile("", map[string]any{"profile": append([]string{"http-reuse always"}, HTTP2Rules(tls)...)})
+          lines := append([]string{"http-reuse always"}, HTTP2Rules(tls)...)
+          Profile("", map[string]any{"profile": lines, "purpose": "gRPC auth services, " + names[tls]})
         }
-        Profile("", map[string]any{"profile": HTTP2Rules(true), "settings": map[string]any{"timeout tunnel": ""}})
+        settings := map[string]any{"timeout tunnel": ""}
+        Profile("", map[string]any{"profile": HTTP2Rules(true), "settings": settings, "purpose": names[true]})
         for attempts in append([]any{nil, 0}, toSlice(extraContext.preloadedRetries.attempts)...) {
-          Profile("", map[string]any{"profile": HTTP2Rules(false), "retry": map[string]any{"attempts": attempts}})
+          retry := map[string]any{"attempts": attempts}
+          purpose := sprintf("HTTP/2, retries (%v)", attempts | fallback("default"))
+          Profile("", map[string]any{"profile": HTTP2Rules(false), "retry": retry, "purpose": purpose})
         }
       %%}
 

@@ -62,7 +62,7 @@ templateSnippets:
     template: |
       {% import "util-gateway-frontends" for LookUpHost, MatchRoute %}
       {% const only = " on_shared_gateway" -%}
-      {% const socket = "http-request set-var-fmt(txn.gateway_socket)" -%}
+      {% const socket = "http-request set-var-fmt(txn.gateway_socket)" %}
           http-request unset-var(txn.path_match) if{{ only }}
           http-request unset-var(txn.host_match) if{{ only }}
           {{ socket }} {{ extraContext.ports.http }}-%[var(txn.host_server)] if{{ only }} !on_https_port

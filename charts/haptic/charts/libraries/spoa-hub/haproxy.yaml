@@ -113,6 +113,7 @@ templateSnippets:
           http-request del-header x-haptic-truncated if waf_truncated
           http-request set-var(txn.waf) str(error) if { var(txn.spoa.error) -m int gt 0 }
           http-request set-var(txn.waf) str(deny) if waf_selected {{ strip(hub.denyIf) }}
+          # Snippets: frontend-spoe-filters-*
       {{- on_own_lines(render_glob "frontend-spoe-filters-*") }}
           http-request deny deny_status 403 if { var(txn.waf) -m str deny } !waf_detect {{ Reason("waf_denied") }}
           {% failsClosed := "{ var(txn.waf) -m str error } !waf_detect !waf_fail_open" %}

@@ -74,6 +74,7 @@ templateSnippets:
       frontend https from haptic-frontend
           {{ bind }} {{ ssl }} alpn h2,http/1.1{% if ssl not contains "verify" %} # haptic:no-guard{% end %}
       {{ render "ssl-proxy-port" inherit_context }}
+          # Snippets: https-bind-extra-*
       {{- on_own_lines(render_glob "https-bind-extra-*") }}
       {% if extraContext.http3.enabled %}
       {{ QuicBind(port, "quic", ssl + " alpn h3") }}
@@ -82,8 +83,10 @@ templateSnippets:
       {{ render "frontend-connection" }}
           http-request set-var(txn.listener_port) int({{ extraContext.publicPorts.https }})
       {{ render "frontend-request" }}
+          # Snippets: frontend-before-routing-*
       {{- on_own_lines(render_glob "frontend-before-routing-*") }}
       {{ render "frontend-routing" }}
+          # Snippets: frontend-after-routing-*
       {{- on_own_lines(render_glob "frontend-after-routing-*") }}
       {% if acceptsUntrusted %}
           # The handshake accepts an untrusted certificate, so that a route can answer it with its error page.
@@ -114,17 +117,21 @@ templateSnippets:
 
       frontend ssl-tcp from haptic-tcp
           {{ bind }}
+          # Snippets: ssl-tcp-bind-extra-*
       {{- on_own_lines(render_glob "ssl-tcp-bind-extra-*") }}
       {{ render "frontend-connection" }}
           tcp-request inspect-delay 5s
           tcp-request content reject unless { req.ssl_hello_type 1 }
+          # ---- 1. Find the route ----
           tcp-request content set-var(txn.host) req.ssl_sni,lower
           tcp-request content set-var(txn.backend_name) var(txn.host),map_str({{ hosts }})
           # A wildcard does not capture a host that has routes of its own.
           acl has_routes var(txn.host),map_str({{ pathResolver.GetPath("host.map", "map") }}) -m found
           {% wildcard := "var(txn.host),regsub(^[^.]+,*),map_str(" + hosts + ")" %}
           tcp-request content set-var(txn.backend_name,ifnotset) {{ wildcard }} unless has_routes
+          # Snippets: ssl-tcp-request-*
       {{- on_own_lines(render_glob "ssl-tcp-request-*") }}
+          # ---- 3. Choose the backend, which has the guards. Other hosts go to frontend https. ----
           use_backend %[var(txn.backend_name)]
           default_backend ssl-loopback
 

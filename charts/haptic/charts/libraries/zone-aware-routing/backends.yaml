@@ -130,9 +130,9 @@ templateSnippets:
       {%%
         if capabilities.supports_dynamic_backends {
           options := WithFailover(map[string]any{"settings": map[string]any{}}, "")
-          Profile("", options)
-          Profile("", WithSessions(options))
-          Profile("", merge(options, map[string]any{"balance": "random"}))
-          Profile("", merge(options, map[string]any{"mode": "tcp"}))
+          Profile("", merge(options, map[string]any{"purpose": "Zone-aware routing"}))
+          Profile("", merge(WithSessions(options), map[string]any{"purpose": "Zone-aware session persistence"}))
+          Profile("", merge(options, map[string]any{"balance": "random", "purpose": "Zone-aware random balancing"}))
+          Profile("", merge(options, map[string]any{"mode": "tcp", "purpose": "Zone-aware TCP"}))
         }
       %%}

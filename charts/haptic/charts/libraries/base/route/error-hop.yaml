@@ -65,7 +65,7 @@ templateSnippets:
             restore := RestoreVariable(name, "req.fhdr(x-haptic-" + name + ")")
             lines = append(lines, restore, "http-request del-header x-haptic-" + name)
           }
-          return join(lines, "\n    ")
+          return join(lines | filter(line => line != ""), "\n    ")
         }
       %%}
 
@@ -99,14 +99,18 @@ templateSnippets:
       frontend error-page-reply from haptic-base
           bind {{ InternalSocket("reply") }}
           maxconn {{ extraContext.maxconn }}
-          {{ ReportPod("x-haptic-pod") }}
+          {% if rules := ReportPod("x-haptic-pod"); rules %}
+          {{ rules }}
+          {% end %}
           http-request return status 500 content-type text/html string -
 
+      # Internal: a hop for routes that replace error responses. Snippets: hop-variables-*
       backend error_pages from haptic-base
           filter lua.error_page
           {{ HopBackendLines() }}
           http-request set-header x-haptic-statuses %[var(txn.error_statuses)]
-      {{ render_glob "error-hop-backend-*" }}
+          # Snippets: error-hop-backend-*
+      {{- on_own_lines(render_glob "error-hop-backend-*") }}
           http-response set-var(txn.error_status) {{ outcome }},field(1,|)
           http-response set-var(txn.reason,ifnotempty) {{ outcome }},field(2,|)
           http-response set-var(txn.upstream) {{ outcome }},field(3,|)
@@ -118,7 +122,8 @@ templateSnippets:
           {{ HopFrontendLines() }}
           http-request set-var(txn.error_statuses) req.fhdr(x-haptic-statuses)
           http-request del-header x-haptic-statuses
-      {{ render_glob "error-hop-frontend-*" }}
+          # Snippets: error-hop-frontend-*
+      {{- on_own_lines(render_glob "error-hop-frontend-*") }}
           use_backend %[var(txn.backend_name)]
           default_backend service_unavailable
           acl listed status,concat(:,txn.error_statuses) -m reg '^(?<status>\d+):.*\k<status>'

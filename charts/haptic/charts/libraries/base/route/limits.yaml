@@ -133,6 +133,7 @@ templateSnippets:
       {% import "util-limit-tables" for TableClients, TableLines %}
       {% import "util-spare-tables" for SpareSets %}
 
+      # Rate limit counters. A namespace's first limit borrows spare tables, so that it needs no reload.
       peers haptic-limits
           bind {{ InternalSocket("peers") }}
           server "${HAPROXY_LOCALPEER-local}"

@@ -8,10 +8,13 @@ templateSnippets:
     template: |
       {%%
         // Registers a script and returns the global lines that load it. Before 3.4, per-thread loading ignores
-        // default-path.
+        // default-path, and during an upgrade only some pods may have 3.4.
         var LoadLua = func(name string, script string, arguments ...string) string {
           path := fileRegistry.Register("file", name, script)
           words := strip(path + " " + join(arguments, " "))
+          if capabilities.supports_dynamic_backends {
+            return "    lua-load-per-thread " + words + "\n"
+          }
           loads := "    lua-load-per-thread " + words + "\n    .else\n    lua-load " + words
           return "    .if version_atleast(3.4)\n" + loads + "\n    .endif\n"
         }

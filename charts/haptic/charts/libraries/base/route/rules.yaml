@@ -23,6 +23,7 @@ templateSnippets:
   frontend-routing-owner-500-routes:
     template: |
       {# A value from a user's map may lack the phases, and then runs all of them. #}
+          # txn.policy has the steps, and txn.route_state the phases that remain: p(repare), a(ccess), f(ilters).
           acl has_steps var(txn.policy) -m found
           acl has_native_form var(txn.path_match) -m end |~
           http-request set-var(txn.policy,ifnotempty) var(txn.path_match),field(5,:)
@@ -40,20 +41,24 @@ templateSnippets:
       {% import "util-native-form" for NativeACLs %}
       {% import "util-route-phases" for ClientKey %}
       {{ incremental_ranked_fragments("routes", "route-rules/frontend") }}
+          # -- Guards (frontend-filters-200-routes): allow and deny lists, authentication, rate limits --
           {{ NativeACLs("ignores_client") }}
           http-request set-var(txn.client_key) {{ ClientKey }} if has_steps !native_ignores_client
-      {{ render "route-native-access" -}}
+      {{ render "route-native-access" }}
           {% wait := "wait-for-body time " + extraContext.timeouts.client + " at-least 1" %}
           http-request {{ wait }} if { var(txn.sends_continue) -m found }
+          # Enforces every guard that the rules above have not passed, including allow lists (maps/address-lists.map).
+          # A rejection puts its status in txn.route_state, and stage 3 answers. Until then, later rules still run.
           http-request lua.route_access if { var(txn.route_state) -m beg a }
 
   frontend-filters-400-route-filters:
     template: |
       {% import "util-route-phases" for ClientKey %}
       {% hasBody := "{ req.hdr_val(content-length) gt 0 }" %}
+          # -- Filters (frontend-filters-400-route-filters): headers, rewrites, redirects, mirrors --
           acl pending var(txn.route_state) -m found
           acl mirrored var(txn.filters_mirrors) -m found
-      {{ render "route-native-filters" -}}
+      {{ render "route-native-filters" }}
           acl has_snippet_steps var(txn.filters) -m found
           http-request set-var(txn.client_key) {{ ClientKey }} if has_snippet_steps native_ignores_client
           http-request set-var(txn.route_state) str(),concat(,txn.route_state,u) if has_snippet_steps
@@ -65,9 +70,12 @@ templateSnippets:
           {% wait := "wait-for-body time " + extraContext.timeouts.client + " at-least 1" %}
           http-request {{ wait }} if mirrored !pending {{ expects }}
           http-request lua.route_mirror if mirrored !pending
+          # ---- 4. Return the response (only the response rules below, which run after stage 3) ----
           acl edits_response var(txn.route_response) -m found
           http-response lua.route_response if edits_response
-      {{ incremental_ranked_fragments("routes", "route-rules/response") }}
+      {% if rules := incremental_ranked_fragments("routes", "route-rules/response"); rules %}
+      {{ rules }}
+      {% end %}
           http-response deny deny_status 500 if edits_response
           acl has_response_filters var(txn.filters_response) -m found
           http-after-response lua.route_response_filters if has_response_filters
@@ -84,13 +92,14 @@ templateSnippets:
   frontend-switching-000-routes:
     template: |
       {# HAProxy continues after a Lua error, so a request must have finished all its phases. #}
+          # A request that a step has rejected, or that has not finished its steps, reaches no pod.
           use_backend annotation_response if { var(txn.route_state) -m found }
 
-  # Answers the requests that a route's steps have rejected, redirected or failed.
   backends-200-routes:
     template: |
       {% import "util-error-pages" for ErrorStatuses %}
 
+      # Answers the requests that a route's steps have rejected, redirected or failed.
       backend annotation_response from haptic-base
           acl has_status var(txn.route_state) -m beg 2 3 4 5
           http-request use-service lua.route_reply if { var(txn.reply_body) -m found } has_status
@@ -104,5 +113,4 @@ templateSnippets:
           http-request use-service lua.route_reply if has_status
           http-request set-var(txn.reason) str(step_failed)
           http-request return status 500 default-errorfiles
-
       {{ incremental_ranked_text_fragment("routes", "route-rules/sections") }}

@@ -24,6 +24,7 @@ templateSnippets:
       {% key := "var(txn.host_match),concat(,txn.target)" %}
       {% prefix := key + ",map_str(" + MapPath("path-prefix") + ",BACKEND:internal_error)" %}
 
+      # Internal: routes the requests that Lua sends, such as those to auth services.
       frontend annotation-subrequests from haptic-base
           bind {{ InternalSocket("subrequest") }}
           maxconn {{ SubrequestLimit() }}
@@ -52,25 +53,25 @@ templateSnippets:
           http-request set-var(txn.route_state) var(txn.path_match),concat(:paf),field(6,:) if has_steps
           http-request lua.route_prepare if { var(txn.route_state) -m beg p }
           http-request set-src var(txn.policy_client) if { var(txn.policy_client) -m found }
-      {{ render "route-track-connections" -}}
+      {{ render "route-track-connections" }}
           http-request set-var(txn.client_key) {{ ClientKey }} if has_steps
           http-request lua.route_access if { var(txn.route_state) -m beg a }
           http-request lua.route_filters if { var(txn.route_state) -m beg f }
           http-request set-header Host %[var(txn.filters_host)] if { var(txn.filters_host) -m found }
           http-after-response lua.route_response_filters if { var(txn.filters_response) -m found }
-      {{ render "frontend-filters-zzz-session-cookies" -}}
+      {{ render "frontend-filters-zzz-session-cookies" }}
           # During a reload, the sender can be another worker, whose backend this one does not have.
           acl has_no_backend be_name -m str annotation-subrequests
           http-after-response set-header x-haptic-no-backend 1 if has_no_backend { var(txn.backend_name) -m found }
           use_backend annotation_response if { var(txn.route_state) -m found }
           use_backend %[var(txn.backend_name)]
 
-  # Verifies passwords and tokens, and counts requests.
   frontends-501-route-checks:
     template: |
       {% import "util-connection-limits" for CheckLimit %}
       {% import "util-internal-socket" for InternalSocket %}
 
+      # Internal: verifies passwords and tokens, and counts requests, for Lua.
       frontend route-checks from haptic-base # haptic:no-guard
           bind {{ InternalSocket("check") }}
           maxconn {{ CheckLimit }}
@@ -79,7 +80,7 @@ templateSnippets:
           http-request return status 204 if { path /password } { http_auth(haptic-passwords) }
       {{ render "route-checks-shared-limits" -}}
       {{ render "route-checks-tokens" -}}
-      {{ render "route-checks-limits" -}}
+      {{ render "route-checks-limits" }}
           http-request return status 403
 
   frontends-502-route-mirror:
@@ -87,6 +88,7 @@ templateSnippets:
       {% import "util-connection-limits" for MirrorLimit %}
       {% import "util-internal-socket" for InternalSocket %}
 
+      # Internal: delivers the copies of mirrored requests.
       frontend route-mirror from haptic-base
           bind {{ InternalSocket("mirror") }}
           maxconn {{ MirrorLimit }}

@@ -128,10 +128,14 @@ templateSnippets:
       {% if capabilities.supports_runtime_jwt_keys %}
 
       crt-store
-      {{ incremental_ranked_fragments("routes", "route-rules/token-keys") }}
+      {% if rules := incremental_ranked_fragments("routes", "route-rules/token-keys"); rules %}
+      {{ rules }}
+      {% end %}
       {% end %}
 
   route-checks-tokens:
     template: |
-      {{ incremental_ranked_fragments("routes", "route-rules/checks") }}
+      {% if rules := incremental_ranked_fragments("routes", "route-rules/checks"); rules %}
+      {{ rules }}
+      {% end %}
           http-request return status 204 hdr x-verified %[var(txn.verified)] if { path /token }

@@ -37,9 +37,10 @@ templateSnippets:
         for name in variables {
           profile = append(profile, sprintf("http-request set-header x-haptic-var-%s %s", name, SendVariable(name)))
         }
-        Profile("", map[string]any{"profile": profile})
+        Profile("", map[string]any{"profile": profile, "purpose": "Relays that set one deadline for all retries"})
       %%}
 
+      # Internal: passes a request from a relay, which has the deadline, to the backend that retries.
       frontend gateway-relay-deadlines from haptic-base
           bind {{ InternalSocket("deadline") }}
           bind {{ InternalSocket("deadline-p") }} accept-proxy
@@ -55,7 +56,9 @@ templateSnippets:
           {{ RestoreVariable(name, "req.fhdr(x-haptic-var-" + name + ")") }}
           http-request del-header x-haptic-var-{{ name }}
       {% end %}
-          {{ ReportPod("x-haptic-pod") }}
+          {% if rules := ReportPod("x-haptic-pod"); rules %}
+          {{ rules }}
+          {% end %}
           use_backend %[var(txn.next)]
 
       {%%

@@ -88,6 +88,8 @@ templateSnippets:
           {% exact := "str(=),concat(,txn.gateway_scope),concat(,txn.path)" %}
           {% prefix := "var(txn.gateway_scope),concat(,txn.path,/)" %}
           {% const needsLua = "BACKEND:internal_error:unmatched" -%}
+          # The first lookup that matches stores the route in txn.path_match, as BACKEND:backend:id:flags:steps.
+          # Lua matches methods, headers, query parameters and regular expressions.
           acl routed var(txn.path_match) -m found
           {{ match }} {{ exact }},regsub(^,grpc|),map_str({{ paths }}) if{{ only }} grpc
           {{ match }} {{ exact }},map_str({{ paths }}) if{{ only }} !routed
@@ -105,10 +107,13 @@ templateSnippets:
           tcp-request content set-var(txn.route_id) var(txn.path_match),field(3,:)
           tcp-request content set-var(txn.policy,ifnotempty) var(txn.path_match),field(5,:)
           tcp-request content set-var(txn.route_state) var(txn.path_match),field(6,:) if has_steps
+          # ---- 2. Run the steps ----
+          # lua.route_access enforces allow and deny lists (maps/address-lists.map). A rejection sets txn.route_state.
           tcp-request content set-var(txn.client_key) {{ ClientKey }} if has_steps
           tcp-request content lua.route_access if { var(txn.route_state) -m beg a }
           tcp-request content lua.route_filters if { var(txn.route_state) -m beg f }
           tcp-request content reject if { var(txn.route_state) -m found }
+          # ---- 3. Choose the backend ----
           acl is_closed var(txn.backend_name,internal_error) -m str internal_error service_unavailable
           tcp-request content reject if is_closed
           use_backend %[var(txn.backend_name)]
@@ -153,6 +158,8 @@ templateSnippets:
           http-after-response set-header Alt-Svc {{ service }} if { ssl_fc } { var(txn.gateway_listener) -m found }
           {% end %}
       {{ render "frontend-request" }}
+          # ---- 1. Find the route ----
+          # The host and the port select a listener.
       {{ SelectListener("http-request") }}
           http-request set-var(txn.listener_port) var(txn.gateway_listener),field(2,:)
           http-request deny deny_status 503 if {{ AwaitsTLS }} {{ Reason("reload_pending") }}
@@ -178,6 +185,7 @@ templateSnippets:
       {{ Binds(binds, "", false) }}
           tcp-request inspect-delay 5s
           tcp-request content reject unless { req.ssl_hello_type 1 }
+          # ---- 1. Find the route ----
           tcp-request content set-var(txn.host) req.ssl_sni,lower
       {{ SelectListener("tcp-request content") }}
           # Listeners that decrypt have a relay backend.
@@ -196,6 +204,7 @@ templateSnippets:
       {{ Binds(binds, "no-alpn", false) }}
           # No rule waits for data. The delay only lets Lua yield.
           tcp-request inspect-delay 5s
+          # ---- 1. Find the route ----
           tcp-request content set-var(txn.host) ssl_fc_sni,lower
       {{ SelectListener("tcp-request content") }}
           tcp-request content reject if {{ AwaitsTLS }}

@@ -177,6 +177,7 @@ templateSnippets:
           "balance": "hdr(x-haptic-cache-key)",
           "hashType": "consistent",
           "body": join(rules, "\n"),
+          "purpose": "The shards of the shared cache",
         })
         port := ResolveService(extraContext.controllerNamespace, cache.service, "http")
         flags := []string{"check inter 1s fastinter 200ms fall 2 rise 1 on-marked-down shutdown-sessions"}

@@ -1,0 +1,47 @@
+/** Implements `planRegistry.MoveProfileGroup`, which moves the profiles down if that keeps the file's meaning. */
+import { meaningfulLines, sectionKeyword } from "../../plan/index.ts";
+import { TemplateFault, withoutMarks } from "../../templating/index.ts";
+import { PROFILE_PREFIX } from "./profile-text.ts";
+import type { Segment } from "./segments.ts";
+
+const linesOf = (text: string): string[] => meaningfulLines(withoutMarks(text));
+
+/** False if the segments may continue the section before them. Snippet output is not known yet, so it may. */
+function startsSection(segments: readonly Segment[]): boolean {
+  for (const segment of segments) {
+    if (typeof segment !== "string") return segment.kind === "backend";
+    const [first] = linesOf(segment);
+    if (first !== undefined) return sectionKeyword(first) !== undefined;
+  }
+  return true;
+}
+
+/** Whether the segments use no profile, leave the implicit defaults alone, and close their conditionals. */
+function isIndependent(segments: readonly Segment[]): boolean {
+  if (!segments.every((segment) => typeof segment === "string")) return false;
+  let depth = 0;
+  for (const line of linesOf(segments.join(""))) {
+    if (line.includes(PROFILE_PREFIX) || sectionKeyword(line) === "defaults") return false;
+    if (line.startsWith(".if")) depth++;
+    else if (line.startsWith(".e") && depth === 0) return false;
+    else if (line.startsWith(".endif")) depth--;
+  }
+  return depth === 0;
+}
+
+/** Returns the output of haproxy.cfg with the profile group in its final position. */
+export function positionProfiles(segments: readonly Segment[]): readonly Segment[] {
+  const indexesOf = (kind: string): number[] =>
+    segments.flatMap((segment, index) => (typeof segment === "object" && segment.kind === kind ? index : []));
+  const [to, another] = indexesOf("profile-target");
+  if (to === undefined) return segments;
+  const [from] = indexesOf("profiles");
+  if (from === undefined || from > to || another !== undefined)
+    throw new TemplateFault(
+      "planRegistry.MoveProfileGroup() has no profile group to move",
+      "print it once, after planRegistry.ProfileGroup()",
+    );
+  const between = segments.slice(from + 1, to);
+  const canMove = isIndependent(between) && startsSection(between) && startsSection(segments.slice(to + 1));
+  return canMove ? segments.with(to, segments[from]!).toSpliced(from, 1) : segments.toSpliced(to, 1);
+}
