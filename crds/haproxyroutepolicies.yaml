@@ -873,7 +873,7 @@ spec:
                       pattern: ^[1-9][0-9]{0,7}[kmg]?$
                     requiredHeaders:
                       type: array
-                      description: Requests without these headers get 400.
+                      description: Requests without these headers get 400. An identity header counts only if authentication has set it.
                       minItems: 1
                       maxItems: 32
                       items:

@@ -32,17 +32,35 @@ local function has_required(claims, item)
   return item:find("[^,%s]") ~= nil
 end
 
-local function has_audience(claims, provider)
-  local node = claims.members[provider.audience_claim]
-  for audience in provider.audience:gmatch("[^,%s][^,]*") do
+-- Whether all parts have the form NAME=VALUE. A value may have a comma after a backslash, or in quotes.
+local function is_distinguished_name(text)
+  for part in (text:gsub("\\.", "_"):gsub('="[^"]*"', "=_") .. ","):gmatch("([^,]*),") do
+    if not part:find("^%s*%w[%w_.-]*%s*=") then return false end
+  end
+  return true
+end
+
+-- Commas separate alternatives, except in a distinguished name.
+local function includes_audience(node, text)
+  if includes(node, text) then return true end
+  if is_distinguished_name(text) then return includes(node, text:match("%S.*%S")) end
+  for audience in text:gmatch("[^,%s][^,]*") do
     if includes(node, audience:match(".*%S")) then return true end
   end
-  return provider.audience == "" or includes(node, provider.audience)
+  return false
+end
+
+-- A provider that the route names several times has ",\n" between its values.
+local function has_audience(claims, provider)
+  for text in (provider.audience .. ",\n"):gmatch("(.-),\n") do
+    if includes_audience(claims.members[provider.audience_claim], text) then return true end
+  end
+  return provider.audience == ""
 end
 
 local function find_invalid_claim(claims, step, provider)
   if not has_audience(claims, provider) then
-    return "claim " .. provider.audience_claim .. " lacks " .. provider.audience
+    return "claim " .. provider.audience_claim .. " lacks " .. provider.audience:gsub("\n", "")
   end
   for item in step.required:gmatch("%S+") do
     if not has_required(claims, R.decode_query(item)) then return "claim " .. R.decode_query(item) .. " is missing" end

@@ -48,11 +48,12 @@ R.decode_chain = R.memoize(function(text)
   local chain = { last_guard = 0, named = {} }
   for entry in R.stored_text(text):gmatch("[^!]+") do chain[#chain + 1] = decode_step(entry) end
   authorize_remaining_checks(chain)
+  R.plan_identity(chain)
   for i, step in ipairs(chain) do
     chain.named[step.step] = step
     if step.guard then chain.last_guard = i end
+    if i > 1 and chain[i - 1].step == "path_as_sent" then step.is_path_as_sent = true end
   end
-  R.plan_identity(chain)
   return chain
 end)
 

@@ -2,6 +2,7 @@
 --   1. Before any step runs, the client's values of all these headers are removed, except for credentials.
 --   2. After each access check, its headers are set, so that later checks and auth services see them.
 --   3. A credential that is also an identity header is removed after the last check that reads it.
+--   4. A required header that was removed is checked once its step has run.
 -- All lists of headers are patterns for R.matches_header.
 
 local R = Routes
@@ -62,6 +63,27 @@ local function plan_credentials(chain)
   chain.credentials = awaited
 end
 
+local function require_step(names) return R.decode_step("require_headers," .. R.encode(names)) end
+
+-- Moves the check of a required identity header behind the first step that can set it. A credential is still checked
+-- as the client sent it.
+local function defer_required_headers(chain)
+  local settable, position = "", 1
+  while chain[position] do
+    local step = chain[position]
+    local verified = step.reserved or not step.is_check and R.identity_headers(step) or ""
+    for earlier = 1, verified ~= "" and position - 1 or 0 do
+      local names = chain[earlier].step == "require_headers" and chain[earlier].names or ""
+      local deferred = without(within(names, verified), settable .. chain.credentials)
+      if deferred ~= "" then
+        chain[earlier] = require_step(without(names, deferred))
+        table.insert(chain, position + 1, require_step(deferred))
+      end
+    end
+    settable, position = settable .. verified, position + 1
+  end
+end
+
 -- Gives a chain its `identity` and `credentials`. Each authorize step gets `checks`, those since the previous one, and
 -- `reserved`, the headers that afterwards hold only what these checks have verified.
 function R.plan_identity(chain)
@@ -83,6 +105,7 @@ function R.plan_identity(chain)
     end
   end
   plan_credentials(chain)
+  defer_required_headers(chain)
 end
 
 -- Removes the client's values of the chains' identity headers. Returns whether they have any.

@@ -158,7 +158,8 @@ templateSnippets:
               Keys: LimitKeys(a, "the provider " + name, FetchedKeys(a, url, algorithm, provider.IsAPIServer)),
               Source: split(url, "?")[0],
               Issuers: provider.Issuers,
-              Audience: join(audiences, ","),
+              // With commas alone, two values of the form NAME=VALUE would become one distinguished name.
+              Audience: join(audiences, ",\n"),
               AudienceClaim: provider.AudienceClaim,
               TrustsEmails: provider.TrustsEmails,
             })

@@ -20,7 +20,7 @@ templatingSettings:
         security: true
         guard: true
         field: request.requiredHeaders
-        doc: Requests without these headers get 400.
+        doc: Requests without these headers get 400. An identity header counts only if authentication has set it.
       require-content-type:
         feature: request-checks
         type: media-types
