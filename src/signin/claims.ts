@@ -25,6 +25,14 @@ function formatClaim(value: unknown): string {
   return typeof value === "string" ? value : JSON.stringify(value);
 }
 
+const joinAllItems = (value: unknown): string =>
+  Array.isArray(value) ? value.map(joinAllItems).join(",") : formatClaim(value);
+
+function extractClaim(claims: Claims, name: string, { keepsCommaItems }: Settings): unknown {
+  const value = readClaim(claims, name);
+  return keepsCommaItems && Array.isArray(value) ? joinAllItems(value) : value;
+}
+
 /** The claims that routes decide by, or that the client's settings name. */
 export const namedClaims = ({ groupsClaim, claims }: Settings): string[] => [
   "email",
@@ -63,11 +71,17 @@ export const groupsOf = (claims: Claims, { groupsClaim }: Settings): string[] =>
   ...new Set([readClaim(claims, groupsClaim) ?? []].flat().map(formatClaim)),
 ];
 
-/** The headers whose commas separate the items of a list. */
+/**
+ * The headers that hold a list. If items have commas of their own, the number of each item's parts follows the name,
+ * as in `x-roles:2,1`, so that a route never takes a part for an item.
+ */
 export const listHeadersOf = (claims: Claims, settings: Settings): string[] =>
   settings.claims.flatMap(({ claim, header }) => {
     const value = readClaim(claims, claim);
-    return Array.isArray(value) && value.every((item) => typeof item !== "object") ? [header.toLowerCase()] : [];
+    if (!Array.isArray(value) || value.some((item) => typeof item === "object")) return [];
+    const parts = value.map((item) => String(item).split(",").length);
+    const hasCommaItems = settings.keepsCommaItems && parts.some((count) => count > 1);
+    return [header.toLowerCase() + (hasCommaItems ? `:${parts.join(",")}` : "")];
   });
 
 const tokenHeader = (name: string, token: string | undefined): [string, string | undefined] => [
@@ -84,7 +98,9 @@ export function headersOf(claims: Claims, tokens: TokenEndpointResponse, setting
     [EMAIL_HEADER, readClaim(claims, "email")],
     ["x-auth-request-preferred-username", readClaim(claims, "preferred_username")],
     [GROUPS_HEADER, hasShortGroups ? groups : undefined],
-    ...settings.claims.map(({ claim, header }) => [header.toLowerCase(), readClaim(claims, claim)] as const),
+    ...settings.claims.map(
+      ({ claim, header }) => [header.toLowerCase(), extractClaim(claims, claim, settings)] as const,
+    ),
   ];
   if (settings.passToken)
     headers.push(tokenHeader(settings.tokenHeader ?? "x-auth-request-access-token", tokens.access_token));

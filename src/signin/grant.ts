@@ -90,7 +90,7 @@ function describeUser(
   return {
     groups: sourceOf(settings.groupsClaim).groups,
     hasVerifiedEmail: sourceOf("email").hasVerifiedEmail,
-    listHeaders: [...fresh.listHeaders, ...session.listHeaders.filter((name) => kept.includes(name))],
+    listHeaders: [...fresh.listHeaders, ...session.listHeaders.filter((each) => kept.includes(each.split(":")[0]!))],
     headers,
   };
 }

@@ -36,6 +36,8 @@ export interface Settings {
   readonly idTokenHeader?: string;
   readonly authMethod?: "" | "client_secret_basic" | "client_secret_post";
   readonly provider?: NamedProvider | null;
+  /** The lists among `claims` keep their items that contain a comma. */
+  readonly keepsCommaItems?: boolean;
 }
 
 export interface ClientRequest {

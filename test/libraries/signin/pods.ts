@@ -7,7 +7,7 @@ import { runSignIn } from "../../../src/signin/index.ts";
 import { serve } from "../harness/proxy.ts";
 import { createVisitor } from "./visitor.ts";
 
-/** Each entry of `sidecars` has further options for one pod's sidecar, and may replace its `run` function. */
+/** Each entry of `sidecars` has further options for one pod's sidecar, and may replace its `run` function and `render`. */
 export async function startPods(rendered, sidecars) {
   const folder = mkdtempSync(join(tmpdir(), "haptic-sign-in-"));
   const [proxies, running] = [[], []];
@@ -26,9 +26,9 @@ export async function startPods(rendered, sidecars) {
   };
   const log = pino({}, { write: (line) => (pods.log += line) });
   const wallClock = () => Date.now() + pods.clockShiftMs;
-  for (const [index, { run = runSignIn, ...options }] of sidecars.entries()) {
+  for (const [index, { run = runSignIn, render = rendered, ...options }] of sidecars.entries()) {
     const socket = join(folder, `${index}.sock`);
-    proxies.push(await serve(rendered, { HAPTIC_WORKER_SOCKET: socket }));
+    proxies.push(await serve(render, { HAPTIC_WORKER_SOCKET: socket }));
     running.push(await run({ socket: `${socket}.sign-in`, timeoutMs: 7_000, log, wallClock, ...options }));
   }
   return pods;

@@ -31,6 +31,7 @@ const DIFFERENCES = {
   scopes: "openid email",
   "groups-claim": "roles",
   "extract-claims": "name,org.units",
+  "keep-comma-items": "true",
   "pass-token": "true",
   "session-lifetime": "1h",
 };
@@ -100,6 +101,14 @@ test.before(async () => {
         { "sso-auth": "extract-claims", "sso-auth-claim-values": "name=Dan\norg.units=a\norg.units=b" },
         "app.test/units",
       ),
+      secretOf("directory", { "extract-claims": "org.units", "keep-comma-items": "true" }),
+      site(
+        "directory",
+        { "sso-auth": "directory", "sso-auth-claim-values": "org.units=a\norg.units=cn=ops,dc=corp" },
+        "app.test/directory",
+      ),
+      secretOf("unclear", { "keep-comma-items": "yes" }),
+      site("unclear", { "sso-auth": "unclear" }),
       secretOf("address", { "extract-claims": "email:X-Address" }),
       site("address", { "sso-auth": "address", "sso-auth-claim-values": "email=dan@shop.test" }, "app.test/address"),
       site("unextracted", { "sso-auth": "sso", "sso-auth-claim-values": "name=Dan" }),
@@ -205,6 +214,25 @@ test("a route requires one value of each claim", async () => {
   assert.is((await pods.newVisitor().request("http://unextracted.test/")).status, 503);
 });
 
+test("only keep-comma-items forwards an item with a comma, and no part of it passes as a required value", async () => {
+  for (const port of [8080, podPort(rendered)]) {
+    for (const [path, units, expected] of [
+      ["extract-claims", ["cn=ops,dc=corp", "b"], "b"],
+      ["directory", ["cn=ops,dc=corp"], "cn=ops,dc=corp"],
+      ["directory", ["c,,d", "", "a"], "c,,d,,a"],
+      ["directory", ["c", "a"], "c,a"],
+      ["directory", ["c,a"], 403],
+      ["directory", ["x,y", "cn=ops", "dc=corp"], 403],
+    ]) {
+      provider.users["dan"] = { org: { units } };
+      const { echo, status } = await pods.newVisitor({ port }).visit(APP + path, "dan");
+      assert.is(echo?.headers["x-auth-request-org-units"] ?? status, expected, JSON.stringify(units));
+    }
+    assert.is((await pods.newVisitor({ port }).request("http://unclear.test/")).status, 503);
+  }
+  assert.match(rendered.events.join("\n"), "has an invalid keep-comma-items. Use true or false");
+});
+
 test("a required value of email needs a verified address", async () => {
   for (const [flag, outcome] of [
     [true, "web"],
@@ -247,7 +275,7 @@ test("an allowed cookie domain shares a session among its hosts, but not with an
   assert.is((await pods.newVisitor().request("http://too-wide.test/")).status, 503);
 });
 
-test("the cookies of the last release stay valid, and a refresh replaces them by the shared session", async () => {
+test("the cookies of 0.3.0 stay valid, and a refresh replaces them by the shared session", async () => {
   for (const url of [APP, `${APP}api`]) {
     const visitor = await signedIn("alice", url, RELEASED);
     const released = [...visitor.jar("app.test").keys()];

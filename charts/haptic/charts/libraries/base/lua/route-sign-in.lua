@@ -131,9 +131,21 @@ local allow_lists = R.memoize(function(_, step)
   return lists
 end)
 
+-- Iterates over a claim's items. The word "list:HEADER:2,1" says that the first has two parts, and so a comma.
+local function claim_items(session, header)
+  local text = session.values[header] or ""
+  local _, stop = session.digests:find("list:" .. header .. ":", 1, true)
+  if not stop then return text:gmatch(R.has_word(session.digests, "list:" .. header) and "[^,]+" or ".+") end
+  local next_count, next_part = session.digests:match("^%S*", stop):gmatch("%d+"), (text .. ","):gmatch("([^,]*),")
+  return function()
+    local parts = {}
+    for i = 1, tonumber(next_count() or 0) do parts[i] = next_part() end
+    return parts[1] and table.concat(parts, ",")
+  end
+end
+
 local function has_claim_value(session, header, allowed)
-  local pattern = R.has_word(session.digests, "list:" .. header) and "[^,]+" or ".+"
-  for item in (session.values[header] or ""):gmatch(pattern) do
+  for item in claim_items(session, header) do
     for _, value in ipairs(allowed) do
       if item == value then return true end
     end

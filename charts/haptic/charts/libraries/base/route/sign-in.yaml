@@ -32,6 +32,8 @@ templateSnippets:
           TokenHeader, IDTokenHeader string
           // A named provider's settings for the sidecar.
           Provider map[string]any
+          // The lists among Claims keep their items that contain a comma.
+          KeepsCommaItems bool
         }
 
         // The user needs an entry of each list that has any, and a value of each claim.
@@ -64,6 +66,9 @@ templateSnippets:
             client.GroupsClaim, client.Claims, client.PassToken, tokenHeader, client.IDTokenHeader,
             client.LifetimeSeconds, client.CookieDomain, provider.tenants, provider.trustEmails, provider.parameters,
           })
+          if client.KeepsCommaItems {
+            sharedScope += " keep-comma-items"
+          }
           sharedKeys := client.CookieSecrets | map(secret => sha256(hmacSHA256(sharedScope, secret)))
           for i, key := range sharedKeys {
             MapEntry("annotation-sign-in.map", "session/" + sha256(key)[:16], id, sprintf("%d %s", i, id))
@@ -74,7 +79,7 @@ templateSnippets:
             "groupsClaim": client.GroupsClaim, "claims": client.Claims, "passToken": client.PassToken,
             "callbackPath": client.CallbackPath, "lifetimeSeconds": client.LifetimeSeconds, "sharedKeys": sharedKeys,
             "cookieDomain": client.CookieDomain, "tokenHeader": tokenHeader, "idTokenHeader": client.IDTokenHeader,
-            "authMethod": client.AuthMethod, "provider": provider,
+            "authMethod": client.AuthMethod, "provider": provider, "keepsCommaItems": client.KeepsCommaItems,
           })
           slots := sprintf("%s;%s;%s", join(sessionKeys, " "), join(sharedKeys, " "), client.CookieDomain)
           MapEntry("annotation-sign-in.map", id, slots + "," + base64(settings), id)

@@ -114,7 +114,7 @@ templateSnippets:
         var ReadOIDCClient = func(name string, user string, secret map[string]string) (OIDCClient, string) {
           data := map[string]string{
             "scopes": "openid email profile", "groups-claim": "groups", "callback-path": "/oauth2/callback",
-            "session-lifetime": "24h", "pass-token": "false",
+            "session-lifetime": "24h", "pass-token": "false", "keep-comma-items": "false",
           }
           for key, value := range secret {
             if strip(value) != "" {
@@ -133,6 +133,7 @@ templateSnippets:
             CallbackPath: data["callback-path"],
             CookieSecrets: []string{data["cookie-secret"], data["previous-cookie-secret"]} | filter(each => each != ""),
             Claims: claims,
+            KeepsCommaItems: data["keep-comma-items"] == "true",
             PassToken: data["pass-token"] == "true",
             TokenHeader: toLower(data["token-header"]),
             IDTokenHeader: toLower(data["id-token-header"]),
@@ -165,6 +166,8 @@ templateSnippets:
             problem = "has an invalid callback-path. Use a plain path such as /oauth2/callback"
           case not hasUsableClaims:
             problem = "has a reserved header in extract-claims. Give each claim a header of its own"
+          case not client.KeepsCommaItems and data["keep-comma-items"] != "false":
+            problem = "has an invalid keep-comma-items. Use true or false"
           case not client.PassToken and data["pass-token"] != "false":
             problem = "has an invalid pass-token. Use true or false"
           case not hasUsableTokenHeaders(client):

@@ -1,0 +1,124 @@
+// runner: open realm
+// runner: tier ci
+// runner: needs valkey
+/** A pod with the last release's templates and sidecar, and one with today's, read each other's sessions. */
+import { spawn } from "node:child_process";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test as base } from "uvu";
+import * as assert from "uvu/assert";
+import { missingPrograms, programPath } from "../../parts/programs.ts";
+import { importReleased, LAST_RELEASE } from "../../support/last-release.ts";
+import { missingHaproxy } from "../../support/parts.ts";
+import { until } from "../../support/poll.ts";
+import { needing } from "../../support/skip.ts";
+import { podPort } from "../gateway/objects.ts";
+import { startBackend, workload } from "../harness/index.ts";
+import { APIS, site, withEdge } from "../routes/site.ts";
+import { startPods } from "./pods.ts";
+import { signInSecret, startProvider } from "./provider.ts";
+
+const test = needing(base, missingHaproxy("3.4") ?? missingPrograms("valkey-server"));
+const released = await importReleased("test/libraries/routes/site.ts", "src/signin/index.ts");
+const APP = "http://app.test/";
+const PODS = ["today's pod", `a pod of ${LAST_RELEASE.version}`];
+/** The long name spreads the session over two cookies. */
+const USER = {
+  name: "n".repeat(3000),
+  email: "dan@shop.test",
+  email_verified: true,
+  groups: ["staff"],
+  org: { units: ["a", "b,c", "d"] },
+};
+let folder, provider, rendered, pods, valkey;
+
+test("both releases start with the same objects and one Valkey", async () => {
+  folder = mkdtempSync(join(tmpdir(), "haptic-sessions-"));
+  const path = join(folder, "valkey");
+  valkey = spawn(programPath("valkey-server"), ["--port", "0", "--unixsocket", path, "--save", ""], {
+    stdio: "ignore",
+  });
+  provider = await startProvider(["http://app.test"]);
+  provider.users["dan"] = USER;
+  const objects = [
+    workload(await startBackend("web")),
+    signInSecret("sso", provider.issuer, { "extract-claims": "name,org.units", "pass-token": "true" }),
+    site("app", {
+      "sso-auth": "sso",
+      "sso-auth-allowed-groups": "staff",
+      "sso-auth-allowed-domains": "shop.test",
+      "sso-auth-claim-values": "org.units=d",
+    }),
+  ];
+  const extraContext = { ssoAuth: { enabled: true, allowedIssuers: [provider.issuer] } };
+  const renderWith = (create) =>
+    create({ extraContext })
+      .put(...objects)
+      .render();
+  rendered = await renderWith(withEdge);
+  const sharing = { valkey: { connection: { path } } };
+  pods = await startPods(rendered, [
+    sharing,
+    { ...sharing, run: released.runSignIn, render: await renderWith(released.withEdge) },
+  ]);
+  await until("both pods use Valkey", () => pods.log.match(/sign_in_store_ready/g)?.length === 2);
+});
+test.after(async () => {
+  valkey?.kill("SIGKILL");
+  await pods?.close();
+  if (folder) rmSync(folder, { recursive: true });
+});
+
+const at = (pod: number, visitor) => Object.assign(visitor, { pod });
+
+/** The identity that the application gets, and how often the provider was asked for tokens. */
+async function identify(visitor) {
+  const before = provider.count("/token");
+  const { outcome, echo } = await visitor.script(APP);
+  assert.is(outcome, "web");
+  const identity = Object.entries(echo.headers).filter(([name]) => name.startsWith("x-auth-request-"));
+  return { identity: Object.fromEntries(identity), calls: provider.count("/token") - before };
+}
+
+for (const api of APIS)
+  for (const [writer, reader] of [
+    [0, 1],
+    [1, 0],
+  ]) {
+    const newVisitor = (pod: number) =>
+      at(pod, pods.newVisitor({ port: api === "Ingress" ? 8080 : podPort(rendered) }));
+
+    test(`${PODS[reader]} finishes a sign-in that ${PODS[writer]} has started (${api})`, async () => {
+      const visitor = newVisitor(writer);
+      const { next } = await visitor.request(APP);
+      assert.is((await at(reader, visitor).visit(next, "dan")).outcome, "web");
+    });
+
+    test(`${PODS[reader]} reads, renews and ends the sessions of ${PODS[writer]} (${api})`, async () => {
+      const visitor = newVisitor(writer);
+      await visitor.visit(APP, "dan");
+      const { identity } = await identify(visitor);
+      assert.is(identity["x-auth-request-org-units"], "a,d");
+      assert.equal(await identify(at(reader, visitor)), { identity, calls: 0 });
+      for (const pod of [reader, writer, reader, writer]) {
+        visitor.dropSession("app.test");
+        const renewed = await identify(at(pod, visitor));
+        assert.is(renewed.calls, 1);
+        assert.equal(await identify(at(1 - pod, visitor)), { ...renewed, calls: 0 });
+      }
+      await at(reader, visitor).request(`${APP}.haptic/sign-out`);
+      assert.is(visitor.jar("app.test").size, 0);
+    });
+
+    test(`${PODS[reader]} uses a refresh that ${PODS[writer]} has stored in Valkey (${api})`, async () => {
+      const [visitor, tab] = [newVisitor(writer), newVisitor(reader)];
+      await visitor.visit(APP, "dan");
+      visitor.dropSession("app.test");
+      for (const pair of visitor.jar("app.test")) tab.jar("app.test").set(...pair);
+      const { identity } = await identify(visitor);
+      assert.equal(await identify(tab), { identity, calls: 0 });
+    });
+  }
+
+test.run();
