@@ -312,6 +312,13 @@ export const guards = {
       [forwarded("content-language"), "de"],
     ],
   },
+  "external authentication of the path as sent": {
+    annotations: { "auth-url": "http://auth.default.svc/check", "auth-path-as-sent": true },
+    request: header("x-session", "valid"),
+    rejects: [{ request: header("x-session", "expired"), status: 401 }],
+    deniedPaths: ["/private"],
+    effects: [[async ({ send }) => (await send({ path: "/%70rivate" })).status, 200]],
+  },
   "external authentication with the body": {
     annotations: { "auth-url": "http://auth.default.svc/check", "auth-forward-body": "16k" },
     filter: filter("ExternalAuth", {

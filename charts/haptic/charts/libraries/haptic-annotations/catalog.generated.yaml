@@ -57,6 +57,7 @@ templatingSettings:
           auth-headers-request: {}
           auth-headers-succeed: {}
           auth-headers-fail: {}
+          auth-path-as-sent: {}
           oauth: {}
           oauth-uri-prefix: {}
           oauth-headers: {}

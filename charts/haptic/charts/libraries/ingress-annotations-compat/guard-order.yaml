@@ -13,7 +13,8 @@ templateSnippets:
           return keys(among) | filter(name => catalog[name].guard and catalog[name].feature == feature)
         }
         for name in keys(s) | filter(name => s[name] and FeatureOf(catalog[name]).authenticates) {
-          if catalog[name].narrows {
+          // Another rule of the route may have the filter.
+          if catalog[name].narrows or catalog[name].coversFilters and a.kind == "HTTPRoute" {
             continue
           }
           origin, feature := a.sources[name], catalog[name].feature
@@ -70,7 +71,15 @@ templateSnippets:
 
   # A rule's ExternalAuth filter, before a redirect or a fixed response can answer.
   annotation-policy-430-filter-guards:
-    template: '{{- route.filterGuards -}}'
+    template: |
+      {%- import "util-auth-paths" for WithPathAsSent -%}
+      {%%-
+        if s["auth-path-as-sent"] {
+          show WithPathAsSent(tostring(route.filterGuards))
+        } else {
+          show route.filterGuards
+        }
+      -%%}
 
   # A default is meant for the routes that have the main annotation. A closed route has a more urgent Event.
   annotation-policy-990-unused-options:

@@ -113,7 +113,8 @@ templateSnippets:
         if origin.library != "nginx-ingress" {
           return
         }
-        const names = "url method forward-body signin signin-redirect-param request-redirect headers-succeed"
+        const names = "url method forward-body signin signin-redirect-param request-redirect headers-succeed " +
+          "path-as-sent"
         for name in split(names, " ") {
           if isNil(a.sources["auth-" + name]) {
             a.sources["auth-" + name] = origin

@@ -29,20 +29,50 @@ end
 -- For a library that routes or forwards another path than txn.path. Auth services must allow that one too.
 function R.add_routed_path(txn, path) R.append_line(txn, "txn.routed_paths", path) end
 
+-- The spellings that routing has used, apart from the one that was sent.
+local function list_other_paths(txn, sent)
+  local paths, seen = {}, { [sent] = true }
+  for path in ((txn:get_var("txn.routed_paths") or "") .. (txn:get_var("txn.path") or "")):gmatch("[^\n]+") do
+    if not seen[path] then paths[#paths + 1], seen[path] = path, true end
+  end
+  return paths
+end
+
+-- Otherwise, a service that sees only the path as sent could take the request for one of another route.
+local function selects_one_route(txn, sent, others)
+  local query, match = R.new_query(txn), R.matchers[txn:get_var("txn.matcher") or "paths"]
+  query.path = sent
+  local route = match(query)
+  for _, paths in ipairs({ others, R.path_readings(txn) }) do
+    for _, path in ipairs(paths) do
+      query.path = path
+      if match(query) ~= route then return false end
+    end
+  end
+  return true
+end
+
+local function describe_rejection(step)
+  local advice = step.is_path_as_sent and "auth-path-as-sent does not apply, because the path can select another route"
+    or "for signed URLs, set auth-path-as-sent"
+  return "the auth service allowed the path as sent, but not the routed path; " .. advice
+end
+
 -- Asks about the URI as the client sent it, and then about each other spelling that routing has used. `ask` returns a
 -- reply that rejects the request, or else nil and the service's response. The first response is the one that applies.
-function R.ask_about_paths(context, ask)
+function R.ask_about_paths(context, ask, step)
   local rejection, response = ask()
   if rejection then return rejection end
-  local txn = context.txn
-  local sent, query = R.request_uri(txn):match("^([^?]*)(.*)")
-  local asked = { [sent] = true }
-  for path in ((txn:get_var("txn.routed_paths") or "") .. (txn:get_var("txn.path") or "")):gmatch("[^\n]+") do
-    if not asked[path] then
-      asked[path], context.request_uri = true, R.encode(path, "[?#]") .. query
-      rejection = ask()
-      context.request_uri = nil
-      if rejection then return rejection end
+  local sent, query = R.request_uri(context.txn):match("^([^?]*)(.*)")
+  local others = list_other_paths(context.txn, sent)
+  if others[1] and step.is_path_as_sent and selects_one_route(context.txn, sent, others) then return nil, response end
+  for _, path in ipairs(others) do
+    context.request_uri = R.encode(path, "[?#]") .. query
+    rejection = ask()
+    context.request_uri = nil
+    if rejection then
+      if rejection.status < 500 then rejection.detail = describe_rejection(step) end
+      return rejection
     end
   end
   return nil, response

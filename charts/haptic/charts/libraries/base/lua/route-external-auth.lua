@@ -90,7 +90,8 @@ end
 function R.check.external_auth(context, step, is_strict)
   local body, reply = R.begin_auth(context.txn, step)
   if reply then return reply end
-  local rejection, response = R.ask_about_paths(context, function() return ask(context, step, is_strict, body) end)
+  local function ask_service() return ask(context, step, is_strict, body) end
+  local rejection, response = R.ask_about_paths(context, ask_service, step)
   if rejection then return rejection end
   R.require_cookie_room(context.txn)
   for _, header in ipairs(R.select_headers(response, step.identity)) do

@@ -161,7 +161,7 @@ function R.check.grpc_auth(context, step)
   local txn = context.txn
   local body, reply = R.begin_auth(txn, step)
   if reply then return reply end
-  local denial, allowed = R.ask_about_paths(context, function() return ask(context, step, body) end)
+  local denial, allowed = R.ask_about_paths(context, function() return ask(context, step, body) end, step)
   if denial then return denial end
   local response_edits = header_edits(allowed, 6, "add")
   edit_request_headers(context, step, allowed)

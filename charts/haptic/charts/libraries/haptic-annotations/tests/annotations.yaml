@@ -277,6 +277,7 @@ validationTests:
               haproxy-haptic.org/jwt-required-scopes: read
               haproxy-haptic.org/auth-url: 'http://auth.test/a'
               haproxy-haptic.org/auth-forward-body: 2k
+              haproxy-haptic.org/auth-path-as-sent: 'true'
           spec: {rules: [{host: identity.test, http: *root}]}
         - metadata:
             namespace: haptic-test

@@ -25,7 +25,7 @@ templatingSettings:
            needs: "", security: false, optional: false, lenient: false, yields: false, accepts: [], service: false,
            defaultDoc: "",
            feature: "", guard: false, kinds: [], native: true, field: "", fieldValue: "*", fieldPrefix: "", section: "",
-           narrows: false, enabledBy: [], alternative: "", expands: "", expressions: ""}
+           narrows: false, coversFilters: false, enabledBy: [], alternative: "", expands: "", expressions: ""}
       annotationDialects.*.annotations.*.status: {values: [supported, different, unsupported]}
       annotationDialects.*.annotations.*.type: &type {keyOf: annotationTypes}
       annotationDialects.*.annotations.*.setting: &setting {keyOf: annotationSettings, orOwn: true}

@@ -57,6 +57,11 @@ templatingSettings:
         feature: external-auth
         type: tokens
         doc: Relays the auth service's rejection with these headers.
+      auth-path-as-sent:
+        feature: external-auth
+        type: bool
+        coversFilters: true
+        doc: For signed URLs. Asks the auth service only about the path as it was sent, and not about the routed path.
       oauth:
         feature: external-auth
         values: [oauth2_proxy, oauth2-proxy]
@@ -79,12 +84,59 @@ templatingSettings:
         doc: Headers of oauth2-proxy that are sent to pods.
 
 templateSnippets:
+  util-auth-paths:
+    template: |
+      {%- import "util-annotation-values" for ParseValue -%}
+      {%- import "util-route-filters" for Filter, ReadSteps, StepDefinition -%}
+      {%%
+        // Makes the auth services of a chain skip the call about the routed path.
+        var WithPathAsSent = func(chain string) string {
+          steps := ""
+          for step in ReadSteps(chain) {
+            if StepDefinition(step.Name).callsService {
+              steps += Filter("path_as_sent")
+            }
+            steps += step.Text
+          }
+          return steps
+        }
+
+        // Who has chosen a setting: 0 for the route, 1 for its host or Gateway, 2 for a cluster default or a hook.
+        var authorityOf = func(a map[string]any, setting string) int {
+          origin := a.sources[setting]
+          if origin.setting != setting or origin.layer == "extraContext.routeDefaults" {
+            return 2
+          }
+          text := tostring(origin.text)
+          for from, to := range origin.replace {
+            text = replace(text, from, to)
+          }
+          if written, _ := ParseValue(origin, text); written != a.settings[setting] {
+            return 2
+          }
+          if origin.layer {
+            return 1
+          }
+          return 0
+        }
+
+        // Nobody may loosen an auth service that was chosen above them.
+        var MaySkipRoutedPath = func(a map[string]any) bool {
+          guard := "auth-url"
+          if a.settings["oauth"] {
+            guard = "oauth"
+          }
+          return authorityOf(a, "auth-path-as-sent") >= authorityOf(a, guard)
+        }
+      %%}
+
   annotation-auth-400-external:
     template: |
       {%- import "util-annotation-references" for ConfigMapHeaders -%}
       {%- import "util-annotation-urls" for ParseURL, URLBackend -%}
       {%- import "util-annotation-values" for IsTemplate -%}
-      {%- import "util-annotations" for Derive, Flag, Invalid, Unresolved -%}
+      {%- import "util-annotations" for Derive, Flag, Invalid, Report, Unresolved -%}
+      {%- import "util-auth-paths" for MaySkipRoutedPath, WithPathAsSent -%}
       {%- import "util-route-access" for BodySizeWarning, ExternalAuth, ExternalAuthStep -%}
       {%%-
         if s.oauth {
@@ -145,7 +197,7 @@ templateSnippets:
           headers[name] = value
         }
         Flag(route, "external-auth")
-        show ExternalAuthStep(ExternalAuth{
+        check := ExternalAuthStep(ExternalAuth{
           Backend: backend,
           Method: s["auth-method"] | fallback(method),
           Authority: url.Authority,
@@ -158,4 +210,11 @@ templateSnippets:
           MaxBodySize: maxBodySize,
           GRPC: url.GRPC,
         })
+        if s["auth-path-as-sent"] and MaySkipRoutedPath(a) {
+          check = WithPathAsSent(check)
+        } else if s["auth-path-as-sent"] and not route.filterGuards {
+          problem := "it cannot loosen an inherited auth service. Ask its owner to set this beside auth-url"
+          Report(a, a.sources["auth-path-as-sent"], "AnnotationNotAllowed", problem, true)
+        }
+        show check
       -%%}
