@@ -24,12 +24,12 @@ export interface Installation {
 /** The settings and objects that meet a condition. Empty if none does, and undefined if that is unknown. */
 type Evidence = readonly string[] | undefined;
 
-/** Follows a path through maps and lists. False and empty values count as absent. */
-function hasField(value: unknown, path: readonly string[]): boolean {
-  if (Array.isArray(value)) return value.some((item) => hasField(item, path));
+/** Follows a path through maps and lists. False and empty values count as absent, as do those that do not match `text`. */
+function hasField(value: unknown, path: readonly string[], text?: RegExp): boolean {
+  if (Array.isArray(value)) return value.some((item) => hasField(item, path, text));
   const [key, ...rest] = path;
-  if (key === undefined) return Boolean(value);
-  return isRecord(value) && Object.hasOwn(value, key) && hasField(value[key], rest);
+  if (key === undefined) return text === undefined ? Boolean(value) : typeof value === "string" && text.test(value);
+  return isRecord(value) && Object.hasOwn(value, key) && hasField(value[key], rest, text);
 }
 
 const contextOf = (spec: Spec) => spec.templatingSettings?.extraContext ?? {};
@@ -39,7 +39,11 @@ const orUnknown = (found: readonly string[], isComplete: boolean): Evidence =>
   found.length > 0 || isComplete ? found : undefined;
 
 /** Finds a route setting as an annotation of any dialect, a policy field or a cluster default. */
-function findRouteSetting(pattern: string, { spec, objects, hasAllObjects }: Installation): Evidence {
+function findRouteSetting(
+  pattern: string,
+  text: RegExp | undefined,
+  { spec, objects, hasAllObjects }: Installation,
+): Evidence {
   const context = contextOf(spec);
   const { features, dialects } = readRouteCatalog(context as JsonMap);
   const isWanted = (name: string): boolean => matchesGlob(name, pattern);
@@ -47,18 +51,20 @@ function findRouteSetting(pattern: string, { spec, objects, hasAllObjects }: Ins
   const settings = features.flatMap((each) => each.settings).filter(({ name }) => isWanted(name));
   const names = new Set(annotations.map(({ name }) => name));
   const fields = settings.flatMap(({ field }) => (field === undefined ? [] : [["spec", ...field.split(".")]]));
+  const isMatch = ([key, value]: [string, string]): boolean =>
+    names.has(key.slice(key.indexOf("/") + 1)) && (text?.test(value) ?? true);
   const users = objects.filter(
     (object) =>
-      Object.keys(object.metadata.annotations ?? {}).some((key) => names.has(key.slice(key.indexOf("/") + 1))) ||
-      (object.kind === "HAProxyRoutePolicy" && fields.some((path) => hasField(object, path))),
+      Object.entries(object.metadata.annotations ?? {}).some(isMatch) ||
+      (object.kind === "HAProxyRoutePolicy" && fields.some((path) => hasField(object, path, text))),
   );
-  const defaults = [...names].filter((name) => hasField(context, ["routeDefaults", name]));
+  const defaults = [...names].filter((name) => hasField(context, ["routeDefaults", name], text));
   return orUnknown([...defaults.map((name) => `routeDefaults.${name}`), ...users.map(nameOf)], hasAllObjects);
 }
 
 function findTerm(term: string, installation: Installation): Evidence {
   const { spec, ownSpecs, bundledLibraries, workloads, objects, hasAllObjects } = installation;
-  const [type, argument = ""] = term.split(" ");
+  const [type, argument = "", text] = term.split(" ");
   const path = argument.split(".");
   switch (type) {
     case "always":
@@ -82,7 +88,7 @@ function findTerm(term: string, installation: Installation): Evidence {
       return orUnknown(found.map(nameOf), hasAllObjects);
     }
     case "route":
-      return findRouteSetting(argument, installation);
+      return findRouteSetting(argument, text === undefined ? undefined : new RegExp(text), installation);
     default:
       throw new Error(`unknown condition "${term}" in the release notes`);
   }

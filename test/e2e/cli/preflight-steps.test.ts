@@ -66,6 +66,21 @@ test("a route setting is found as an annotation of any dialect, a policy field o
   assert.equal(find("route jwt-audience"), []);
 });
 
+test("an upgrade from 0.3.0 shows no step for required headers, or for an audience that keeps its meaning", () => {
+  const isShown = (audience) => {
+    const annotations = { "haproxy-haptic.org/jwt-audience": audience, "haproxy-haptic.org/require-headers": "X-User" };
+    const spec = { authentication: { jwt: { audience } } };
+    const policy = { kind: "HAProxyRoutePolicy", metadata: { name: "api", namespace: "shop" }, spec };
+    return [ingress("api", annotations), policy].map((object) =>
+      formatUpgradeSteps(RELEASES, "0.3.0", installation({ objects: [object] })).includes("shop/api"),
+    );
+  };
+  for (const audience of ["shop", "CN=billing,O=corp", String.raw`CN=Doe\, Jo, O=corp`])
+    assert.equal(isShown(audience), [false, false], audience);
+  for (const audience of ["Acme, Inc.", "CN=billing,shop", "shop,O=corp"])
+    assert.equal(isShown(audience), [true, true], audience);
+});
+
 test("a condition on objects that were not read is unknown, unless its other terms decide", () => {
   const spec = withContext({ http3: { enabled: true } });
   const find = (condition) => findEvidence(condition, installation({ spec, hasAllObjects: false }));
@@ -122,7 +137,7 @@ test("preflight prints the steps since the cluster's version that its objects an
     await eventually("the CRD is served", () => api.objects.apply(config("0.3.0")));
     const { code, out, err } = await preflight("--kubeconfig=kubeconfig", "--strict");
     assert.is(code, 0, err);
-    assert.match(out, /A JWT audience that contains a comma\n +Check: +Ingress shop\/api\n.*\n +Do this: +Require/);
+    assert.match(out, /A JWT audience that contains a comma.*\n +Check: +Ingress shop\/api\n.*\n +Do this: +Require/);
     assert.match(out, /Check: +the snippet backend-directives-500-own/);
     assert.match(out, /Not checked[^]*Your own `NODE_IMAGE`/);
     assert.not.match(out, /TCPRoute|version 0\.3\.0/);
