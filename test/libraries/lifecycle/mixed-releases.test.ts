@@ -1,22 +1,29 @@
 // runner: tier full
-/** The deployment code and the agent of the last release without `worker_record`, together with today's. */
+/** The deployment code and the agent of earlier releases, together with today's. */
 import { execFileSync } from "node:child_process";
 import { readFileSync, statSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import * as assert from "uvu/assert";
 import { removeScratch, scratch } from "../../e2e/agent/harness.ts";
 import { ROOT } from "../../e2e/harness/configuration.ts";
+import { LAST_RELEASE } from "../../support/last-release.ts";
 import { until } from "../../support/poll.ts";
 import { apps, outcomesOf, passwordChange, site, weakCertificate, withKey } from "./failover.ts";
 import { agent, annotated, basicAuth } from "./pending.ts";
 import { type LivePod, podSuite } from "./pod.ts";
 
-const RELEASE = "812e85f8";
-const folder = scratch("release");
-process.once("exit", () => removeScratch(folder));
-execFileSync("git", ["-C", ROOT, "archive", `--output=${folder}/all.tar`, RELEASE, "src", "machines", "package.json"]);
-execFileSync("tar", ["-xf", "all.tar"], { cwd: folder });
-symlinkSync(join(ROOT, "node_modules"), join(folder, "node_modules"));
+/** The last release without `worker_record` and request outcomes. */
+const LEGACY = "0.3.0";
+const EARLIER = [LEGACY, LAST_RELEASE.version];
+
+function extract(commit: string): string {
+  const folder = scratch("release");
+  process.once("exit", () => removeScratch(folder));
+  execFileSync("git", ["-C", ROOT, "archive", `--output=${folder}/all.tar`, commit, "src", "machines", "package.json"]);
+  execFileSync("tar", ["-xf", "all.tar"], { cwd: folder });
+  symlinkSync(join(ROOT, "node_modules"), join(folder, "node_modules"));
+  return folder;
+}
 
 async function load(root: string) {
   const files = [
@@ -28,7 +35,11 @@ async function load(root: string) {
   ];
   return Object.assign({}, ...(await Promise.all(files.map((file) => import(`${root}/src/${file}.ts`)))));
 }
-const releases = { old: await load(folder), new: await load(ROOT) };
+const releases = {
+  [LEGACY]: await load(extract("812e85f8")),
+  [LAST_RELEASE.version]: await load(extract(LAST_RELEASE.commit)),
+  new: await load(ROOT),
+};
 
 // These agents write no checkpoint while they stop, so they leave their journal behind as after a crash.
 let isCrashing = false;
@@ -43,7 +54,7 @@ async function replaceAgent(pod: LivePod, name: string): Promise<void> {
   await pod.agent().close();
   isCrashing = false;
   await pod.startAgent(releases[name].runAgent);
-  assert.is((await pod.client.state()).features.includes("worker_record"), name === "new");
+  assert.is((await pod.client.state()).features.includes("worker_record"), name !== LEGACY);
 }
 
 let changes = 0;
@@ -59,9 +70,9 @@ async function change(pod: LivePod, mode: string, ...more: object[]): Promise<vo
 }
 
 podSuite("request outcomes in mixed releases", { agent }, (test) => {
-  test("each controller gets the servers' states from each agent, and traffic is unknown with an old agent", async (pod) => {
+  test("each controller gets the servers' states from each agent, and traffic is unknown with an agent of 0.3.0", async (pod) => {
     await pod.deploy(site, withKey("first", apps[0]));
-    for (const name of ["old", "new"]) {
+    for (const name of Object.keys(releases)) {
       await replaceAgent(pod, name);
       assert.equal(await outcomesOf(pod, "first"), [apps[0].name]);
       for (const [controller, { ServerStates, connectAgents }] of Object.entries(releases)) {
@@ -69,54 +80,55 @@ podSuite("request outcomes in mixed releases", { agent }, (test) => {
         const { plan } = (await pod.libraries.render()).result;
         await states.poll([`${pod.address}:5555`], () => plan, AbortSignal.timeout(60_000));
         assert.is(states.failing?.size, 0);
-        if (controller === "new") assert.is(states.requests.traffic?.isComplete, name === "new" ? true : undefined);
+        if (controller !== LEGACY) assert.is(states.requests.traffic?.isComplete, name !== LEGACY ? true : undefined);
         await states.reset();
       }
     }
   });
 });
 
-podSuite("an upgrade and a rollback", { agent }, (test) => {
-  test("each controller takes over from each other one, on each agent's files and journal, without a reload", async (pod) => {
-    await replaceAgent(pod, "old");
-    await pod.failOver({ release: releases.old });
-    await pod.deploy(site, withKey("first", apps[0]));
-    for (const [index, name] of ["new", "old", "new", "old", "new"].entries()) {
-      isCrashing = index >= 2;
-      await change(pod, "runtime");
-      await pod.uploadPlan();
-      if (isCrashing) assert.ok(statSync(join(pod.baseDir, ".haptic/journal")).size > 0);
-      await replaceAgent(pod, name);
-      for (const controller of ["new", "old", "new"]) {
-        await pod.failOver({ release: releases[controller] });
+for (const old of EARLIER)
+  podSuite(`an upgrade from ${old} and a rollback`, { agent }, (test) => {
+    test("each controller takes over from each other one, on each agent's files and journal, without a reload", async (pod) => {
+      await replaceAgent(pod, old);
+      await pod.failOver({ release: releases[old] });
+      await pod.deploy(site, withKey("first", apps[0]));
+      for (const [index, name] of ["new", old, "new", old, "new"].entries()) {
+        isCrashing = index >= 2;
         await change(pod, "runtime");
         await pod.uploadPlan();
+        if (isCrashing) assert.ok(statSync(join(pod.baseDir, ".haptic/journal")).size > 0);
+        await replaceAgent(pod, name);
+        for (const controller of ["new", old, "new"]) {
+          await pod.failOver({ release: releases[controller] });
+          await change(pod, "runtime");
+          await pod.uploadPlan();
+        }
       }
-    }
+    });
+
+    test("a new controller goes on when its agent is replaced by an old one and back", async (pod) => {
+      for (const name of [old, "new"]) {
+        await replaceAgent(pod, name);
+        await change(pod, "runtime");
+        await change(pod, "runtime");
+        await pod.uploadPlan();
+        await pod.failOver();
+        await change(pod, "runtime");
+      }
+    });
   });
 
-  test("a new controller goes on when its agent is replaced by an old one and back", async (pod) => {
-    for (const name of ["old", "new"]) {
-      await replaceAgent(pod, name);
-      await change(pod, "runtime");
-      await change(pod, "runtime");
-      await pod.uploadPlan();
-      await pod.failOver();
-      await change(pod, "runtime");
-    }
-  });
-});
-
-for (const [first, second] of [
-  ["old", "new"],
-  ["new", "old"],
-]) {
-  podSuite(`a pending reload on the ${first} agent`, { agent }, (test) => {
+for (const [old, first, second] of EARLIER.flatMap((old) => [
+  [old, old, "new"],
+  [old, "new", old],
+])) {
+  podSuite(`a pending reload on the ${first} agent, followed by the ${second} one`, { agent }, (test) => {
     test(`old and new controllers take turns on the ${first} agent, and serve new routes at once`, async (pod) => {
       await replaceAgent(pod, first);
       await pod.deploy(site, withKey("first", apps[0]));
       await change(pod, "scheduled", passwordChange(2));
-      for (const [index, controller] of ["old", "new", "old", "new"].entries()) {
+      for (const [index, controller] of [old, "new", old, "new"].entries()) {
         await pod.uploadPlan();
         await pod.failOver({ release: releases[controller] });
         await change(pod, "scheduled", annotated(`added-${index}`, "web", {}));
@@ -127,7 +139,7 @@ for (const [first, second] of [
     test(`the ${second} agent finishes that reload from the state file and the journal`, async (pod) => {
       await pod.client.state({ verify: true });
       const state = JSON.parse(readFileSync(join(pod.baseDir, "current/.haptic-agent.json"), "utf8"));
-      assert.equal([state.format, "worker_record" in state], [1, first === "new"]);
+      assert.equal([state.format, "worker_record" in state], [1, first !== LEGACY]);
       isCrashing = true;
       await change(pod, "scheduled");
       const { applied_plan_id: applied } = await pod.client.state();

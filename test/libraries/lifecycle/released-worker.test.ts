@@ -6,17 +6,24 @@ import { join } from "node:path";
 import * as assert from "uvu/assert";
 import { removeScratch, scratch } from "../../e2e/agent/harness.ts";
 import { ROOT } from "../../e2e/harness/configuration.ts";
+import { LAST_RELEASE } from "../../support/last-release.ts";
 import { client, native, opaque, site } from "../annotations/fixtures.ts";
 import { issue, Libraries, secret, startBackend, trafficSuite, workload } from "../harness/index.ts";
 import { serve } from "../harness/proxy.ts";
 import { basic } from "../routes/site.ts";
 
-const folder = scratch("release");
-process.once("exit", () => removeScratch(folder));
-execFileSync("git", ["-C", ROOT, "archive", `--output=${folder}/all.tar`, "812e85f8"]);
-execFileSync("tar", ["-xf", "all.tar"], { cwd: folder });
-symlinkSync(join(ROOT, "node_modules"), join(folder, "node_modules"));
-const released = await import(`${folder}/test/libraries/harness/render.ts`);
+function loadHarness(commit: string) {
+  const folder = scratch("release");
+  process.once("exit", () => removeScratch(folder));
+  execFileSync("git", ["-C", ROOT, "archive", `--output=${folder}/all.tar`, commit]);
+  execFileSync("tar", ["-xf", "all.tar"], { cwd: folder });
+  symlinkSync(join(ROOT, "node_modules"), join(folder, "node_modules"));
+  return import(`${folder}/test/libraries/harness/render.ts`);
+}
+const releases = {
+  "0.3.0": await loadHarness("812e85f8"),
+  [LAST_RELEASE.version]: await loadHarness(LAST_RELEASE.commit),
+};
 
 const objects = [
   workload(await startBackend("web")),
@@ -27,24 +34,25 @@ const objects = [
   site("body", native({ "max-request-body-size": "1" })),
 ];
 
-async function serveWithReleasedRules({ version, files }) {
+async function serveWithReleasedRules(released, { version, files }) {
   const old = await new released.Libraries({ version }).put(...objects).render();
   const maps = [...files].filter(([path]) => path.startsWith("maps/"));
   return serve({ version, files: new Map([...old.files, ...maps]) });
 }
 
-trafficSuite(
-  "a released worker with today's maps",
-  (version) => new Libraries({ version }).put(...objects),
-  (test) =>
-    test("routes with a native form keep their guards and filters", async ({ proxy }) => {
-      const get = client(proxy);
-      assert.is((await get("office")).outcome, 403);
-      assert.is((await get("office", { from: "127.0.1.1" })).outcome, "web");
-      assert.is((await get("basic")).outcome, 401);
-      assert.is((await get("basic/a", basic("ann", "one"))).echo.url, "/v1/a");
-      assert.is((await get("body", { method: "POST", body: "ab" })).outcome, 413);
-    }),
-  {},
-  serveWithReleasedRules,
-);
+for (const [name, released] of Object.entries(releases))
+  trafficSuite(
+    `a worker of ${name} with today's maps`,
+    (version) => new Libraries({ version }).put(...objects),
+    (test) =>
+      test("routes with a native form keep their guards and filters", async ({ proxy }) => {
+        const get = client(proxy);
+        assert.is((await get("office")).outcome, 403);
+        assert.is((await get("office", { from: "127.0.1.1" })).outcome, "web");
+        assert.is((await get("basic")).outcome, 401);
+        assert.is((await get("basic/a", basic("ann", "one"))).echo.url, "/v1/a");
+        assert.is((await get("body", { method: "POST", body: "ab" })).outcome, 413);
+      }),
+    {},
+    (rendered) => serveWithReleasedRules(released, rendered),
+  );
