@@ -1,4 +1,5 @@
 /** All checks of a configuration that need neither compiled templates nor a cluster. */
+import { checkAclCollisions } from "./acl-collisions.ts";
 import { checkAnnotationReads } from "./annotation-reads.ts";
 import { checkArguments } from "./argument-checks.ts";
 import { type Assembled, assemble, hasIsolatedTests, type Held } from "./assemble.ts";
@@ -34,6 +35,7 @@ export function assembleAndCheck(
     ...checkTemplateWarnings(assembled, bundled),
     ...checkDeclarations(assembled, bundled),
     ...checkArguments(assembled, bundled),
+    ...checkAclCollisions(assembled, libraries),
     ...checkUnreadGroups(assembled, bundled),
   ];
   return {

@@ -5,7 +5,7 @@
 import { nearestName } from "../common/spelling.ts";
 import { sameJson } from "../stores/index.ts";
 import { hasIsolatedTests } from "./assemble.ts";
-import { deepMerge, type JsonMap } from "./merge.ts";
+import { deepMerge, isMap, type JsonMap } from "./merge.ts";
 import { type ConfigProblem, fieldPath, objectName } from "./problems.ts";
 import { readRenamedSettings, settingAt } from "./renamed-settings.ts";
 import { checkSettings, type Finding } from "./setting-checks.ts";
@@ -71,6 +71,18 @@ function checkSnippets(names: readonly string[], text: string): Finding[] {
     });
 }
 
+/** Warns about replacements of the snippets in `extraContext.removedSnippets`, which maps each to its successor. */
+function checkRemovedSnippets({ spec }: Member, successors: JsonMap): Finding[] {
+  return Object.keys(spec.templateSnippets ?? {}).flatMap((name) => {
+    const successor = successors[name];
+    if (typeof successor !== "string") return [];
+    return {
+      field: fieldPath("spec", "templateSnippets", name),
+      message: `the libraries no longer have this snippet, so it replaces nothing; move your change to its successor ${successor}`,
+    };
+  });
+}
+
 export function checkOverrides(
   config: HAProxyTemplateConfig,
   available: readonly HAProxyTemplateLibrary[],
@@ -86,6 +98,7 @@ export function checkOverrides(
   const bundledDefaults = mergeSettings(libraries.filter(hasIsolatedTests));
   const own = [config, ...libraries.filter((library) => !hasIsolatedTests(library))];
   const ownText = own.map(templateText).join("\n");
+  const successors = isMap(defaults["removedSnippets"]) ? defaults["removedSnippets"] : {};
   const toProblems = (member: Member, findings: readonly KindedFinding[]): ConfigProblem[] =>
     findings.map((finding) => ({ kind: "ignored", object: objectName(member), ...finding }));
   return [
@@ -97,10 +110,11 @@ export function checkOverrides(
       const context = { defaults: member === config ? defaults : bundledDefaults, bundledDefaults, ownText };
       return toProblems(member, checkSettings(settingsOf(member), context));
     }),
+    ...own.flatMap((member) => toProblems(member, checkRemovedSnippets(member, successors))),
     ...toProblems(
       config,
       checkSnippets(
-        Object.keys(config.spec.templateSnippets ?? {}),
+        Object.keys(config.spec.templateSnippets ?? {}).filter((name) => !Object.hasOwn(successors, name)),
         [config, ...libraries].map(templateText).join("\n"),
       ),
     ),
