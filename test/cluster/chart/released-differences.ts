@@ -10,4 +10,9 @@ export const ADDITIONS = [];
 export const EQUIVALENTS = [];
 
 /** `note` quotes the release notes. */
-export const CHANGES = [];
+export const CHANGES = [
+  {
+    note: "name their registry",
+    facts: [/\.image = "(docker\.io\/(library\/)?)?(valkey\/valkey:9\.1\.4|varnish:9\.0)"/],
+  },
+];
