@@ -5,7 +5,7 @@ import { resolve } from "node:path";
 import { Command } from "commander";
 import { buildArtifacts } from "./artifacts.ts";
 import { collectNames } from "./names/collect.ts";
-import { LIST, recordNames } from "./names/list.ts";
+import { LIST, readReleased, recordNames } from "./names/list.ts";
 import { checkRegistry } from "./registry.ts";
 import { setVersion } from "./version.ts";
 
@@ -26,6 +26,8 @@ const collect = (value: string, previous: string[]): string[] => [...previous, v
 
 function updateVersion(version: string): void {
   for (const file of setVersion(root, version)) process.stderr.write(`Set the version in ${file}\n`);
+  // A later build with the number of a released version releases nothing.
+  if (new Set(readReleased(root).values()).has(version)) return;
   const count = recordNames(root, version, collectNames(root));
   if (count > 0) process.stderr.write(`Added ${count} names to ${LIST}\n`);
 }

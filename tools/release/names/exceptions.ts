@@ -24,4 +24,8 @@ export const EXCEPTIONS: ReadonlySet<string> = new Set([
   "export util-route-authorization Authorize/2",
   "export util-route-native NativeForm/1",
   "export util-annotation-networks Networks/1",
+
+  // In 0.4.0 these undocumented names are types of other snippets, with another meaning.
+  "export util-gateway-ports GatewayService/2",
+  "export util-gateway-services ServiceSettings",
 ]);

@@ -123,7 +123,14 @@ templateSnippets:
       {%- import "util-read-secret" for ReadSecret -%}
       {%- import "util-route-filters" for IsHeaderValue, IsModifiableHeader -%}
       {%- import "util-readable" for CurrentObject, LastKnownObject, ReadProblem -%}
+      {%- import "util-route-credentials" for CredentialList -%}
+      {%- import "util-route-owner" for OwnerID -%}
       {%%
+        // The first argument of PasswordList and APIKeyList, for the Secret that a setting names.
+        var CredentialsOf = func(a map[string]any, setting string, rank string) CredentialList {
+          return CredentialList{Source: "Secret " + a.settings[setting], Owner: OwnerID(a.kind, a.object), Rank: rank}
+        }
+
         var SecretData = func(a map[string]any, setting string) map[string]string {
           return ReadSecret(a.settings[setting])
         }

@@ -191,8 +191,8 @@ templateSnippets:
 
         // Serves requests while the route's backend has no endpoint.
         // `service` is the route's own Service, for the header X-Service-Name.
-        var FallbackStep = func(backend string, service string) string {
-          return Filter("fallback", backend, service)
+        var FallbackStep = func(backend string, service ...string) string {
+          return Filter("fallback", backend, join(service, ""))
         }
 
         type ErrorPages struct {

@@ -37,7 +37,10 @@ templatingSettings:
       - route-guard-auth-100-basic
       - route-guard-auth-200-api-key
       - route-guard-auth-300-jwt
+      - route-guard-auth-301-former
       - route-guard-auth-900-sign-in
       - route-guard-limit-500-rates
+      - route-guard-limit-501-former
       - route-guard-request-100-deny-list
       - route-guard-request-500-checks
+      - route-guard-request-900-allow-list

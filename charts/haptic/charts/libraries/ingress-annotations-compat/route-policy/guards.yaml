@@ -29,6 +29,9 @@ templateSnippets:
         }
 
         var hasOtherGuards = func() bool {
+          if glob_match(replacedSnippets, "route-guard-*") or replacedSnippets contains "annotation-rate-limits" {
+            return true
+          }
           bundled := toStringSlice(extraContext.bundledGuards)
           return len(glob_match(templateSnippets, "route-guard-*") | reject(each => bundled contains each)) > 0
         }

@@ -47,6 +47,40 @@ _policySchema:
     description: Sends the consumer's name to pods in place of the client's header.
 
 templateSnippets:
+  util-api-keys:
+    template: |
+      {%%
+        type APIKeys struct {
+          // By key. A key's first consumer counts.
+          Consumers map[string]string
+          // The numbers of the lines that give a key another consumer.
+          Ambiguous []int
+          // The numbers of the lines that are neither a key, a comment nor empty.
+          Skipped []int
+        }
+
+        var ParseAPIKeys = func(text string) APIKeys {
+          parsed := APIKeys{Consumers: map[string]string{}}
+          format := regexp(`^[ \t]*([^#:\s][^:\s]*)(?::([ -~]{0,256}))?\s*$`)
+          for position, line := range split(text, "\n") {
+            parts := format.FindSubmatch(line)
+            if not parts {
+              if strip(line) != "" and not hasPrefix(strip(line), "#") {
+                parsed.Skipped = append(parsed.Skipped, position + 1)
+              }
+              continue
+            }
+            key, consumer := parts[1], strip(parts[2])
+            if parsed.Consumers not contains key {
+              parsed.Consumers[key] = consumer
+            } else if parsed.Consumers[key] != consumer {
+              parsed.Ambiguous = append(parsed.Ambiguous, position + 1)
+            }
+          }
+          return parsed
+        }
+      %%}
+
   # Publishes the keys of the Secret `secret`. A key's first consumer counts. The result does not change with the keys:
   #   id         of the list
   #   isEmpty    there is no key
@@ -55,28 +89,15 @@ templateSnippets:
   route-data-200-api-keys:
     incremental: {mode: function, group: route-data, effects: [publishValue]}
     template: |
+      {%- import "util-api-keys" for ParseAPIKeys -%}
       {%- import "util-read-secret" for ReadSecret -%}
       {%- import "util-route-credentials" for PublishAPIKeys -%}
       {%%-
-        consumers, ambiguous, skipped := map[string]string{}, []int{}, []int{}
-        format := regexp(`^[ \t]*([^#:\s][^:\s]*)(?::([ -~]{0,256}))?\s*$`)
-        for position, line := range split(ReadSecret(props.secret)["keys"], "\n") {
-          parts := format.FindSubmatch(line)
-          if not parts {
-            if strip(line) != "" and not hasPrefix(strip(line), "#") {
-              skipped = append(skipped, position + 1)
-            }
-            continue
-          }
-          key, consumer := parts[1], strip(parts[2])
-          if consumers not contains key {
-            consumers[key] = consumer
-          } else if consumers[key] != consumer {
-            ambiguous = append(ambiguous, position + 1)
-          }
-        }
-        id := PublishAPIKeys("Secret " + props.secret, "", consumers)
-        shared.Return(map[string]any{"id": id, "isEmpty": not consumers, "ambiguous": ambiguous, "skipped": skipped})
+        parsed := ParseAPIKeys(ReadSecret(props.secret)["keys"])
+        shared.Return(map[string]any{
+          "id": PublishAPIKeys("Secret " + props.secret, "", parsed.Consumers),
+          "isEmpty": not parsed.Consumers, "ambiguous": parsed.Ambiguous, "skipped": parsed.Skipped,
+        })
       -%%}
 
   route-guard-auth-200-api-key:
@@ -85,7 +106,7 @@ templateSnippets:
       {%- import "util-annotations" for Once -%}
       {%- import "util-route-credentials" for APIKey, APIKeyStep -%}
       {%%-
-        if not s["api-key-secret"] {
+        if not s["api-key-secret"] or replacedSnippets contains "annotation-auth-200-api-key" {
           return
         }
         a := guard.Context

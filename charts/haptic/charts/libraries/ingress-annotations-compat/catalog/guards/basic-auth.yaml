@@ -81,7 +81,7 @@ templateSnippets:
       {%- import "util-route-credentials" for BasicAuthStep, CredentialList, RequestUserlist -%}
       {%- import "util-route-owner" for OwnerID -%}
       {%%-
-        if not s["auth-secret"] {
+        if not s["auth-secret"] or replacedSnippets contains "annotation-auth-100-basic" {
           return
         }
         a := guard.Context

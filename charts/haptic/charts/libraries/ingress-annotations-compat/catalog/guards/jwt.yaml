@@ -223,8 +223,9 @@ templateSnippets:
 
   route-guard-auth-300-jwt:
     template: |
+      {%- import "util-former-names" for LeavesJWTToReplacement -%}
       {%%-
-        if s["jwt-secret"] or s["jwt-jwks-url"] or s["jwt-providers"] {
+        if (s["jwt-secret"] or s["jwt-jwks-url"] or s["jwt-providers"]) and not LeavesJWTToReplacement(s) {
           show render "route-jwt-check" inherit_context
         }
       -%%}

@@ -1,0 +1,57 @@
+# Undocumented snippets and functions of earlier releases, with their successors.
+# docs/reference/configuration.md has the format.
+templatingSettings:
+  extraContext:
+    removedSnippets:
+      annotation-access.lua: route-access.lua
+      annotation-backend-zzz-passthrough: passthrough-check-300-backend
+      annotation-credentials.lua: route-passwords.lua
+      annotation-hosts-300-nginx-server-snippet: ingress-host-610-nginx-server-snippet
+      annotation-policy-005-nginx-regex: annotation-path-100-nginx
+      annotation-policy-010-path-type: annotation-path-500-path-type
+      annotation-policy-155-nginx-snippet: annotation-policy-215-nginx-snippets
+      annotation-policy.lua: route-policy.lua
+      annotation-subrequests.lua: route-subrequests.lua
+      annotation-traffic.lua: route-backends.lua
+      annotation-variables.lua: route-variables.lua
+      backends-200-annotations: backends-200-routes
+      defaults-settings-800-annotations: defaults-settings-800-routes
+      features-500-gateway-matches: features-000-route-lists
+      features-501-gateway-http-matches: features-501-gateway-http-lists
+      features-502-gateway-grpc-matches: features-502-gateway-grpc-lists
+      forwarded-for-mode-500-annotations: forwarded-for-mode-500-routes
+      frontend-filters-200-annotations: frontend-filters-200-routes
+      frontend-matchers-advanced-100-annotations: frontend-routing
+      frontend-routing-owner-500-annotations: frontend-routing-owner-500-routes
+      frontend-switching-000-annotations: frontend-switching-000-routes
+      frontends-400-route-mirror: frontends-502-route-mirror
+      frontends-500-annotation-subrequests: frontends-500-route-subrequests
+      gateway-route-400-policies: route-policy-rule-500-apply
+      gateway-route-600-policy-error-pages: annotation-policy-560-default-backend
+      global-settings-600-annotations: global-settings-600-routes
+      log-fields-500-annotations: log-fields-500-routes
+      map-hostaliasregex-500-annotations: annotation-hosts-100-aliases
+      route-filters.lua: route-core.lua
+      route-policy-guards: util-route-policy-guards
+      route-policy-rule: route-policy-rule-500-apply
+      uses-route-filters-annotations: global-settings-400-route-filters
+      uses-route-filters-gateway: global-settings-400-route-filters
+      util-annotation-networks: util-address-lists
+
+    replacedFunctions:
+      ClassProblem: use GatewayProblem from util-gateway-acceptance
+      ExistingService: use GatewayServices from util-gateway-service-names
+      KeySetting: use KeySettings from util-jwt-keys
+      MarkOverlaps: use Overlaps from util-gateway-served
+      MaxChainLength: the snippet route-encode-steps handles long chains
+      NumberMatches: the snippet features-501-gateway-http-lists orders the matches
+      OwnSettings: read the setting's entry in extraContext.annotationSettings
+      PublishClaim: use PublishListenerEntries from util-gateway-sockets
+      PublishSockets: use PublishBinds from util-gateway-sockets
+      ReadTarget: the snippet frontend-routing reads the matched route
+      RequestedAddresses: use GatewayServices from util-gateway-service-names
+      SchemeRules: use SchemeRule from util-backend-protocols
+      ServiceObjects: use ServiceObject and EndpointSlices from util-gateway-services
+      StepTable: render the snippet route-step-table
+      StepTraits: use StepDefinition from util-route-filters
+      TranslateSnippet: use ParseSnippet and CompileSnippet from util-nginx-snippet
