@@ -28,7 +28,7 @@ test("renaming a snippet, export, extension point, setting, annotation or ACL fa
     "status-extra-*": "status-rules-*",
     hardStopAfter: "stopAfter",
     '"proxy-body-size"': '"body-size"',
-    "acl secure ": "acl is_secure ",
+    "acl waf_failed ": "acl waf_broken ",
   });
   const gone = [
     "snippet route-guard-request-500-checks",
@@ -37,10 +37,10 @@ test("renaming a snippet, export, extension point, setting, annotation or ACL fa
     "extension-point status-extra-*",
     "setting hardStopAfter",
     "annotation nginx.ingress.kubernetes.io/proxy-body-size",
-    "acl secure",
+    "acl waf_failed",
   ];
   for (const name of gone) assert.ok(problems.includes(`${name} was released in`), name);
-  assert.match(problems, /acl is_secure is new.*haptic_/);
+  assert.match(problems, /acl waf_broken is new.*haptic_/);
 });
 
 test("a successor excuses only an undocumented snippet, and must exist", () => {
