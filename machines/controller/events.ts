@@ -57,6 +57,8 @@ export type DiscoveryEmitted =
   | { readonly type: "POD.UNREACHABLE"; readonly pod: string; readonly name: string; readonly message: string };
 
 export type CoordinatorEmitted =
+  /** A new leader does not render, because these stale watches may be behind the pods' plan. */
+  | { readonly type: "RENDER.DEFERRED"; readonly aliases: readonly string[] }
   | {
       readonly type: "PLAN.RENDERED";
       readonly planId: string;

@@ -3,7 +3,7 @@
  * changes to the resources that it watches trigger a render.
  *
  * Runs as long as one iteration.
- * Reads: RESOURCES.CHANGED, WATCH.SYNCED, PODS.CHANGED, TERM.BEGAN, QUARANTINE.CHANGED, HTTP.CHANGED,
+ * Reads: RESOURCES.CHANGED, WATCH.SYNCED, WATCH.RECOVERED, PODS.CHANGED, TERM.BEGAN, QUARANTINE.CHANGED, HTTP.CHANGED,
  * VALIDATORS.RECOVERED, DRIFT.FIRED, PLAN.RENDERED, RENDER.FAILED.
  * Emits: RECONCILE.TRIGGERED.
  *
@@ -19,6 +19,7 @@ import type { BusEventOf, ReconcilerEmitted, TriggerReason } from "./events.ts";
 export const reconcilerReads = [
   "RESOURCES.CHANGED",
   "WATCH.SYNCED",
+  "WATCH.RECOVERED",
   "PODS.CHANGED",
   "TERM.BEGAN",
   "QUARANTINE.CHANGED",
@@ -90,6 +91,10 @@ export const reconcilerMachine = setup({
           actions: { type: "triggerRender", params: { reason: "resource_change" } },
         },
         "WATCH.SYNCED": {
+          guard: { type: "isWatchedByActiveConfig", params: ({ event }) => ({ watch: event.watch }) },
+          actions: { type: "triggerRender", params: { reason: "resync" } },
+        },
+        "WATCH.RECOVERED": {
           guard: { type: "isWatchedByActiveConfig", params: ({ event }) => ({ watch: event.watch }) },
           actions: { type: "triggerRender", params: { reason: "resync" } },
         },

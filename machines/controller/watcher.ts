@@ -1,16 +1,17 @@
 /**
- * Runs the list and watch stream of one resource, and debounces its changes. The stream updates the stores outside
- * XState.
+ * Runs the list and watch stream of one resource, debounces its changes, and knows whether its objects are current,
+ * stale or confirmed absent. The stream updates the stores outside XState.
  *
  * Runs while any configuration watches the resource; configurations share it by reference count.
- * Reads: STREAM.SYNCED, STREAM.DIRTY, STREAM.FAULTED, STREAM.RECOVERED, from its own stream actor only.
+ * Reads: STREAM.SYNCED, STREAM.DIRTY, STREAM.INTERRUPTED, STREAM.FAULTED, STREAM.OPENED, from its own stream actor;
+ * KIND.REMOVED, KIND.SERVED, from API resolution.
  * Emits: WATCH.SYNCED, RESOURCES.CHANGED, WATCH.FAULTED, WATCH.RECOVERED.
  *
  * The first change is reported at once and opens a debounce window (`refractory`). Changes during the window are
  * reported together at its end, which opens the next window. The stream sends STREAM.DIRTY only once until `take` is
  * called, so a burst costs one XState event per window, not one per object.
  */
-import { assign, emit, fromCallback, setup, stateIn } from "xstate";
+import { emit, fromCallback, raise, setup, stateIn } from "xstate";
 import type { WatcherEmitted } from "./events.ts";
 
 /** The changes since the last `take`. Taking them resets the count and allows the next STREAM.DIRTY. */
@@ -29,15 +30,36 @@ export interface WatcherInput {
   readonly take: () => Tally;
 }
 
+export type WatchHealth = "listing" | "current" | "reconnecting" | "stale" | "absent";
+
 export type WatcherEvent =
   | { readonly type: "STREAM.SYNCED" }
   | { readonly type: "STREAM.DIRTY" }
   | { readonly type: "STREAM.FAULTED"; readonly message: string; readonly isRejected: boolean }
-  | { readonly type: "STREAM.RECOVERED" };
+  | { readonly type: "STREAM.INTERRUPTED" }
+  /** The list is complete, and the API server has accepted the watch. */
+  | { readonly type: "STREAM.OPENED" }
+  | { readonly type: "KIND.REMOVED" }
+  | { readonly type: "KIND.SERVED" };
+
+const setHealth = (health: WatchHealth) => ({ type: "setHealth", params: { health } }) as const;
+
+const announceFault = {
+  type: "announceFault",
+  params: ({ event: { message, isRejected } }: { event: Extract<WatcherEvent, { type: "STREAM.FAULTED" }> }) => ({
+    message,
+    isRejected,
+  }),
+} as const;
+
+const announceTimeout = {
+  type: "announceFault",
+  params: { message: "the API server has not answered the list or watch in time", isRejected: false },
+} as const;
 
 export const watcherMachine = setup({
   types: {
-    context: {} as WatcherInput & { readonly faulted: boolean },
+    context: {} as WatcherInput,
     events: {} as WatcherEvent,
     input: {} as WatcherInput,
     emitted: {} as WatcherEmitted,
@@ -62,73 +84,120 @@ export const watcherMachine = setup({
       ...params,
     })),
     announceRecovery: emit(({ context }) => ({ type: "WATCH.RECOVERED", watch: context.watch, alias: context.alias })),
-    markFaulted: assign({ faulted: true }),
-    clearFault: assign({ faulted: false }),
+    raiseFault: raise((_, { message }: { message: string }) => ({
+      type: "STREAM.FAULTED" as const,
+      message,
+      isRejected: false,
+    })),
+    setHealth: (_args, _params: { health: WatchHealth }) => {},
+    removeObjects: () => {},
   },
   guards: {
     isDebounceDisabled: ({ context }) => context.windowMs === 0,
-    wasFaulted: ({ context }) => context.faulted,
-    changedDuringDebounce: stateIn({ live: { refractory: "dirty" } }),
+    changedDuringDebounce: stateIn({ stream: { live: { refractory: "dirty" } } }),
   },
   delays: {
     window: ({ context }) => context.windowMs,
     streamRestart: 5_000,
+    listLimit: 30_000,
+    reconnectLimit: 2_000,
+    // A resumed watch first replays the missed events, and nothing marks their end.
+    replay: 1_000,
   },
 }).createMachine({
   id: "watcher",
-  context: ({ input }) => ({ ...input, faulted: false }),
-  initial: "live",
-  on: {
-    "STREAM.FAULTED": {
-      actions: [
-        "markFaulted",
-        { type: "announceFault", params: ({ event: { message, isRejected } }) => ({ message, isRejected }) },
-      ],
-    },
-    "STREAM.RECOVERED": { guard: "wasFaulted", actions: ["clearFault", "announceRecovery"] },
-  },
+  context: ({ input }) => input,
+  type: "parallel",
   states: {
-    live: {
-      invoke: {
-        id: "stream",
-        src: "stream",
-        input: ({ context }) => ({ watch: context.watch }),
-        onError: {
-          target: "broken",
-          actions: [
-            "markFaulted",
-            { type: "announceFault", params: ({ event }) => ({ message: String(event.error), isRejected: false }) },
-          ],
-        },
-      },
-      initial: "syncing",
+    health: {
+      initial: "listing",
       states: {
-        syncing: { on: { "STREAM.SYNCED": { target: "quiet", actions: "announceSynced" } } },
-        quiet: {
+        listing: {
           on: {
-            "STREAM.DIRTY": [
-              { guard: "isDebounceDisabled", actions: "announceChange" },
-              { target: "refractory", actions: "announceChange" },
-            ],
+            // An earlier watch with this id may have left a fault.
+            "STREAM.OPENED": { target: "current", actions: "announceRecovery" },
+            "STREAM.FAULTED": { target: "stale", actions: announceFault },
+            "KIND.REMOVED": "absent",
+          },
+          after: { listLimit: { target: "stale", actions: announceTimeout } },
+        },
+        current: {
+          entry: setHealth("current"),
+          on: {
+            "STREAM.INTERRUPTED": "reconnecting",
+            "STREAM.FAULTED": { target: "stale", actions: announceFault },
+            "KIND.REMOVED": "absent",
           },
         },
-        refractory: {
-          initial: "clean",
+        reconnecting: {
+          entry: setHealth("reconnecting"),
+          on: {
+            "STREAM.OPENED": "current",
+            "STREAM.FAULTED": { target: "stale", actions: announceFault },
+            "KIND.REMOVED": "absent",
+          },
+          after: { reconnectLimit: { target: "stale", actions: announceTimeout } },
+        },
+        stale: {
+          entry: setHealth("stale"),
+          on: { "STREAM.FAULTED": { target: ".failing", actions: announceFault }, "KIND.REMOVED": "absent" },
+          initial: "failing",
           states: {
-            clean: {
-              on: { "STREAM.DIRTY": "dirty" },
+            failing: { on: { "STREAM.OPENED": "catchingUp" } },
+            catchingUp: {
+              on: { "STREAM.INTERRUPTED": "failing" },
+              after: { replay: { target: "#watcher.health.current", actions: "announceRecovery" } },
             },
-            dirty: {},
-          },
-          after: {
-            window: [
-              { guard: "changedDuringDebounce", target: "refractory", reenter: true, actions: "announceChange" },
-              { target: "quiet" },
-            ],
           },
         },
+        absent: { entry: ["removeObjects", setHealth("absent"), "announceRecovery"], on: { "KIND.SERVED": "stale" } },
       },
     },
-    broken: { after: { streamRestart: "live" } },
+    stream: {
+      initial: "live",
+      states: {
+        live: {
+          on: { "KIND.REMOVED": "stopped" },
+          invoke: {
+            id: "stream",
+            src: "stream",
+            input: ({ context }) => ({ watch: context.watch }),
+            onError: {
+              target: "broken",
+              actions: { type: "raiseFault", params: ({ event }) => ({ message: String(event.error) }) },
+            },
+          },
+          initial: "syncing",
+          states: {
+            syncing: { on: { "STREAM.SYNCED": { target: "quiet", actions: "announceSynced" } } },
+            quiet: {
+              on: {
+                "STREAM.DIRTY": [
+                  { guard: "isDebounceDisabled", actions: "announceChange" },
+                  { target: "refractory", actions: "announceChange" },
+                ],
+              },
+            },
+            refractory: {
+              initial: "clean",
+              states: {
+                clean: {
+                  on: { "STREAM.DIRTY": "dirty" },
+                },
+                dirty: {},
+              },
+              after: {
+                window: [
+                  { guard: "changedDuringDebounce", target: "refractory", reenter: true, actions: "announceChange" },
+                  { target: "quiet" },
+                ],
+              },
+            },
+          },
+        },
+        broken: { on: { "KIND.REMOVED": "stopped" }, after: { streamRestart: "live" } },
+        stopped: { on: { "KIND.SERVED": "live" } },
+      },
+    },
   },
 });

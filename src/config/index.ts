@@ -53,7 +53,7 @@ export { type ApiCatalog, candidateVersions, type Resolution, resolveConfig, typ
 export { checkStructure } from "./structure.ts";
 export type * from "./types.ts";
 export { compileFileGlob } from "./file-glob.ts";
-export { debounceMs, watchedNamespaces, type WatchSpec, watchSpecs } from "./watches.ts";
+export { debounceMs, watchedNamespaces, type WatchSpec, qualifiedResource, watchSpecs } from "./watches.ts";
 export { assembleAndCheck } from "./check.ts";
 export { readRenamedSettings, settingAt, withAliases } from "./renamed-settings.ts";
 export { DECLARATIONS, findSettingRule, withRenamedSettings } from "./setting-rules.ts";

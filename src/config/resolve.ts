@@ -18,6 +18,8 @@ export interface Resolution {
   readonly resolvedVersions: Readonly<Record<string, string>>;
   /** Optional aliases that were dropped. */
   readonly unavailable: readonly string[];
+  /** Optional aliases without a served version that stay, without objects, because of `neededBy`. */
+  readonly empty: readonly string[];
   /**
    * Required aliases without a served version. They keep their first candidate; the caller decides whether that is an
    * error.
@@ -46,15 +48,19 @@ export function resolveConfig(assembled: Assembled, catalog: ApiCatalog = SERVES
   const { spec } = assembled;
   const watched = new Map<string, WatchedResource & { readonly apiVersion: string }>();
   const unavailable: string[] = [];
+  const empty: string[] = [];
   const missing: string[] = [];
+  const findServed = (entry: WatchedResource | undefined): string | undefined =>
+    entry && candidateVersions(entry).find((version) => catalog.serves(version, entry.resources));
   for (const [alias, entry] of Object.entries(spec.watchedResources ?? {})) {
     const candidates = candidateVersions(entry);
-    const served = candidates.find((version) => catalog.serves(version, entry.resources));
-    if (served === undefined && entry.optional === true) {
+    const served = findServed(entry);
+    const isNeeded = entry.neededBy !== undefined && findServed(spec.watchedResources?.[entry.neededBy]) !== undefined;
+    if (served === undefined && entry.optional === true && !isNeeded) {
       unavailable.push(alias);
       continue;
     }
-    if (served === undefined) missing.push(alias);
+    if (served === undefined) (entry.optional === true ? empty : missing).push(alias);
     const { apiVersions: _, ...rest } = entry;
     watched.set(alias, { ...rest, apiVersion: served ?? candidates[0] ?? "" });
   }
@@ -63,7 +69,7 @@ export function resolveConfig(assembled: Assembled, catalog: ApiCatalog = SERVES
     const [alias = "", ...path] = field.split(".");
     const entry = watched.get(alias);
     if (entry === undefined) return unavailable.includes(alias);
-    return catalog.hasField(entry.apiVersion, entry.resources, path) === false;
+    return empty.includes(alias) || catalog.hasField(entry.apiVersion, entry.resources, path) === false;
   };
   const findUnmet = ({ requires, requiresFields }: Requirements): string | undefined => {
     const alias = requires?.find((name) => unavailable.includes(name));
@@ -87,6 +93,7 @@ export function resolveConfig(assembled: Assembled, catalog: ApiCatalog = SERVES
     resolution: {
       resolvedVersions: Object.fromEntries([...watched].map(([alias, { apiVersion }]) => [alias, apiVersion])),
       unavailable,
+      empty,
       missing,
       strippedSnippets: Object.fromEntries(snippets.reasons),
       strippedTests: Object.fromEntries(tests.reasons),

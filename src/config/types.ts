@@ -157,6 +157,10 @@ export interface WatchedResource {
    */
   readonly enableValidationWebhook?: boolean;
   /**
+   * For an optional resource, the key of another entry. While the cluster serves that one but not this one, this one is reported as missing and has no objects, and the snippets that require it stay.
+   */
+  readonly neededBy?: string;
+  /**
    * Set it for credentials and grants. A quarantined object is left out instead of keeping its last accepted revision, and a deletion is never held back. On-demand stores always behave this way.
    */
   readonly failClosed?: boolean;
@@ -955,6 +959,10 @@ export interface HAProxyCfgStatus {
   readonly metadata?: PublishedFigures;
   readonly objectWarnings?: ObjectWarningSummary;
   /**
+   * Inputs that the leader cannot read. Absent if there are none.
+   */
+  readonly lostInputs?: readonly LostInput[];
+  /**
    * Rendered objects and status patches that the controller cannot write. Absent if there are none.
    */
   readonly failedWrites?: readonly FailedWrite[];
@@ -1088,6 +1096,24 @@ export interface WarningExample {
   readonly object: string;
   /**
    * The start of the Event's message.
+   */
+  readonly message: string;
+}
+
+/**
+ * An input that is stale or missing.
+ */
+export interface LostInput {
+  /**
+   * The watched resource or object.
+   */
+  readonly object: string;
+  /**
+   * The reason of the fault, such as WatchFailed or KindMissing.
+   */
+  readonly reason: string;
+  /**
+   * The error.
    */
   readonly message: string;
 }

@@ -21,6 +21,10 @@ export interface WatchSpec {
   readonly onDemand?: boolean;
 }
 
+/** `plural.group`, which is also the name of a custom resource's CRD. */
+export const qualifiedResource = ({ apiVersion, resource }: WatchSpec["target"]): string =>
+  [resource, ...apiVersion.split("/").slice(0, -1)].join(".");
+
 /** Watches in the order of their aliases' names. */
 export function watchSpecs(spec: HAProxyTemplateConfigSpec): readonly WatchSpec[] {
   const everywhere = spec.watchedResourcesIgnoreFields ?? [];

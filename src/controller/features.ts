@@ -2,6 +2,7 @@
 import { admissionFeature } from "./admission/feature.ts";
 import { apiMonitorFeature } from "./config/api-monitor.ts";
 import { logLevelFeature } from "./config/log-level.ts";
+import { watchMetricsFeature } from "./config/watch-metrics.ts";
 import { retainedConfigFeature } from "./deploy/retained-config.ts";
 import { fastLaneFeature } from "./fast-lane/feature.ts";
 import { validatorMonitorFeature } from "./gate/validator-monitor.ts";
@@ -20,6 +21,7 @@ import { rolloutMonitorFeature } from "./writeback/rollout-monitor.ts";
 
 export const features: readonly ((services: ControllerServices) => Feature)[] = [
   apiMonitorFeature,
+  watchMetricsFeature,
   logLevelFeature,
   isolatorFeature,
   quarantineWriterFeature,

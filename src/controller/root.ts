@@ -66,7 +66,7 @@ export function createRootActor(services: ControllerServices, components: readon
         }),
         reconciler: onBus(reconcilerMachine.provide({}), reconcilerReads, bus, actors),
         planStore: onBus(planStoreMachine.provide({}), planStoreReads, bus, actors),
-        coordinator: wireCoordinator({ ...services, log, wallClock: ports.wallClock }, bus, actors),
+        coordinator: wireCoordinator({ ...services, log, wallClock: ports.wallClock, pause: ports.pause }, bus, actors),
         scheduler: onBus(schedulerMachine.provide({}), schedulerReads, bus, actors),
         deployer: onBus(
           deployerMachine.provide({ actors: { podApply: wirePodApply(sessions, actors) } }),

@@ -33,6 +33,7 @@ import { ServerStates } from "./servers/server-states.ts";
 import { Term } from "./leader/term.ts";
 import { PlanChecker } from "./gate/plan-checker.ts";
 import { WatchPool } from "./config/watch-pool.ts";
+import { usedVersions } from "./config/watch-record.ts";
 import type { Publisher } from "../publish/index.ts";
 import { DeployedStateSource } from "./reconcile/deployed-state.ts";
 
@@ -117,7 +118,17 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     clock,
     onUnreadable: (...report) => faultReporter.noteUnreadable(...report),
   });
-  const resolver = new ApiResolver(kube);
+  const resolver: ApiResolver = new ApiResolver(
+    kube,
+    async (signal) =>
+      iterations.serving === undefined
+        ? (await quarantineStore.read(signal)).watches?.versions
+        : usedVersions(iterations.serving),
+    ({ absent, problems }) => {
+      faultReporter.noteMissingKinds(problems);
+      pool.setAbsent(absent);
+    },
+  );
   const quarantineStore = new QuarantineStore(ports);
   const term = new Term();
   const lease: LeaseLock = new LeaseLock(ports, term, () => iterations.serving !== undefined);

@@ -109,6 +109,7 @@ class ListWatchSession {
   }
 
   async run(): Promise<void> {
+    this.#options.onConnection?.(false);
     while (!this.stopped) {
       const started = this.#deps.clock.now();
       let failure: unknown;
@@ -171,7 +172,7 @@ class ListWatchSession {
     this.#emit({ type: "RELIST", reason: this.#reason });
     if (this.#options.restoresKind === true) {
       const served = await discoverGroupVersion(this.#deps.transport, this.#target.apiVersion, this.#abort.signal);
-      this.#kind = served.find(({ resource }) => resource === this.#target.resource)?.kind;
+      this.#kind = served.find(({ resource }) => resource === this.#target.resource)?.kind ?? this.#kind;
     }
     let version = "";
     const pages = readPages(this.#deps.transport, this.#target, this.#options, this.#abort.signal, () =>
@@ -221,6 +222,7 @@ class ListWatchSession {
       else abort.abort();
     };
     guard();
+    let isOpen = false;
     try {
       this.#deps.counted?.("watch");
       const body = await transport.stream({
@@ -239,6 +241,9 @@ class ListWatchSession {
         signal: abort.signal,
         what,
       });
+      if (this.stopped) return true;
+      isOpen = true;
+      this.#options.onConnection?.(true);
       if (this.#faulted && this.#version !== undefined) {
         this.#faulted = false;
         this.#emit({ type: "BOOKMARK", resourceVersion: this.#version });
@@ -264,6 +269,7 @@ class ListWatchSession {
       if (abort.signal.aborted && !this.stopped) return false;
       throw error instanceof Relist ? error : unreachable(what, error);
     } finally {
+      if (isOpen && !this.stopped) this.#options.onConnection?.(false);
       clock.clearTimeout(timer);
       this.#abort.signal.removeEventListener("abort", stop);
       abort.abort();

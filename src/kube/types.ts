@@ -27,6 +27,8 @@ export interface WatchOptions {
   readonly restoresKind?: boolean;
   /** Watch without `fieldSelector` if the server does not support it for this resource. The caller filters as well. */
   readonly fieldSelectorOptional?: boolean;
+  /** Called with false at the start and when a watch ends, and with true when one opens; once for each namespace. */
+  readonly onConnection?: (isOpen: boolean) => void;
 }
 
 export interface ListOptions extends WatchOptions {

@@ -26,7 +26,7 @@ export interface StatusParts {
   /** If undefined, the published ones are kept. */
   readonly failingBackends?: HAProxyCfgStatus["failingBackends"];
   readonly backendFindings?: HAProxyCfgStatus["backendFindings"];
-  readonly faults?: Pick<HAProxyCfgStatus, "objectWarnings" | "failedWrites"> | undefined;
+  readonly faults?: Pick<HAProxyCfgStatus, "objectWarnings" | "failedWrites" | "lostInputs"> | undefined;
   /** The status fields of a newly written file set. If undefined, the published ones are kept. */
   readonly set: Pick<HAProxyCfgStatus, "auxiliaryFiles" | "metadata"> | undefined;
 }
@@ -147,6 +147,7 @@ export function sameStatus(published: HAProxyCfgStatus | undefined, wanted: HAPr
       backendFindings,
       objectWarnings,
       failedWrites,
+      lostInputs,
       deployedToPods = [],
       conditions = [],
     } = status;
@@ -159,6 +160,7 @@ export function sameStatus(published: HAProxyCfgStatus | undefined, wanted: HAPr
       backendFindings,
       objectWarnings,
       failedWrites,
+      lostInputs,
       deployedToPods,
       conditions: own,
     });

@@ -1,6 +1,14 @@
 /** The stores of one configuration, read together. Each belongs to an alias, a key of `spec.watchedResources`. */
 import type { ObjectStore, StoreVersion } from "./object-store.ts";
-import type { AliasView, KubeObject, ObjectLoader, OverlayEntry, StoreChange, StoreSnapshot } from "./types.ts";
+import type {
+  AliasView,
+  KubeObject,
+  ObjectLoader,
+  OverlayEntry,
+  StoreChange,
+  StoreSnapshot,
+  WatchGap,
+} from "./types.ts";
 
 class View implements AliasView {
   readonly alias: string;
@@ -57,10 +65,16 @@ export function changesBetween(from: AliasView | undefined, to: AliasView | unde
 class Snapshot implements StoreSnapshot {
   readonly revision: number;
   readonly #views: ReadonlyMap<string, View>;
+  readonly gaps: ReadonlyMap<string, WatchGap> | undefined;
 
-  constructor(revision: number, views: ReadonlyMap<string, View>) {
+  constructor(revision: number, views: ReadonlyMap<string, View>, gaps?: ReadonlyMap<string, WatchGap>) {
     this.revision = revision;
     this.#views = views;
+    this.gaps = gaps;
+  }
+
+  withGaps(gaps: ReadonlyMap<string, WatchGap>): StoreSnapshot {
+    return new Snapshot(this.revision, this.#views, gaps);
   }
 
   aliases(): readonly string[] {
@@ -82,7 +96,7 @@ class Snapshot implements StoreSnapshot {
       const view = views.get(alias);
       if (view !== undefined) views.set(alias, view.overlay(own));
     }
-    return new Snapshot(this.revision, views);
+    return new Snapshot(this.revision, views, this.gaps);
   }
 }
 

@@ -107,10 +107,22 @@ export interface AliasView {
   overlay(entries: Iterable<Omit<OverlayEntry, "alias">>): AliasView;
 }
 
+/** A period in which a watch delivers no changes. */
+export interface WatchGap {
+  /** The objects that were accepted when it began. */
+  readonly before: StoreSnapshot;
+  /** False for an ordinary reconnect. Undefined until `decided` resolves, which takes at most two seconds. */
+  readonly isStale: boolean | undefined;
+  readonly decided: Promise<void>;
+}
+
 /** All aliases at one instant. Making one copies and sorts nothing. */
 export interface StoreSnapshot {
   /** Increases whenever the content of any store changes. */
   readonly revision: number;
+  /** The aliases that may lack changes. Overlays keep them. */
+  readonly gaps: ReadonlyMap<string, WatchGap> | undefined;
+  withGaps(gaps: ReadonlyMap<string, WatchGap>): StoreSnapshot;
   aliases(): readonly string[];
   alias(name: string): AliasView | undefined;
   /** Objects that differ from `other`, each once. `other` may be older, newer or an overlay. O(difference). */

@@ -11,6 +11,7 @@ modelTests({
   events: [
     { type: "PLAN.RENDERED" },
     { type: "RENDER.FAILED" },
+    { type: "WATCH.FAULTED" },
     done("write"),
     failed("write"),
     { type: "xstate.after.rest.quarantineWriter.resting" },
@@ -21,6 +22,7 @@ modelTests({
     "no render interrupts a write": whenever(["on", "from writing"], not("stops write")),
   },
   scenarios: {
+    "a failing watch is saved without a render": [["WATCH.FAULTED", "writing", "starts write"]],
     "a new leader does not save the list of objects excluded as invalid before its first render": [
       [60_000, "idle"],
       ["PLAN.RENDERED", "writing", "starts write"],

@@ -61,6 +61,7 @@ const NAMES: Readonly<Record<string, string>> = {
   objectWarnings: "ObjectWarningSummary",
   "objectWarnings.reasons.*": "WarningsOfReason",
   "objectWarnings.reasons.*.examples.*": "WarningExample",
+  "lostInputs.*": "LostInput",
   "failedWrites.*": "FailedWrite",
   "backendFindings.*": "BackendFinding",
   "failingBackends.*": "FailingBackend",

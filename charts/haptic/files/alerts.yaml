@@ -41,6 +41,27 @@
   annotations:
     summary: Renders keep failing.
     description: Read the Events and the log of the leader.
+- alert: HAProxyControllerWatchStale
+  expr: max by (type) (haptic_watch_stale{RELEASE}) == 1
+  for: 2m
+  labels: {severity: critical}
+  annotations:
+    summary: A controller cannot watch a kind, so its changes do not reach HAProxy.
+    description: Run haptic doctor, and check the API server and the controller's permissions.
+- alert: HAProxyControllerKindMissing
+  expr: max by (type) (haptic_watch_kind_missing{RELEASE}) == 1
+  for: 5m
+  labels: {severity: warning}
+  annotations:
+    summary: A kind that the configuration needs is not installed, or API discovery omits it.
+    description: Run haptic doctor, and install the kind's CRD.
+- alert: HAProxyControllerDeploymentsPaused
+  expr: max(haptic_deployments_paused{RELEASE}) == 1
+  for: 2m
+  labels: {severity: critical}
+  annotations:
+    summary: The leader cannot load its configuration or a watched kind, so endpoints and revocations wait.
+    description: Run haptic doctor, or read the leader's log.
 - alert: HAProxyControllerConfigPinned
   expr: max(haptic_config_pinned{RELEASE}) == 1
   for: 5m

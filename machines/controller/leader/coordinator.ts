@@ -4,7 +4,7 @@
  *
  * Runs during a leadership term, and reuses the render cache of the active configuration.
  * Reads: RECONCILE.TRIGGERED, ITERATION.ACCEPTED, PODS.SETTLED.
- * Emits: PLAN.RENDERED, RENDER.FAILED.
+ * Emits: PLAN.RENDERED, RENDER.FAILED, RENDER.DEFERRED.
  *
  * Merged triggers keep all their reasons. The first render waits until discovery has probed the existing pods or timed
  * out. Otherwise it could target the wrong HAProxy version and would be replaced right after its deployment. Later
@@ -18,7 +18,9 @@ export interface RenderRequest {
 }
 
 /** The event to announce. The coordinator adds the reasons. */
-export type RenderReply = Omit<BusEventOf<"PLAN.RENDERED">, "reasons"> | BusEventOf<"RENDER.FAILED">;
+export type RenderReply =
+  | Omit<BusEventOf<"PLAN.RENDERED">, "reasons">
+  | BusEventOf<"RENDER.FAILED" | "RENDER.DEFERRED">;
 
 export const coordinatorReads = ["RECONCILE.TRIGGERED", "ITERATION.ACCEPTED", "PODS.SETTLED"] as const;
 

@@ -2,7 +2,7 @@
  * While the controller has no valid render, gives the last accepted configuration to pods that have none.
  *
  * Runs during a leadership term.
- * Reads: CONFIG.INVALID, CONFIG.HELD, ITERATION.REJECTED, RENDER.FAILED, PLAN.REJECTED.
+ * Reads: CONFIG.INVALID, CONFIG.HELD, ITERATION.REJECTED, RENDER.FAILED, PLAN.REJECTED, RENDER.DEFERRED, WATCH.FAULTED.
  * Emits: RETAINED.CHANGED.
  *
  * It polls for such pods, because the watch of the pods belongs to a configuration, which may have failed to load.
@@ -16,6 +16,8 @@ export const retainedConfigReads = [
   "ITERATION.REJECTED",
   "RENDER.FAILED",
   "PLAN.REJECTED",
+  "RENDER.DEFERRED",
+  "WATCH.FAULTED",
 ] as const;
 
 export interface RetainedConfigInput {
@@ -57,6 +59,8 @@ export const retainedConfigMachine = setup({
         "ITERATION.REJECTED": "waiting",
         "RENDER.FAILED": "waiting",
         "PLAN.REJECTED": "waiting",
+        "RENDER.DEFERRED": "waiting",
+        "WATCH.FAULTED": "waiting",
       },
     },
     waiting: {

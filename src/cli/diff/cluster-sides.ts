@@ -10,6 +10,8 @@ import {
   type LoadedObject,
   objectName,
   PODS_ALIAS,
+  qualifiedResource,
+  watchSpecs,
   resolveConfig,
   toTemplateSources,
   type WatchSpec,
@@ -26,6 +28,7 @@ import { RenderedSide, type Side, type SideContent } from "./rendering.ts";
 export class ClusterSides {
   readonly #cluster: Cluster;
   /** Each resource is listed once, so both sides see the same objects. */
+  readonly #absent = new Set<string>();
   readonly #lists = new Map<string, readonly KubeObject[]>();
 
   constructor(cluster: Cluster) {
@@ -78,15 +81,19 @@ export class ClusterSides {
     for (const version of new Set(Object.values(merged.spec.watchedResources ?? {}).flatMap(candidateVersions))) {
       for (const { resource } of await this.#cluster.kube.resources(version)) served.add(`${version} ${resource}`);
     }
-    return resolveConfig(merged, {
+    const { assembled, resolution } = resolveConfig(merged, {
       serves: (version, resource) => served.has(`${version} ${resource}`),
       hasField: () => undefined,
-    }).assembled;
+    });
+    for (const { alias, target } of watchSpecs(assembled.spec))
+      if (resolution.empty.includes(alias)) this.#absent.add(qualifiedResource(target));
+    return assembled;
   }
 
   /** `fieldSelector` is left to the store, because it may name fields that the API server cannot filter by. */
   async #list({ alias, target, labelSelector, namespaces }: WatchSpec): Promise<readonly KubeObject[]> {
     const { kube, namespace } = this.#cluster;
+    if (this.#absent.has(qualifiedResource(target))) return [];
     const scoped = alias === PODS_ALIAS ? { ...target, namespace } : target;
     const key = JSON.stringify([scoped, labelSelector, namespaces]);
     if (!this.#lists.has(key))

@@ -7,8 +7,7 @@ import { apiMonitorMachine } from "../../../machines/controller/apiMonitor.ts";
 import { onBus } from "../runtime/component.ts";
 import { component, type Feature } from "../runtime/feature.ts";
 import type { ControllerServices } from "../services.ts";
-
-const CRDS = { apiVersion: "apiextensions.k8s.io/v1", resource: "customresourcedefinitions" };
+import { CRDS } from "./served-versions.ts";
 
 export function apiMonitorFeature({
   ports: { kube, log },
@@ -27,8 +26,10 @@ export function apiMonitorFeature({
     const subscription = kube.listWatch(CRDS, { metadataOnly: true }).subscribe({
       next: (signal) => {
         if (signal.type === "FAULT") report(signal.error);
-        if (signal.type === "SYNCED" || ("object" in signal && resolver.dependsOn(signal.object.metadata.name)))
+        if (signal.type === "SYNCED" || ("object" in signal && resolver.dependsOn(signal.object.metadata.name))) {
+          resolver.noteCrdChange();
           sendBack({ type: "CRD.CHANGED" });
+        }
       },
       error: report,
     });

@@ -1,11 +1,23 @@
 /** Resolves a configuration's API versions against the cluster, and detects when that result is out of date. */
-import { candidateVersions, fieldPath, resolveConfig } from "../../config/index.ts";
-import type { ApiCatalog, Assembled, ResolvedConfig } from "../../config/index.ts";
+import { candidateVersions, fieldPath, qualifiedResource, resolveConfig } from "../../config/index.ts";
+import type { ApiCatalog, Assembled, ResolvedConfig, WatchedResource } from "../../config/index.ts";
 import { ControllerError } from "../../common/errors.ts";
 import type { KubeClient } from "../../kube/types.ts";
 import { readSchemas } from "../../templating/index.ts";
+import { type ReadUsedVersions, type ServedVersion, ServedVersions } from "./served-versions.ts";
+
+export interface Availability {
+  /** The optional resources (`plural.group`) that are confirmed absent. */
+  readonly absent: ReadonlySet<string>;
+  /** By alias, a message for each resource that is needed but absent, or that exists but is not discovered. */
+  readonly problems: ReadonlyMap<string, string>;
+}
+
+const namesOf = (entry: WatchedResource): string[] =>
+  candidateVersions(entry).map((apiVersion) => qualifiedResource({ apiVersion, resource: entry.resources }));
 
 interface Observation {
+  readonly served: ReadonlyMap<string, ServedVersion>;
   readonly input: Assembled;
   readonly resolved: ResolvedConfig;
   /** The client returns the same document object for as long as its content is unchanged. */
@@ -15,8 +27,12 @@ interface Observation {
 export class ApiResolver {
   readonly #kube: KubeClient;
   #last: Observation | undefined;
+  readonly #versions: ServedVersions;
+  readonly #onObserved: (availability: Availability) => void;
 
-  constructor(kube: KubeClient) {
+  constructor(kube: KubeClient, readUsed: ReadUsedVersions, onObserved: (availability: Availability) => void) {
+    this.#versions = new ServedVersions(kube, readUsed);
+    this.#onObserved = onObserved;
     this.#kube = kube;
   }
 
@@ -26,6 +42,7 @@ export class ApiResolver {
    */
   async resolve(input: Assembled, object: string, signal: AbortSignal): Promise<ResolvedConfig> {
     this.#last = await this.#observe(input, signal);
+    this.#onObserved(availabilityOf(this.#last));
     const { resolved } = this.#last;
     const errors = resolved.resolution.missing.map((alias) => {
       const entry = input.spec.watchedResources![alias]!;
@@ -39,8 +56,12 @@ export class ApiResolver {
   /** Whether the last resolved configuration watches the resource that this CRD (`plural.group`) defines. */
   dependsOn(crdName: string): boolean {
     return Object.values(this.#last?.input.spec.watchedResources ?? {}).some((entry) =>
-      candidateVersions(entry).some((version) => `${entry.resources}.${version.split("/")[0]}` === crdName),
+      namesOf(entry).includes(crdName),
     );
+  }
+
+  noteCrdChange(): void {
+    this.#versions.forgetAbsences();
   }
 
   /** Whether served versions or schemas changed since the last resolution or check. */
@@ -50,6 +71,7 @@ export class ApiResolver {
     const now = await this.#observe(before.input, signal);
     if (this.#last !== before) return false;
     this.#last = now;
+    this.#onObserved(availabilityOf(now));
     return (
       JSON.stringify(now.resolved.resolution) !== JSON.stringify(before.resolved.resolution) ||
       now.documents.some((document, index) => document !== before.documents[index])
@@ -57,7 +79,7 @@ export class ApiResolver {
   }
 
   async #observe(input: Assembled, signal: AbortSignal): Promise<Observation> {
-    const serves = await this.#discover(input, signal);
+    const { serves, served } = await this.#discover(input, signal);
     const { resolvedVersions } = resolveConfig(input, { serves, hasField: () => undefined }).resolution;
     const versions = [...new Set(Object.values(resolvedVersions))].sort();
     const responses = await this.#kube.openApi(versions, signal);
@@ -68,19 +90,52 @@ export class ApiResolver {
     });
     const schemas = readSchemas(documents);
     const resolved = resolveConfig(input, { serves, hasField: (...field) => schemas.hasField(...field) });
-    return { input, resolved, documents };
+    return { input, resolved, documents, served };
   }
 
   /** A required entry with a single version needs no discovery: its watch reports a missing resource. */
-  async #discover({ spec }: Assembled, signal: AbortSignal): Promise<ApiCatalog["serves"]> {
-    const versions = Object.values(spec.watchedResources ?? {})
-      .filter((entry) => entry.optional === true || entry.apiVersions !== undefined)
-      .flatMap(candidateVersions);
-    const served = new Map(
+  async #discover(
+    { spec }: Assembled,
+    signal: AbortSignal,
+  ): Promise<Pick<Observation, "served"> & { readonly serves: ApiCatalog["serves"] }> {
+    const entries = Object.entries(spec.watchedResources ?? {}).filter(
+      ([, entry]) => entry.optional === true || entry.apiVersions !== undefined,
+    );
+    const versions = new Set(entries.flatMap(([, entry]) => candidateVersions(entry)));
+    const discovery = new Map(
       await Promise.all(
-        [...new Set(versions)].map(async (version) => [version, await this.#kube.resources(version, signal)] as const),
+        [...versions].map(async (version) => [version, await this.#kube.resources(version, signal)] as const),
       ),
     );
-    return (apiVersion, plural) => served.get(apiVersion)?.some(({ resource }) => resource === plural) ?? true;
+    const isListed = (apiVersion: string, plural: string): boolean =>
+      discovery.get(apiVersion)?.some(({ resource }) => resource === plural) ?? true;
+    const served = new Map(
+      await Promise.all(
+        entries.map(async ([alias, entry]) => {
+          const discovered = candidateVersions(entry).find((version) => isListed(version, entry.resources));
+          return [alias, await this.#versions.find(entry, discovered, signal)] as const;
+        }),
+      ),
+    );
+    const serves = (apiVersion: string, plural: string): boolean =>
+      isListed(apiVersion, plural) ||
+      entries.some(([alias, { resources }]) => resources === plural && served.get(alias)?.apiVersion === apiVersion);
+    return { served, serves };
   }
+}
+
+function availabilityOf({ input, resolved: { resolution }, served }: Observation): Availability {
+  const absent = new Set<string>();
+  const present = new Set<string>();
+  const problems = new Map<string, string>();
+  for (const [alias, entry] of Object.entries(input.spec.watchedResources ?? {})) {
+    const names = namesOf(entry);
+    const isEmpty = resolution.empty.includes(alias);
+    for (const name of names) (isEmpty || resolution.unavailable.includes(alias) ? absent : present).add(name);
+    const doubt = served.get(alias)?.doubt;
+    if (doubt !== undefined) problems.set(alias, `API discovery omits ${names[0]}, but ${doubt}`);
+    if (isEmpty) problems.set(alias, `${names[0]} is not installed, but ${entry.neededBy} needs it. Install its CRD`);
+  }
+  // Another alias may watch the same resource in a version that is served.
+  return { absent: absent.difference(present), problems };
 }

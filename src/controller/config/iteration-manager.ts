@@ -43,7 +43,12 @@ export class IterationManager {
       status?.validationStatus === "Invalid" &&
       status.observedGeneration === config.generation &&
       !isInconclusive(status.validationMessage ?? "");
-    const history = { previous: this.#serving?.inputs, http: this.#serving?.http, wasRejected };
+    const history = {
+      previous: this.#serving?.inputs,
+      http: this.#serving?.http,
+      gaps: this.#serving?.gaps,
+      wasRejected,
+    };
     const { reply, iteration } = await validateConfig(config, this.#deps, history, signal);
     if (signal.aborted) {
       iteration?.release();

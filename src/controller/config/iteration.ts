@@ -19,6 +19,8 @@ import type { EffectiveConfig } from "./source.ts";
 import type { PlanCache } from "../reconcile/plan-cache.ts";
 import type { ResourceTyping } from "./resource-schemas.ts";
 import type { PlanChecker } from "../gate/plan-checker.ts";
+import type { WatchHealth } from "../../../machines/controller/watcher.ts";
+import { WatchGaps } from "./watch-gaps.ts";
 import type { Acquired, WatchPool } from "./watch-pool.ts";
 import { type DeployedStateSource, mentionsDeployedState } from "../reconcile/deployed-state.ts";
 
@@ -69,6 +71,7 @@ export class Iteration {
   readonly agentPort: number;
   readonly service: RenderService;
   readonly inputs: AcceptedInputs;
+  readonly gaps: WatchGaps;
   readonly http: AcceptedContent;
   readonly validators: ValidatorSet;
   /** Validates a plan with the validator sidecars, then with HAProxy. */
@@ -93,6 +96,7 @@ export class Iteration {
     );
     this.#stores = createStoreSet(stores.filter(([alias]) => alias !== PODS_ALIAS));
     this.#pods = createStoreSet(stores.filter(([alias]) => alias === PODS_ALIAS));
+    this.gaps = new WatchGaps(watches, () => this.inputs.quarantine.apply(this.#stores.snapshot()));
     this.validators = new ValidatorSet(config.assembled.spec.validators ?? []);
     this.check = this.validators.before((plan, signal) => deps.planChecker.checkPlan(plan, signal));
     this.checkChange = this.validators.before((plan, signal) => deps.planChecker.checkChange(plan, signal));
@@ -124,6 +128,13 @@ export class Iteration {
     return this.#watches.filter(({ watch }) => watch.value.alias !== PODS_ALIAS).map(({ watch }) => watch.value.id);
   }
 
+  /** The state of each watch, by alias. */
+  watchHealth(): ReadonlyMap<string, WatchHealth> {
+    return new Map(
+      this.#watches.flatMap(({ watch, requests }) => requests.map(({ alias }) => [alias, watch.value.health()])),
+    );
+  }
+
   get driftIntervalMs(): number {
     return dataplaneTimings(this.config.assembled.spec).driftPreventionInterval;
   }
@@ -133,7 +144,7 @@ export class Iteration {
   }
 
   snapshot(): StoreSnapshot {
-    return this.#stores.snapshot();
+    return this.gaps.mark(this.#stores.snapshot());
   }
 
   /** Refreshes `currentConfig` and `currentFiles`, if the templates use them. */
@@ -164,6 +175,7 @@ export class Iteration {
   }
 
   release(): void {
+    this.gaps.stop();
     this.http.close();
     this.validators.close();
     for (const { watch } of this.#watches) watch.release();

@@ -10,10 +10,14 @@ import { type FirstRender, type FirstRenderOptions, renderFirst } from "../isola
 import { Iteration } from "./iteration.ts";
 import type { CompiledConfig, IterationDeps } from "./iteration.ts";
 import type { LoadedConfig } from "./source.ts";
+import type { WatchGaps } from "./watch-gaps.ts";
 import type { Acquired } from "./watch-pool.ts";
 import { buildWatchRequests, waitForSync } from "./watch-requests.ts";
 
-type History = Pick<FirstRenderOptions, "previous" | "wasRejected"> & { readonly http: AcceptedContent | undefined };
+type History = Pick<FirstRenderOptions, "previous" | "wasRejected"> & {
+  readonly http: AcceptedContent | undefined;
+  readonly gaps: WatchGaps | undefined;
+};
 
 export interface Validation {
   readonly reply: TrialReply;
@@ -68,7 +72,10 @@ export async function validateConfig(
   }
   const iteration = new Iteration(config, service, watches, deps);
   const tryOnCluster = async (): Promise<TrialReply> => {
-    await waitForSync(watches, object, stepSignal);
+    // A stale watch of the active configuration keeps its objects, and does not hold back an edit.
+    const added = watches.filter(({ watch }) => history.gaps?.tracks(watch.value) !== true);
+    await waitForSync(added, object, stepSignal);
+    iteration.gaps.start(history.gaps);
     const check = isStartup ? checkWithPreload(iteration, deps, tests) : iteration.check;
     return renderAndCheck(iteration, check, deps, history, stepSignal);
   };

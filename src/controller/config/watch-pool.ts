@@ -8,8 +8,9 @@
 import { Subject } from "rxjs";
 import { createActor, fromCallback } from "xstate";
 import { watcherMachine } from "../../../machines/controller/watcher.ts";
-import type { Tally, WatcherEvent } from "../../../machines/controller/watcher.ts";
 import { type Clock, HELM_RELEASE, withoutHelmReleases } from "../../kube/index.ts";
+import type { Tally, WatcherEvent, WatchHealth } from "../../../machines/controller/watcher.ts";
+import { qualifiedResource } from "../../config/index.ts";
 import type { KubeClient, WatchOptions } from "../../kube/types.ts";
 import { CFG_LABEL } from "../../publish/index.ts";
 import { type KubeObject, needsOnlyMetadata, objectId, ObjectStore, storeKey, streamKey } from "../../stores/index.ts";
@@ -41,13 +42,11 @@ export interface Watch {
   readonly alias: string;
   /** The store of a request that this watch was acquired for. */
   store(request: WatchRequest): ObjectStore;
-  /** Resolves when the first list is complete. */
-  readonly synced: Promise<void>;
-  isSynced(): boolean;
+  health(): WatchHealth;
   /** The last fault, until the stream recovers. */
   fault(): Error | undefined;
-  /** Calls the listener on each fault. Returns a function that unsubscribes. */
-  onFault(listener: (error: Error) => void): () => void;
+  /** Calls the listener on each fault and each change of health. Returns a function that unsubscribes. */
+  onStatus(listener: () => void): () => void;
   stop(): void;
 }
 
@@ -55,11 +54,15 @@ export interface Watch {
 interface OpenWatch extends Watch {
   /** Identifies the API request and the debounce window. */
   readonly stream: string;
+  followAbsence(absent: ReadonlySet<string>): void;
   has(store: string): boolean;
   hold(stores: readonly string[]): void;
   /** Releases the stores, and drops those without references. Returns false if none is left. */
   letGo(stores: readonly string[]): boolean;
 }
+
+/** Whether the watch's stores equal the cluster. */
+export const isUpToDate = (watch: Watch): boolean => watch.health() === "current" || watch.health() === "absent";
 
 export interface WatchPoolDeps {
   readonly kube: KubeClient;
@@ -80,6 +83,7 @@ export class WatchPool {
   readonly #deps: WatchPoolDeps;
   /** The watches in use, by id. */
   readonly #open = new Map<string, OpenWatch>();
+  #absent: ReadonlySet<string> = new Set();
   #isClosed = false;
 
   constructor(deps: WatchPoolDeps) {
@@ -97,10 +101,16 @@ export class WatchPool {
     return this.#open.has(id);
   }
 
-  /** Whether the watch has synced and is not failing. */
+  /** Whether the watch is in use and up to date. */
   isCurrent(id: string): boolean {
     const watch = this.#open.get(id);
-    return watch !== undefined && watch.isSynced() && watch.fault() === undefined;
+    return watch !== undefined && isUpToDate(watch);
+  }
+
+  /** Sets the resources (`plural.group`) that are confirmed absent. Their watches are empty and send no requests. */
+  setAbsent(absent: ReadonlySet<string>): void {
+    this.#absent = absent;
+    for (const watch of this.#open.values()) watch.followAbsence(absent);
   }
 
   /** Acquires one watch for each group of requests with the same stream and debounce window, in request order. */
@@ -140,6 +150,7 @@ export class WatchPool {
     for (let number = 2; this.#open.has(id); number++) id = `${name} ${number}`;
     const watch = openWatch(id, stream, stores, this.#deps);
     this.#open.set(id, watch);
+    watch.followAbsence(this.#absent);
     if (this.#isClosed) watch.stop();
     return watch;
   }
@@ -205,13 +216,9 @@ function openWatch(
   const named = new Set<string>();
   /** True while the `watcher` actor has been told of changes (STREAM.DIRTY) and has not collected them yet. */
   let isDirtyReported = false;
-  let isSynced = false;
+  let health: WatchHealth = "listing";
   let fault: Error | undefined;
-  const listeners = new Set<(error: Error) => void>();
-  let settle = (): void => {};
-  const synced = new Promise<void>((resolve) => {
-    settle = resolve;
-  });
+  const listeners = new Set<() => void>();
   const take = (): Tally => {
     const tally = { count, revision: stores.reduce((sum, { revision }) => sum + revision, 0), objects: [...named] };
     count = 0;
@@ -228,28 +235,43 @@ function openWatch(
       sendBack(event);
     };
     let listed = false;
+    let closedConnections = 0;
+    const reportIfOpen = (): void => {
+      if (listed && closedConnections === 0 && fault === undefined) send({ type: "STREAM.OPENED" });
+    };
+    const onConnection = (isOpen: boolean): void => {
+      closedConnections += isOpen ? -1 : 1;
+      if (isOpen) reportIfOpen();
+      else send({ type: "STREAM.INTERRUPTED" });
+    };
     const changed = (changes: number, object?: KubeObject): void => {
       count += changes;
       if (changes > 0 && object !== undefined && named.size < NAMED_OBJECTS)
         named.add(`${object.kind} ${objectId(object).replace(/^\//, "")}`);
-      if (changes === 0 || !isSynced || isDirtyReported) return;
+      if (changes === 0 || !listed || isDirtyReported) return;
       isDirtyReported = true;
       // Events that arrived together are reported together.
       queueMicrotask(() => send({ type: "STREAM.DIRTY" }));
     };
     const subscription = kube
-      .listWatch(target, { labelSelector, namespaces, ...content, ...serverSideSelector([...requests.values()]) })
+      .listWatch(target, {
+        labelSelector,
+        namespaces,
+        onConnection,
+        ...content,
+        ...serverSideSelector([...requests.values()]),
+      })
       .subscribe({
         next: (signal) => {
           if (signal.type === "FAULT") {
             fault = signal.error;
             send({ type: "STREAM.FAULTED", message: signal.error.message, isRejected: isRejection(signal.error) });
-            for (const listener of listeners) listener(signal.error);
+            for (const listener of listeners) listener();
             return;
           }
           if (fault !== undefined && signal.type !== "RELIST") {
             fault = undefined;
-            send({ type: "STREAM.RECOVERED" });
+            reportIfOpen();
           }
           switch (signal.type) {
             case "RELIST":
@@ -262,10 +284,9 @@ function openWatch(
               changed(most((store) => store.endReplace()));
               if (listed) break;
               listed = true;
-              if (!isSynced) take();
-              isSynced = true;
-              settle();
+              take();
               send({ type: "STREAM.SYNCED" });
+              reportIfOpen();
               break;
             case "DELETED":
               changed(
@@ -294,7 +315,23 @@ function openWatch(
     };
   });
 
-  const machine = onBus(watcherMachine.provide({ actors: { stream: reading } }), [], bus, registry, {
+  const provided = watcherMachine.provide({
+    actors: { stream: reading },
+    actions: {
+      setHealth: (_, params) => {
+        health = params.health;
+        for (const listener of listeners) listener();
+      },
+      removeObjects: () => {
+        fault = undefined;
+        for (const store of stores) {
+          store.beginReplace();
+          store.endReplace();
+        }
+      },
+    },
+  });
+  const machine = onBus(provided, [], bus, registry, {
     name: `watcher:${alias}`,
   });
   const actor = createActor(machine, { id: `watcher:${alias}`, clock, input: { watch: id, alias, windowMs, take } });
@@ -320,10 +357,13 @@ function openWatch(
       stores = [...byKey.values()];
       return stores.length > 0;
     },
-    synced,
-    isSynced: () => isSynced,
+    followAbsence: (absent) => {
+      const isAbsent = absent.has(qualifiedResource(target));
+      if (isAbsent !== (health === "absent")) actor.send({ type: isAbsent ? "KIND.REMOVED" : "KIND.SERVED" });
+    },
+    health: () => health,
     fault: () => fault,
-    onFault: (listener) => {
+    onStatus: (listener) => {
       listeners.add(listener);
       return () => listeners.delete(listener);
     },

@@ -3,7 +3,7 @@ import { watchSpecs } from "../../config/index.ts";
 import type { HAProxyTemplateConfigSpec } from "../../config/index.ts";
 import { ControllerError } from "../../common/errors.ts";
 import { PODS_ALIAS } from "./iteration.ts";
-import type { Acquired, WatchRequest } from "./watch-pool.ts";
+import { type Acquired, isUpToDate, type WatchRequest } from "./watch-pool.ts";
 
 export function buildWatchRequests(spec: HAProxyTemplateConfigSpec, namespace: string): readonly WatchRequest[] {
   const labels = Object.entries(spec.podSelector?.matchLabels ?? {})
@@ -42,22 +42,24 @@ function explainWatchError({ alias, apiVersion, resource }: WatchRequest, error:
   }
 }
 
-/** Resolves when every watch has completed its first list. Rejects on an error that the user has to fix. */
+/** Resolves when every watch is up to date. Rejects on an error that the user has to fix. */
 export async function waitForSync(watches: readonly Acquired[], object: string, signal: AbortSignal): Promise<void> {
   signal.throwIfAborted();
-  const failure = Promise.withResolvers<never>();
-  const abort = (): void => failure.reject(signal.reason);
+  const { promise, resolve, reject } = Promise.withResolvers<void>();
+  const abort = (): void => reject(signal.reason);
+  const check = (): void => {
+    for (const { watch, requests } of watches) {
+      const cause = watch.value.fault();
+      const message = cause && explainWatchError(requests[0]!, cause);
+      if (message !== undefined) reject(new ControllerError(`${object}: ${message}`, { cause }));
+    }
+    if (watches.every(({ watch }) => isUpToDate(watch.value))) resolve();
+  };
   signal.addEventListener("abort", abort);
-  const unsubscribers = watches.map(({ watch: { value: watch }, requests: [request] }) => {
-    const check = (error: Error | undefined): void => {
-      const message = error === undefined || watch.isSynced() ? undefined : explainWatchError(request!, error);
-      if (message !== undefined) failure.reject(new ControllerError(`${object}: ${message}`, { cause: error }));
-    };
-    check(watch.fault());
-    return watch.onFault(check);
-  });
+  const unsubscribers = watches.map(({ watch }) => watch.value.onStatus(check));
+  check();
   try {
-    await Promise.race([failure.promise, Promise.all(watches.map(({ watch }) => watch.value.synced))]);
+    await promise;
   } finally {
     signal.removeEventListener("abort", abort);
     for (const unsubscribe of unsubscribers) unsubscribe();

@@ -69,7 +69,8 @@ async function restorePod(
 }
 
 function report({ faultReporter }: ControllerServices, { state, message }: Omit<RetainedConfigEmitted, "type">): void {
-  const active = "new pods get the last accepted configuration until the error in the Validated condition is fixed";
+  const active =
+    "new pods get the last accepted configuration until the failing watch or the error in the Validated condition is fixed";
   faultReporter.term.warnOnConfig("retained", "RetainedConfigActive", state === "active" ? active : undefined);
   faultReporter.term.warnOnConfig(
     "retainedError",
@@ -98,7 +99,8 @@ export function retainedConfigFeature(services: ControllerServices): Feature {
   };
   const isNeeded = (): boolean => {
     const { config, render, rejection } = faultReporter.conditionState;
-    return iterations.serving === undefined ? config?.status === "False" : render !== "" || rejection !== "";
+    if (iterations.serving === undefined) return config?.status === "False" || faultReporter.hasFailingWatch;
+    return render !== "" || rejection !== "" || services.faults.count("deferred") > 0;
   };
   const machine = retainedConfigMachine.provide({ actors: { restore: fromPromise(({ signal }) => restore(signal)) } });
   return { components: [component("term", onBus(machine, retainedConfigReads, bus, actors), () => ({ isNeeded }))] };

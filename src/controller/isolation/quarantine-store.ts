@@ -1,7 +1,7 @@
 /**
  * Keeps the leader's quarantine in one Secret: the rejected objects, and the earlier revisions that are served in their
- * place. See docs/adr/0025-rejected-objects-fail-closed.md. The Secret also has the last good key sets, which a new
- * leader needs at the same moment.
+ * place. See docs/adr/0025-rejected-objects-fail-closed.md. The Secret also has the last good key sets and the state
+ * of the watches, which a new leader needs at the same moment.
  */
 import { promisify } from "node:util";
 import { gunzip, gzip } from "node:zlib";
@@ -11,6 +11,7 @@ import { isRecord } from "../../common/json.ts";
 import { summarizeRejection } from "../../haproxy/index.ts";
 import type { KubeClient, ResourceTarget } from "../../kube/types.ts";
 import { sha256 } from "../../plan/index.ts";
+import type { WatchRecord } from "../config/watch-record.ts";
 import type { StoredKeySet } from "../http/stored-key-sets.ts";
 import type { QuarantineRecord } from "./records.ts";
 
@@ -20,6 +21,8 @@ export interface StoredQuarantine {
   readonly records: readonly QuarantineRecord[];
   /** Absent if there are none. */
   readonly keySets?: readonly StoredKeySet[] | undefined;
+  /** Absent if a release before 0.5.0 wrote the Secret. */
+  readonly watches?: WatchRecord | undefined;
 }
 
 interface Ports {
@@ -39,8 +42,8 @@ const MAX_BYTES = 1_000_000;
 const MAX_KEY_SET_BYTES = 500_000;
 const NOTHING: StoredQuarantine = { validated: "", records: [] };
 
-const serialize = ({ validated, records, keySets }: StoredQuarantine): string =>
-  JSON.stringify({ format: FORMAT, validated, records, keySets: keySets?.length === 0 ? undefined : keySets });
+const serialize = ({ validated, records, keySets, watches }: StoredQuarantine): string =>
+  JSON.stringify({ format: FORMAT, validated, records, watches, keySets: keySets?.length === 0 ? undefined : keySets });
 
 /** Small items go first, so that a large one cannot displace the others. */
 const sortBySize = <T>(items: readonly T[]): { item: T; size: number }[] =>
@@ -105,14 +108,14 @@ export class QuarantineStore {
 
   /** Returns how many records and key sets did not fit. */
   async write(
-    { validated, records, keySets = [] }: StoredQuarantine,
+    { validated, records, keySets = [], watches }: StoredQuarantine,
     configUid: string,
     signal: AbortSignal,
   ): Promise<number> {
     const sorted = sortBySize(records).map(({ item }) => item);
     const fitting = fittingKeySets(keySets);
     for (let count = sorted.length; ; count = Math.floor(count * 0.75)) {
-      const text = serialize({ validated, records: sorted.slice(0, count), keySets: fitting });
+      const text = serialize({ validated, records: sorted.slice(0, count), keySets: fitting, watches });
       if (sha256(text) !== this.#stored) {
         const packed = await promisify(gzip)(text);
         if (packed.length > MAX_BYTES) continue;

@@ -7,6 +7,7 @@ import {
   quarantineWriterMachine,
   quarantineWriterReads,
 } from "../../../machines/controller/leader/quarantineWriter.ts";
+import { recordWatches, staleViews } from "../config/watch-record.ts";
 import { onBus } from "../runtime/component.ts";
 import { component, type Feature } from "../runtime/feature.ts";
 import type { ControllerServices } from "../services.ts";
@@ -19,7 +20,12 @@ export function quarantineWriterFeature(services: ControllerServices): Feature {
   const currentState = (): string => {
     const quarantine = iterations.serving?.inputs.quarantine;
     const keySets = iterations.serving?.http.keySets.map(({ source, body }) => source + body.digest).join();
-    return `${term.epoch} ${iterations.count} ${quarantine?.revision} ${quarantine?.attemptCount} ${keySets}`;
+    const stale =
+      iterations.serving &&
+      staleViews(iterations.serving)
+        .map(({ alias, revision }) => alias + revision)
+        .join();
+    return `${term.epoch} ${iterations.count} ${quarantine?.revision} ${quarantine?.attemptCount} ${keySets} ${stale}`;
   };
   let savedState = "";
 
@@ -28,7 +34,8 @@ export function quarantineWriterFeature(services: ControllerServices): Feature {
     if (serving !== undefined && uid !== undefined) {
       const validated = store.markOf(serving.config.version);
       const records = serving.inputs.quarantine.attempts().map(toRecord);
-      const stored = { validated, records, keySets: serving.http.keySets };
+      const watches = await recordWatches(serving, services.ports.pause);
+      const stored = { validated, records, watches, keySets: serving.http.keySets };
       const omitted = await store.write(stored, uid, signal);
       const message = `${omitted} quarantined objects or key sets do not fit into a Secret and lose their earlier revisions at a restart`;
       warn(omitted === 0 ? undefined : message);
@@ -42,6 +49,9 @@ export function quarantineWriterFeature(services: ControllerServices): Feature {
         warn(`quarantined objects and key sets would lose their earlier revisions at a restart: ${String(error)}`),
     },
   });
-  const input = { hasUnsavedChanges: () => currentState() !== savedState, backoffMs };
+  const input = {
+    hasUnsavedChanges: () => term.isRestored && term.isCaughtUp && currentState() !== savedState,
+    backoffMs,
+  };
   return { components: [component("term", onBus(machine, quarantineWriterReads, bus, actors), () => input)] };
 }

@@ -51,7 +51,7 @@ export async function search(options: SearchOptions): Promise<SearchResult> {
 
   for (let failure: Failure | undefined = first; failure !== undefined; failure = await trials.validate(without())) {
     const current = without();
-    const suspects = await findSuspects(failure, { ...options, snapshot: current });
+    const suspects = await findSuspectsAcrossGaps(failure, { ...options, snapshot: current });
     for (const suspect of suspects) {
       const reads = suspect.input.fallback.flatMap((key) => failure?.transaction.readsOf(key) ?? []);
       const input = await chooseFallback(suspect.input, reads, { ...options, snapshot: current });
@@ -89,6 +89,16 @@ async function chooseFallback(
   const unvalidated = reads.filter((key) => findObject(snapshot, [key]) !== findObject(baseline, [key]));
   const failure = await trials.validate(baseline.overlay(entriesOf(arrival, [...input.fallback, ...unvalidated])));
   return failure === undefined ? catalog.input(at, snapshot)! : earlier;
+}
+
+/** Templates may have closed the objects that changed while a watch was stale, so the baseline does not clear them. */
+async function findSuspectsAcrossGaps(failure: Failure, options: SearchOptions): Promise<Rejection[]> {
+  const gaps = [...(options.baseline?.gaps?.values() ?? [])].filter(({ isStale }) => isStale === true);
+  for (const baseline of [options.baseline, ...gaps.map(({ before }) => before)]) {
+    const suspects = await findSuspects(failure, { ...options, baseline });
+    if (suspects.length > 0) return suspects;
+  }
+  return [];
 }
 
 async function findSuspects(

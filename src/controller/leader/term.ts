@@ -1,5 +1,6 @@
 import type { RenderDetails } from "../../../machines/controller/plans/state.ts";
 import { ControllerError } from "../../common/errors.ts";
+import type { WatchRecord } from "../config/watch-record.ts";
 
 type RenderOutput = Pick<RenderDetails, "inputs" | "effects" | "withheld">;
 
@@ -13,6 +14,10 @@ export class Term {
   seq = 0;
   /** Whether this leader has loaded the previous leader's list of rejected objects. */
   isRestored = false;
+  /** What the previous leader stored about its watches. */
+  previousWatches: WatchRecord | undefined;
+  /** Whether this leader's watches are known to be no older than the previous leader's. It renders only then. */
+  isCaughtUp = false;
   #output: RenderOutput | undefined;
 
   /** Records an epoch seen on an agent or the Lease. */
@@ -35,6 +40,9 @@ export class Term {
   }
 
   begin(epoch: number): void {
+    // No other replica has led between consecutive epochs.
+    this.isCaughtUp &&= epoch <= this.epoch + 1;
+    this.previousWatches = undefined;
     this.epoch = epoch;
     this.seq = 0;
     this.isRestored = false;

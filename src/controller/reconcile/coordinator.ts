@@ -8,6 +8,7 @@ import type { Bus } from "../runtime/bus.ts";
 import { onBus } from "../runtime/component.ts";
 import type { ActorRegistry } from "../runtime/component.ts";
 import type { IterationManager } from "../config/iteration-manager.ts";
+import { findOutdated } from "../config/watch-record.ts";
 import type { HttpSources } from "../http/sources.ts";
 import { restoreKeySets } from "../http/stored-key-sets.ts";
 import { isRetained } from "../isolation/inputs.ts";
@@ -36,6 +37,7 @@ const MAX_WAIT_MS = 3_600_000;
 
 export interface CoordinatorDeps {
   readonly wallClock: () => number;
+  readonly pause: () => Promise<void>;
   readonly iterations: IterationManager;
   readonly term: Term;
   readonly quarantineStore: QuarantineStore;
@@ -52,16 +54,24 @@ export interface CoordinatorDeps {
  */
 async function restoreQuarantine(deps: CoordinatorDeps, signal: AbortSignal): Promise<void> {
   try {
-    const { records, keySets = [] } = await deps.quarantineStore.read(
-      AbortSignal.any([signal, AbortSignal.timeout(RESTORE_MS)]),
-    );
+    const {
+      records,
+      keySets = [],
+      watches,
+    } = await deps.quarantineStore.read(AbortSignal.any([signal, AbortSignal.timeout(RESTORE_MS)]));
     deps.iterations.serving?.inputs.restore(records);
     restoreKeySets(deps.http, keySets);
+    deps.term.previousWatches = watches;
   } catch (error) {
     signal.throwIfAborted();
     deps.log.warn({ event: "quarantine.read_failed", err: error }, "Failed to read the stored quarantine");
   }
   deps.term.isRestored = true;
+}
+
+function reportDeferral({ faultReporter }: CoordinatorDeps, aliases: readonly string[]): void {
+  const message = `the new leader cannot watch ${aliases.join(", ")}, and the pods may have newer objects. No change is deployed until it can`;
+  faultReporter.term.warnOnConfig("deferred", "DeploymentsPaused", aliases.length > 0 ? message : undefined);
 }
 
 function delayUntil(time: number, now: number): number {
@@ -72,9 +82,16 @@ function delayUntil(time: number, now: number): number {
 export async function renderServing(deps: CoordinatorDeps, signal: AbortSignal): Promise<RenderReply> {
   const { iterations, term, observation } = deps;
   const { serving, count } = iterations;
-  observation.renderStarted();
   if (serving === undefined) throw new ControllerError("no configuration is active");
   if (!term.isRestored) await restoreQuarantine(deps, signal);
+  if (!term.isCaughtUp) {
+    const aliases = await findOutdated(serving, term.previousWatches, deps.pause);
+    signal.throwIfAborted();
+    reportDeferral(deps, aliases);
+    if (aliases.length > 0) return { type: "RENDER.DEFERRED", aliases };
+    term.isCaughtUp = true;
+  }
+  observation.renderStarted();
   const outcome = await serving.render(signal);
   const reply = await recordRender(deps, { serving, count, outcome }, signal);
   const { nextTime } = outcome;
@@ -91,7 +108,7 @@ async function recordRender(
   { term, plans, faultReporter, observation, log }: CoordinatorDeps,
   { serving, count, outcome: { result, problems } }: FinishedRender,
   signal: AbortSignal,
-): Promise<RenderReply> {
+): Promise<Exclude<RenderReply, { type: "RENDER.DEFERRED" }>> {
   if (result === undefined) {
     return { type: "RENDER.FAILED", iteration: count, message: problems.map((problem) => problem.text).join("\n") };
   }

@@ -99,6 +99,21 @@ export class FaultReporter {
     return withPlans(this.#configState, this.#deps.planState());
   }
 
+  get hasFailingWatch(): boolean {
+    return this.#faultedWatches.size > 0;
+  }
+
+  /** Replaces the reports of missing kinds. `problems` has a message for each alias. */
+  noteMissingKinds(problems: ReadonlyMap<string, string>): void {
+    const reason = "KindMissing";
+    const found = [...problems].map(([alias, message]) => ({ object: `watchedResources.${alias}`, reason, message }));
+    this.#deps.faults.state("kinds", found);
+    this.eventQueue.state(
+      "kinds",
+      found.map(({ object, message }) => this.#warning(reason, `${object}: ${message}`)),
+    );
+  }
+
   #watchIsWell(watch: string): void {
     this.#faultedWatches.delete(watch);
     this.#deps.faults.state(`watch:${watch}`, []);
@@ -149,7 +164,6 @@ export class FaultReporter {
         return faults.state(`watch:${event.watch}`, [
           { object: `watchedResources.${event.alias}`, reason: "WatchFailed", message: event.message },
         ]);
-      case "WATCH.SYNCED":
       case "WATCH.RECOVERED":
         return this.#watchIsWell(event.watch);
       case "LEASE.UNREACHABLE":

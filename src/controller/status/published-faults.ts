@@ -1,27 +1,30 @@
 /**
- * Summarizes the warnings on watched objects and the failed writes for the HAProxyCfg's status. Events cannot tell
- * which warnings still stand: they outlive their cause by up to an hour.
+ * Summarizes the warnings on watched objects, the failed writes and the lost inputs for the HAProxyCfg's status.
+ * Events cannot tell which warnings still stand: they outlive their cause by up to an hour.
  */
 import type { HAProxyCfgStatus } from "../../config/index.ts";
 import type { Fault, FaultRegistry } from "../../observe/index.ts";
 
-export type FaultSummary = Pick<HAProxyCfgStatus, "objectWarnings" | "failedWrites">;
+export type FaultSummary = Pick<HAProxyCfgStatus, "objectWarnings" | "failedWrites" | "lostInputs">;
 
 /** The limits of the CRD. */
 const MAX_REASONS = 50;
 const MAX_EXAMPLES = 3;
-const MAX_WRITES = 20;
+const MAX_LISTED = 20;
 const MAX_MESSAGE_LENGTH = 500;
 
 const WRITE_FAILURES: ReadonlySet<string> = new Set(["ResourceApplyFailed", "StatusPatchFailed"]);
+const LOST_INPUTS: ReadonlySet<string> = new Set(["WatchFailed", "KindMissing", "DeploymentsPaused"]);
 
 const isObjectWarning = (_fault: Fault, source: string): boolean =>
   source.startsWith("object:") || source === "quarantine";
 const isFailedWrite = (fault: Fault, source: string): boolean =>
   WRITE_FAILURES.has(fault.reason) && !isObjectWarning(fault, source);
+const isLostInput = (fault: Fault, source: string): boolean =>
+  LOST_INPUTS.has(fault.reason) && !isObjectWarning(fault, source);
 
 export const isPublished = (fault: Fault, source: string): boolean =>
-  isObjectWarning(fault, source) || isFailedWrite(fault, source);
+  isObjectWarning(fault, source) || isFailedWrite(fault, source) || isLostInput(fault, source);
 
 const compare = (a: string, b: string): number => (a < b ? -1 : Number(a > b));
 /** A fixed order, so that every leader publishes the same status. */
@@ -39,14 +42,18 @@ function summarize(registry: FaultRegistry): FaultSummary {
     }))
     .sort((a, b) => b.objects - a.objects || compare(a.reason, b.reason))
     .slice(0, MAX_REASONS);
-  const failedWrites = registry
-    .select(isFailedWrite)
-    .sort(byObject)
-    .slice(0, MAX_WRITES)
-    .map(({ object, reason, message }) => ({ object, reason, message: shorten(message) }));
+  const list = (matches: typeof isPublished): Fault[] =>
+    registry
+      .select(matches)
+      .sort(byObject)
+      .slice(0, MAX_LISTED)
+      .map(({ object, reason, message }) => ({ object, reason, message: shorten(message) }));
+  const failedWrites = list(isFailedWrite);
+  const lostInputs = list(isLostInput);
   return {
     ...(warnings.length > 0 && { objectWarnings: { objects: countObjects(warnings), reasons } }),
     ...(failedWrites.length > 0 && { failedWrites }),
+    ...(lostInputs.length > 0 && { lostInputs }),
   };
 }
 

@@ -9,7 +9,7 @@ import { checkFleet } from "./checks/fleet.ts";
 import { checkGateways } from "./checks/gateways.ts";
 import { checkController, checkLeader, checkVersions } from "./checks/pods.ts";
 import { checkRbac } from "./checks/rbac.ts";
-import { checkBackends, checkObjects, checkWrites } from "./checks/reported.ts";
+import { checkBackends, checkInputs, checkObjects, checkWrites } from "./checks/reported.ts";
 import { checkRoutes } from "./checks/routes.ts";
 import { checkServices } from "./checks/services.ts";
 import { checkCache, checkStore } from "./checks/shared-services.ts";
@@ -35,6 +35,7 @@ const CHECKS: Readonly<Record<string, (release: Release) => AsyncIterable<Findin
   services: checkServices,
   gateways: checkGateways,
   objects: checkObjects,
+  inputs: checkInputs,
   writes: checkWrites,
   backends: checkBackends,
   routes: checkRoutes,

@@ -169,6 +169,11 @@ const CONTROLLER = {
   WatchFailed: fails(
     "Check that the API server is reachable, and that the controller may list and watch the resource.",
   ),
+  KindMissing: fails("Install the kind's CRD. If it exists, check that `kubectl api-resources` lists the kind."),
+  DeploymentsPaused: fails("Restore the failing watch. If another replica can watch, delete the leader's pod."),
+  PolicyWatchStale: fails(
+    "Ask the cluster's operator to restore the controller's watch. `haptic doctor` names the cause.",
+  ),
   LeaseUnreachable: fails("Check that the API server is reachable, and that the controller may update its Lease."),
   LeadershipContested: fails("Let only one release select these HAProxy pods, and enable leader election."),
   AgentUnreachable: fails("Read the log of the pod's agent container, and check the NetworkPolicies."),

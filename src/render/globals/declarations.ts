@@ -122,6 +122,10 @@ const COMMON: Readonly<Record<string, GlobalDeclaration>> = {
   statusPatch: { type: "func(resource any, variants any, ownership ...any) string" },
   fileRegistry: { type: "FileRegistry" },
   recordEvent: { type: "func(resource any, reason string, message string, severity ...string) string" },
+  changedWhileStale: {
+    type: "func(watch string, alias string, namespace string, name string) (any, bool)",
+    effect: false,
+  },
   timeHasPassed: { type: "func(timestamp string) bool", effect: false },
   first_seen: { type: "func(parts ...any) bool", effect: false },
 };

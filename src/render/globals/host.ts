@@ -10,6 +10,7 @@ import { parseEvent, parseStatusPatch } from "../effects/validate.ts";
 import { callMethods } from "../graph/calls.ts";
 import { timeHasPassed } from "../graph/clock.ts";
 import type { Run } from "../graph/run.ts";
+import { changedWhileStale } from "../graph/stale-watches.ts";
 import { lazyRecord } from "./deployed-state.ts";
 import { withHaproxyVersion } from "./haproxy-version.ts";
 import { httpGlobals } from "./http.ts";
@@ -60,6 +61,8 @@ export class Host {
       fileRegistry: fileRegistry(current),
       ...httpGlobals(current),
       timeHasPassed: (timestamp: string) => timeHasPassed(current(), timestamp),
+      changedWhileStale: (watch: string, alias: string, namespace: string, name: string) =>
+        changedWhileStale(current(), watch, alias, `${namespace}/${name}`),
       first_seen: (...parts: readonly unknown[]) => current().shared.firstSeen(parts),
     };
     this.#settingsFor = withHaproxyVersion(program, extraContext);

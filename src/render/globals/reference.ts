@@ -130,6 +130,14 @@ const SETTINGS: readonly Provided[] = [
     examples: [["{{ capabilities.supports_crt_list }} {{ capabilities.supports_magic }}", "true false\n"]],
   },
   {
+    name: "changedWhileStale",
+    where: "both",
+    doc: "Whether an object of `alias` was created or changed since the watched resource `watch` became [stale](../concepts/lost-inputs.md). If so, the first result is the object as it was then, or nil if it is new. Call it for objects that the template reads, to keep a route closed whose policy may be unknown. It is false during admission, and for an alias that is not watched.",
+    examples: [
+      ['{% _, changed := changedWhileStale("policies", "routes", "default", "web") %}{{ changed }}', "false\n"],
+    ],
+  },
+  {
     name: "timeHasPassed",
     where: "both",
     doc: "Whether an RFC 3339 timestamp is now or in the past. The controller renders again at that time, or up to 10 seconds later. Only the callers whose answer changes run again, so incremental snippets can use it too.",

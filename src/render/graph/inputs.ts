@@ -102,7 +102,7 @@ export class Inputs {
     if (this.#failure !== undefined) throw this.#failure;
     if (round >= READ_AHEAD_ROUND) this.#readAhead(2 ** (round - READ_AHEAD_ROUND + 2));
     const objects = Map.groupBy(this.#missingObjects.keys(), (stub) => this.#missingObjects.get(stub)!.loader!);
-    const reads = Map.groupBy(this.#missingReads.values(), ({ source }) => this.context.external![source]!);
+    const reads = Map.groupBy(this.#missingReads.values(), ({ source }) => source);
     this.#missingObjects.clear();
     this.#missingReads.clear();
     await Promise.all([
@@ -111,10 +111,18 @@ export class Inputs {
         for (const [i, stub] of stubs.entries()) this.#objects.set(stub, loaded[i]!);
       }),
       ...[...reads].map(async ([source, batch]) => {
-        const loaded = await source.load(batch, signal);
+        const loaded = await (source === CONTEXT
+          ? this.#awaitGaps(batch)
+          : this.context.external![source]!.load(batch, signal));
         for (const [i, read] of batch.entries()) this.#answers.set(externalKey(read), loaded[i] ?? null);
       }),
     ]);
+  }
+
+  /** The only context value that can be pending is whether an interrupted watch is stale. */
+  async #awaitGaps(reads: readonly ExternalRead[]): Promise<readonly unknown[]> {
+    for (const { request } of reads) await this.context.snapshot.gaps?.get(request as string)?.decided;
+    return reads.map((read) => this.#contextValue(read));
   }
 
   /** Queues up to `count` more objects: those that follow the last unloaded one that was read from each store. */
@@ -146,6 +154,11 @@ export class Inputs {
       case "file":
       case "sensitiveFile":
         return Object.hasOwn(files, request as string) ? files[request as string] : null;
+      case "staleGap": {
+        const gap = this.context.snapshot.gaps?.get(request as string);
+        if (gap === undefined || gap.isStale === false) return null;
+        return gap.isStale && gap;
+      }
       case "timeBucket":
         return Math.floor(this.instant / Number(request));
     }
@@ -160,6 +173,7 @@ export type ContextField =
   | "file"
   | "sensitiveFileNames"
   | "sensitiveFile"
+  | "staleGap"
   | "timeBucket";
 
 /**

@@ -4,7 +4,10 @@
  */
 
 /** New objects, fields and permissions. These patterns do not excuse a fact that is changed or removed. */
-export const ADDITIONS = [];
+export const ADDITIONS = [
+  /\.watchedResources\.\w+\.neededBy = /,
+  /HAProxyController(WatchStale|KindMissing|DeploymentsPaused)/,
+];
 
 /** Different text with the same effect. */
 export const EQUIVALENTS = [];

@@ -60,12 +60,13 @@ function* checkOwners(
 }
 
 export async function* checkClasses(release: Release): AsyncGenerator<Finding> {
-  const { spec } = (await release.resolved()).assembled;
+  const { assembled, resolution } = await release.resolved();
+  const { spec } = assembled;
   const settings = spec.templatingSettings?.extraContext as JsonMap | undefined;
   /** Undefined if the resource is not watched. */
   const listWatched = async ({ resource }: Reference): Promise<KubeObject[] | undefined> => {
     const watch = watchSpecs(spec).find(({ target }) => target.resource === resource);
-    if (watch === undefined) return undefined;
+    if (watch === undefined || resolution.empty.includes(watch.alias)) return undefined;
     const { target, namespaces, labelSelector } = watch;
     const options = { namespaces, ...(labelSelector !== "" && { labelSelector }) };
     return (await release.kube.list(target, options, release.signal)).items;

@@ -30,6 +30,10 @@ export async function* checkWrites(release: Release): AsyncGenerator<Finding> {
   yield* ((await release.published())?.status?.failedWrites ?? []).map(fromWarning);
 }
 
+export async function* checkInputs(release: Release): AsyncGenerator<Finding> {
+  yield* ((await release.published())?.status?.lostInputs ?? []).map(fromWarning);
+}
+
 /** A tenant's failing pods do not make the release unhealthy. */
 export async function* checkBackends(release: Release): AsyncGenerator<Finding> {
   const { failingBackends = [], backendFindings = [] } = (await release.published())?.status ?? {};

@@ -71,7 +71,7 @@ test("two watchedResources entries for one resource type share a single Kubernet
   const watch = first!.watch.value;
   const { signals } = streams[0]!;
   list(signals, thing("a", { colour: "red" }), thing("b", {}));
-  assert.ok(watch.isSynced());
+  assert.ok(watch.health() === "current");
   const names = (objects: readonly KubeObject[]): string[] => objects.map(({ metadata }) => metadata.name);
   assert.equal(names(watch.store(things).version().list()), ["a", "b"]);
   assert.equal(names(watch.store(byColour).version().fetch(["red"])), ["a"]);

@@ -29,7 +29,15 @@ test("the dashboard shows the controller's internal states as short labels such 
     ["controller", [["configuration.rejected", ...serving]], "edit rejected, serving"],
     ["admission", [["serving.queue.idle", "serving.isolation.idle"]], "idle"],
     ["admission", [["serving.queue.reviewing", "serving.isolation.idle"]], "reviewing"],
-    ["watcher", [["live.quiet"], ["live.refractory.dirty"], ["broken"]], "2 watching, 1 failed"],
+    [
+      "watcher",
+      [
+        ["health.current", "stream.live.quiet"],
+        ["health.current", "stream.live.refractory.dirty"],
+        ["health.stale.failing", "stream.broken"],
+      ],
+      "2 watching, 1 stale",
+    ],
     ["leaderElection", [["electing.leading.held.resting"]], "leader"],
     ["renderGate", [["open.resting"]], "idle"],
     ["planStore", [["checkFirst"]], "holding renders"],

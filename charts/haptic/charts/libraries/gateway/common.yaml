@@ -2,6 +2,7 @@ templateSnippets:
   util-gateway:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
+      {%- import "util-label-selectors" for Selects -%}
       {%%
         const Group = "gateway.networking.k8s.io"
         const SharedClassLabel = "haproxy-haptic.org/shared-address"
@@ -78,7 +79,21 @@ templateSnippets:
           return Problem("RefNotPermitted", problem + to.Kind + " " + to.Name)
         }
 
-        var selects = func(selector any, labels any) bool {
+        // Evaluates allowedRoutes.namespaces or allowedListeners.namespaces of an object in the namespace `own`.
+        var AllowsNamespace = func(policy any, defaultFrom string, own string, other string) bool {
+          from := fallback(policy.from, defaultFrom)
+          if from == "Selector" {
+            var object any = resources.namespaces.GetSingle(other)
+            return Selects(policy.selector, object.metadata.labels)
+          }
+          return from == "All" or from == "Same" and own == other
+        }
+      %%}
+
+  util-label-selectors:
+    template: |
+      {%%
+        var Selects = func(selector any, labels any) bool {
           for key, value := range selector.matchLabels {
             if labels[key] != value {
               return false
@@ -93,16 +108,6 @@ templateSnippets:
             }
           }
           return not isNil(selector)
-        }
-
-        // Evaluates allowedRoutes.namespaces or allowedListeners.namespaces of an object in the namespace `own`.
-        var AllowsNamespace = func(policy any, defaultFrom string, own string, other string) bool {
-          from := fallback(policy.from, defaultFrom)
-          if from == "Selector" {
-            var object any = resources.namespaces.GetSingle(other)
-            return selects(policy.selector, object.metadata.labels)
-          }
-          return from == "All" or from == "Same" and own == other
         }
       %%}
 

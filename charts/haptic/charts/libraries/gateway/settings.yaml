@@ -47,6 +47,7 @@ watchedResources:
     apiVersions: [gateway.networking.k8s.io/v1, gateway.networking.k8s.io/v1beta1]
     resources: gatewayclasses
     optional: true
+    neededBy: gateways
     indexBy: [metadata.name]
     ignoreFields: [status, metadata.annotations]
   gateways:
@@ -96,6 +97,7 @@ watchedResources:
     resources: referencegrants
     failClosed: true
     optional: true
+    neededBy: gateways
     indexBy: [metadata.namespace, metadata.name]
     ignoreFields: [status, metadata.annotations]
   backendTLSPolicies:

@@ -52,7 +52,7 @@ export const nodes = [
  */
 export const edges = [
   { from: "api", to: "watcher", types: ["RESOURCES.CHANGED", "WATCH.SYNCED"], source: "watcher", main: true },
-  { from: "watcher", to: "reconciler", types: ["RESOURCES.CHANGED", "WATCH.SYNCED"], main: true },
+  { from: "watcher", to: "reconciler", types: ["RESOURCES.CHANGED", "WATCH.SYNCED", "WATCH.RECOVERED"], main: true },
   { from: "reconciler", to: "coordinator", types: ["RECONCILE.TRIGGERED"], main: true },
   { from: "coordinator", to: "planStore", types: ["PLAN.RENDERED", "RENDER.FAILED"], main: true },
   { from: "planStore", to: "renderGate", types: ["CHECK.SELECTED"], main: true },
@@ -126,7 +126,9 @@ export const edges = [
   { from: "controller", to: "isolator", types: ["ITERATION.ACCEPTED"] },
   { from: "configLoader", to: "retainedConfig", types: ["CONFIG.INVALID", "CONFIG.HELD"] },
   { from: "controller", to: "retainedConfig", types: ["ITERATION.REJECTED"] },
-  { from: "coordinator", to: "retainedConfig", types: ["RENDER.FAILED"] },
+  { from: "coordinator", to: "retainedConfig", types: ["RENDER.FAILED", "RENDER.DEFERRED"] },
+  { from: "watcher", to: "retainedConfig", types: ["WATCH.FAULTED"] },
+  { from: "watcher", to: "quarantineWriter", types: ["WATCH.FAULTED"] },
   { from: "planStore", to: "retainedConfig", types: ["PLAN.REJECTED"] },
   { from: "discovery", to: "deployer", types: ["PODS.CHANGED"] },
   { from: "deployer", to: "driftMonitor", types: ["DEPLOYMENT.COMPLETED"] },

@@ -48,8 +48,11 @@ const BY_PATH = /** @type {Record<string, string>} */ ({
   "scheduler.deploying.current": "deploying",
   "scheduler.deploying.superseded": "deploying, 1 queued",
   "scheduler.requested": "no plan or no pods",
-  "watcher.live.quiet": "watching",
-  "watcher.live.refractory": "watching",
+  "watcher.health.absent": "not installed",
+  "watcher.health.current": "watching",
+  "watcher.health.listing": "syncing",
+  "watcher.health.stale": "stale",
+  "watcher.stream": "",
 });
 
 /** By the name of the innermost state. */

@@ -58,6 +58,7 @@ templateSnippets:
       {%- import "util-gateway-attach" for Attachment -%}
       {%- import "util-gateway-deadlines" for UseDeadline -%}
       {%- import "util-gateway-retries" for AttemptOptions, DeadlineOptions -%}
+      {%- import "util-gateway-stale-policies" for AwaitsTLSPolicies -%}
       {%- import "util-route-filters" for Filter -%}
       {%- import "util-route-sessions" for WithSessions -%}
       {%- import "util-service-backend" for UseService -%}
@@ -184,6 +185,9 @@ templateSnippets:
           var used map[string]any
           name := ""
           if policy := tlsPolicy(attachment, target, port.Name); not policy {
+            if AwaitsTLSPolicies(attachment, target, ref.port) {
+              return "service_unavailable", ""
+            }
             used = withSettings(route, target.Name, rule, "", options)
             name = use(used)
           } else if policy.rejected or policy.unresolved or attachment.Gateway.unresolved {

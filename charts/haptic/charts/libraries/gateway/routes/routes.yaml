@@ -11,6 +11,7 @@ templateSnippets:
       {%- import "util-gateway-filters" for RuleAction -%}
       {%- import "util-gateway-hostnames" for HostEntry -%}
       {%- import "util-gateway-matches" for Match, PublishMatch, ReadMatches -%}
+      {%- import "util-gateway-stale-policies" for AwaitsRoutePolicies -%}
       {%- import "util-gateway-status-entries" for PatchStatusEntries -%}
       {%- import "util-gateway-unserved" for WarnOfListener, WarnOfMissingParents -%}
       {%- import "util-gateway-validate" -%}
@@ -74,6 +75,10 @@ templateSnippets:
             draft := RouteDraft{Closed: true}
             if not renderSubject.rejected {
               draft = draftOf(attachment, id, rule, options)
+            }
+            // Only a policy for its own name can guard an ACME challenge.
+            if (rule.name or not draft.IsChallenge) and AwaitsRoutePolicies(attachment, rule) {
+              draft.Closed, options["awaitsPolicies"] = true, true
             }
             if draft.Unresolved.reason == "PolicyNotFound" {
               missing = draft.Invalid
@@ -197,6 +202,9 @@ templateSnippets:
             unresolved = unresolved | fallback(ReferenceProblem(route, rule)) | fallback(options.unresolved)
           }
 
+          if options.awaitsPolicies {
+            warnings = append(warnings, "New rules and attachments answer 503 until policies can be watched again")
+          }
           if renderSubject.mode == "admission" and denials {
             fail(join(denials, "; "))
           } else if renderSubject.mode == "admission" and unresolved and unresolved.reason != "PolicyNotFound" {

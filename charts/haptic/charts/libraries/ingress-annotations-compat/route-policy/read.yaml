@@ -14,6 +14,7 @@ watchedResources:
     apiVersions: [haproxy-haptic.org/v1alpha1]
     resources: haproxyroutepolicies
     optional: true
+    neededBy: gateways
     indexBy: [metadata.namespace, metadata.name]
     ignoreFields: [status]
     failClosedOnNew: ["spec.targetRefs[*]"]

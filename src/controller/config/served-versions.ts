@@ -1,0 +1,99 @@
+/**
+ * Decides in which version a resource is served. Discovery can omit a resource that exists, for example while an API
+ * server starts, so its silence alone never makes a resource absent.
+ */
+import { KubeError } from "../../common/errors.ts";
+import { candidateVersions, type Condition, qualifiedResource, type WatchedResource } from "../../config/index.ts";
+import type { KubeClient } from "../../kube/types.ts";
+import type { KubeObject } from "../../stores/types.ts";
+
+export const CRDS = { apiVersion: "apiextensions.k8s.io/v1", resource: "customresourcedefinitions" };
+
+interface Crd extends KubeObject {
+  readonly spec: { readonly versions: readonly { readonly name: string; readonly served: boolean }[] };
+  readonly status?: { readonly conditions?: readonly Condition[] | null };
+}
+
+/** The API version of each resource (`plural.group`) that the pods' plan uses; undefined if there is no record. */
+export type ReadUsedVersions = (signal: AbortSignal) => Promise<Readonly<Record<string, string>> | undefined>;
+
+export interface ServedVersion {
+  /** Undefined if the resource is absent. */
+  readonly apiVersion: string | undefined;
+  /** Why a resource that discovery omits does not count as absent. */
+  readonly doubt?: string;
+}
+
+function isServedBy({ spec, status }: Crd, apiVersion: string): boolean {
+  const isEstablished = status?.conditions?.some((each) => each.type === "Established" && each.status === "True");
+  return isEstablished === true && spec.versions.some(({ name, served }) => served && apiVersion.endsWith(`/${name}`));
+}
+
+function returnKubeError(error: unknown): KubeError {
+  if (error instanceof KubeError) return error;
+  throw error;
+}
+
+export class ServedVersions {
+  readonly #kube: KubeClient;
+  readonly #readUsed: ReadUsedVersions;
+  /** The resources that were found absent, so that polling does not ask for their CRDs again. */
+  #absent = new Set<string>();
+
+  constructor(kube: KubeClient, readUsed: ReadUsedVersions) {
+    this.#kube = kube;
+    this.#readUsed = readUsed;
+  }
+
+  forgetAbsences(): void {
+    this.#absent = new Set();
+  }
+
+  /** `discovered` is the entry's first version that discovery lists. Rejects if the answer cannot be known. */
+  async find(entry: WatchedResource, discovered: string | undefined, signal: AbortSignal): Promise<ServedVersion> {
+    const absent = this.#absent;
+    const versions = candidateVersions(entry);
+    const key = `${entry.resources} ${versions.join()}`;
+    if (discovered !== undefined) absent.delete(key);
+    if (discovered !== undefined || absent.has(key)) return { apiVersion: discovered };
+    const byName = Map.groupBy(versions, (apiVersion) => qualifiedResource({ apiVersion, resource: entry.resources }));
+    for (const [name, candidates] of byName) {
+      const found = await this.#findUndiscovered(name, entry.resources, candidates, signal);
+      if (found !== undefined) return found;
+    }
+    absent.add(key);
+    return { apiVersion: undefined };
+  }
+
+  async #findUndiscovered(
+    name: string,
+    resource: string,
+    versions: readonly string[],
+    signal: AbortSignal,
+  ): Promise<ServedVersion | undefined> {
+    // An empty list confirms the absence. A 404 for the CRD could come from the same fault as the gap in discovery.
+    const crds = await this.#kube.list(CRDS, { fieldSelector: `metadata.name=${name}` }, signal).catch(returnKubeError);
+    const isUnreadable = crds instanceof KubeError;
+    const crd = isUnreadable ? undefined : (crds.items[0] as Crd | undefined);
+    for (const apiVersion of versions) {
+      const isServed =
+        crd === undefined ? await this.#canList(apiVersion, resource, signal) : isServedBy(crd, apiVersion);
+      if (isServed) return { apiVersion, doubt: "it is installed. Check the API servers and any proxy before them" };
+    }
+    if (!isUnreadable && crd === undefined) return undefined;
+    const used = await this.#readUsed(signal);
+    if (isUnreadable && used === undefined && crds.status !== 403 && crds.status !== 404) throw crds;
+    if (used?.[name] === undefined) return undefined;
+    const doubt = isUnreadable
+      ? "its removal cannot be confirmed. Let the controller list customresourcedefinitions, or stop watching it"
+      : "its CRD exists. Serve one of the watched versions, or delete the CRD";
+    return { apiVersion: versions.find((version) => version === used[name]) ?? versions[0], doubt };
+  }
+
+  /** Built-in and aggregated resources have no CRD. The selector matches no object. */
+  async #canList(apiVersion: string, resource: string, signal: AbortSignal): Promise<boolean> {
+    const options = { fieldSelector: "metadata.name=-", metadataOnly: true };
+    const result = await this.#kube.list({ apiVersion, resource }, options, signal).catch(returnKubeError);
+    return !(result instanceof KubeError);
+  }
+}

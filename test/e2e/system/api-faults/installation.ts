@@ -1,0 +1,182 @@
+/**
+ * The default installation on a real kube-apiserver: the bundled libraries without their validation tests, the webhook,
+ * two HAProxy pods, and two controllers that each reach the API through a `FaultProxy`.
+ */
+import { EMPTY_CONFIG, withBundledLibraries } from "../../../../src/config/index.ts";
+import { type AddressBlock, takeAddresses } from "../../../../src/devcluster/host/addresses.ts";
+import { Release } from "../../../../src/diagnosis/doctor/release.ts";
+import { diagnose } from "../../../../src/diagnosis/doctor/report.ts";
+import { startRealPlane } from "../../../cluster/kube/real-plane.ts";
+import { send } from "../../../libraries/harness/index.ts";
+import type { Pod } from "../../agent/harness.ts";
+import { CONFIG, NAMESPACE, webhookRegistration } from "../../harness/configuration.ts";
+import { InProcessCluster, readObjects, type Replica } from "../../harness/in-process.ts";
+import { eventually } from "../system.ts";
+import { checkAlerts } from "./alerts.ts";
+import { type Fault, FaultProxy } from "./proxy.ts";
+
+const { config, libraries } = withBundledLibraries([], {
+  ...EMPTY_CONFIG,
+  metadata: { name: CONFIG.name, namespace: NAMESPACE },
+  spec: { dataplane: { configPublishInterval: "1s" } },
+});
+
+export const watched = Object.values(config.spec.watchedResources!);
+
+const examples = readObjects("examples/gateway/crds.yaml");
+const routeCrd = JSON.stringify(examples.find(({ spec }) => spec.names.kind === "HTTPRoute"));
+const crdOf = (kind: string, plural = `${kind.toLowerCase()}s`): object =>
+  JSON.parse(
+    routeCrd.replaceAll("httproutes", plural).replaceAll("httproute", kind.toLowerCase()).replaceAll("HTTPRoute", kind),
+  );
+export const gatewayCrds = [
+  ...examples,
+  ...["GRPCRoute", "TLSRoute", "TCPRoute", "ListenerSet"].map((kind) => crdOf(kind)),
+  crdOf("BackendTLSPolicy", "backendtlspolicies"),
+];
+
+const CRDS = { apiVersion: "apiextensions.k8s.io/v1", resource: "customresourcedefinitions" };
+/** Shorter than the defaults, so that a case takes seconds. */
+const LEASE_TIMES = { leaseDuration: "5s", renewDeadline: "4s", retryPeriod: "500ms" };
+const CLIENT_OPTIONS = { requestTimeoutMs: 8_000, backoff: { baseMs: 100, capMs: 500, livedMs: 1_000 } };
+
+export interface Controller {
+  readonly proxy: FaultProxy;
+  replica?: Replica;
+}
+
+export class Installation extends InProcessCluster {
+  readonly pods: Pod[] = [];
+  readonly controllers: Controller[] = [];
+  #addresses!: AddressBlock;
+  #podCount = 0;
+  #serial = 0;
+
+  async start(objects: readonly object[]): Promise<void> {
+    this.#addresses = await takeAddresses();
+    await this.open(await startRealPlane(this.#addresses.api));
+    await this.define(...gatewayCrds);
+    const untested = libraries.map(({ object }) => ({
+      ...object,
+      spec: { ...object.spec, validationTests: undefined },
+    }));
+    await this.apply(...untested, config, ...objects);
+    while (this.controllers.length < 2) this.controllers.push({ proxy: await new FaultProxy(this.plane!).start() });
+    await this.startControllers();
+    this.pods.push(...(await Promise.all([this.#startServingPod(), this.#startServingPod()])));
+    await this.recover();
+  }
+
+  /** Starts those that do not run, without waiting until they are ready. */
+  async startControllers(): Promise<void> {
+    for (const controller of this.controllers)
+      controller.replica ??= await this.startReplica({
+        kube: this.connect(controller.proxy.url, undefined, CLIENT_OPTIONS),
+        identity: `controller-${this.#serial++}`,
+        relativeBaseDir: true,
+        leaseTimes: LEASE_TIMES,
+        metricsHost: this.#addresses.api,
+        metricsPort: 0,
+        debugPort: 0,
+        webhook: { certDir: this.webhookCertDir, host: this.#addresses.api, port: 0, timeoutMs: 9_000 },
+      });
+  }
+
+  leader(): Promise<Controller> {
+    return eventually("a controller leads", () => this.controllers.find(({ replica }) => replica?.leads()));
+  }
+
+  async stop(controller: Controller): Promise<void> {
+    await controller.replica?.close();
+    delete controller.replica;
+  }
+
+  async failOver(): Promise<void> {
+    await this.stop(await this.leader());
+    await this.#registerWebhook(await this.leader());
+  }
+
+  /** Leaves no controller that knows the earlier objects. */
+  async restart(): Promise<void> {
+    await Promise.all(this.controllers.map((controller) => this.stop(controller)));
+    await this.startControllers();
+  }
+
+  async fail(resource: string, fault: Fault): Promise<void> {
+    for (const { proxy } of this.controllers) proxy.fail(resource, fault);
+    await this.#triggerDiscovery();
+  }
+
+  /** Ends all faults, and waits until both controllers are ready and miss no input. */
+  async recover(): Promise<void> {
+    for (const { proxy } of this.controllers) proxy.heal();
+    await this.#triggerDiscovery();
+    await this.startControllers();
+    for (const { replica } of this.controllers)
+      await eventually("the controller has recovered", () => {
+        const faults = JSON.stringify(replica!.faults());
+        if (!replica!.ready() || /WatchFailed|KindMissing|Paused|ConfigInvalid/.test(faults)) throw new Error(faults);
+        return true;
+      });
+    await this.#registerWebhook(await this.leader());
+  }
+
+  /** Resolves when the new pod serves. */
+  async replacePod(): Promise<void> {
+    const name = `haproxy-${this.#podCount - 2}`;
+    this.pods.push(await this.#startServingPod());
+    const old = this.pods.shift()!;
+    await this.admin.delete({ apiVersion: "v1", resource: "pods", namespace: NAMESPACE }, name);
+    await old.close();
+  }
+
+  async remove({ apiVersion, kind, metadata }): Promise<void> {
+    await this.admin.delete(await this.targetOf(apiVersion, kind, metadata.namespace), metadata.name);
+  }
+
+  /** Waits until the leader's metrics fire exactly these of the alerts that match `pattern`. */
+  async awaitAlerts(firing: string[], pattern = firing.join("|")): Promise<void> {
+    await eventually(`the alerts are [${firing.join()}]`, async () => {
+      const response = await fetch(
+        `http://${this.#addresses.api}:${(await this.leader()).replica!.metricsPort}/metrics`,
+      );
+      await checkAlerts(this.root, await response.text(), pattern, firing);
+      return true;
+    });
+  }
+
+  async awaitFinding(code: string, object: RegExp): Promise<void> {
+    await eventually(`doctor reports ${code}`, async () => {
+      const { findings } = await diagnose(
+        new Release({ kube: this.admin, namespace: NAMESPACE }, {}, AbortSignal.timeout(30_000)),
+      );
+      return findings.some((each) => each.severity === "error" && each.code === code && object.test(each.object));
+    });
+  }
+
+  override async close(): Promise<void> {
+    await Promise.all(this.controllers.map((controller) => this.stop(controller)));
+    for (const { proxy } of this.controllers) proxy.close();
+    await super.close();
+    this.#addresses?.release();
+  }
+
+  async #startServingPod(): Promise<Pod> {
+    const index = this.#podCount++;
+    const pod = await this.startPod(`haproxy-${index}`, this.#addresses.pod(index % 4));
+    await eventually("the new pod serves", () => send(pod.address, {}));
+    await this.setPodStatus(`haproxy-${index}`, { conditions: [{ type: "Ready", status: "True" }] });
+    return pod;
+  }
+
+  async #registerWebhook({ replica }: Controller): Promise<void> {
+    const url = `https://${this.#addresses.api}:${replica!.webhookPort}/validate`;
+    await this.apply(webhookRegistration(config, url, this.identities.authority));
+  }
+
+  /** Otherwise the controllers would read discovery only at their next poll. */
+  async #triggerDiscovery(): Promise<void> {
+    const metadata = { annotations: { serial: String(this.#serial++) } };
+    await this.admin.mergePatch(CRDS, "haproxyroutepolicies.haproxy-haptic.org", { metadata });
+  }
+}
