@@ -25,9 +25,9 @@ export const keywordOf = (line: string): string => line.trim().split(/\s/, 1)[0]
 /** The lines that remain if the profile inherits `common`. Undefined if it would gain a setting that way. */
 function withoutCommon(lines: readonly string[], common: readonly string[]): string[] | undefined {
   const keywords = lines.map(keywordOf);
-  const firstUses = common.map((line) => keywords.indexOf(keywordOf(line)));
-  if (common.length === 0 || firstUses.includes(-1) || keywords.includes(".if")) return undefined;
-  return lines.filter((line, index) => !firstUses.includes(index) || !common.includes(line.trim()));
+  const firstUses = new Set(common.map((line) => keywords.indexOf(keywordOf(line))));
+  if (common.length === 0 || firstUses.has(-1) || keywords.includes(".if")) return undefined;
+  return lines.filter((line, index) => !firstUses.has(index) || !common.includes(line.trim()));
 }
 
 function printProfile({ name, text }: PlanProfile, common: readonly string[], purpose: string | undefined): string {
