@@ -234,7 +234,7 @@ const OUTPUTS: readonly Provided[] = [
   {
     name: "planRegistry.Profile",
     where: "both",
-    doc: "Declares a shared defaults section and returns its name. Keys: mode, balance, hashType, defaultServer (a string or a list of {name, args}), and profile or body (a string or a list of lines). With backend and settings, per-backend values go into maps where possible, so they change without a reload; inlineTimeouts writes one rule for each timeout instead of two. Outside incremental snippets, purpose adds a comment to the header and keeps the name. The section inherits from haptic-base if that precedes ProfileGroup. Directives that crash HAProxy in a defaults section are rejected.",
+    doc: "Declares a shared defaults section and returns its name. Keys: mode, balance, hashType, defaultServer (a string or a list of {name, args}), and profile or body (a string or a list of lines). With backend and settings, per-backend values go into maps where possible, so they change without a reload. Outside incremental snippets, purpose adds a comment to the header and keeps the name. The section inherits from haptic-base if that precedes ProfileGroup. Directives that crash HAProxy in a defaults section are rejected.",
     examples: [
       [
         '{% profile := planRegistry.Profile(map[string]any{"mode": "http", "balance": "leastconn"}) %}{{ planRegistry.ProfileGroup() }}backend web from {{ profile }}',

@@ -37,7 +37,6 @@ const PROFILE_KEYS = new Set([
   "body",
   "backend",
   "settings",
-  "inlineTimeouts",
   "purpose",
 ]);
 
@@ -47,7 +46,6 @@ export interface ProfileRecord {
   readonly hashType?: string;
   readonly defaultServer?: string;
   readonly body: string;
-  readonly inlineTimeouts: boolean;
   readonly purpose?: string;
   /** The name of the backend that `settings` apply to. */
   readonly backend?: string;
@@ -126,7 +124,6 @@ export function profileRecord(value: unknown): ProfileRecord {
     mode,
     body,
     settings,
-    inlineTimeouts: record["inlineTimeouts"] === true,
     ...purposeOf(record, "a profile"),
     ...texts(record, ["balance", "hashType", "defaultServer", "backend"], "a profile"),
   };

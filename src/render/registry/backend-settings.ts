@@ -22,8 +22,6 @@ export interface SettingsContext {
   readonly mode: string;
   /** HAProxy is version 3.4 or later. */
   readonly latest: boolean;
-  /** Each timeout is one rule that reads its map, instead of a lookup and a rule. */
-  readonly inlineTimeouts: boolean;
   /** Returns the path of a setting's map, as haproxy.cfg refers to it. */
   readonly mapPath: (setting: string) => string;
   /** A cache that the caller keeps between calls. */
@@ -97,8 +95,8 @@ export function settleSettings(value: unknown, context: SettingsContext): Settle
 }
 
 function readerOf(name: string, own: string | undefined, context: SettingsContext): Reader {
-  const { known, mode, latest, inlineTimeouts, mapPath } = context;
-  const identity = `${mode} ${latest} ${inlineTimeouts} ${name}\n${own}`;
+  const { known, mode, latest, mapPath } = context;
+  const identity = `${mode} ${latest} ${name}\n${own}`;
   let reader = known.get(identity);
   if (reader !== undefined) return reader;
   if (!/^[a-z][a-z0-9]*([ -][a-z0-9]+)*$/.test(name) || name.length > 64)
@@ -114,12 +112,7 @@ function readerOf(name: string, own: string | undefined, context: SettingsContex
     const variable = `txn.haptic_${key.replaceAll("-", "_")}`;
     const read = settingLookup(variable, mapPath(key));
     const value = own === undefined ? RULES[name]!.value : mapValue;
-    // set-timeout does nothing if the map has no entry.
-    const lines =
-      inlineTimeouts && own === undefined
-        ? [rule.replace("$value", () => `be_name,map_str(${mapPath(key)}),set-var(${variable})`)]
-        : [read, ...ruleLines(rule, variable)];
-    reader = { key, lines, value };
+    reader = { key, lines: [read, ...ruleLines(rule, variable)], value };
   }
   if (known.size >= MAX_KNOWN) known.clear();
   known.set(identity, reader);

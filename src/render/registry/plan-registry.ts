@@ -193,10 +193,9 @@ export class PlanRecorder {
   profile(value: unknown): string {
     const record = profileRecord(value);
     const { profiles, mapPath, latest } = this.#context;
-    const { mode, inlineTimeouts, purpose } = record;
+    const { mode, purpose } = record;
     const settled = settleSettings(record.settings, {
       mode,
-      inlineTimeouts,
       latest,
       mapPath,
       known: profiles.settings,

@@ -108,7 +108,6 @@ templateSnippets:
             "body": common + "\n" + join(lines, "\n"),
             "backend": backend,
             "purpose": purpose,
-            "inlineTimeouts": true,
             "settings": merge(settings, options.settings | fallback(map[string]any{})),
           })
         }

@@ -39,7 +39,7 @@ templateSnippets:
           # Snippets: frontend-before-routing-*
       {{- on_own_lines(render_glob "frontend-before-routing-*") }}
       {{ render "frontend-routing" }}
-          # Snippets: frontend-after-routing-*
+          # Snippets: frontend-after-routing-*, before txn.route_id and txn.backend_name are set
       {{- on_own_lines(render_glob "frontend-after-routing-*") }}
       {{ render "frontend-dispatch" }}
 
@@ -77,7 +77,7 @@ templateSnippets:
           # Snippets: frontend-routing-listener-port-*
       {{- on_own_lines(render_glob "frontend-routing-listener-port-*") }}
       {{ render "frontend-client-address" }}
-          # Snippets: frontend-extra-*, for rules before routing
+          # Snippets: frontend-extra-*, before txn.path is set
       {{ render_glob "frontend-extra-*" }}
       {{ render "frontend-normalize-path" }}
 

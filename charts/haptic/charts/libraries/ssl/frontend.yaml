@@ -86,7 +86,7 @@ templateSnippets:
           # Snippets: frontend-before-routing-*
       {{- on_own_lines(render_glob "frontend-before-routing-*") }}
       {{ render "frontend-routing" }}
-          # Snippets: frontend-after-routing-*
+          # Snippets: frontend-after-routing-*, before txn.route_id and txn.backend_name are set
       {{- on_own_lines(render_glob "frontend-after-routing-*") }}
       {% if acceptsUntrusted %}
           # The handshake accepts an untrusted certificate, so that a route can answer it with its error page.

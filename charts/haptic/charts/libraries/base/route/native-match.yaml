@@ -120,4 +120,5 @@ templateSnippets:
           acl native_beats_prefix {{ key }},/),map_beg_key({{ prefixes }}),length,sub(txn.native_start) -m int le 0
           acl native_beats_prefix {{ key }},/),map_beg({{ prefixes }},none) -m str none
           acl native_beats_prefix {{ key }},/),map_beg({{ prefixes }}),strcmp(txn.native_route) -m int eq 0
+          # Every request is routed here, by evaluating finds_route. The rest of the rule is for those expressions.
           http-request set-var(txn.path_match) var(txn.native_route) if finds_route {{ wins }}

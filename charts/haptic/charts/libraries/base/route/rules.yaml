@@ -70,7 +70,7 @@ templateSnippets:
           {% wait := "wait-for-body time " + extraContext.timeouts.client + " at-least 1" %}
           http-request {{ wait }} if mirrored !pending {{ expects }}
           http-request lua.route_mirror if mirrored !pending
-          # ---- 4. Return the response (only the response rules below, which run after stage 3) ----
+          # ---- 4. Return the response (HAProxy runs all response rules after stage 3, also those above) ----
           acl edits_response var(txn.route_response) -m found
           http-response lua.route_response if edits_response
       {% if rules := incremental_ranked_fragments("routes", "route-rules/response"); rules %}
@@ -79,7 +79,7 @@ templateSnippets:
           http-response deny deny_status 500 if edits_response
           acl has_response_filters var(txn.filters_response) -m found
           http-after-response lua.route_response_filters if has_response_filters
-          # A header did not fit. Neither do these, and a failed rule replaces the response with a 500.
+          # If Lua could not set a header, these overflow the buffer on purpose, which turns the response into a 500.
       {% for copy in seq(2) %}
           http-after-response add-header X-Overflow %[var(txn.filters_response),base64] if has_response_filters
       {% end %}

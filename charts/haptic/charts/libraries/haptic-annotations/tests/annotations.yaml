@@ -319,7 +319,7 @@ validationTests:
       - type: haproxy_valid
       - {type: match_count, target: events, pattern: 'Annotation\w* ', expected: "1"}
       - {type: contains, target: "map:path-prefix.map", pattern: 'invalid.test/ BACKEND:service_unavailable'}
-      - {type: contains, pattern: '(?s)timeout connect (1000ms|be_name).*timeout queue (2000ms|be_name).*timeout server-fin 5000ms'}
+      - {type: contains, pattern: '(?s)timeout connect (1000ms|var).*timeout queue (2000ms|var).*timeout server-fin 5000ms'}
       - {type: contains, target: "map:haptic-setting-timeout-server.map", pattern: '\s3000'}
       - {type: contains, target: "map:haptic-setting-timeout-tunnel.map", pattern: '\s4000'}
       - {type: contains, pattern: '(?s)retries 7\s+retry-on 502\s+option abortonclose\s+fullconn 99\s.*timeout check 6000ms'}

@@ -176,7 +176,7 @@ validationTests:
       - type: haproxy_valid
       - {type: match_count, target: events, pattern: 'Annotation\w* ', expected: "1"}
       - {type: contains, target: "map:path-prefix.map", pattern: 'invalid.test/ BACKEND:service_unavailable'}
-      - {type: contains, pattern: 'timeout connect (1000ms|be_name)'}
+      - {type: contains, pattern: 'timeout connect (1000ms|var)'}
       - {type: contains, target: "map:haptic-setting-timeout-server.map", pattern: '\s80000'}
       - {type: contains, pattern: '(?s)balance leastconn.*retries 7\s+retry-on 502\s'}
       - {type: contains, pattern: 'verify required ca-file \S+ alpn h2 crt \S+ sni str\(pod.test\) verifyhost pod.test ciphers HIGH ssl-min-ver TLSv1.3'}
