@@ -172,7 +172,7 @@ spec:
                             pattern: ^\S(.*\S)?$
                         audience:
                           type: string
-                          description: Required in aud. Of several, separated by commas, one is enough.
+                          description: Required in aud. Of several, separated by commas, one is enough. CN=billing,O=corp counts as one.
                         claimValues:
                           type: array
                           description: Tokens get 403 unless each of these claims has one of the values given for it.

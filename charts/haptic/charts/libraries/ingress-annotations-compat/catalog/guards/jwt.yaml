@@ -78,7 +78,7 @@ templatingSettings:
         security: true
         needs: jwt-secret
         field: authentication.jwt.audience
-        doc: Required in `aud`. Of several, separated by commas, one is enough.
+        doc: Required in `aud`. Of several, separated by commas, one is enough. `CN=billing,O=corp` counts as one.
       jwt-leeway:
         feature: jwt
         type: leeway
