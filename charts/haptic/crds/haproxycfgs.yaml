@@ -296,6 +296,25 @@ spec:
                                 message:
                                   description: The start of the Event's message.
                                   type: string
+                lostInputs:
+                  description: Inputs that the leader cannot read. Absent if there are none.
+                  type: array
+                  maxItems: 20
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: An input that is stale or missing.
+                    type: object
+                    required: [object, reason, message]
+                    properties:
+                      object:
+                        description: The watched resource or object.
+                        type: string
+                      reason:
+                        description: The reason of the fault, such as WatchFailed or KindMissing.
+                        type: string
+                      message:
+                        description: The error.
+                        type: string
                 failedWrites:
                   description: Rendered objects and status patches that the controller cannot write. Absent if there are none.
                   type: array

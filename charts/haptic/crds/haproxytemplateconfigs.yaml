@@ -161,6 +161,11 @@ spec:
                         description: Whether the admission webhook validates creates and updates of this resource.
                         type: boolean
                         default: false
+                      neededBy:
+                        description: >-
+                          For an optional resource, the key of another entry. While the cluster serves that one but not this one,
+                          this one is reported as missing and has no objects, and the snippets that require it stay.
+                        type: string
                       failClosed:
                         description: >-
                           Set it for credentials and grants. A quarantined object is left out instead of keeping its last accepted
