@@ -32,7 +32,8 @@ spec:
   commonName: {{ include "haptic.caName" . }}
   secretName: {{ $full }}-ca
   duration: 87600h
-  privateKey: {algorithm: ECDSA, size: 256}
+  {{- /* With a new key, the renewed CA would not trust the certificates that it issued earlier. */}}
+  privateKey: {algorithm: ECDSA, size: 256, rotationPolicy: Never}
   issuerRef: {name: {{ $full }}-root, kind: Issuer}
 ---
 apiVersion: cert-manager.io/v1
