@@ -36,6 +36,7 @@ import { WatchPool } from "./config/watch-pool.ts";
 import { usedVersions } from "./config/watch-record.ts";
 import type { Publisher } from "../publish/index.ts";
 import { DeployedStateSource } from "./reconcile/deployed-state.ts";
+import { PreviousMapSource } from "./reconcile/previous-maps.ts";
 
 export interface ControllerServices {
   readonly ports: ControllerPorts;
@@ -173,6 +174,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
       },
       capabilities: () => capabilities,
       deployed: new DeployedStateSource(ports, plans, planState, term),
+      previousMaps: new PreviousMapSource(ports, term),
       http,
       planChecker,
       plans,

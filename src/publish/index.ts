@@ -2,5 +2,5 @@
 export { Publisher, type PublisherOptions, type PublishUpdate, type Validation } from "./publisher.ts";
 export { CFG_LABEL, cfgName, CONFIG_LABEL, PLAN_ANNOTATION } from "./names.ts";
 export { toPublishProblem } from "./publish-error.ts";
-export { readPublication, readPublished, readPublishedCertificates } from "./read.ts";
+export { readPublication, readPublished, readPublishedCertificates, readPublishedMap } from "./read.ts";
 export { MAX_FILE_BYTES } from "./content.ts";

@@ -86,6 +86,12 @@ export function fileObjectName(
   checksum: string,
   parent: { readonly name: string; readonly uid: string },
 ): string {
+  const digest = sha256([parent.name, parent.uid, carrier.kind, carrier.list, path, checksum].join("\n"));
+  return `${readableName(carrier, path)}-${digest.slice(0, NAME_DIGITS)}`;
+}
+
+/** The start of the name of a file's object. */
+export function readableName(carrier: Carrier, path: string): string {
   const file = baseName(path);
   // Keep the extension for maps, where it distinguishes files such as host.map and host.list.
   const base = carrier.list === "mapFiles" ? file : file.replace(/(?<=.)\.[^.]*$/, "");
@@ -94,6 +100,5 @@ export function fileObjectName(
     .replace(/[^a-z0-9]+/g, "-")
     .replace(/^-|-$/g, "")
     .slice(0, 100);
-  const digest = sha256([parent.name, parent.uid, carrier.kind, carrier.list, path, checksum].join("\n"));
-  return [carrier.prefix, readable, digest.slice(0, NAME_DIGITS)].filter((part) => part !== "").join("-");
+  return [carrier.prefix, readable].filter((part) => part !== "").join("-");
 }

@@ -4,17 +4,28 @@ import { zstdDecompress } from "node:zlib";
 import type { HAProxyCfg } from "../config/index.ts";
 import { KubeError, PublishError } from "../common/errors.ts";
 import { ignoreNotFound, type KubeClient } from "../kube/index.ts";
-import { assemblePlan, ChunkedTree, cutBytes, emptyTrees, fileDigest, planFile, sha256 } from "../plan/index.ts";
+import {
+  assemblePlan,
+  baseName,
+  ChunkedTree,
+  cutBytes,
+  emptyTrees,
+  fileDigest,
+  planFile,
+  sha256,
+} from "../plan/index.ts";
 import type { FileKind, PlanFile, RenderPlan } from "../plan/index.ts";
 import type { KubeObject } from "../stores/types.ts";
 import { readBundle, type StoredFile } from "./bundles.ts";
 import { MAX_FILE_BYTES } from "./content.ts";
 import {
   API_VERSION,
+  carrierOf,
   cfgName,
   CHECKSUM_ANNOTATION,
   COMPRESSED_ANNOTATION,
   type FileList,
+  readableName,
   SET_ANNOTATION,
 } from "./names.ts";
 
@@ -122,4 +133,28 @@ export async function readPublishedCertificates(
     if (secret !== undefined) files.push(...(await readSecret(secret)));
   }
   return files;
+}
+
+/** One published map, by its base name. Undefined if there is none, or if it is secret. */
+export async function readPublishedMap(
+  kube: KubeClient,
+  { namespace, configName, map }: { readonly namespace: string; readonly configName: string; readonly map: string },
+  signal: AbortSignal,
+): Promise<PlanFile | undefined> {
+  const carrier = carrierOf("map", false);
+  const get = (resource: string, name: string): Promise<KubeObject | undefined> =>
+    ignoreNotFound(kube.get({ apiVersion: API_VERSION, resource, namespace }, name, signal));
+  const tried = new Set<string>();
+  // A leader may replace the map's object between the two requests.
+  for (;;) {
+    const cfg = (await get("haproxycfgs", cfgName(configName))) as HAProxyCfg | undefined;
+    const reference = cfg?.status?.auxiliaryFiles?.mapFiles?.find(
+      ({ name }) => name.startsWith(readableName(carrier, map)) && !tried.has(name),
+    );
+    if (reference === undefined) return undefined;
+    tried.add(reference.name);
+    const object = await get(carrier.resource, reference.name);
+    const stored = object && (await readResource(object));
+    if (stored !== undefined && baseName(stored.path) === map) return verify(stored, "map", false);
+  }
 }

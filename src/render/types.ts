@@ -11,6 +11,7 @@ import type { RenderPlan } from "../plan/types.ts";
 import type { ProfileRow, Provenance } from "../templating/index.ts";
 import type { TemplateProblem, TemplateSource } from "../templating/types.ts";
 import type { DeployedState } from "./globals/deployed-state.ts";
+import type { PreviousMaps } from "./globals/previous-maps.ts";
 
 /** The inputs of a render. Equal inputs produce identical output. */
 export interface RenderContext {
@@ -22,6 +23,8 @@ export interface RenderContext {
   readonly renderMode: "reconcile" | "admission";
   /** `currentConfig` and `currentFiles`; absent before the first deployment. */
   readonly deployed?: DeployedState | undefined;
+  /** For `previousMapValue`. Default: the maps in `deployed`. */
+  readonly previousMaps?: PreviousMaps;
   /** The proposed objects of an admission render, once for each alias that holds them. */
   readonly subjects?: readonly ObjectKey[];
   /** Content outside the stores, by source name. See globals/http.ts. */

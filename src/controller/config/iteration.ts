@@ -23,6 +23,7 @@ import type { WatchHealth } from "../../../machines/controller/watcher.ts";
 import { WatchGaps } from "./watch-gaps.ts";
 import type { Acquired, WatchPool } from "./watch-pool.ts";
 import { type DeployedStateSource, mentionsDeployedState } from "../reconcile/deployed-state.ts";
+import type { PreviousMapSource } from "../reconcile/previous-maps.ts";
 
 /** The alias of the watch on the HAProxy pods. Templates cannot read it through `resources`. */
 export const PODS_ALIAS = "haproxy-pods";
@@ -58,6 +59,7 @@ export interface IterationDeps {
   readonly onTypings: (typings: readonly ResourceTyping[]) => void;
   readonly capabilities: () => Readonly<Record<string, boolean>>;
   readonly deployed: DeployedStateSource;
+  readonly previousMaps: PreviousMapSource;
   readonly http: HttpSources;
   readonly planChecker: PlanChecker;
   readonly plans: PlanCache;
@@ -82,6 +84,7 @@ export class Iteration {
   readonly #stores: StoreSet;
   readonly #pods: StoreSet;
   readonly #deployed: DeployedStateSource | undefined;
+  readonly #previousMaps: PreviousMapSource;
   #rendering: Promise<void> | undefined;
   #deployedState: RenderContext["deployed"];
 
@@ -91,6 +94,7 @@ export class Iteration {
     this.service = service;
     this.#watches = watches;
     this.#deployed = mentionsDeployedState(config.assembled.spec) ? deps.deployed : undefined;
+    this.#previousMaps = deps.previousMaps;
     const stores = watches.flatMap(({ watch: { value }, requests: streamRequests }) =>
       streamRequests.map((request) => [request.alias, value.store(request)] as const),
     );
@@ -110,6 +114,7 @@ export class Iteration {
         capabilities: deps.capabilities(),
         renderMode: "reconcile",
         deployed: this.#deployedState,
+        previousMaps: deps.previousMaps.get(),
         external: this.http.store.view(),
       }),
       beforeSearch: (signal) => this.http.revoke(signal),
@@ -158,8 +163,11 @@ export class Iteration {
     while (this.#rendering !== undefined) await this.#rendering;
     signal.throwIfAborted();
     const { accepted } = this.http.store;
+    const previousMaps = this.#previousMaps.get();
     const outcome = this.inputs.render(signal).then((rendered) => {
-      if (rendered.result !== undefined) this.http.noteRendered(rendered.result, accepted);
+      if (rendered.result === undefined) return rendered;
+      this.http.noteRendered(rendered.result, accepted);
+      this.#previousMaps.noteRendered(rendered.result.plan, previousMaps);
       return rendered;
     });
     const end = (): void => {

@@ -17,6 +17,7 @@ const ALLOW_WRITE = "Check the controller's RBAC, quotas and other admission web
 
 const ROUTES = {
   IngressClassNotFound: fails("Correct spec.ingressClassName, or create the class."),
+  IngressClassDeleted: warns("Create the class again, or move the Ingress to another one."),
   ClassOfAnotherRelease: fails("Give each release its own ingressClass.controller."),
   InvalidHost: fails("Use a lower-case DNS name as the host."),
   InvalidPath: fails("Correct the path."),
@@ -83,6 +84,7 @@ const GATEWAY_API = {
   ParentNotFound: fails("Correct the name and namespace in spec.parentRefs, or create the Gateway."),
   AddressNotShared: warns("Create a Gateway with another name for the shared address, or restore this one's class."),
   GatewayClassNotFound: fails("Correct the Gateway's spec.gatewayClassName, or create the class."),
+  GatewayClassDeleted: warns("Create the class again, or move the Gateway to another one."),
   NoMatchingParent: fails("Correct the sectionName and port in parentRefs."),
   NoMatchingListenerHostname: fails(
     "Use a hostname that a listener of the Gateway covers, or add the host to a listener.",

@@ -127,6 +127,7 @@ const COMMON: Readonly<Record<string, GlobalDeclaration>> = {
     effect: false,
   },
   timeHasPassed: { type: "func(timestamp string) bool", effect: false },
+  previousMapValue: { type: "func(name string, key string) string", effect: false },
   first_seen: { type: "func(parts ...any) bool", effect: false },
 };
 

@@ -61,6 +61,7 @@ export class Host {
       fileRegistry: fileRegistry(current),
       ...httpGlobals(current),
       timeHasPassed: (timestamp: string) => timeHasPassed(current(), timestamp),
+      previousMapValue: (name: string, key: string) => current().context("mapValue", `${name}\0${key}`),
       changedWhileStale: (watch: string, alias: string, namespace: string, name: string) =>
         changedWhileStale(current(), watch, alias, `${namespace}/${name}`),
       first_seen: (...parts: readonly unknown[]) => current().shared.firstSeen(parts),

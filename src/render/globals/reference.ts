@@ -138,6 +138,12 @@ const SETTINGS: readonly Provided[] = [
     ],
   },
   {
+    name: "previousMapValue",
+    where: "both",
+    doc: "Returns a key's value in the previous render of the map with this base name, or an empty string. After a restart or failover it also reads the published map, and in a validation test currentFiles. Secret maps count as empty. Only the callers whose value changed run again.",
+    examples: [['{{ previousMapValue("host.map", "new.example") == "" }}', "true\n"]],
+  },
+  {
     name: "timeHasPassed",
     where: "both",
     doc: "Whether an RFC 3339 timestamp is now or in the past. The controller renders again at that time, or up to 10 seconds later. Only the callers whose answer changes run again, so incremental snippets can use it too.",

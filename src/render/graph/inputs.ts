@@ -8,6 +8,7 @@
 import { ControllerError } from "../../common/errors.ts";
 import { type AliasView, deepFreeze, type KubeObject, objectId, type Reading, sameJson } from "../../stores/index.ts";
 import { NOTHING_DEPLOYED } from "../globals/deployed-state.ts";
+import { type PreviousMaps, previousMapsOf } from "../globals/previous-maps.ts";
 import { externalKey } from "../state/dependency-index.ts";
 import type { ObservedRead } from "../state/nodes.ts";
 import type { ExternalRead, RenderContext } from "../types.ts";
@@ -25,6 +26,8 @@ const NO_SUBJECT = Object.freeze({});
  */
 const READ_AHEAD_ROUND = 6;
 
+const mapAndKey = (request: unknown): [string, string] => (request as string).split("\0", 2) as [string, string];
+
 export class Inputs {
   readonly context: RenderContext;
   /** Milliseconds since 1970. */
@@ -36,10 +39,12 @@ export class Inputs {
   readonly #missingReads = new Map<string, ExternalRead>();
   #failure: Error | undefined;
   readonly #subjects: ReadonlySet<string>;
+  readonly #previousMaps: PreviousMaps;
 
   constructor(context: RenderContext, instant: number) {
     this.context = context;
     this.instant = instant;
+    this.#previousMaps = context.previousMaps ?? previousMapsOf(context.deployed ?? NOTHING_DEPLOYED);
     this.#subjects = new Set(context.subjects?.map(({ alias, id }) => `${alias}\0${id}`));
   }
 
@@ -112,16 +117,19 @@ export class Inputs {
       }),
       ...[...reads].map(async ([source, batch]) => {
         const loaded = await (source === CONTEXT
-          ? this.#awaitGaps(batch)
+          ? this.#loadContext(batch, signal)
           : this.context.external![source]!.load(batch, signal));
         for (const [i, read] of batch.entries()) this.#answers.set(externalKey(read), loaded[i] ?? null);
       }),
     ]);
   }
 
-  /** The only context value that can be pending is whether an interrupted watch is stale. */
-  async #awaitGaps(reads: readonly ExternalRead[]): Promise<readonly unknown[]> {
-    for (const { request } of reads) await this.context.snapshot.gaps?.get(request as string)?.decided;
+  /** Two context values can be pending: a published map, and whether an interrupted watch is stale. */
+  async #loadContext(reads: readonly ExternalRead[], signal: AbortSignal): Promise<readonly unknown[]> {
+    for (const { key, request } of reads) {
+      if (key.startsWith("mapValue:")) await this.#previousMaps.load(mapAndKey(request)[0], signal);
+      else await this.context.snapshot.gaps?.get(request as string)?.decided;
+    }
     return reads.map((read) => this.#contextValue(read));
   }
 
@@ -159,6 +167,8 @@ export class Inputs {
         if (gap === undefined || gap.isStale === false) return null;
         return gap.isStale && gap;
       }
+      case "mapValue":
+        return this.#previousMaps.value(...mapAndKey(request));
       case "timeBucket":
         return Math.floor(this.instant / Number(request));
     }
@@ -174,6 +184,7 @@ export type ContextField =
   | "sensitiveFileNames"
   | "sensitiveFile"
   | "staleGap"
+  | "mapValue"
   | "timeBucket";
 
 /**

@@ -153,9 +153,15 @@ test("with tls.source=certManager and defaultCertificate.create=false, the chart
 
 test("cert-manager keeps the key of the release's CA when it renews it, and replaces the other keys", async () => {
   const { all } = await renderChart({ tls: { source: "certManager" } });
-  assert.deepEqual(Object.fromEntries(all("Certificate").map(({ metadata, spec }) => [metadata.name, spec.privateKey.rotationPolicy])), {
-    "haptic-ca": "Never", "haptic-agent-tls": "Always", "haptic-controller-tls": "Always", "haptic-webhook-tls": "Always",
-  });
+  assert.deepEqual(
+    Object.fromEntries(all("Certificate").map(({ metadata, spec }) => [metadata.name, spec.privateKey.rotationPolicy])),
+    {
+      "haptic-ca": "Never",
+      "haptic-agent-tls": "Always",
+      "haptic-controller-tls": "Always",
+      "haptic-webhook-tls": "Always",
+    },
+  );
 });
 
 test("a provided caBundle replaces the generated webhook certificate", async () => {

@@ -121,7 +121,7 @@ test("when a load balancer Service loses its address, Ingress and Gateway status
   await stage.until("the Ingress's period ends", () => addresses()[0] === undefined, { stepMs: 5_000 });
 });
 
-test("a Gateway keeps its Service and address when its GatewayClass is deleted or its only listener becomes invalid", async () => {
+test("a Gateway keeps its Service and address when its GatewayClass is deleted or misspelled, or its only listener becomes invalid", async () => {
   const gatewayClass = (controllerName) => ({
     apiVersion: "gateway.networking.k8s.io/v1",
     kind: "GatewayClass",
@@ -139,7 +139,7 @@ test("a Gateway keeps its Service and address when its GatewayClass is deleted o
 
   for (const [mistake, fix] of [
     [() => stage.put(custom([listener("http", "example.org/other", 80)])), () => stage.put(custom([http]))],
-    [() => stage.remove("GatewayClass", "custom"), () => stage.put(gatewayClass("haproxy-haptic.org/controller"))],
+    [() => stage.put(gateway("custom", [http], { gatewayClassName: "typo" })), () => stage.put(custom([http]))],
   ]) {
     mistake();
     await stage.until("the released pod port gets no traffic", () => !sliceOf("custom"));
@@ -155,6 +155,8 @@ test("a Gateway keeps its Service and address when its GatewayClass is deleted o
   assert.equal([identity("custom"), identity("edge"), sliceOf("edge").metadata.uid], before);
 
   stage.remove("GatewayClass", "custom");
+  await stage.until("the deletion is reported", () => condition(status(), "haproxy-haptic.org/ServiceUpToDate"));
+  assert.equal([identity("custom"), status().addresses.length, Boolean(sliceOf("custom"))], [before[0], 1, true]);
   stage.put(gatewayClass("example.org/other"));
   await stage.until("the Service is released", () => !serviceOf("custom"));
 });

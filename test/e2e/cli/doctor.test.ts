@@ -229,9 +229,9 @@ fault(
 );
 
 fault(
-  "a webhook certificate from another CA",
-  () => reissue("haptic-webhook-tls", "haptic-webhook.edge.svc", 0),
-  ["WebhookUntrusted"],
+  "a webhook certificate from another CA that expires soon",
+  () => reissue("haptic-webhook-tls", "haptic-webhook.edge.svc", 28),
+  ["CertificateExpiring", "WebhookUntrusted"],
   /caBundle does not trust Secret edge\/haptic-webhook-tls/,
 );
 

@@ -131,6 +131,41 @@ test("a Service keeps its settings while its parameters are invalid, or they or 
     assert.equal(settings(serviceOf(await render(onVpn, service, ...objects), "edge")), settings(service));
 });
 
+test("a Gateway that has its Service stays accepted without its parameters, and gets no further Service", async () => {
+  const spec = { gatewayClassName: "vpn", infrastructure };
+  const [ofClass, ofGateway] = [parameters("platform/vpn", "{}"), parameters("own", "{}")];
+  const grown = edgeWith({ ...spec, addresses: [{ value: V4 }, { value: V6 }] });
+  for (const [reason, ...objects] of [
+    ["InvalidParameters", vpnClass(), parameters("platform/vpn", "metadata: {annotations: {a: 120}}"), ofGateway],
+    ["InvalidParameters", vpnClass(), ofGateway],
+    ["InvalidParameters", vpnClass(), ofClass, parameters("own", "typo")],
+    ["GatewayClassDeleted", ofClass, ofGateway],
+  ]) {
+    const service = serviceOf(await render(vpnClass(), ofClass, ofGateway, edgeWith(spec)), "edge");
+    const rendered = await render(grown, service, ...objects);
+    assert.equal([accepted(rendered).status, reasons(rendered, "Gateway default/edge")], ["True", [reason]]);
+    assert.match(problems(statusOf(rendered, "Gateway", "edge")), `ServiceUpToDate=False/${reason}`);
+    assert.equal(servicesOf(rendered).map(settings), [settings(service)]);
+  }
+});
+
+test("a Service does not keep a Gateway accepted that sets a forbidden parameter or moves to an unknown class", async () => {
+  const service = serviceOf(await render(edgeWith({})), "edge");
+  assert.is((await render(onVpn, service)).status("Gateway", "edge").rendered.conditions[0].status, "Unknown");
+  assert.is(accepted(await render(own, service, parameters("own", "spec: {type: NodePort}"))).status, "False");
+});
+
+test("without Services, only a Gateway that was served stays accepted with invalid parameters", async () => {
+  const libraries = withService({ enabled: false });
+  const edge = edgeWith({ infrastructure, listeners: [listener("http", "HTTP", 20000)] });
+  for (const [content, status] of [
+    ["typo", "False"],
+    ["{}", "True"],
+    ["typo", "True"],
+  ])
+    assert.is(accepted(await renderWith(libraries, edge, parameters("own", content))).status, status);
+});
+
 test("each Service requests its address once, in its family, and keeps it when the addresses are reordered", async () => {
   const servicesFor = async (annotations, values, existing = []) => {
     const edge = edgeWith({ addresses: values.map((value) => ({ value })), infrastructure: { annotations } });

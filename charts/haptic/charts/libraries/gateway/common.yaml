@@ -3,6 +3,7 @@ templateSnippets:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-label-selectors" for Selects -%}
+      {%- import "util-served-classes" for ServedClass -%}
       {%%
         const Group = "gateway.networking.k8s.io"
         const SharedClassLabel = "haproxy-haptic.org/shared-address"
@@ -45,14 +46,18 @@ templateSnippets:
           return extraContext | dig_string("", "sharedAddress", "className")
         }
 
+        // Whether the controller creates the Gateway's class, and so restores it at once after a deletion.
+        var HasManagedClass = func(gateway any) bool {
+          name, own := tostring(gateway.spec.gatewayClassName), extraContext.gatewayClass
+          return name != "" and (name == SharedClassName() or own.enabled and name == own.name)
+        }
+
+        // A Gateway that was served stays ours while its class does not exist.
         var IsOurs = func(gateway any) bool {
-          var class any = resources.gatewayClasses.GetSingle(tostring(gateway.spec.gatewayClassName))
-          // The controller creates its own class again at once, so deleting it must not interrupt traffic.
-          if isNil(class) and gateway.spec.gatewayClassName and gateway.spec.gatewayClassName == SharedClassName() {
-            return true
-          }
-          if isNil(class) and extraContext.gatewayClass.enabled {
-            return gateway.spec.gatewayClassName == extraContext.gatewayClass.name
+          name := tostring(gateway.spec.gatewayClassName)
+          var class any = resources.gatewayClasses.GetSingle(name)
+          if isNil(class) {
+            return HasManagedClass(gateway) or name != "" and ServedClass(ObjectKey(gateway)) == name
           }
           return class.spec.controllerName == extraContext.gatewayClass.controllerName
         }

@@ -66,28 +66,17 @@ templateSnippets:
 
   util-ingress-class:
     template: |
+      {%- import "util-ingress-deleted-class" for DeletedClass, IsDefaultClass, IsOurClass, NamedClass -%}
       {%%
-        var isOurClass = func(class any) bool {
-          return dig_string(class, "", "spec", "controller") == extraContext.ingressController
-        }
-
-        var isDefaultClass = func(class any) bool {
-          annotation := "ingressclass.kubernetes.io/is-default-class"
-          return dig_string(class, "", "metadata", "annotations", annotation) == "true"
-        }
-
         var IsOurs = func(ingress any) bool {
-          name := tostring(ingress.spec.ingressClassName)
-          if name == "" {
-            name = ingress | dig_string("", "metadata", "annotations", "kubernetes.io/ingress.class")
-          }
-          if name != "" {
-            return isOurClass(resources.ingressClasses.GetSingle(name))
+          if name := NamedClass(ingress); name != "" {
+            return IsOurClass(resources.ingressClasses.GetSingle(name)) or DeletedClass(ingress) != ""
           }
           if extraContext.classlessIngresses != "auto" {
             return extraContext.classlessIngresses == "serve"
           }
-          defaults := resources.ingressClasses.List() | filter(class => isDefaultClass(class))
-          return len(defaults) == 0 or len(defaults | filter(class => isOurClass(class))) > 0
+          defaults := resources.ingressClasses.List() | filter(class => IsDefaultClass(class))
+          isOurDefault := len(defaults | filter(class => IsOurClass(class))) > 0
+          return len(defaults) == 0 or isOurDefault or DeletedClass(ingress) != ""
         }
       %%}

@@ -11,11 +11,13 @@ templateSnippets:
     template: |
       {%- import "ingress-paths" for PublishPaths -%}
       {%- import "ingress-certificates" for PublishCertificates -%}
+      {%- import "ingress-record-class" for RecordServedIngress -%}
       {%- import "util-ingress-class" for IsOurs -%}
       {%- import "util-names" for AgeRank -%}
       {%%-
         ingress := item
         if IsOurs(ingress) {
+          RecordServedIngress(ingress)
           rank := AgeRank(ingress)
           options := map[string]any{}
           if not renderSubject.rejected {

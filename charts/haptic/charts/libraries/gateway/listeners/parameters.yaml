@@ -3,7 +3,9 @@ templateSnippets:
   util-gateway-parameters:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
-      {%- import "util-gateway" for Problem -%}
+      {%- import "util-gateway" for HasManagedClass, ObjectKey, Problem -%}
+      {%- import "util-gateway-ports" for FirstService -%}
+      {%- import "util-served-classes" for ServedClass -%}
       {%- import "util-names" for IsCIDR -%}
       {%- import "util-readable" for LastKnownObject, ReadProblem -%}
       {%%
@@ -170,23 +172,53 @@ templateSnippets:
           return ""
         }
 
-        // The parameters of the Gateway's class, overridden by its own. A nil value removes a setting.
-        var GatewayParameters = func(gateway any) Parameters {
+        var ownParameters = func(gateway any) Parameters {
+          ref := gateway.spec.infrastructure.parametersRef
+          return read("spec.infrastructure.parametersRef", ref, gateway.metadata.namespace)
+        }
+
+        var firstDenial = func(gateway any, own Parameters) string {
           infrastructure := gateway.spec.infrastructure
-          class := ClassParameters(resources.gatewayClasses.GetSingle(tostring(gateway.spec.gatewayClassName)))
-          own := read("spec.infrastructure.parametersRef", infrastructure.parametersRef, gateway.metadata.namespace)
-          if problem := fallback(class.Problem, own.Problem); problem {
-            return Parameters{Problem: problem}
-          }
           for setting, sections := range map[string]map[string]any{
             "allowedParameters": {"labels": own.Labels, "annotations": own.Annotations, "spec": own.Spec},
             "allowedInfrastructure": {"labels": infrastructure.labels, "annotations": infrastructure.annotations},
           } {
             if message := denial(setting, sections); message != "" {
-              return invalid(message)
+              return message
             }
+          }
+          return ""
+        }
+
+        // The parameters of the Gateway's class, overridden by its own. A nil value removes a setting.
+        var GatewayParameters = func(gateway any) Parameters {
+          own := ownParameters(gateway)
+          if message := firstDenial(gateway, own); message != "" {
+            return invalid(message)
+          }
+          name := tostring(gateway.spec.gatewayClassName)
+          if isNil(resources.gatewayClasses.GetSingle(name)) and not HasManagedClass(gateway) {
+            message := "The GatewayClass " + name + " was deleted. Create it again."
+            return Parameters{Problem: Problem("GatewayClassDeleted", message)}
+          }
+          class := ClassParameters(resources.gatewayClasses.GetSingle(name))
+          if problem := fallback(class.Problem, own.Problem); problem {
+            return Parameters{Problem: problem}
           }
           annotations := merge(class.Annotations, own.Annotations)
           return Parameters{merge(class.Labels, own.Labels), annotations, merge(class.Spec, own.Spec), nil}
+        }
+
+        // Parameters only configure Services, so a Gateway that needs no new one is served without them, unless it asks
+        // for something that the operator forbids. Returns the problem that rejects the Gateway, or nil.
+        var ParametersRejection = func(gateway any) any {
+          problem := GatewayParameters(gateway).Problem
+          if not problem or firstDenial(gateway, ownParameters(gateway)) != "" {
+            return problem
+          }
+          if FirstService(gateway) or not extraContext.gateway.service.enabled and ServedClass(ObjectKey(gateway)) {
+            return nil
+          }
+          return problem
         }
       %%}

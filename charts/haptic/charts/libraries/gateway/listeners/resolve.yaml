@@ -9,7 +9,7 @@ templateSnippets:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway" for Problem -%}
-      {%- import "util-gateway-parameters" for GatewayParameters -%}
+      {%- import "util-gateway-parameters" for ParametersRejection -%}
       {%%
         var GatewayProblem = func(gateway any) any {
           for _, address := range gateway.spec.addresses {
@@ -17,7 +17,7 @@ templateSnippets:
               return Problem("UnsupportedAddress", "spec.addresses supports only the type IPAddress")
             }
           }
-          return GatewayParameters(gateway).Problem
+          return ParametersRejection(gateway)
         }
       %%}
 

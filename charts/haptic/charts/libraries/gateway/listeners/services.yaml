@@ -242,6 +242,7 @@ templateSnippets:
     incremental: {source: gateways, consumes: [gateway-parents]}
     template: |
       {%- import "util-gateway" for ObjectKey -%}
+      {%- import "util-gateway-parameters" for GatewayParameters -%}
       {%- import "util-gateway-served" for Sockets -%}
       {%- import "util-gateway-service-addresses" for RequestedAddress -%}
       {%- import "util-gateway-service-names" for GatewayService, GatewayServices -%}
@@ -263,8 +264,8 @@ templateSnippets:
           }
         }
         for _, service := range GatewayServices(item) {
-          // An invalid Gateway gets no new Service and no new address.
-          if not podPorts or parent.gateway.rejected {
+          // A Gateway that is invalid, or lacks its parameters, gets no new Service and no new address.
+          if not podPorts or parent.gateway.rejected or GatewayParameters(item).Problem {
             if not service.Existing {
               continue
             }

@@ -72,6 +72,7 @@ templateSnippets:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway" for Problem -%}
+      {%- import "util-gateway-parameters" for GatewayParameters -%}
       {%- import "util-gateway-pods" for PodEndpoints -%}
       {%- import "util-gateway-ports" for FirstService, MaxAddresses -%}
       {%- import "util-gateway-service-names" for GatewayService, GatewayServices -%}
@@ -156,7 +157,16 @@ templateSnippets:
           return nil
         }
 
-        // A Gateway that has lost its class keeps its Service, so it keeps reporting that Service's addresses.
+        // A problem if an accepted Gateway is served without its parameters.
+        var LostParameters = func(gateway resources.gateways.T, parent any) any {
+          problem := GatewayParameters(gateway).Problem
+          if not problem or parent.gateway.rejected or parent.gateway.isShared {
+            return nil
+          }
+          return Problem(problem.reason, problem.message + " The Gateway is served with its Service's last settings.")
+        }
+
+        // A Gateway that names an unknown class keeps its Service, so it keeps reporting that Service's addresses.
         var PatchStatusWithoutClass = func(gateway resources.gateways.T) {
           class := tostring(gateway.spec.gatewayClassName)
           if resources.gatewayClasses.GetSingle(class) or not FirstService(gateway) {
@@ -182,6 +192,7 @@ templateSnippets:
     template: |
       {%- import "util-gateway" -%}
       {%- import "util-gateway-addresses" for Addresses, OutdatedService, PatchStatusWithoutClass, SharedAddresses -%}
+      {%- import "util-gateway-addresses" for LostParameters -%}
       {%- import "util-gateway-ignored" for WarnOfGatewayFields -%}
       {%- import "util-gateway-service-names" for GatewayServices -%}
       {%- import "util-gateway-status" -%}
@@ -228,7 +239,7 @@ templateSnippets:
           warning := TrueCondition(item, "InsecureFrontendValidationMode", "ConfigurationChanged", message)
           conditions = append(conditions, warning)
         }
-        if outdated := OutdatedService(item, services); outdated {
+        if outdated := fallback(LostParameters(item, own), OutdatedService(item, services)); outdated {
           conditions = append(conditions, Condition(item, "haproxy-haptic.org/ServiceUpToDate", outdated))
           recordEvent(item, outdated.reason, outdated.message)
         }

@@ -1,0 +1,26 @@
+/** The data behind the template function `previousMapValue`. */
+import type { DeployedState } from "./deployed-state.ts";
+
+export interface PreviousMaps {
+  /** "" for a missing map or key. Undefined until `load` has finished for the map, if that is needed. */
+  value(map: string, key: string): string | undefined;
+  load(map: string, signal: AbortSignal): Promise<void>;
+}
+
+/** The first line with a key wins, as in HAProxy. */
+export function indexMap(text: string): ReadonlyMap<string, string> {
+  const lines = [...text.matchAll(/^[ \t]*([^\s#]\S*)[ \t]+(.*)$/gm)];
+  return new Map(lines.toReversed().map(([, key, value]) => [key!, value!.trimEnd()]));
+}
+
+/** For commands and validation tests, whose previous render is `currentFiles`. */
+export function previousMapsOf({ currentFiles }: DeployedState): PreviousMaps {
+  const indexes = new Map<string, ReadonlyMap<string, string>>();
+  return {
+    value(map, key) {
+      if (!indexes.has(map)) indexes.set(map, indexMap(Object.hasOwn(currentFiles, map) ? currentFiles[map]! : ""));
+      return indexes.get(map)!.get(key) ?? "";
+    },
+    load: () => Promise.resolve(),
+  };
+}
