@@ -116,6 +116,34 @@
   annotations:
     summary: A controller or agent certificate expires within a week.
     description: Run helm upgrade, or renew the certificate at its source.
+- alert: HAProxyWebhookCertificateExpiring
+  expr: min(haptic_webhook_cert_expiry_timestamp_seconds{RELEASE}) - time() < 7 * 86400
+  for: 15m
+  labels: {severity: warning}
+  annotations:
+    summary: The webhook's certificate expires within a week. After that, writes of routes fail.
+    description: Run helm upgrade, or renew the certificate at its source.
+- alert: HAProxyControllerObjectUnreadable
+  expr: max(haptic_faults{RELEASE,reason="ObjectUnreadable"}) > 0
+  for: 2m
+  labels: {severity: critical}
+  annotations:
+    summary: A controller cannot read a Secret or ConfigMap, so its routes are closed or use earlier content.
+    description: Run haptic doctor, and check the API server and the controller's permissions.
+- alert: HAProxyClassDeleted
+  expr: max by (reason) (haptic_faults{RELEASE,reason=~"(Ingress|Gateway)ClassDeleted"}) > 0
+  for: 5m
+  labels: {severity: warning}
+  annotations:
+    summary: A class in use was deleted, so its new Ingresses or Gateways are not served.
+    description: Run haptic doctor, and create the class again.
+- alert: HAProxyGatewayParametersInvalid
+  expr: max(haptic_faults{RELEASE,reason="InvalidParameters"}) > 0
+  for: 5m
+  labels: {severity: warning}
+  annotations:
+    summary: A Gateway or its class has invalid parameters, so its Service is not created or keeps its settings.
+    description: Read the Events of the Gateway, and correct the ConfigMap.
 - alert: HAProxyConnectionsNearLimit
   expr: sum by (pod) (haproxy_frontend_current_sessions{RELEASE}) / max by (pod) (haproxy_frontend_limit_sessions{RELEASE}) > 0.8
   for: 5m

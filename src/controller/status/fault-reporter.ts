@@ -293,7 +293,7 @@ export class FaultReporter {
   noteUnreadable(store: string, { apiVersion, kind, metadata }: KubeObject, problem: string | undefined): void {
     const { name, namespace = "", uid = "" } = metadata;
     const object = `${kind} ${namespace}/${name}`;
-    const source = `object:${object} in ${store}`;
+    const source = `read:${object} in ${store}`;
     const subject = { apiVersion, kind, name, namespace, uid };
     const warning = {
       reason: "ObjectUnreadable",

@@ -14,7 +14,12 @@ const MAX_LISTED = 20;
 const MAX_MESSAGE_LENGTH = 500;
 
 const WRITE_FAILURES: ReadonlySet<string> = new Set(["ResourceApplyFailed", "StatusPatchFailed"]);
-const LOST_INPUTS: ReadonlySet<string> = new Set(["WatchFailed", "KindMissing", "DeploymentsPaused"]);
+const LOST_INPUTS: ReadonlySet<string> = new Set([
+  "WatchFailed",
+  "KindMissing",
+  "DeploymentsPaused",
+  "ObjectUnreadable",
+]);
 
 const isObjectWarning = (_fault: Fault, source: string): boolean =>
   source.startsWith("object:") || source === "quarantine";
@@ -29,6 +34,8 @@ export const isPublished = (fault: Fault, source: string): boolean =>
 const compare = (a: string, b: string): number => (a < b ? -1 : Number(a > b));
 /** A fixed order, so that every leader publishes the same status. */
 const byObject = (a: Fault, b: Fault): number => compare(a.object, b.object) || compare(a.message, b.message);
+/** Many unreadable objects must not push a failed watch off the list. */
+const rankOf = ({ reason }: Fault): number => Number(reason === "ObjectUnreadable");
 const countObjects = (faults: readonly Fault[]): number => new Set(faults.map(({ object }) => object)).size;
 const shorten = (message: string): string => message.slice(0, MAX_MESSAGE_LENGTH).toWellFormed();
 
@@ -45,7 +52,7 @@ function summarize(registry: FaultRegistry): FaultSummary {
   const list = (matches: typeof isPublished): Fault[] =>
     registry
       .select(matches)
-      .sort(byObject)
+      .sort((a, b) => rankOf(a) - rankOf(b) || byObject(a, b))
       .slice(0, MAX_LISTED)
       .map(({ object, reason, message }) => ({ object, reason, message: shorten(message) }));
   const failedWrites = list(isFailedWrite);

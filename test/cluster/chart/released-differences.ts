@@ -7,6 +7,8 @@
 export const ADDITIONS = [
   /\.watchedResources\.\w+\.neededBy = /,
   /HAProxyController(WatchStale|KindMissing|DeploymentsPaused)/,
+  /HAProxy(WebhookCertificateExpiring|ControllerObjectUnreadable|ClassDeleted|GatewayParametersInvalid)/,
+  /\.privateKey\.rotationPolicy = "Never"/,
 ];
 
 /** Different text with the same effect. */

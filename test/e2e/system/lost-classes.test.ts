@@ -15,7 +15,10 @@ test.after(() => system.close());
 
 const [ingressClass, ...others] = await clusterObjects();
 const gatewayClass = { ...vpnClass(reference("vpn", { namespace: "default" })), metadata: { name: "vpn" } };
-const withTimeout = (timeout) => ({ ...parameters("vpn", { metadata: { annotations: { timeout } } }), metadata: { name: "vpn", namespace: "default" } });
+const withTimeout = (timeout) => ({
+  ...parameters("vpn", { metadata: { annotations: { timeout } } }),
+  metadata: { name: "vpn", namespace: "default" },
+});
 const onVpn = (name) => ({
   ...gateway(["ann"]),
   metadata: { name, namespace: "default" },

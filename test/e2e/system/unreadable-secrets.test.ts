@@ -2,6 +2,8 @@
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { unlessAborted } from "../../../src/common/concurrency.ts";
+import { checkInputs } from "../../../src/diagnosis/doctor/checks/reported.ts";
+import { Release } from "../../../src/diagnosis/doctor/index.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { isFullTier } from "../../support/tier.ts";
@@ -61,13 +63,17 @@ for (const [verb, failure] of Object.entries(FAILURES)) {
     });
   });
 
-  test("the metric, Events and the published status report it, and the controller stays healthy", async () => {
+  test("the metric, Events and doctor report it, and the controller stays healthy", async () => {
     assert.match(await metrics(), 'haptic_faults{reason="ObjectUnreadable"} 3');
     assert.is((await request("debugPort", "/healthz")).status, 200);
-    const has = (apiVersion, kind, text) => JSON.stringify(system.api.objects.list(apiVersion, kind)).includes(text);
-    await eventually("the Secret has an Event", () => has("v1", "Event", "ObjectUnreadable"));
-    await eventually("the Ingress has an Event", () => has("v1", "Event", "Secret ann/keys cannot be read"));
-    await eventually("it is published", () => has("haproxy-haptic.org/v1alpha1", "HAProxyCfg", "ObjectUnreadable"));
+    const has = (text) => JSON.stringify(system.api.objects.list("v1", "Event")).includes(text);
+    await eventually("the Secret has an Event", () => has("ObjectUnreadable"));
+    await eventually("the Ingress has an Event", () => has("Secret ann/keys cannot be read"));
+    await eventually("doctor names the Secret", async () => {
+      const release = new Release({ kube: system.client, namespace: "default" }, {}, AbortSignal.timeout(30_000));
+      const findings = await Array.fromAsync(checkInputs(release));
+      return findings.some(({ code, object }) => code === "ObjectUnreadable" && object === "Secret ann/keys");
+    });
   });
 
   test("deleting an unreadable Secret takes effect", async () => {

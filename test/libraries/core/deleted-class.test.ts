@@ -13,7 +13,11 @@ const ours = ingressClass("edge", "haproxy-haptic.org/ingress", true);
 const theirs = ingressClass("other", "example.test/other");
 const site = (name, ingressClassName?, annotations?) =>
   ingress(name, { [`${name}/`]: "web" }, { ingressClassName }, annotations);
-const served = async (live) => (await live.render()).map("host.map").map((line) => line.split(" ")[0]).toSorted();
+const served = async (live) =>
+  (await live.render())
+    .map("host.map")
+    .map((line) => line.split(" ")[0])
+    .toSorted();
 
 async function withoutClass(...objects) {
   const live = new Libraries().put(service("web"), ours, ...objects);
