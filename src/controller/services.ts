@@ -11,7 +11,7 @@ import { type BackgroundGate, createBackgroundGate } from "./runtime/background-
 import { Bus } from "./runtime/bus.ts";
 import { ApiResolver } from "./config/api-resolver.ts";
 import { ConfigWarnings } from "./config/warnings.ts";
-import { ConfigSource } from "./config/source.ts";
+import { ConfigSource, type LoadedConfig } from "./config/source.ts";
 import { HttpSources } from "./http/sources.ts";
 import { QuarantineStore } from "./isolation/quarantine-store.ts";
 import { LeaseLock } from "./leader/election.ts";
@@ -80,7 +80,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
       log.error({ subscriber, event: event.type, err: error }, "A bus subscriber failed");
     },
   });
-  const source = createConfigSource(ports, faults);
+  const source = createConfigSource(ports, faults, (loaded) => configWarnings.noteLoaded(loaded));
   const planState = (): PlanState => (actors.context("planStore") as PlanState | undefined) ?? EMPTY_PLAN_STATE;
   const faultReporter = new FaultReporter({
     planState,
@@ -96,7 +96,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     observedGeneration: () => source.config?.status?.observedGeneration,
     isWatched: (watch) => pool.holds(watch),
   });
-  const configWarnings = new ConfigWarnings(log);
+  const configWarnings: ConfigWarnings = new ConfigWarnings(log, faultReporter);
   const http = new HttpSources(
     () => clock.now(),
     ports.httpAllowList,
@@ -286,17 +286,15 @@ function createFaultRegistry({ log, wallClock }: ControllerPorts, announce: () =
 }
 
 function createConfigSource(
-  { kube, namespace, configName, log }: ControllerPorts,
+  { kube, namespace, configName }: ControllerPorts,
   faults: FaultRegistry,
+  onLoaded: (loaded: LoadedConfig) => void,
 ): ConfigSource {
   return new ConfigSource({
     kube,
     namespace,
     name: configName,
-    onWarnings: (warnings) => {
-      for (const { object, field, message } of warnings)
-        log.warn({ event: "config.warning", object, field, message }, "Configuration warning");
-    },
+    onLoaded,
     onWatch: (resource, message) => {
       const found = message === undefined ? [] : [{ object: resource, reason: "WatchFailed", message }];
       faults.state(`configWatch:${resource}`, found);

@@ -1,6 +1,7 @@
 import * as fc from "fast-check";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
+import { ISOLATED_TESTS_ANNOTATION } from "../../src/config/names.ts";
 import { createController } from "../../src/controller/compose.ts";
 import { isFullTier, testSeed } from "../support/tier.ts";
 import { makeWorld, NAMESPACE, planOf } from "./world.ts";
@@ -71,6 +72,47 @@ test("while HAProxyTemplateLibraries are upgraded one by one, HAProxy never gets
     await world.close();
   });
   await fc.assert(property, { seed: testSeed(7), numRuns: isFullTier ? 300 : 20 });
+});
+
+test("a replaced snippet is logged, and a removed one or a colliding ACL has an Event until it is corrected", async () => {
+  const world = makeWorld(1);
+  world.addPod("one");
+  const { apiVersion } = world.api.at("haproxytemplateconfigs", CONFIG);
+  world.api.put("haproxytemplatelibraries", {
+    apiVersion,
+    kind: "HAProxyTemplateLibrary",
+    metadata: { name: "base", namespace: NAMESPACE, annotations: { [ISOLATED_TESTS_ANNOTATION]: "true" } },
+    spec: {
+      revision: "1",
+      templatingSettings: { extraContext: { removedSnippets: { former: "rules" } } },
+      templateSnippets: {
+        http: { template: 'frontend http\n  acl secure ssl_fc\n{{ render "rules" }}' },
+        rules: { template: "# none" },
+      },
+    },
+  });
+  const write = (templateSnippets: object): void => {
+    const config = world.api.at("haproxytemplateconfigs", CONFIG);
+    const spec = { ...config.spec, templateSnippets, libraryRefs: [{ name: "base", revision: "1" }] };
+    world.api.put("haproxytemplateconfigs", { ...config, spec });
+  };
+  const messagesOf = async (wanted: string): Promise<string> => {
+    await world.advance(5000);
+    const { items } = await world.api.list({ apiVersion: "v1", resource: "events" });
+    return items.flatMap(({ reason, message }) => (reason === wanted ? message : [])).join("\n");
+  };
+
+  write({ rules: { template: "acl secure path /secure" }, former: { template: "# own" } });
+  world.controller = createController(world.ports({}));
+  const messages = await messagesOf("ConfigWarning");
+  assert.match(messages, /templateSnippets.former: .* successor rules/);
+  assert.match(messages, /templateSnippets.rules.template: the bundled snippet http .* "secure"/);
+  assert.is(world.lines.filter((line) => /"config.override".*"rules"/.test(line)).length, 1);
+  assert.is(await messagesOf("Resolved"), "");
+
+  write({});
+  assert.match(await messagesOf("Resolved"), "ConfigWarning");
+  await world.close();
 });
 
 test.run();

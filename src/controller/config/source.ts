@@ -31,7 +31,7 @@ export interface ConfigSourceOptions {
   readonly kube: KubeClient;
   readonly namespace: string;
   readonly name: string;
-  readonly onWarnings: (warnings: readonly ConfigProblem[]) => void;
+  readonly onLoaded: (loaded: LoadedConfig) => void;
   /** Called with the error when a watch fails, and with undefined when it recovers. */
   readonly onWatch: (resource: string, fault: string | undefined) => void;
 }
@@ -156,9 +156,9 @@ export class ConfigSource {
     if ("state" in checked) return { kind: "held", generation, message: checked.message };
     const { assembled, problems, warnings } = checked;
     if (problems.length > 0) return { kind: "invalid", generation, message: problems.map(formatProblem).join("\n") };
-    if (warnings.length > 0) this.#options.onWarnings(warnings);
     const version = `${config.metadata.uid ?? ""} ${assembled.members.join(" ")}`;
     this.#loaded = { version, generation, assembled, warnings };
+    this.#options.onLoaded(this.#loaded);
     return { kind: "assembled", version, generation };
   }
 }

@@ -1,13 +1,31 @@
-/** Logs which watched resources have no schema. */
+/** Reports a configuration's warnings, its replaced templates, and watched resources without a schema. */
+import { formatProblem } from "../../config/index.ts";
 import type { Log } from "../ports.ts";
+import type { FaultReporter } from "../status/fault-reporter.ts";
 import type { ResourceTyping } from "./resource-schemas.ts";
+import type { LoadedConfig } from "./source.ts";
 
 export class ConfigWarnings {
   readonly #log: Log;
+  readonly #reporter: FaultReporter;
   #typings: readonly ResourceTyping[] = [];
 
-  constructor(log: Log) {
+  constructor(log: Log, reporter: FaultReporter) {
     this.#log = log;
+    this.#reporter = reporter;
+  }
+
+  /** The warnings are no faults, because the configuration is usable. */
+  noteLoaded({ assembled, warnings }: LoadedConfig): void {
+    for (const { field, name, by, overrode } of assembled.overrides)
+      this.#log.info({ event: "config.override", field, template: name, by, overrode }, "A template is replaced");
+    for (const { object, field, message } of warnings)
+      this.#log.warn({ event: "config.warning", object, field, message }, "Configuration warning");
+    const { eventQueue, configSubject: object } = this.#reporter;
+    eventQueue.state(
+      "configWarnings",
+      warnings.map((warning) => ({ object, reason: "ConfigWarning", message: formatProblem(warning) })),
+    );
   }
 
   /** The schema status for the configuration that was tested last. */

@@ -165,6 +165,7 @@ const CONTROLLER = {
   PublishFailed: warns(ALLOW_WRITE),
   Unpublishable: warns("Reduce the size of the rendered files, to have them published."),
   ConfigMissing: fails("Apply the HAProxyTemplateConfig again, for example with `helm upgrade`."),
+  ConfigWarning: warns("Correct the configuration. `haptic validate` prints the file and line."),
   ConfigInvalid: fails("Correct the configuration. `haptic validate` reproduces the failure."),
   LoadGateFailed: fails("Correct the configuration. `haptic validate` reproduces the failure."),
   ObjectUnreadable: fails("Check that the API server is healthy, and that the controller may get the object."),
