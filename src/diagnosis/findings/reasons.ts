@@ -108,7 +108,7 @@ const GATEWAY_API = {
   ProtocolConflict: fails("Move one of the listeners to another port."),
   PortUnavailable: fails("Move the listener to another port."),
   UnsupportedProtocol: fails("Use a protocol that the Gateway API reference lists."),
-  UnsupportedAddress: fails("Use an address of the type IPAddress, or remove spec.addresses."),
+  UnsupportedAddress: fails("Use an address of the type IPAddress without a scope, or remove spec.addresses."),
   RecreationRequired: warns("Delete the Gateway's Service to get a load balancer with the configured settings."),
   AddressNotUsable: fails("Correct or remove spec.addresses."),
   AddressNotAssigned: fails("Check the Events of the Gateway's Service, and that the cluster provides load balancers."),

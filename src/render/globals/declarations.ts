@@ -22,6 +22,7 @@ export function hostTypes(
       State: "func(namespace string, name string) string",
       APIVersion: "func() string",
       Ignores: "func(path string) bool",
+      Schema: "func(field string) any",
     },
   });
   return {
@@ -42,6 +43,7 @@ export function hostTypes(
         State: "func(namespace string, name string) string",
         APIVersion: "func() string",
         Ignores: "func(path string) bool",
+        Schema: "func(field string) any",
       },
     },
     Controller: { element: "Store", members: { haproxy_pods: "Store" }, unknownHint: "controller has haproxy_pods" },

@@ -74,6 +74,12 @@ const OBJECTS: readonly Provided[] = [
     examples: [['{{ resources.routes.Ignores("spec.host") }}', "false\n"]],
   },
   {
+    name: "resources.ALIAS.Schema",
+    where: "both",
+    doc: "Returns the OpenAPI keywords of a field, such as `default`, without `properties`, `items` and `description`. The field's names are joined with dots, and lists have no index. The result is nil if the schema has no such field, and an empty map if there is no schema or it allows any field.",
+    examples: [['{{ resources.routes.Schema("spec.host")["default"] | fallback("none") }}', "none\n"]],
+  },
+  {
     name: "resource",
     where: "both",
     doc: "Returns the untyped store for a computed alias. It has the methods above and can also be used as a list. An unknown alias is an error.",

@@ -24,11 +24,29 @@ export function resourceGlobals({ types, options }: Program, current: () => Run)
     ...(options.spec.watchedResourcesIgnoreFields ?? []),
     ...(options.spec.watchedResources?.[alias]?.ignoreFields ?? []),
   ];
+  const schemaIn =
+    (alias: string) =>
+    (field: string): unknown => {
+      const { apiVersion = "", resources = "" } = options.spec.watchedResources?.[alias] ?? {};
+      const schema =
+        options.schemas === undefined ? {} : options.schemas.field(apiVersion, resources, field.split("."));
+      if (schema === undefined) return null;
+      const keywords = Object.entries(schema).filter(([key]) => !["properties", "items", "description"].includes(key));
+      return deepFreeze(structuredClone(Object.fromEntries(keywords)));
+    };
   const store = (name: string, isTyped: boolean): HostObject => {
     const { to: alias = name, indexBy } = renamed.get(name) ?? {};
     const type = isTyped && types.get(alias) !== undefined ? storeTypeName(name) : "Store";
     const indexLength = (indexBy ?? options.spec.watchedResources?.[alias]?.indexBy)?.length ?? 1;
-    return storeObject(alias, indexLength, type, current, indexBy?.map(parseJsonPath), ignoredIn(alias));
+    return storeObject(
+      alias,
+      indexLength,
+      type,
+      current,
+      indexBy?.map(parseJsonPath),
+      ignoredIn(alias),
+      schemaIn(alias),
+    );
   };
   const names = [...types.keys(), ...renamed.keys()];
   const typed = names.map((name) => [name, store(name, true)] as const);
@@ -83,6 +101,7 @@ function storeObject(
   current: () => Run,
   otherIndex?: readonly JsonPath[],
   ignoreFields: readonly string[] = [],
+  schemaOf: (field: string) => unknown = () => ({}),
 ): HostObject {
   const fetch = (keys: readonly string[]): readonly KubeObject[] =>
     otherIndex === undefined
@@ -116,6 +135,7 @@ function storeObject(
     GetByName: (namespace: string, object: string) => current().object(alias, `${namespace}/${object}`),
     State: (namespace: string, object: string) => current().objectState(alias, `${namespace}/${object}`),
     APIVersion: () => current().view(alias)?.apiVersion ?? "",
+    Schema: schemaOf,
     Ignores(text: string): boolean {
       const path = { text, segments: jsonPathSegments(text, `${name}.Ignores`) };
       return ignoreFields.some((field) => trims(parseJsonPath(field), path));

@@ -17,6 +17,8 @@ export interface Schemas {
    * Whether the resource's schema allows a field. Arrays are descended implicitly. Undefined when there is no schema.
    */
   hasField(apiVersion: string, plural: string, path: readonly string[]): boolean | undefined;
+  /** A field's schema. It is empty if nothing describes the field, and undefined if the resource cannot have it. */
+  field(apiVersion: string, plural: string, path: readonly string[]): Json | undefined;
   /** The indexes of the documents that contained no resource schema, so that the caller can warn about them. */
   readonly unused: readonly number[];
 }
@@ -56,7 +58,12 @@ class SchemaTable implements Schemas {
   hasField(apiVersion: string, plural: string, path: readonly string[]): boolean | undefined {
     const found = this.#find(apiVersion, plural);
     // A CRD does not describe the standard metadata.
-    return found && (path[0] === "metadata" || allowsPath(found.schema, path, found.resolve, new Set()));
+    return found && (path[0] === "metadata" || this.field(apiVersion, plural, path) !== undefined);
+  }
+
+  field(apiVersion: string, plural: string, path: readonly string[]): Json | undefined {
+    const found = this.#find(apiVersion, plural);
+    return found === undefined ? {} : schemaAt(found.schema, path, found.resolve, new Set());
   }
 
   #find(apiVersion: string, plural: string): Found | undefined {
@@ -151,16 +158,16 @@ class SchemaTable implements Schemas {
 }
 
 /** `visited` holds the schemas already tried for this path segment, because references may form a cycle. */
-function allowsPath(schema: unknown, path: readonly string[], resolve: Resolve, visited: Set<unknown>): boolean {
-  if (!isRecord(schema) || visited.has(schema)) return false;
+function schemaAt(schema: unknown, path: readonly string[], resolve: Resolve, visited: Set<unknown>): Json | undefined {
+  if (!isRecord(schema) || visited.has(schema)) return undefined;
   visited.add(schema);
   const [name, ...rest] = path;
-  if (name === undefined) return true;
+  if (name === undefined) return schema;
   const child = own(schema["properties"], name) ?? schema["additionalProperties"];
-  if (isRecord(child)) return allowsPath(child, rest, resolve, new Set());
-  if (child === true || schema["x-kubernetes-preserve-unknown-fields"] === true) return true;
+  if (isRecord(child)) return schemaAt(child, rest, resolve, new Set());
+  if (child === true || schema["x-kubernetes-preserve-unknown-fields"] === true) return {};
   const nested = [schema["items"], resolve(text(schema["$ref"])), schema["allOf"]].flat();
-  return nested.some((each) => allowsPath(each, path, resolve, visited));
+  return nested.map((each) => schemaAt(each, path, resolve, visited)).find((each) => each !== undefined);
 }
 
 const unescaped = (part: string): string => decodeURIComponent(part).replaceAll("~1", "/").replaceAll("~0", "~");

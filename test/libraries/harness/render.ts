@@ -37,6 +37,8 @@ interface Options {
   readonly features?: readonly string[];
   /** Whether built-in kinds have schemas, as they do in a cluster. Default: true. */
   readonly typed?: boolean;
+  /** CustomResourceDefinitions whose schemas the cluster has. */
+  readonly crds?: readonly KubeObject[];
   readonly wallClock?: () => number;
   /** The accepted content of URLs. Others have none. */
   readonly http?: Record<string, string>;
@@ -93,6 +95,7 @@ export class Libraries {
     files = {},
     version = "3.4",
     typed = true,
+    crds,
     features,
     wallClock = Date.now,
     http = {},
@@ -127,7 +130,7 @@ export class Libraries {
       spec: assembled.spec,
       sources: toTemplateSources(assembled, bundled.libraries),
       wallClock,
-      schemas: typed ? schemas : undefined,
+      schemas: typed ? (crds ? loadOfflineApi({}, crds).schemas : schemas) : undefined,
       cache,
       dataplane: dataplaneOf(assembled.spec),
     });

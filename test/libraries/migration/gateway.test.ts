@@ -151,6 +151,27 @@ test("a Service or a policy's target that the files lack is reported as not in t
   assert.match(text, /EXPOSED .*default\/old\n.*Its target is not in the input/);
 });
 
+test("a listener's filter, an address's scope and Envoy's variables are reported", async () => {
+  const filters = { requests: [filter("ExternalAuth", { protocol: "HTTP", backendRef: backendRef("web") })] };
+  const set = [{ name: "X-Real-IP", value: "%DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT%" }];
+  const report = await check([
+    service("web"),
+    gateway("edge", [...http, listener("guarded", "HTTP", 81, { filters })], { gatewayClassName: "eg" }),
+    gateway("inner", http, { gatewayClassName: "eg", addresses: [{ routability: "Cluster" }] }),
+    plain("behind", on("edge", "guarded")),
+    plain("beside", on("edge", "http")),
+    plain("variable", on("edge", "http"), { filters: [filter("RequestHeaderModifier", { set })] }),
+  ]);
+  assert.deepEqual(Object.fromEntries(report.objects.map(({ name, verdict }) => [name, verdict])), {
+    edge: "blocked",
+    inner: "blocked",
+    behind: "blocked",
+    beside: "same",
+    variable: "lost",
+  });
+  assert.match(formatReport(report), /spec\.listeners\[1\]\.filters\.requests/);
+});
+
 test("--class selects Gateways with their routes, and --accept waives a finding", async () => {
   const { objects } = await check(input, { classes: ["haptic"], accept: ["SecurityPolicy.jwt"] });
   assert.deepEqual(Object.fromEntries(objects.map(({ name, verdict }) => [name, verdict])), {

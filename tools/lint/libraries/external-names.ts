@@ -3,21 +3,9 @@ import { capabilitiesOf } from "../../../src/haproxy/index.ts";
 
 const words = (text: string): string[] => text.trim().split(/\s+/);
 
-/** From the experimental CRDs of version 1.6, of which the repository has no copy. */
-const GATEWAY_API = words(`
-  absoluteTimeout allowCredentials allowedHeaders allowedListeners allowedResponseHeaders allowedRoutes allowHeaders
-  allowMethods allowOrigins attachedListenerSets backendRef backendRefs backendRequest backoff caCertificateRefs
-  certificateRefs clientCertificateRef codes cookieConfig denominator exposeHeaders extensionRef externalAuth
-  forwardBody fraction frontend gatewayClassName infrastructure lifetimeType matches maxSize method
-  defaultScope numerator parametersRef parentRefs percent perPort queryParams remove replaceFullPath replacePrefixMatch
-  requestHeaderModifier requestMirror requestRedirect responseHeaderModifier sessionName sessionPersistence set
-  subjectAltNames supportedFeatures uri urlRewrite validation wellKnownCACertificates
-`);
-
 export const EXTERNAL_FIELDS: readonly string[] = [
-  ...GATEWAY_API,
-  // Fields of sessionPersistence that the libraries accept, but that version 1.6 does not have.
-  ...words("cookie idleTimeout"),
+  // Gateway API's status fields, and a keyword of OpenAPI. gateway/fields/known.yaml declares the fields of each spec.
+  ...words("attachedListenerSets supportedFeatures maxProperties"),
   ...Object.keys(capabilitiesOf("3.4")),
   // Types of watched resources.
   ...words("T EndpointsConditions"),

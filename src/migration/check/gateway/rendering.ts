@@ -30,6 +30,10 @@ const REJECTIONS = new Set(["UnsupportedValue", "UnsupportedProtocol", "Unsuppor
 const IMPLIED = /^(InvalidKind|ListenersNot\w+|ParentNotAccepted|Pending|AddressNot\w+)$/;
 const IGNORED_SETTINGS = new Set(["UnsupportedField", "InvalidSessionPersistence", "UnsupportedAnnotation"]);
 
+/** The status of a route does not show that an unsupported field has closed its listener. */
+const isClosedByField = ({ kind }: Pick<Subject, "kind">, { reason, message }: Notice): boolean =>
+  kind.endsWith("Route") && reason === "UnsupportedValue" && message.startsWith("Listener ");
+
 /** Removes what has a finding of its own, so that the render reaches the rest of the object. */
 function withoutForeignFields(source: KubeObject, index: ObjectIndex): KubeObject {
   const { status: _, ...object } = structuredClone(source);
@@ -93,7 +97,7 @@ export function renderFindings({ effects }: RenderResult, { events }: Rules, inp
     if (new RegExp(events.missingReference).test(notice.message) || notice.reason === "PolicyNotFound") {
       incomplete.add(id);
       findings.push(unverified(object, notice));
-    } else if (new RegExp(events.blocked).test(notice.message))
+    } else if (new RegExp(events.blocked).test(notice.message) || isClosedByField(object, notice))
       findings.push(lost(id, notice.reason, notice.message, "blocked"));
     else if (IGNORED_SETTINGS.has(notice.reason) && !notice.message.includes("tls.options"))
       findings.push(

@@ -1,5 +1,6 @@
 # Gateway API. Every snippet requires the kinds it reads, so the library is inactive until their CRDs exist.
 #
+#   fields/     the known fields, and what an unknown one closes
 #   listeners/  validates Gateways and ListenerSets, resolves conflicts, allocates pod ports and renders Services
 #   policies/   BackendTLSPolicy and CA bundles
 #   routes/     attaches routes to listeners and turns their rules into map entries

@@ -35,12 +35,12 @@ templateSnippets:
           }
         }
 
-        // A listener that only lacks a certificate keeps its hostname, so that a later owner cannot take it over.
+        // A listener that only lacks a certificate or a protection keeps its hostname, so that no later owner takes it.
         var KeepClaim = func(listener map[string]any, taken map[string]any) {
           slot, onPort := Slot(listener.port, listener.hostname), taken[tostring(listener.port)]
           lacksCertificate := not listener.rejected or listener.rejected.reason == "NoValidCACertificate"
           fitsPort := not onPort or transports[onPort.mode] == transports[listener.mode]
-          if lacksCertificate and fitsPort and not taken[slot] {
+          if (lacksCertificate or listener.rejected.guardsHostname) and fitsPort and not taken[slot] {
             listener["keepsClaim"] = true
             taken[slot] = listener
           }

@@ -9,6 +9,7 @@ templateSnippets:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway" for Problem -%}
+      {%- import "util-gateway-closed" for AddressScopeProblem -%}
       {%- import "util-gateway-parameters" for ParametersRejection -%}
       {%%
         var GatewayProblem = func(gateway any) any {
@@ -17,7 +18,7 @@ templateSnippets:
               return Problem("UnsupportedAddress", "spec.addresses supports only the type IPAddress")
             }
           }
-          return ParametersRejection(gateway)
+          return fallback(ParametersRejection(gateway), AddressScopeProblem(gateway))
         }
       %%}
 
@@ -83,6 +84,7 @@ templateSnippets:
       {%- import "util-gateway-acceptance" for GatewayProblem -%}
       {%- import "util-gateway-allocation" for Allocate, GatewayOf -%}
       {%- import "util-gateway-certificates" for ResolveCertificate -%}
+      {%- import "util-gateway-closed" for BackendTLSProblem -%}
       {%- import "util-gateway-conflicts" for IsValid, ResolveConflicts, Slot, UsesTLS -%}
       {%- import "util-gateway-hostnames" for CoveringHostnames -%}
       {%- import "util-gateway-shared-address" for SharedGatewayProblem, SharesAddress -%}
@@ -100,6 +102,9 @@ templateSnippets:
             } else {
               gateway["clientCertificate"] = RegisterCertificate(certificate, "client")
             }
+          }
+          if problem := BackendTLSProblem(object); problem {
+            gateway["unresolved"] = problem
           }
           return gateway
         }

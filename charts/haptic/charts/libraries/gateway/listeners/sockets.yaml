@@ -66,11 +66,12 @@ templateSnippets:
         }
 
         // Keeps the requests for an invalid listener from a wildcard listener of another namespace. They find no route.
-        // If it cannot check client certificates, no wildcard listener gets them.
+        // If it lacks a protection, such as the check of client certificates, no wildcard listener gets them.
         var publishClaim = func(gatewayKey string, listener any) {
           wider := ListenerFor(gatewayKey, listener.port, listener.hostname)
           isForeign := wider and split(wider.parent, "/")[1] != split(listener.parent, "/")[1]
-          if isForeign or wider and listener.rejected.reason == "NoValidCACertificate" {
+          lacksProtection := listener.rejected.guardsHostname or listener.rejected.reason == "NoValidCACertificate"
+          if isForeign or wider and lacksProtection {
             HostEntry(listener.hostname, tostring(listener.podPort), listener.id + ":" + listener.port + ":", "0")
           }
         }

@@ -7,6 +7,7 @@ templateSnippets:
       {%- import "util-ca-bundle" for CAMembers -%}
       {%- import "util-gateway" -%}
       {%- import "util-gateway-certificates" for RegisterCAs, ResolveCertificate -%}
+      {%- import "util-gateway-closed" for ListenerClosure, UnknownFieldsOfListeners -%}
       {%- import "util-gateway-conflicts" for IsValid, Slot -%}
       {%- import "util-gateway-ports" for ClaimPodPort -%}
       {%- import "util-gateway-shared-address" for SharesAddress -%}
@@ -96,6 +97,14 @@ templateSnippets:
           }
         }
 
+        // The listener keeps its hostname, so that no wildcard listener serves it without the protection.
+        var closeListener = func(listener map[string]any, message string) {
+          problem := Problem("UnsupportedValue", "The listener is closed, because " + message)
+          if message != "" and not listener.rejected {
+            listener["rejected"] = merge(problem, map[string]any{"guardsHostname": true})
+          }
+        }
+
         // The problems rejected, unresolved and unusable turn Accepted, ResolvedRefs and Programmed false.
         // mode is HTTP, HTTPS, TCP, or for TLS listeners Terminate or Passthrough.
         var readListener = func(gateway any, owner any, spec any) map[string]any {
@@ -130,14 +139,22 @@ templateSnippets:
           if spec.hostname and not IsHostname(listener.hostname) {
             listener["rejected"] = Problem("UnsupportedValue", "The hostname must be a lower-case DNS name")
           }
+          if spec.tls.mode and spec.tls.mode != "Terminate" and spec.tls.mode != "Passthrough" {
+            closeListener(listener, "tls.mode must be Terminate or Passthrough")
+          }
           return listener
         }
 
         var PublishListeners = func(gateway any, owner any, rejected any) {
           listeners := []any{}
           if not rejected {
-            for _, spec := range owner.spec.listeners {
-              listeners = append(listeners, readListener(gateway, owner, spec))
+            unknown := UnknownFieldsOfListeners(gateway, owner)
+            for position, spec := range toSlice(owner.spec.listeners) {
+              listener := readListener(gateway, owner, spec)
+              if unknown {
+                closeListener(listener, ListenerClosure(unknown, gateway, listener, position))
+              }
+              listeners = append(listeners, listener)
             }
           }
           // By kind first: the Gateway's own listeners precede those of its ListenerSets.

@@ -11,6 +11,7 @@ templateSnippets:
     template: |
       {%- import "util-gateway" -%}
       {%- import "util-gateway-certificates" for RegisterCAs -%}
+      {%- import "util-gateway-unknown-fields" for ClosingMessage, UnknownFields -%}
       {%- import "util-names" for AgeRank, IsHostname -%}
       {%%-
         var object any = item
@@ -27,6 +28,8 @@ templateSnippets:
         var rejected any
         if renderSubject.rejected {
           rejected = Problem("Invalid", "The policy is quarantined. See its Events.")
+        } else if message := ClosingMessage(UnknownFields(object)); message != "" {
+          rejected = Problem("Invalid", message)
         } else if not IsHostname(tostring(validation.hostname)) {
           rejected = Problem("Invalid", "spec.validation.hostname must be a DNS name")
         } else if caFile == "" and validation.wellKnownCACertificates {
@@ -74,6 +77,7 @@ templateSnippets:
     template: |
       {%- import "util-gateway" -%}
       {%- import "util-gateway-status-entries" for PatchStatusEntries -%}
+      {%- import "util-gateway-unknown-fields" for ReportUnknownFields, UnknownFields -%}
       {%%-
         const maxAncestors = 16
         policy, _ := shared.Select("gateway-backend-tls", "policies", ObjectKey(item))
@@ -118,6 +122,10 @@ templateSnippets:
           })
         }
         if ancestors {
+          ReportUnknownFields(item, UnknownFields(item))
+          if item | dig("spec", "options") {
+            recordEvent(item, "UnsupportedField", "spec.options has no effect. Remove it.")
+          }
           if policy.unresolved {
             recordEvent(item, policy.unresolved.reason, policy.unresolved.message)
           }

@@ -13,6 +13,8 @@ templateSnippets:
       {%- import "util-gateway-matches" for Match, PublishMatch, ReadMatches -%}
       {%- import "util-gateway-stale-policies" for AwaitsRoutePolicies -%}
       {%- import "util-gateway-status-entries" for PatchStatusEntries -%}
+      {%- import "util-gateway-route-fields" for WarnOfRouteFields -%}
+      {%- import "util-gateway-unknown-fields" for AppliesToItem, ClosingMessage, ReportUnknownFields, UnknownFields -%}
       {%- import "util-gateway-unserved" for WarnOfListener, WarnOfMissingParents -%}
       {%- import "util-gateway-validate" -%}
       {%- import "util-gateway-reservations" for WithoutReservedHosts -%}
@@ -59,8 +61,9 @@ templateSnippets:
 
         // Returns why the rule is invalid, or "", and whether it only lacks its policy. A rule with an invalid match
         // is dropped. Any other answers with an error, so that its requests do not reach a less specific rule.
+        // `closure` describes an unknown field that may protect the rule, or is "".
         var publishRule = func(
-          route any, attachments []Attachment, position int, rule any, options map[string]any,
+          route any, attachments []Attachment, position int, rule any, closure string, options map[string]any,
         ) (string, bool) {
           matches := ReadMatches(route, rule)
           for _, match := range matches {
@@ -70,6 +73,9 @@ templateSnippets:
           }
           ClaimMatches(route, attachments, position, matches)
           invalid, missing := RuleError(rule), ""
+          if invalid == "" {
+            invalid = closure
+          }
           id := toLower(ObjectKey(route)) + "/" + position
           for _, attachment := range attachments {
             draft := RouteDraft{Closed: true}
@@ -175,6 +181,10 @@ templateSnippets:
           }
           served := attachments | filter(each => IsValid(each.Listener)) | map(each => WithoutReservedHosts(each))
 
+          unknown := UnknownFields(route)
+          ReportUnknownFields(route, unknown)
+          WarnOfRouteFields(route)
+
           rules := toSlice(fallback(route.spec.rules, []any{nil}))
           errors, warnings, denials := []string{}, []string{}, []string{}
           var rejected, unresolved any
@@ -183,7 +193,8 @@ templateSnippets:
             if not isNil(rule.sessionPersistence) {
               rule = withSession(route, position, merge(rule, nil))
             }
-            if message, awaitsPolicy := publishRule(route, served, position, rule, options); message != "" {
+            closure := ClosingMessage(unknown | filter(each => AppliesToItem(each, "rules", position)))
+            if message, awaitsPolicy := publishRule(route, served, position, rule, closure, options); message != "" {
               errors = append(errors, field + ": " + message)
               // Helm and Kustomize may apply a route before its policy.
               if awaitsPolicy {

@@ -70,6 +70,10 @@ templateSnippets:
 
         var filterError = func(each any) string {
           text := ""
+          pathType := fallback(each.urlRewrite.path["type"], each.requestRedirect.path["type"])
+          if pathType and pathType != "ReplaceFullPath" and pathType != "ReplacePrefixMatch" {
+            return "the type of a new path must be ReplaceFullPath or ReplacePrefixMatch"
+          }
           switch tostring(each["type"]) {
           case "RequestHeaderModifier":
             return headersError(each.requestHeaderModifier)
@@ -107,8 +111,9 @@ templateSnippets:
               return "the ExternalAuth filter is not supported on a backendRef. Move it to the rule"
             }
           }
-          for name, value := range rule.timeouts {
-            if not regex_search(tostring(value), `^(\d{1,5}(h|m|s|ms)){1,4}$`) {
+          for name in []string{"backendRequest", "request"} {
+            value := rule.timeouts[name]
+            if not isNil(value) and not regex_search(tostring(value), `^(\d{1,5}(h|m|s|ms)){1,4}$`) {
               return "timeouts." + name + " must be a duration such as 30s"
             }
           }

@@ -1,12 +1,14 @@
 templateSnippets:
   status-patches-500-gateway-classes:
     requires: [gatewayClasses, gateways, referenceGrants]
-    incremental: {source: gatewayClasses, effects: [statusPatch]}
+    incremental: {source: gatewayClasses, effects: [recordEvent, statusPatch]}
     template: |
       {%- import "util-gateway" for Condition -%}
       {%- import "util-gateway-parameters" for ClassParameters -%}
+      {%- import "util-gateway-unknown-fields" for ReportUnknownFields, UnknownFields -%}
       {%%-
         if item.spec.controllerName == extraContext.gatewayClass.controllerName {
+          ReportUnknownFields(item, UnknownFields(item))
           status := map[string]any{"conditions": []any{Condition(item, "Accepted", ClassParameters(item).Problem)}}
           if features := strip(render_glob "gateway-supported-features*"); features != "" {
             names := sort_strings(split(features, "\n"))
@@ -18,8 +20,11 @@ templateSnippets:
 
   # The conformance suite tests what this list claims. It describes CRD versions with ListenerSets (1.5 and later).
   gateway-supported-features:
-    requires: [listenerSets]
+    requires: [gateways, httpRoutes, listenerSets]
     template: |
+      {# Schemas name no version. 1.6 raised this limit from 8, and 1.7 added this default. No schema counts as 1.6. #}
+      {% isBefore16 := resources.gateways.Schema("spec.infrastructure.annotations").maxProperties == 8 %}
+      {% isSince17 := not isNil(resources.httpRoutes.Schema("spec.rules.retry.attempts")["default"]) %}
       BackendTLSPolicy
       BackendTLSPolicySANValidation
       GRPCRoute
@@ -31,7 +36,6 @@ templateSnippets:
       GatewayFrontendClientCertificateValidationInsecureFallback
       GatewayHTTPListenerIsolation
       GatewayHTTPSListenerDetectMisdirectedRequests
-      GatewayInfrastructure
       GatewayPort8080
       GatewayStaticAddresses
       HTTPRoute
@@ -57,13 +61,29 @@ templateSnippets:
       HTTPRouteRequestPercentageMirror
       HTTPRouteRequestTimeout
       HTTPRouteResponseHeaderModification
-      HTTPRouteRetry
-      HTTPRouteRetryBackendTimeout
-      HTTPRouteRetryConnectionError
       HTTPRouteSchemeRedirect
       ListenerSet
       ReferenceGrant
-      TCPRoute
       TLSRoute
       TLSRouteModeMixed
       TLSRouteModeTerminate
+      {% if isBefore16 %}
+      GatewayInfrastructurePropagation
+      {% else %}
+      GatewayInfrastructure
+      HTTPRouteRetryConnectionError
+      TCPRoute
+      {% end %}
+      {% if isSince17 %}
+      GRPCRouteRequestHeaderModifier
+      HTTPRouteBackendURLRewrite
+      HTTPRouteRetryCodes
+      {% else if not isBefore16 %}
+      HTTPRouteRetry
+      HTTPRouteRetryBackendTimeout
+      {% end %}
+      {% if isSince17 and not isNil(resources.httpRoutes.Schema("spec.rules.filters.externalAuth")) %}
+      HTTPRouteExternalAuth
+      HTTPRouteExternalAuthForwardBody
+      HTTPRouteExternalAuthHTTP
+      {% end %}

@@ -6,6 +6,7 @@ templateSnippets:
       {%- import "util-gateway-parameters" for IsReservedKey -%}
       {%- import "util-gateway-served" for Sockets -%}
       {%- import "util-gateway-service-settings" for SettingsOfService -%}
+      {%- import "util-gateway-unknown-fields" for ReportUnknownFields, UnknownFields -%}
       {%%
         const balancerKeys = `(?i)load-?balancer|^service\.[\w.]*kubernetes\.io/|metallb|lb-?ipam|kube-vip|purelb`
         const providerKeys = `((istio|gke|azure)\.io|(google|oraclecloud|civo|tailscale)\.com)/`
@@ -16,6 +17,9 @@ templateSnippets:
 
         // `parent` is the resolved form of `owner`, which is the Gateway or one of its ListenerSets.
         var WarnOfListenerFields = func(owner any, parent any) {
+          // An address's scope has an Event of its own.
+          unknown := UnknownFields(owner) | reject(each => each.Closes and hasPrefix(each.Path, "spec.addresses["))
+          ReportUnknownFields(owner, unknown)
           for i, listener := range toSlice(parent.listeners) {
             tls, suffix := owner.spec.listeners[i].tls, " of the listener " + listener.name
             if tls.options {
@@ -57,6 +61,9 @@ templateSnippets:
         var WarnOfGatewayFields = func(gateway any, parent any) {
           WarnOfListenerFields(gateway, parent)
           warnOfInfrastructure(gateway)
+          if problem := parent.gateway.rejected; problem.reason == "UnsupportedAddress" {
+            recordEvent(gateway, problem.reason, problem.message)
+          }
           if fallback(gateway.spec.defaultScope, "None") != "None" {
             warn(gateway, "spec.defaultScope", "Name the Gateway in the parentRefs of each route.")
           }

@@ -1,0 +1,138 @@
+# Finds and reports the fields that known.yaml lacks. The callers close what such a field may protect.
+templateSnippets:
+  util-gateway-unknown-fields:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {%%
+        type UnknownField struct {
+          // Such as spec.listeners[0].filters.requests.
+          Path string
+          Value any
+          // It may protect something, which must then not be served.
+          Closes bool
+        }
+
+        // The patterns match KIND.FIELD. Every field of a BackendTLSPolicy is a TLS setting.
+        const protective = `(?i)\.spec\..*(filter|tls)|^BackendTLSPolicy\.|^Gateway\.spec\.addresses\.`
+        // Exceptions, which restrict no client and verify no pod.
+        const harmless = `\.(requestMirror|requestRedirect|urlRewrite|targetRefs)\.|^Gateway\.spec\.backendTLS$|` +
+          `^ReferenceGrant\.`
+        // Published versions have these protective fields, and give them no default.
+        const neverDefaulted = `\.(listeners\.(filters\.requests|tls\.frontendValidation)|addresses\.routability)$`
+
+        var schemaOf = func(kind string, field string) any {
+          aliases := map[string]string{
+            "GatewayClass": "gatewayClasses", "Gateway": "gateways", "ListenerSet": "listenerSets",
+            "HTTPRoute": "httpRoutes", "GRPCRoute": "grpcRoutes", "TLSRoute": "tlsRoutes", "TCPRoute": "tcpRoutes",
+            "ReferenceGrant": "referenceGrants", "BackendTLSPolicy": "backendTLSPolicies",
+          }
+          return resource(aliases[kind]).Schema(field)
+        }
+
+        type comparison struct {
+          Field string
+          Value, Expected any
+        }
+
+        // The API server also fills in the defaults of the fields within a default.
+        var isDefault = func(kind string, field string, value any) bool {
+          pending := []comparison{{field, value, nil}}
+          for next := 0; next < len(pending); next++ {
+            at := pending[next]
+            expected := fallback(at.Expected, schemaOf(kind, at.Field)["default"])
+            items := toSlice(at.Value)
+            if isNil(expected) or len(items) != len(toSlice(expected)) {
+              return false
+            }
+            if not items and not keys(at.Value) and toJSON(at.Value) != toJSON(expected) {
+              return false
+            }
+            for i, each := range items {
+              pending = append(pending, comparison{at.Field, each, expected[i]})
+            }
+            for name in toStringSlice(unique(append(keys(at.Value), keys(expected)...))) {
+              pending = append(pending, comparison{at.Field + "." + name, at.Value[name], expected[name]})
+            }
+          }
+          return true
+        }
+
+        var describe = func(kind string, path string, value any) []UnknownField {
+          field := regexp(`\[\d+\]`).ReplaceAll(path, "")
+          // An empty object can be a switch, so it counts as set.
+          isEmpty := []string{"null", `""`, "[]"} contains toJSON(value)
+          if isEmpty or isDefault(kind, field, value) {
+            return nil
+          }
+          // After a CRD upgrade, objects arrive with their new defaults before the new schema is loaded.
+          mayBeDefault := isNil(schemaOf(kind, field)) and not regex_search(field, neverDefaulted)
+          subject := kind + "." + field
+          mayProtect := regex_search(subject, protective) and not regex_search(subject, harmless)
+          return []UnknownField{{path, value, mayProtect and not mayBeDefault}}
+        }
+
+        type node struct {
+          Path, Type string
+          Value any
+        }
+
+        var find = func(kind string, spec any) []UnknownField {
+          types := extraContext.gateway.knownFields
+          found := []UnknownField{}
+          pending := []node{{"spec", kind, spec}}
+          for next := 0; next < len(pending); next++ {
+            at := pending[next]
+            for i, each := range toSlice(at.Value) {
+              pending = append(pending, node{at.Path + "[" + i + "]", at.Type, each})
+            }
+            for name in keys(at.Value) {
+              if inner := types[at.Type][name]; isNil(inner) {
+                found = append(found, describe(kind, at.Path + "." + name, at.Value[name])...)
+              } else if inner != "any" {
+                pending = append(pending, node{at.Path + "." + name, tostring(inner), at.Value[name]})
+              }
+            }
+          }
+          return found
+        }
+
+        var UnknownFields = func(object any) []UnknownField {
+          return find(object.kind, object.spec)
+        }
+
+        // Those outside the listeners, which every ListenerSet would otherwise read again.
+        var UnknownGatewayFields = func(gateway any) []UnknownField {
+          return find("Gateway", merge(gateway.spec, map[string]any{"listeners": []any{}}))
+        }
+
+        // Whether the field is in this item of the list spec.LIST, or outside that list.
+        var AppliesToItem = func(field UnknownField, list string, position int) bool {
+          start := "spec." + list + "["
+          return not hasPrefix(field.Path, start) or hasPrefix(field.Path, start + position + "]")
+        }
+
+        // Names the first field that closes, or returns "".
+        var ClosingMessage = func(fields []UnknownField) string {
+          for field in fields | filter(each => each.Closes) {
+            return abbreviate(field.Path, 200) + " is not supported and may be a protection. Replace or remove it"
+          }
+          return ""
+        }
+
+        var ReportUnknownFields = func(object any, fields []UnknownField) {
+          if ignored := fields | reject(each => each.Closes) | map(each => each.Path); ignored {
+            problem := "These fields are not supported and have no effect: " + abbreviate(join(ignored, ", "), 700)
+            recordEvent(object, "UnsupportedField", problem + ". Remove them, or upgrade HAPTIC.")
+          }
+          if message := ClosingMessage(fields); message != "" {
+            recordEvent(object, "UnsupportedValue", message + ". Until then, the traffic that it covers is not served.")
+          }
+        }
+      %%}
+
+  status-patches-540-reference-grants:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    incremental: {source: referenceGrants, effects: [recordEvent]}
+    template: |
+      {%- import "util-gateway-unknown-fields" for ReportUnknownFields, UnknownFields -%}
+      {%- ReportUnknownFields(item, UnknownFields(item)) -%}

@@ -1,0 +1,126 @@
+// runner: tier full
+// runner: needs haproxy, kubernetes
+// runner: limit 600 s
+/** The gateway library against newer Gateway API CRDs than those of the conformance suite. */
+import { spawnSync } from "node:child_process";
+import { globSync, readFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test as base } from "uvu";
+import * as assert from "uvu/assert";
+import { EMPTY_CONFIG, withBundledLibraries } from "../../../src/config/index.ts";
+import { CONFIG } from "../../e2e/harness/configuration.ts";
+import { InProcessCluster, readObjects } from "../../e2e/harness/in-process.ts";
+import { backendRef, filter, gateway, listener } from "../../libraries/gateway/objects.ts";
+import { eventually } from "../../support/poll.ts";
+import { needing } from "../../support/skip.ts";
+import { missingRealPlane, startRealPlane } from "../kube/real-plane.ts";
+
+const missingGo = spawnSync("go", ["version"]).error && "Go, which downloads the Gateway API CRDs, is not installed";
+const test = needing(base, missingRealPlane() ?? missingGo);
+const own = { ...EMPTY_CONFIG, metadata: { name: CONFIG.name, namespace: "default" } };
+const { config, libraries } = withBundledLibraries([], own);
+const { knownFields } = libraries
+  .map(({ object }) => object.spec.templatingSettings?.extraContext?.gateway)
+  .find((each) => each?.knownFields);
+
+function readRelease(version) {
+  const go = (...words) => spawnSync("go", words, { cwd: tmpdir(), encoding: "utf8" });
+  const module = `sigs.k8s.io/gateway-api@v${version}`;
+  // Go unpacks a module that needs a newer Go, and then fails.
+  const { stderr } = go("mod", "download", module);
+  const folder = join(go("env", "GOMODCACHE").stdout.trim(), module);
+  const crds = globSync(join(folder, "config/crd/experimental/gateway.networking.k8s.io_*.yaml"))
+    .flatMap((file) => readObjects(file))
+    .filter(({ spec }) => knownFields[spec.names?.kind]);
+  assert.is(crds.length, 9, stderr);
+  const sources = globSync(join(folder, "pkg/features/*.go")).map((file) => readFileSync(file, "utf8"));
+  return { crds, features: sources.join("").match(/(?<= = ")\w+/g) };
+}
+
+const specOf = ({ spec }) => spec.versions.find(({ name }) => name === "v1").schema.openAPIV3Schema.properties.spec;
+
+const unknownIn = (schema, type, path) =>
+  Object.entries((schema.items ?? schema).properties ?? {}).flatMap(([name, inner]) => {
+    const known = knownFields[type][name];
+    if (known === undefined) return `${path}.${name}`;
+    return known === "any" ? [] : unknownIn(inner, known, `${path}.${name}`);
+  });
+
+test("the library knows all fields of 1.6, and all of 1.7 but listener filters and routability", () => {
+  const unknown = (version) =>
+    readRelease(version)
+      .crds.flatMap((crd) => unknownIn(specOf(crd), crd.spec.names.kind, crd.spec.names.kind))
+      .sort();
+  assert.equal(unknown("1.6.3"), []);
+  assert.equal(unknown("1.7.1"), [
+    "Gateway.addresses.routability",
+    "Gateway.listeners.filters.requests",
+    "ListenerSet.listeners.filters.requests",
+  ]);
+});
+
+test("a CRD upgrade changes the claimed features and closes nothing, but a new field that a user sets does", async () => {
+  const cluster = await new InProcessCluster().open(await startRealPlane("127.41.9.64"));
+  const list = async (apiVersion, kind) => (await cluster.admin.list(await cluster.targetOf(apiVersion, kind))).items;
+  const claims = (feature, { features }) =>
+    eventually(
+      `the class claims ${feature}`,
+      async () => {
+        const [{ status }] = await list("gateway.networking.k8s.io/v1", "GatewayClass");
+        const names = status.supportedFeatures.map(({ name }) => name);
+        assert.equal(
+          names.filter((name) => !features.includes(name)),
+          [],
+        );
+        return names.includes(feature);
+      },
+      180_000,
+    );
+  const put = (name, more, spec) =>
+    cluster.apply({
+      ...gateway(name, [listener("http", "HTTP", 80, more)], spec),
+      metadata: { name, namespace: "default" },
+    });
+  try {
+    const [older, newer] = ["1.6.3", "1.7.1"].map(readRelease);
+    await cluster.define(...older.crds);
+    await cluster.apply(
+      ...libraries.map(({ object }) => ({ ...object, spec: { ...object.spec, validationTests: undefined } })),
+      config,
+    );
+    await put("old");
+    await cluster.startReplica({ identity: "a", relativeBaseDir: true });
+    await claims("HTTPRouteRetry", older);
+
+    // No published version has a default that would close something.
+    const { listeners } = specOf(newer.crds.find(({ spec }) => spec.names.kind === "Gateway")).properties;
+    listeners.items.properties.filterMode = { type: "string", default: "None" };
+    await cluster.define(...newer.crds);
+    await claims("HTTPRouteRetryCodes", newer);
+
+    await put("new");
+    await put("strict", { filterMode: "Strict" });
+    await put("guarded", {
+      filters: { requests: [filter("ExternalAuth", { protocol: "HTTP", http: {}, backendRef: backendRef("auth") })] },
+    });
+    await put("inner", {}, { addresses: [{ type: "IPAddress", routability: "Cluster" }] });
+    await eventually(
+      "exactly the edited Gateways are closed",
+      async () => {
+        const closing = (await list("v1", "Event")).filter(({ reason }) => /^Unsupported(Value|Address)$/.test(reason));
+        assert.equal([...new Set(closing.map(({ involvedObject }) => involvedObject.name))].sort(), [
+          "guarded",
+          "inner",
+          "strict",
+        ]);
+        return true;
+      },
+      60_000,
+    );
+  } finally {
+    await cluster.close();
+  }
+});
+
+base.run();
