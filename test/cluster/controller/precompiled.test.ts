@@ -35,7 +35,11 @@ async function countCompiled() {
   const { signal } = new AbortController();
   const input = assembleAndCheck(release.get("HAProxyTemplateConfig"), release.all("HAProxyTemplateLibrary"));
   const client = cluster.connect();
-  const { assembled } = await new ApiResolver(client).resolve(input.assembled, "haptic", signal);
+  const { assembled } = await new ApiResolver(
+    client,
+    async () => undefined,
+    () => {},
+  ).resolve(input.assembled, "haptic", signal);
   const { schemas } = await readResourceSchemas(client, assembled.spec, signal);
   const cache = new CompileCache([new UnitFile(shipped())]);
   const sources = toTemplateSources(assembled);
