@@ -93,12 +93,18 @@ async function chooseFallback(
 
 /** Templates may have closed the objects that changed while a watch was stale, so the baseline does not clear them. */
 async function findSuspectsAcrossGaps(failure: Failure, options: SearchOptions): Promise<Rejection[]> {
-  const gaps = [...(options.baseline?.gaps?.values() ?? [])].filter(({ isStale }) => isStale === true);
-  for (const baseline of [options.baseline, ...gaps.map(({ before }) => before)]) {
-    const suspects = await findSuspects(failure, { ...options, baseline });
-    if (suspects.length > 0) return suspects;
+  const { catalog, snapshot, baseline } = options;
+  const suspects = await findSuspects(failure, options);
+  for (const { before } of baseline?.gaps?.values() ?? []) {
+    if (suspects.length > 0) break;
+    for (const suspect of await findSuspects(failure, { ...options, baseline: before })) {
+      // The revision from before the gap may lack a guard that has been deployed since.
+      const at = suspect.input.fallback[0]!;
+      const closed = catalog.isClosable(at) ? catalog.input(at, snapshot) : undefined;
+      suspects.push({ ...suspect, input: closed ?? suspect.input });
+    }
   }
-  return [];
+  return suspects;
 }
 
 async function findSuspects(
