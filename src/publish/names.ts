@@ -12,6 +12,8 @@ export const CFG_LABEL = `${PREFIX}/runtime-config`;
 export const TYPE_LABEL = `${PREFIX}/type`;
 /** Annotation on a HAProxyCfg that identifies its set of auxiliary files. It is written together with the spec. */
 export const SET_ANNOTATION = `${PREFIX}/auxiliary-set-id`;
+/** The value that `status.auxiliaryFiles` gets for that set, as JSON. */
+export const FILES_ANNOTATION = `${PREFIX}/auxiliary-files`;
 export const PLAN_ANNOTATION = `${PREFIX}/plan-id`;
 export const CHECKSUM_ANNOTATION = `${PREFIX}/checksum`;
 export const COMPRESSED_ANNOTATION = `${PREFIX}/compressed`;

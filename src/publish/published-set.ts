@@ -96,7 +96,7 @@ export async function describeSet(
 }
 
 /** The lists of `status.auxiliaryFiles`; empty ones are left out. */
-function referencesOf(
+export function referencesOf(
   set: PublishedSet,
   namespace: string,
 ): { readonly setID: string } & Partial<Record<FileList, readonly FileReference[]>> {

@@ -1,7 +1,7 @@
 /** Reads the rendered files back from a published HAProxyCfg and the objects that it lists. */
 import { promisify } from "node:util";
 import { zstdDecompress } from "node:zlib";
-import type { HAProxyCfg } from "../config/index.ts";
+import type { HAProxyCfg, HAProxyCfgStatus } from "../config/index.ts";
 import { KubeError, PublishError } from "../common/errors.ts";
 import { ignoreNotFound, type KubeClient } from "../kube/index.ts";
 import {
@@ -25,6 +25,7 @@ import {
   CHECKSUM_ANNOTATION,
   COMPRESSED_ANNOTATION,
   type FileList,
+  FILES_ANNOTATION,
   readableName,
   SET_ANNOTATION,
 } from "./names.ts";
@@ -68,6 +69,14 @@ async function readSecret(secret: KubeObject): Promise<StoredFile[]> {
   return [{ path: Buffer.from(path, "base64").toString(), checksum, bytes }];
 }
 
+function parseReferences(text = ""): HAProxyCfgStatus["auxiliaryFiles"] {
+  try {
+    return (JSON.parse(text) as HAProxyCfgStatus["auxiliaryFiles"] | null) ?? undefined;
+  } catch {
+    return undefined;
+  }
+}
+
 function verify({ path, checksum, bytes }: StoredFile, kind: FileKind, secret: boolean): PlanFile {
   if (checksum !== `sha256:${sha256(bytes)}`)
     throw new PublishError("Invalid", `published file ${path} does not match its checksum`);
@@ -97,7 +106,8 @@ export async function readPublication(
   })) as HAProxyCfg | undefined;
   if (cfg === undefined) return undefined;
   const annotations = cfg.metadata.annotations ?? {};
-  const references = cfg.status?.auxiliaryFiles;
+  let references = cfg.status?.auxiliaryFiles;
+  if (references?.setID !== annotations[SET_ANNOTATION]) references = parseReferences(annotations[FILES_ANNOTATION]);
   if (references === undefined || references.setID !== annotations[SET_ANNOTATION])
     throw new PublishError("Outdated", `the publication of HAProxyCfg ${cfg.metadata.name} is incomplete`);
   const files: PlanFile[] = [];

@@ -14,12 +14,13 @@ import {
   CONFIG_LABEL,
   FILE_RESOURCES,
   labelValue,
+  FILES_ANNOTATION,
   PLAN_ANNOTATION,
   SET_ANNOTATION,
   TYPE_LABEL,
 } from "./names.ts";
 import { type FileStatus, statusKeyOf, type ReportedFile } from "./file-status.ts";
-import type { FileObject, PublishedSet } from "./published-set.ts";
+import { type FileObject, type PublishedSet, referencesOf } from "./published-set.ts";
 
 /** The metadata of one published file's object. */
 export interface Held {
@@ -54,6 +55,8 @@ export interface Owner {
 
 /** Maximum number of concurrent API requests during a publication. */
 const CONCURRENCY = 2;
+/** All annotations of an object may have 256 KiB, and haproxy.cfg needs most of the object. */
+const MAX_FILES_ANNOTATION = 65_536;
 
 const isStatus = (error: unknown, status: number): boolean => error instanceof KubeError && error.status === status;
 const keyOf = (resource: string, name: string): string => `${resource}/${name}`;
@@ -161,13 +164,19 @@ export class PublishedObjects {
   async writeCfg(found: Found, set: PublishedSet, owner: Owner, threshold: number, signal: AbortSignal): Promise<void> {
     const { content, compressed } = set.cfg.secret ? WITHHELD : await storedContent(set.cfg, threshold);
     signal.throwIfAborted();
+    // The status lists the files too, but a leader may stop before it has written that.
+    const files = JSON.stringify(referencesOf(set, this.#namespace));
     const object: KubeObject = {
       apiVersion: API_VERSION,
       kind: "HAProxyCfg",
       metadata: {
         ...this.#identity(found),
         labels: { [CONFIG_LABEL]: labelValue(this.#configName) },
-        annotations: { [SET_ANNOTATION]: set.setId, [PLAN_ANNOTATION]: set.planId },
+        annotations: {
+          [SET_ANNOTATION]: set.setId,
+          [PLAN_ANNOTATION]: set.planId,
+          ...(files.length <= MAX_FILES_ANNOTATION && { [FILES_ANNOTATION]: files }),
+        },
         ownerReferences: [
           {
             apiVersion: API_VERSION,

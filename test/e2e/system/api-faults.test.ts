@@ -197,6 +197,17 @@ scenario("a standby that missed a policy deploys nothing when it takes over", as
   });
 });
 
+scenario("new pods are configured although the last leader stopped within a publication", async () => {
+  await cluster.fail(POLICIES, 500);
+  await awaitHandover(true);
+  await cluster.restart();
+  const target = { ...CONFIG.target, resource: "haproxycfgs" };
+  const [{ metadata }] = (await cluster.admin.list(target)).items;
+  const status = { auxiliaryFiles: { setID: "earlier" } };
+  await cluster.admin.mergePatch(target, metadata.name, { status }, { subresource: "status" });
+  await cluster.replacePod();
+});
+
 scenario("a controller that may not list CRDs does not drop a kind that the pods' plan used", async () => {
   await cluster.fail("customresourcedefinitions", 403);
   await cluster.fail(POLICIES, "gone");
@@ -205,8 +216,11 @@ scenario("a controller that may not list CRDs does not drop a kind that the pods
 });
 
 scenario("a bad route that was closed while policies were stale is quarantined afterwards", async (name) => {
-  const bad = route(name);
-  bad.metadata.annotations = objects.ingress("ann", name, [], objects.BAD_CIPHERS).metadata.annotations;
+  const bad = route(name, { policy: name });
+  await cluster.apply(
+    objects.routePolicy("ann", name, { backend: { protocol: "h1-ssl", tls: { ciphers: "NOSUCH" } } }),
+  );
+  await awaitFlow();
   await cluster.fail(POLICIES, 500);
   await cluster.awaitAlerts([STALE]);
   assert.match(await cluster.apply(bad).then(() => "admitted", String), /denied/);

@@ -164,7 +164,11 @@ export class Installation extends InProcessCluster {
   async #startServingPod(): Promise<Pod> {
     const index = this.#podCount++;
     const pod = await this.startPod(`haproxy-${index}`, this.#addresses.pod(index % 4));
-    await eventually("the new pod serves", () => send(pod.address, {}));
+    await eventually("the new pod serves", () =>
+      send(pod.address, {}).catch(() => {
+        throw new Error(JSON.stringify(this.controllers.map(({ replica }) => replica?.faults())));
+      }),
+    );
     await this.setPodStatus(`haproxy-${index}`, { conditions: [{ type: "Ready", status: "True" }] });
     return pod;
   }
