@@ -1,14 +1,19 @@
 /** What a leader stores about its watches, so that its successor does not deploy a plan that knows less. */
 import { createHash } from "node:crypto";
-import { qualifiedResource, watchSpecs } from "../../config/index.ts";
-import type { AliasView } from "../../stores/types.ts";
-import type { Iteration } from "./iteration.ts";
+import { qualifiedResource, type ResolvedConfig, watchSpecs } from "../../config/index.ts";
+import type { AliasView, StoreSnapshot } from "../../stores/types.ts";
 
 export interface WatchRecord {
   /** The API version of each watched resource, by `plural.group`. */
   readonly versions: Readonly<Record<string, string>>;
   /** A digest of the objects of each stale alias. */
   readonly stale: Readonly<Record<string, string>>;
+}
+
+/** The active configuration and its stores. */
+interface Watching {
+  readonly config: ResolvedConfig;
+  snapshot(): StoreSnapshot;
 }
 
 type Pause = () => Promise<void>;
@@ -31,19 +36,19 @@ async function digestOf(view: AliasView, pause: Pause): Promise<string> {
   return digests.get(view)!;
 }
 
-export function staleViews(iteration: Iteration): AliasView[] {
+export function staleViews(iteration: Watching): AliasView[] {
   const snapshot = iteration.snapshot();
   return [...(snapshot.gaps ?? [])].flatMap(([alias, gap]) =>
     gap.isStale === true ? (snapshot.alias(alias) ?? []) : [],
   );
 }
 
-export function usedVersions({ config: { assembled, resolution } }: Iteration): WatchRecord["versions"] {
+export function usedVersions({ config: { assembled, resolution } }: Watching): WatchRecord["versions"] {
   const used = watchSpecs(assembled.spec).filter(({ alias }) => !resolution.empty.includes(alias));
   return Object.fromEntries(used.map(({ target }) => [qualifiedResource(target), target.apiVersion]));
 }
 
-export async function recordWatches(iteration: Iteration, pause: Pause): Promise<WatchRecord> {
+export async function recordWatches(iteration: Watching, pause: Pause): Promise<WatchRecord> {
   const stale: Record<string, string> = {};
   for (const view of staleViews(iteration)) stale[view.alias] = await digestOf(view, pause);
   return { versions: usedVersions(iteration), stale };
@@ -51,7 +56,7 @@ export async function recordWatches(iteration: Iteration, pause: Pause): Promise
 
 /** The stale aliases of which the previous leader may have deployed newer objects. */
 export async function findOutdated(
-  iteration: Iteration,
+  iteration: Watching,
   previous: WatchRecord | undefined,
   pause: Pause,
 ): Promise<string[]> {

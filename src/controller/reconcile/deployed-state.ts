@@ -12,7 +12,7 @@ import type { KubeClient } from "../../kube/types.ts";
 import type { Term } from "../leader/term.ts";
 import type { PlanCache } from "./plan-cache.ts";
 
-interface Ports {
+export interface PublicationPorts {
   readonly kube: KubeClient;
   readonly namespace: string;
   readonly configName: string;
@@ -27,7 +27,7 @@ export const mentionsDeployedState = (spec: object): boolean =>
   /current(?:Config|Files|SensitiveFiles)(?!":)/.test(JSON.stringify(spec));
 
 export class DeployedStateSource {
-  readonly #ports: Ports;
+  readonly #ports: PublicationPorts;
   readonly #plans: Pick<PlanCache, "get">;
   readonly #planState: () => PlanState;
   readonly #term: Pick<Term, "epoch">;
@@ -36,7 +36,12 @@ export class DeployedStateSource {
   /** The state of the last validated plan or of the published files, and the epoch in which it was current. */
   #fallback: { readonly epoch: number; readonly state: DeployedState | undefined } | undefined;
 
-  constructor(ports: Ports, plans: Pick<PlanCache, "get">, planState: () => PlanState, term: Pick<Term, "epoch">) {
+  constructor(
+    ports: PublicationPorts,
+    plans: Pick<PlanCache, "get">,
+    planState: () => PlanState,
+    term: Pick<Term, "epoch">,
+  ) {
     this.#ports = ports;
     this.#plans = plans;
     this.#planState = planState;

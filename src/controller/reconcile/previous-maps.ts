@@ -8,23 +8,22 @@ import type { PlanFile, RenderPlan } from "../../plan/types.ts";
 import { readPublishedMap } from "../../publish/index.ts";
 import { indexMap, type PreviousMaps } from "../../render/index.ts";
 import type { Term } from "../leader/term.ts";
-import type { ControllerPorts } from "../ports.ts";
+import type { PublicationPorts } from "./deployed-state.ts";
 
-type Ports = Pick<ControllerPorts, "kube" | "namespace" | "configName" | "log">;
 type Entries = ReadonlyMap<string, string>;
 
 const entriesOf = (file: PlanFile | undefined): Entries =>
   indexMap(Buffer.from(joinBlocks(file?.blocks ?? [])).toString());
 
 export class PreviousMapSource {
-  readonly #ports: Ports;
+  readonly #ports: PublicationPorts;
   readonly #term: Pick<Term, "epoch">;
   /** By name. It saves searching for a map in each render, and parsing an unchanged one. */
   readonly #parsed = new Map<string, { readonly file: PlanFile; readonly entries: Entries }>();
   #files: RenderPlan["files"] | undefined;
   #current: { readonly epoch: number; readonly maps: PreviousMaps } | undefined;
 
-  constructor(ports: Ports, term: Pick<Term, "epoch">) {
+  constructor(ports: PublicationPorts, term: Pick<Term, "epoch">) {
     this.#ports = ports;
     this.#term = term;
   }
