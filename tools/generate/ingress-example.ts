@@ -4,7 +4,7 @@
  */
 import { readFileSync, writeFileSync } from "node:fs";
 
-const SOURCE = "charts/haptic/files/legacy-ingress.yaml";
+const SOURCE = "charts/haptic/charts/libraries/legacy-ingress.yaml";
 const TARGET = "examples/ingress/config.yaml";
 const locate = (path: string): URL => new URL(`../../${path}`, import.meta.url);
 

@@ -227,7 +227,7 @@ https-proxy: {{ $settings.httpsPort | default 8444 | int }}
 {{- $spec := .haptic.spec -}}
 {{- $own := .Values.config.spec | default .Values.controller.config | default dict -}}
 {{- if .Values.config.spec -}}
-  {{- $_ := mustMergeOverwrite $spec (.Files.Get "files/legacy-ingress.yaml" | fromYaml) -}}
+  {{- $_ := mustMergeOverwrite $spec (.Subcharts.libraries.Files.Get "legacy-ingress.yaml" | fromYaml) -}}
 {{- else -}}
   {{- include "haptic.addLibraries" . -}}
 {{- end -}}

@@ -4,7 +4,7 @@ import * as assert from "uvu/assert";
 import { distinctFindings, fromConditions, fromWarning, REASONS } from "../../../src/diagnosis/findings/index.ts";
 
 test("every Kubernetes Event reason that the bundled templates emit has a severity and a suggested fix", () => {
-  const sources = globSync("charts/haptic/charts/libraries/**/*.yaml").map((path) => readFileSync(path, "utf8"));
+  const sources = globSync("charts/haptic/charts/libraries/*/**/*.yaml").map((path) => readFileSync(path, "utf8"));
   const calls = sources.join("\n").matchAll(/\b(?:recordEvent\([\w.]+|Report\(a, [^,]+), "(\w+)"/g);
   const reasons = new Set(Array.from(calls, ([, reason]) => reason));
   assert.ok(reasons.size > 30);
