@@ -10,3 +10,7 @@ export const clusterVersion = (process.env["HAPTIC_TEST_HAPROXY"] || "3.4") as "
 /** The HAProxy versions to test against, newest first. `HAPTIC_TEST_HAPROXY` narrows them to one. */
 export const haproxyVersions: readonly ("3.4" | "3.2" | "3.0")[] =
   isFullTier && !process.env["HAPTIC_TEST_HAPROXY"] ? ["3.4", "3.2", "3.0"] : [clusterVersion];
+
+/** All items in the full tier, and every `step`th below it. */
+export const sampled = <T>(items: readonly T[], step: number): T[] =>
+  items.filter((_, index) => isFullTier || index % step === 0);

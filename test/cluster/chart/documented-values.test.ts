@@ -11,7 +11,7 @@ import { CompileCache } from "../../../src/templating/index.ts";
 import { missingPrograms } from "../../parts/index.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
-import { isFullTier } from "../../support/tier.ts";
+import { isFullTier, sampled } from "../../support/tier.ts";
 import { combinations, examples, rareCombinations, switched, switches } from "./documented-values.ts";
 import { chart, helm } from "./render.ts";
 
@@ -38,7 +38,10 @@ test("the guides contain example Helm values for using cert-manager and for disa
   assert.ok(examples.some(({ values }) => values.tls?.source === "certManager"));
 });
 
-for (const { name, values } of [...examples, ...switches, ...combinations, ...(isFullTier ? rareCombinations : [])])
+for (const { name, values } of [
+  ...sampled([...examples, ...switches, ...combinations], 5),
+  ...(isFullTier ? rareCombinations : []),
+])
   test(`the Helm values (${name}) pass preflight validation`, () => preflight(values));
 
 for (const { valuesKey, dependents } of switches.filter((each) => each.dependents.length > 0))

@@ -15,6 +15,7 @@ import { renderChart } from "../../cluster/chart/render.ts";
 import { missingPrograms } from "../../parts/index.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
+import { sampled } from "../../support/tier.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
 const read = (path: string) => readFileSync(join(root, path), "utf8");
@@ -41,6 +42,7 @@ function checkFragment(spec) {
   assert.match(String(output), /^frontend http/m);
 }
 
+const cases = new Map();
 for (const page of globSync("docs/**/*.md", { cwd: root }).sort()) {
   for (const [index, [, text]] of [...read(page).matchAll(/^```yaml\n(.*?)^```$/gms)].entries()) {
     const documents = parseAllDocuments(text);
@@ -52,14 +54,15 @@ for (const page of globSync("docs/**/*.md", { cwd: root }).sort()) {
     const example = documents[0].toJS();
     const [firstKey] = Object.keys(example);
     if (firstKey in helmValues) {
-      test(`${page}: the chart accepts Helm values example ${index + 1}`, async () => {
+      cases.set(`${page}: the chart accepts Helm values example ${index + 1}`, async () => {
         assert.ok((await renderChart(example)).get("HAProxyTemplateConfig"));
       });
     } else if (firstKey in schema.properties.spec.properties) {
-      test(`${page}: HAProxy accepts example ${index + 1}`, () => checkFragment(example));
+      cases.set(`${page}: HAProxy accepts example ${index + 1}`, () => checkFragment(example));
     }
   }
 }
+for (const [title, check] of sampled([...cases], 5)) test(title, check);
 
 test("the template shown in the README matches the minimal example's source", () => {
   const [, excerpt] = /^```text\n(.*?)^```$/ms.exec(read("README.md"));

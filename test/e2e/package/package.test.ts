@@ -2,7 +2,7 @@
 // runner: beside
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { appendFileSync, cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, cpSync, existsSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join, relative, resolve } from "node:path";
 import { createInterface } from "node:readline";
@@ -123,6 +123,8 @@ async function installAndServe(source: string) {
 test.before(() => {
   const filter = (path: string) => ![".git", "node_modules", "dist"].includes(relative(root, path));
   cpSync(root, clone, { recursive: true, verbatimSymlinks: true, filter });
+  // Only the full tier has the prepare hook install the packages again.
+  if (!isFullTier) return symlinkSync(join(root, "node_modules"), join(clone, "node_modules"));
   run(clone, "git", "init");
   run(clone, "git", "add", "--all");
   run(clone, "git", "-c", "user.name=test", "-c", "user.email=test@example.com", "commit", "-qm", "Snapshot");
