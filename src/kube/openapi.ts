@@ -53,7 +53,7 @@ export class OpenApiReader {
     this.#isCompact = isCompact;
   }
 
-  /** Rejects only if aborted. If a request fails, the previously fetched document is used. */
+  /** Rejects only if aborted. If a request fails or the index omits a version, the earlier document is used. */
   async read(apiVersions: readonly string[], signal?: AbortSignal): Promise<ReadonlyMap<string, OpenApiResult>> {
     const before = this.#held;
     const held = new Map<string, Held>();
@@ -70,7 +70,7 @@ export class OpenApiReader {
       const old = before.get(apiVersion);
       const key = apiVersion.includes("/") ? `apis/${apiVersion}` : `api/${apiVersion}`;
       const listed = paths !== undefined && Object.hasOwn(paths, key) ? paths[key]?.serverRelativeURL : undefined;
-      const address = paths === undefined ? old?.address : listed;
+      const address = listed ?? old?.address;
       // Accept only paths on this server.
       if (typeof address !== "string" || !/^\/(?!\/)/.test(address)) {
         results.set(apiVersion, { missing: fault === "" ? `${INDEX} lists no ${key}` : fault });

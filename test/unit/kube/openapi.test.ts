@@ -101,6 +101,17 @@ test("cached OpenAPI documents stay in use while the API server times out or fai
   }, 2_000);
 });
 
+test("a cached OpenAPI document stays in use while the index omits its group version", async () => {
+  await withWorld(async ({ index, read }) => {
+    index["apis/a/v1"] = "/openapi/v3/apis/a/v1?hash=A";
+    const first = await read("a/v1");
+    delete index["apis/a/v1"];
+    assert.equal(await read("a/v1"), first);
+    index["apis/a/v1"] = "/openapi/v3/apis/a/v1?hash=B";
+    assert.equal(await read("a/v1"), { "a/v1": "/openapi/v3/apis/a/v1 B" });
+  });
+});
+
 test("OpenAPI index entries that point to another host or are not paths are never fetched", async () => {
   await withWorld(async ({ index, asked, read }) => {
     index["apis/a/v1"] = "//elsewhere.example/openapi";
