@@ -62,11 +62,11 @@ async function restoreQuarantine(deps: CoordinatorDeps, signal: AbortSignal): Pr
     deps.iterations.serving?.inputs.restore(records);
     restoreKeySets(deps.http, keySets);
     deps.term.previousWatches = watches;
+    deps.term.isRestored = true;
   } catch (error) {
     signal.throwIfAborted();
     deps.log.warn({ event: "quarantine.read_failed", err: error }, "Failed to read the stored quarantine");
   }
-  deps.term.isRestored = true;
 }
 
 function reportDeferral({ faultReporter }: CoordinatorDeps, aliases: readonly string[]): void {
@@ -91,6 +91,8 @@ export async function renderServing(deps: CoordinatorDeps, signal: AbortSignal):
     if (aliases.length > 0) return { type: "RENDER.DEFERRED", aliases };
     term.isCaughtUp = true;
   }
+  // A failed read of the stored quarantine is repeated only while renders are deferred.
+  term.isRestored = true;
   observation.renderStarted();
   const outcome = await serving.render(signal);
   const reply = await recordRender(deps, { serving, count, outcome }, signal);
