@@ -62,6 +62,15 @@
   annotations:
     summary: The leader cannot load its configuration or a watched kind, so endpoints and revocations wait.
     description: Run haptic doctor, or read the leader's log.
+- alert: HAProxyControllerConfigNotLoaded
+  expr: >-
+    max(haptic_config_load_failed{RELEASE}) == 1
+    or (max(haptic_faults{RELEASE,reason="WatchFailed"}) > 0 unless max(haptic_watch_stale{RELEASE}) == 1)
+  for: 10m
+  labels: {severity: warning}
+  annotations:
+    summary: The newest configuration is invalid, missing or waits for a watch, so edits and new or upgraded CRDs have no effect.
+    description: Run haptic doctor, and correct what it reports.
 - alert: HAProxyControllerConfigPinned
   expr: max(haptic_config_pinned{RELEASE}) == 1
   for: 5m

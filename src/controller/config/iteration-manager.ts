@@ -1,12 +1,17 @@
 /** Holds the active iteration (a configuration with its watches and render cache) and the one that was tested last. */
 import type { PodCandidate } from "../../../machines/controller/events.ts";
 import type { TrialReply } from "../../../machines/controller/controller.ts";
-import { ControllerError } from "../../common/errors.ts";
+import { ControllerError, KubeError } from "../../common/errors.ts";
 import { candidatesOf } from "../agents/pod-candidates.ts";
-import { isInconclusive } from "../isolation/first-render.ts";
+import { isInconclusive, READ_FAILED } from "../isolation/first-render.ts";
 import type { ConfigSource } from "./source.ts";
 import { validateConfig } from "./validate.ts";
 import type { Iteration, IterationDeps } from "./iteration.ts";
+import { isAboutAccess } from "./watch-requests.ts";
+
+function explainFailedRead(error: unknown): never {
+  throw error instanceof KubeError ? new ControllerError(`${READ_FAILED}: ${error.message}`, { cause: error }) : error;
+}
 
 export class IterationManager {
   readonly #source: ConfigSource;
@@ -42,14 +47,15 @@ export class IterationManager {
     const wasRejected =
       status?.validationStatus === "Invalid" &&
       status.observedGeneration === config.generation &&
-      !isInconclusive(status.validationMessage ?? "");
+      !isInconclusive(status.validationMessage ?? "") &&
+      !isAboutAccess(status.validationMessage ?? "");
     const history = {
       previous: this.#serving?.inputs,
       http: this.#serving?.http,
       gaps: this.#serving?.gaps,
       wasRejected,
     };
-    const { reply, iteration } = await validateConfig(config, this.#deps, history, signal);
+    const { reply, iteration } = await validateConfig(config, this.#deps, history, signal).catch(explainFailedRead);
     if (signal.aborted) {
       iteration?.release();
       throw new ControllerError("superseded by a newer configuration");

@@ -1,4 +1,4 @@
-/** Exports the state of the watches as gauges. */
+/** Exports the state of the watches and the configuration as gauges. */
 import { Gauge } from "@prometheus-io/client";
 import type { Feature } from "../runtime/feature.ts";
 import type { ControllerServices } from "../services.ts";
@@ -29,15 +29,26 @@ export function watchMetricsFeature({ observation, iterations, faults, actors }:
       .select((_, source) => source === "kinds")
       .map(({ object }) => [object.replace("watchedResources.", ""), true]),
   );
-  registry.registerMetric(
-    new Gauge({
-      name: "haptic_deployments_paused",
-      help: "1 while this replica leads but lacks the inputs to render",
-      registers: [],
-      collect() {
-        this.set(Number(actors.isLeader() && (iterations.serving === undefined || faults.count("deferred") > 0)));
-      },
-    }),
+  const exportFlag = (name: string, help: string, isSet: () => boolean): void =>
+    registry.registerMetric(
+      new Gauge({
+        name,
+        help,
+        registers: [],
+        collect() {
+          this.set(Number(isSet()));
+        },
+      }),
+    );
+  exportFlag(
+    "haptic_deployments_paused",
+    "1 while this replica leads but lacks the inputs to render",
+    () => actors.isLeader() && (iterations.serving === undefined || faults.count("deferred") > 0),
+  );
+  exportFlag(
+    "haptic_config_load_failed",
+    "1 while the newest configuration is rejected, incomplete or missing",
+    () => faults.count("config") > 0,
   );
   return {};
 }

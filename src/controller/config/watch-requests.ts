@@ -42,6 +42,10 @@ function explainWatchError({ alias, apiVersion, resource }: WatchRequest, error:
   }
 }
 
+/** Whether a rejection is about a missing CRD or permission, and so says nothing about the templates. */
+export const isAboutAccess = (message: string): boolean =>
+  /: the (API server does not serve|controller may not list and watch) /.test(message);
+
 /** Resolves when every watch is up to date. Rejects on an error that the user has to fix. */
 export async function waitForSync(watches: readonly Acquired[], object: string, signal: AbortSignal): Promise<void> {
   signal.throwIfAborted();

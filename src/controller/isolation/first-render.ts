@@ -36,12 +36,14 @@ const MAX_SEARCHES = 3;
 
 const MAX_NAMED = 10;
 const INCONCLUSIVE = "either the configuration or these objects are invalid";
+export const READ_FAILED = "the configuration is validated again, because a read from the API server failed";
 
 /**
- * Whether the configuration was rejected only for the number of failing objects. That must not count as `wasRejected`,
- * whose lower threshold would keep the controller from starting after most of them are fixed.
+ * Whether the configuration was rejected only for the number of failing objects, or for a failed read. That must not
+ * count as `wasRejected`, whose lower threshold would keep the controller from starting after the cause is gone.
  */
-export const isInconclusive = (message: string): boolean => message.includes(INCONCLUSIVE);
+export const isInconclusive = (message: string): boolean =>
+  message.includes(INCONCLUSIVE) || message.includes(READ_FAILED);
 
 const nameOf = ({ input: { object } }: Rejection): string =>
   `${object.kind} ${object.metadata.namespace ?? ""}/${object.metadata.name}`;

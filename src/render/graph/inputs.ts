@@ -5,7 +5,7 @@
  *
  * An on-demand store keeps only a stub of each Kubernetes object in memory and loads the full object when it is read.
  */
-import { ControllerError } from "../../common/errors.ts";
+import { KubeError } from "../../common/errors.ts";
 import { type AliasView, deepFreeze, type KubeObject, objectId, type Reading, sameJson } from "../../stores/index.ts";
 import { NOTHING_DEPLOYED } from "../globals/deployed-state.ts";
 import { type PreviousMaps, previousMapsOf } from "../globals/previous-maps.ts";
@@ -62,7 +62,8 @@ export class Inputs {
     const reading = this.reading(view, stub);
     if (reading?.state !== "unknown") return reading && (reading.object ?? null);
     // The object may be a deny list, so it must not look absent. `load` throws, because no object is to blame.
-    this.#failure = new ControllerError(
+    this.#failure = new KubeError(
+      "HAPTIC_E_KUBE_UNREACHABLE",
       `cannot read ${stub.kind} ${objectId(stub)}: ${reading.problem}. ` +
         `A template can go on without it if it checks resources.${view.alias}.State first`,
     );

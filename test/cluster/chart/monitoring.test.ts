@@ -48,6 +48,7 @@ const FAULTS = {
   HAProxyControllerWatchStale: { 'controller-a haptic_watch_stale ,type="services"': 1 },
   HAProxyControllerKindMissing: { 'controller-a haptic_watch_kind_missing ,type="referenceGrants"': 1 },
   HAProxyControllerDeploymentsPaused: { "controller-a haptic_deployments_paused": 1 },
+  HAProxyControllerConfigNotLoaded: { "controller-a haptic_config_load_failed": 1 },
   HAProxyControllerConfigPinned: { "controller-a haptic_config_pinned": 1 },
   HAProxyRetainedConfigurationActive: { "controller-a haptic_retained_config_active": 1 },
   HAProxyControllerPublishingLag: { "controller-a haptic_publish_lag_seconds": 90 },
