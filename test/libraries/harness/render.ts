@@ -32,6 +32,8 @@ interface Options {
   /** A user's own snippets, by name. */
   readonly snippets?: Record<string, string>;
   readonly files?: Record<string, { template: string }>;
+  /** Replaces that of the base library. */
+  readonly haproxyConfig?: { template: string };
   readonly version?: HaproxyVersion;
   /** The build options of HAProxy. Default: all. */
   readonly features?: readonly string[];
@@ -93,6 +95,7 @@ export class Libraries {
     extraContext = {},
     snippets = {},
     files = {},
+    haproxyConfig,
     version = "3.4",
     typed = true,
     crds,
@@ -116,7 +119,11 @@ export class Libraries {
     });
     const checked = assembleAndCheck(
       bundled.config,
-      bundled.libraries.map(({ object }) => object as HAProxyTemplateLibrary),
+      bundled.libraries
+        .map(({ object }) => object as HAProxyTemplateLibrary)
+        .map((each) =>
+          haproxyConfig && each.spec.haproxyConfig ? { ...each, spec: { ...each.spec, haproxyConfig } } : each,
+        ),
     );
     if (!("assembled" in checked)) throw new Error(checked.message);
     assertUsable(checked.problems);

@@ -2,6 +2,7 @@ templateSnippets:
   util-gateway:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
+      {%- import "util-gateway-managed-class" for HasManagedClass -%}
       {%- import "util-label-selectors" for Selects -%}
       {%- import "util-served-classes" for ServedClass -%}
       {%%
@@ -44,12 +45,6 @@ templateSnippets:
         // "" without the shared-address library.
         var SharedClassName = func() string {
           return extraContext | dig_string("", "sharedAddress", "className")
-        }
-
-        // Whether the controller creates the Gateway's class, and so restores it at once after a deletion.
-        var HasManagedClass = func(gateway any) bool {
-          name, own := tostring(gateway.spec.gatewayClassName), extraContext.gatewayClass
-          return name != "" and (name == SharedClassName() or own.enabled and name == own.name)
         }
 
         // A Gateway that was served stays ours while its class does not exist.

@@ -61,6 +61,7 @@ end
 -- Asks about the URI as the client sent it, and then about each other spelling that routing has used. `ask` returns a
 -- reply that rejects the request, or else nil and the service's response. The first response is the one that applies.
 function R.ask_about_paths(context, ask, step)
+  step = step or {}
   local rejection, response = ask()
   if rejection then return rejection end
   local sent, query = R.request_uri(context.txn):match("^([^?]*)(.*)")

@@ -72,7 +72,6 @@ templateSnippets:
         key_file = "{{ replace(pathResolver.GetPath("KEY_ID", "jwt-key"), "KEY_ID", "%s") }}",
         {% end %}
         pod_cookie = "{{ PodCookie }}",
-        cors_headers = "{{ extraContext.routeSteps.cors.corsHeaders }}",
         step_table = [[{{ render "route-step-table" }}]],
       }
 

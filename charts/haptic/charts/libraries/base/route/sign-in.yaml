@@ -30,10 +30,8 @@ templateSnippets:
           AuthMethod, CookieDomain string
           // In lower case.
           TokenHeader, IDTokenHeader string
-          // A named provider's settings for the sidecar.
+          // A named provider's settings for the sidecar, and keepsCommaItems for the lists among Claims.
           Provider map[string]any
-          // The lists among Claims keep their items that contain a comma.
-          KeepsCommaItems bool
         }
 
         // The user needs an entry of each list that has any, and a value of each claim.
@@ -66,7 +64,7 @@ templateSnippets:
             client.GroupsClaim, client.Claims, client.PassToken, tokenHeader, client.IDTokenHeader,
             client.LifetimeSeconds, client.CookieDomain, provider.tenants, provider.trustEmails, provider.parameters,
           })
-          if client.KeepsCommaItems {
+          if provider.keepsCommaItems {
             sharedScope += " keep-comma-items"
           }
           sharedKeys := client.CookieSecrets | map(secret => sha256(hmacSHA256(sharedScope, secret)))
@@ -79,7 +77,7 @@ templateSnippets:
             "groupsClaim": client.GroupsClaim, "claims": client.Claims, "passToken": client.PassToken,
             "callbackPath": client.CallbackPath, "lifetimeSeconds": client.LifetimeSeconds, "sharedKeys": sharedKeys,
             "cookieDomain": client.CookieDomain, "tokenHeader": tokenHeader, "idTokenHeader": client.IDTokenHeader,
-            "authMethod": client.AuthMethod, "provider": provider, "keepsCommaItems": client.KeepsCommaItems,
+            "authMethod": client.AuthMethod, "provider": provider, "keepsCommaItems": provider.keepsCommaItems == true,
           })
           slots := sprintf("%s;%s;%s", join(sessionKeys, " "), join(sharedKeys, " "), client.CookieDomain)
           MapEntry("annotation-sign-in.map", id, slots + "," + base64(settings), id)

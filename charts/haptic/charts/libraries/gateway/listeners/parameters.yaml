@@ -3,9 +3,8 @@ templateSnippets:
   util-gateway-parameters:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
-      {%- import "util-gateway" for HasManagedClass, ObjectKey, Problem -%}
-      {%- import "util-gateway-ports" for FirstService -%}
-      {%- import "util-served-classes" for ServedClass -%}
+      {%- import "util-gateway" for Problem -%}
+      {%- import "util-gateway-managed-class" for DeletedClassProblem -%}
       {%- import "util-names" for IsCIDR -%}
       {%- import "util-readable" for LastKnownObject, ReadProblem -%}
       {%%
@@ -172,11 +171,6 @@ templateSnippets:
           return ""
         }
 
-        var ownParameters = func(gateway any) Parameters {
-          ref := gateway.spec.infrastructure.parametersRef
-          return read("spec.infrastructure.parametersRef", ref, gateway.metadata.namespace)
-        }
-
         var firstDenial = func(gateway any, own Parameters) string {
           infrastructure := gateway.spec.infrastructure
           for setting, sections := range map[string]map[string]any{
@@ -192,33 +186,16 @@ templateSnippets:
 
         // The parameters of the Gateway's class, overridden by its own. A nil value removes a setting.
         var GatewayParameters = func(gateway any) Parameters {
-          own := ownParameters(gateway)
+          ref := gateway.spec.infrastructure.parametersRef
+          own := read("spec.infrastructure.parametersRef", ref, gateway.metadata.namespace)
           if message := firstDenial(gateway, own); message != "" {
             return invalid(message)
           }
-          name := tostring(gateway.spec.gatewayClassName)
-          if isNil(resources.gatewayClasses.GetSingle(name)) and not HasManagedClass(gateway) {
-            message := "The GatewayClass " + name + " was deleted. Create it again."
-            return Parameters{Problem: Problem("GatewayClassDeleted", message)}
-          }
-          class := ClassParameters(resources.gatewayClasses.GetSingle(name))
-          if problem := fallback(class.Problem, own.Problem); problem {
-            return Parameters{Problem: problem}
+          class := ClassParameters(resources.gatewayClasses.GetSingle(tostring(gateway.spec.gatewayClassName)))
+          if problem := fallback(DeletedClassProblem(gateway), fallback(class.Problem, own.Problem)); problem {
+            return Parameters{Problem: merge(problem, map[string]any{"isLost": true})}
           }
           annotations := merge(class.Annotations, own.Annotations)
           return Parameters{merge(class.Labels, own.Labels), annotations, merge(class.Spec, own.Spec), nil}
-        }
-
-        // Parameters only configure Services, so a Gateway that needs no new one is served without them, unless it asks
-        // for something that the operator forbids. Returns the problem that rejects the Gateway, or nil.
-        var ParametersRejection = func(gateway any) any {
-          problem := GatewayParameters(gateway).Problem
-          if not problem or firstDenial(gateway, ownParameters(gateway)) != "" {
-            return problem
-          }
-          if FirstService(gateway) or not extraContext.gateway.service.enabled and ServedClass(ObjectKey(gateway)) {
-            return nil
-          }
-          return problem
         }
       %%}

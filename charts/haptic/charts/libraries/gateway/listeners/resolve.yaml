@@ -8,17 +8,33 @@ templateSnippets:
   util-gateway-acceptance:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
-      {%- import "util-gateway" for Problem -%}
+      {%- import "util-gateway" for ObjectKey, Problem -%}
       {%- import "util-gateway-closed" for AddressScopeProblem -%}
-      {%- import "util-gateway-parameters" for ParametersRejection -%}
+      {%- import "util-gateway-managed-class" for DeletedClassProblem -%}
+      {%- import "util-gateway-parameters" for GatewayParameters -%}
+      {%- import "util-gateway-ports" for FirstService -%}
+      {%- import "util-served-classes" for ServedClass -%}
       {%%
+        // Parameters only configure Services, so a Gateway that needs no new one is served after losing them.
+        // A user's copy of the Services' snippet may add one without them, unless the Gateway is rejected.
+        var parametersRejection = func(gateway any) any {
+          problem := fallback(GatewayParameters(gateway).Problem, DeletedClassProblem(gateway))
+          if not problem.isLost or replacedSnippets contains "gateway-resources-200-services" {
+            return problem
+          }
+          if FirstService(gateway) or not extraContext.gateway.service.enabled and ServedClass(ObjectKey(gateway)) {
+            return nil
+          }
+          return problem
+        }
+
         var GatewayProblem = func(gateway any) any {
           for _, address := range gateway.spec.addresses {
             if fallback(address["type"], "IPAddress") != "IPAddress" {
               return Problem("UnsupportedAddress", "spec.addresses supports only the type IPAddress")
             }
           }
-          return fallback(ParametersRejection(gateway), AddressScopeProblem(gateway))
+          return fallback(parametersRejection(gateway), AddressScopeProblem(gateway))
         }
       %%}
 

@@ -1,4 +1,25 @@
 templateSnippets:
+  util-gateway-managed-class:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {%%
+        // Whether the controller creates the Gateway's class, and so restores it at once after a deletion.
+        var HasManagedClass = func(gateway any) bool {
+          name, own := tostring(gateway.spec.gatewayClassName), extraContext.gatewayClass
+          isShared := name == dig_string(extraContext, "", "sharedAddress", "className")
+          return name != "" and (isShared or own.enabled and name == own.name)
+        }
+
+        var DeletedClassProblem = func(gateway any) any {
+          name := tostring(gateway.spec.gatewayClassName)
+          if not isNil(resources.gatewayClasses.GetSingle(name)) or HasManagedClass(gateway) {
+            return nil
+          }
+          message := "The GatewayClass " + name + " was deleted. Create it again."
+          return map[string]any{"reason": "GatewayClassDeleted", "message": message}
+        }
+      %%}
+
   # IsOurs reads this record once the Gateway's class has been deleted.
   routes-490-gateway-classes:
     requires: [gatewayClasses, gateways, referenceGrants]

@@ -72,7 +72,6 @@ templateSnippets:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway" for Problem -%}
-      {%- import "util-gateway-parameters" for GatewayParameters -%}
       {%- import "util-gateway-pods" for PodEndpoints -%}
       {%- import "util-gateway-ports" for FirstService, MaxAddresses -%}
       {%- import "util-gateway-service-names" for GatewayService, GatewayServices -%}
@@ -157,15 +156,6 @@ templateSnippets:
           return nil
         }
 
-        // A problem if an accepted Gateway is served without its parameters.
-        var LostParameters = func(gateway resources.gateways.T, parent any) any {
-          problem := GatewayParameters(gateway).Problem
-          if not problem or parent.gateway.rejected or parent.gateway.isShared {
-            return nil
-          }
-          return Problem(problem.reason, problem.message + " The Gateway is served with its Service's last settings.")
-        }
-
         // A Gateway that names an unknown class keeps its Service, so it keeps reporting that Service's addresses.
         var PatchStatusWithoutClass = func(gateway resources.gateways.T) {
           class := tostring(gateway.spec.gatewayClassName)
@@ -183,6 +173,22 @@ templateSnippets:
         }
       %%}
 
+  util-gateway-lost-parameters:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {%- import "util-gateway" for Problem -%}
+      {%- import "util-gateway-parameters" for GatewayParameters -%}
+      {%%
+        // A problem if an accepted Gateway is served without its parameters.
+        var LostParameters = func(gateway resources.gateways.T, parent any) any {
+          problem := GatewayParameters(gateway).Problem
+          if not problem or parent.gateway.rejected or parent.gateway.isShared {
+            return nil
+          }
+          return Problem(problem.reason, problem.message + " The Gateway is served with its Service's last settings.")
+        }
+      %%}
+
   status-patches-510-gateways:
     requires: [gatewayClasses, gateways, referenceGrants]
     incremental:
@@ -192,7 +198,7 @@ templateSnippets:
     template: |
       {%- import "util-gateway" -%}
       {%- import "util-gateway-addresses" for Addresses, OutdatedService, PatchStatusWithoutClass, SharedAddresses -%}
-      {%- import "util-gateway-addresses" for LostParameters -%}
+      {%- import "util-gateway-lost-parameters" for LostParameters -%}
       {%- import "util-gateway-ignored" for WarnOfGatewayFields -%}
       {%- import "util-gateway-service-names" for GatewayServices -%}
       {%- import "util-gateway-status" -%}

@@ -133,7 +133,6 @@ templateSnippets:
             CallbackPath: data["callback-path"],
             CookieSecrets: []string{data["cookie-secret"], data["previous-cookie-secret"]} | filter(each => each != ""),
             Claims: claims,
-            KeepsCommaItems: data["keep-comma-items"] == "true",
             PassToken: data["pass-token"] == "true",
             TokenHeader: toLower(data["token-header"]),
             IDTokenHeader: toLower(data["id-token-header"]),
@@ -155,6 +154,9 @@ templateSnippets:
           sent = append(sent, client.TokenHeader + client.IDTokenHeader)
           hasProvider := data["provider"] + data["issuer"] + data["discovery-url"] != ""
           problem, cookieDomains := "", toStringSlice(extraContext.ssoAuth.cookieDomains)
+          if data["keep-comma-items"] == "true" {
+            client.Provider = merge(client.Provider, map[string]any{"keepsCommaItems": true})
+          }
           switch {
           case not hasProvider or client.ID == "" or client.Secret == "":
             problem = "lacks issuer, client-id or client-secret. Add all three, or provider in place of issuer"
@@ -166,7 +168,7 @@ templateSnippets:
             problem = "has an invalid callback-path. Use a plain path such as /oauth2/callback"
           case not hasUsableClaims:
             problem = "has a reserved header in extract-claims. Give each claim a header of its own"
-          case not client.KeepsCommaItems and data["keep-comma-items"] != "false":
+          case data["keep-comma-items"] != "true" and data["keep-comma-items"] != "false":
             problem = "has an invalid keep-comma-items. Use true or false"
           case not client.PassToken and data["pass-token"] != "false":
             problem = "has an invalid pass-token. Use true or false"
