@@ -166,6 +166,13 @@ spec:
                           For an optional resource, the key of another entry. While the cluster serves that one but not this one,
                           this one is reported as missing and has no objects, and the snippets that require it stay.
                         type: string
+                      attachesTo:
+                        description: >-
+                          For a policy, the keys of the entries whose changes can give it a new target. Such a change reopens
+                          this watch if it is quiet, so that a dead connection cannot hide a policy.
+                        type: array
+                        items:
+                          type: string
                       failClosed:
                         description: >-
                           Set it for credentials and grants. A quarantined object is left out instead of keeping its last accepted

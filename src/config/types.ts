@@ -161,6 +161,10 @@ export interface WatchedResource {
    */
   readonly neededBy?: string;
   /**
+   * For a policy, the keys of the entries whose changes can give it a new target. Such a change reopens this watch if it is quiet, so that a dead connection cannot hide a policy.
+   */
+  readonly attachesTo?: readonly string[];
+  /**
    * Set it for credentials and grants. A quarantined object is left out instead of keeping its last accepted revision, and a deletion is never held back. On-demand stores always behave this way.
    */
   readonly failClosed?: boolean;

@@ -3,7 +3,7 @@
  * resourceVersion when the stream ends, breaks or goes idle. It lists again only if that version has expired (410), or
  * if versions go backwards, which indicates a different or restored server.
  */
-import { Observable, type Subscriber } from "rxjs";
+import { Observable, type Subscriber, type Subscription } from "rxjs";
 import { jitteredBackoff } from "../common/backoff.ts";
 import { KubeError } from "../common/errors.ts";
 import { parseJson } from "../common/json.ts";
@@ -36,6 +36,8 @@ export interface ListWatchDeps {
 const DEFAULT_BACKOFF: WatchBackoff = { baseMs: 200, capMs: 30_000, livedMs: 10_000 };
 const METADATA_ONLY = "application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io,application/json";
 const DEFAULT_IDLE_LIMIT_MS = 90_000;
+/** A connection that has delivered something this recently is alive. This also bounds the rate of reconnects. */
+const ALIVE_MS = 1_000;
 /** How long events are emitted before yielding to the event loop. */
 const SLICE_MS = 4;
 
@@ -116,7 +118,9 @@ class ListWatchSession {
       try {
         if (this.#version === undefined) await this.#list();
         else if (this.#needsProbe) await this.#probe(this.#version);
-        this.#needsProbe = !(await this.#watch());
+        let end = await this.#watch();
+        while (end === "reconnect") end = await this.#watch();
+        this.#needsProbe = end === "idle";
       } catch (error) {
         if (this.#dropUnsupportedSelector(error)) continue;
         failure = error;
@@ -205,8 +209,8 @@ class ListWatchSession {
     if (!first.done && versionDecreased(version, first.value.resourceVersion)) throw new Relist("stale");
   }
 
-  /** Watches until the stream ends. Returns false if it was aborted for being idle. */
-  async #watch(): Promise<boolean> {
+  /** Watches until the stream ends, and returns why it did. */
+  async #watch(): Promise<"closed" | "idle" | "reconnect"> {
     const { clock, random, transport } = this.#deps;
     const what = `watch ${objectName(this.#target)}`;
     const abort = new AbortController();
@@ -223,6 +227,18 @@ class ListWatchSession {
     };
     guard();
     let isOpen = false;
+    let isReconnecting = false;
+    let reconnects: Subscription | undefined;
+    const close = (): void => {
+      reconnects?.unsubscribe();
+      if (isOpen && !this.stopped) this.#options.onConnection?.(false);
+      isOpen = false;
+      abort.abort();
+    };
+    const reconnectIfQuiet = (): void => {
+      isReconnecting = clock.now() - lastReceivedAt >= ALIVE_MS;
+      if (isReconnecting) close();
+    };
     try {
       this.#deps.counted?.("watch");
       const body = await transport.stream({
@@ -241,8 +257,10 @@ class ListWatchSession {
         signal: abort.signal,
         what,
       });
-      if (this.stopped) return true;
+      if (this.stopped) return "closed";
       isOpen = true;
+      lastReceivedAt = clock.now();
+      reconnects = this.#options.reconnects?.subscribe({ next: reconnectIfQuiet, error: close });
       this.#options.onConnection?.(true);
       if (this.#faulted && this.#version !== undefined) {
         this.#faulted = false;
@@ -254,25 +272,24 @@ class ListWatchSession {
         lastReceivedAt = clock.now();
         for (const line of lines.push(chunk as Buffer)) {
           this.#take(line, what);
-          if (this.stopped) return true;
+          if (this.stopped) return "closed";
           if (clock.now() - sliceStart >= SLICE_MS) {
             await yieldToEventLoop();
-            if (this.stopped) return true;
+            if (this.stopped) return "closed";
             sliceStart = clock.now();
           }
         }
       }
-      return true;
+      return isReconnecting ? "reconnect" : "closed";
     } catch (error) {
       // An idle timeout is not a fault: kube-apiserver sends no bookmarks while the resource is unchanged since the
       // watch began. The next attempt shows whether the connection was dead.
-      if (abort.signal.aborted && !this.stopped) return false;
+      if (abort.signal.aborted && !this.stopped) return isReconnecting ? "reconnect" : "idle";
       throw error instanceof Relist ? error : unreachable(what, error);
     } finally {
-      if (isOpen && !this.stopped) this.#options.onConnection?.(false);
+      close();
       clock.clearTimeout(timer);
       this.#abort.signal.removeEventListener("abort", stop);
-      abort.abort();
     }
   }
 

@@ -29,6 +29,8 @@ export interface WatchOptions {
   readonly fieldSelectorOptional?: boolean;
   /** Called with false at the start and when a watch ends, and with true when one opens; once for each namespace. */
   readonly onConnection?: (isOpen: boolean) => void;
+  /** Each value reopens the watch, unless it has received something within the last second. */
+  readonly reconnects?: Observable<void>;
 }
 
 export interface ListOptions extends WatchOptions {

@@ -100,7 +100,11 @@ export class Iteration {
     );
     this.#stores = createStoreSet(stores.filter(([alias]) => alias !== PODS_ALIAS));
     this.#pods = createStoreSet(stores.filter(([alias]) => alias === PODS_ALIAS));
-    this.gaps = new WatchGaps(watches, () => this.inputs.quarantine.apply(this.#stores.snapshot()));
+    this.gaps = new WatchGaps(watches, {
+      snapshot: () => this.#stores.snapshot(),
+      accept: (snapshot) => this.inputs.quarantine.apply(snapshot),
+      attachesTo: (alias) => config.assembled.spec.watchedResources?.[alias]?.attachesTo ?? [],
+    });
     this.validators = new ValidatorSet(config.assembled.spec.validators ?? []);
     this.check = this.validators.before((plan, signal) => deps.planChecker.checkPlan(plan, signal));
     this.checkChange = this.validators.before((plan, signal) => deps.planChecker.checkChange(plan, signal));
@@ -149,7 +153,7 @@ export class Iteration {
   }
 
   snapshot(): StoreSnapshot {
-    return this.gaps.mark(this.#stores.snapshot());
+    return this.gaps.snapshot();
   }
 
   /** Refreshes `currentConfig` and `currentFiles`, if the templates use them. */

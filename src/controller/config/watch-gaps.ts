@@ -10,16 +10,32 @@ interface OpenGap extends WatchGap {
   readonly decide: () => void;
 }
 
+export interface WatchGapsDeps {
+  readonly snapshot: () => StoreSnapshot;
+  /** Applies the quarantine. */
+  readonly accept: (snapshot: StoreSnapshot) => StoreSnapshot;
+  readonly attachesTo: (alias: string) => readonly string[];
+}
+
 export class WatchGaps {
   readonly #watches: readonly Acquired[];
-  readonly #accepted: () => StoreSnapshot;
+  readonly #deps: WatchGapsDeps;
+  /** The watches of policies, with the aliases that they attach to. */
+  readonly #policies: readonly { readonly watch: Watch; readonly targets: readonly string[] }[];
   readonly #gaps = new Map<Watch, OpenGap>();
   #unsubscribers: (() => void)[] = [];
+  #previous: StoreSnapshot | undefined;
   #last: { readonly plain: StoreSnapshot; readonly marked: StoreSnapshot } | undefined;
 
-  constructor(watches: readonly Acquired[], accepted: () => StoreSnapshot) {
+  constructor(watches: readonly Acquired[], deps: WatchGapsDeps) {
     this.#watches = watches;
-    this.#accepted = accepted;
+    this.#deps = deps;
+    this.#policies = watches
+      .map(({ watch, requests }) => ({
+        watch: watch.value,
+        targets: requests.flatMap(({ alias }) => deps.attachesTo(alias)),
+      }))
+      .filter(({ targets }) => targets.length > 0);
   }
 
   tracks(watch: Watch): boolean {
@@ -39,8 +55,10 @@ export class WatchGaps {
     for (const gap of this.#gaps.values()) settle(gap, true);
   }
 
-  /** Adds the open gaps to a snapshot. The result stays the same object while neither changes. */
-  mark(plain: StoreSnapshot): StoreSnapshot {
+  /** The stores with their open gaps. The result stays the same object while neither changes. */
+  snapshot(): StoreSnapshot {
+    const plain = this.#deps.snapshot();
+    this.#confirmPolicies(plain);
     if (this.#gaps.size === 0) return plain;
     if (this.#last?.plain !== plain) {
       const byAlias = this.#watches.flatMap(({ watch, requests }) => {
@@ -52,13 +70,26 @@ export class WatchGaps {
     return this.#last.marked;
   }
 
+  /** A dead connection looks like a quiet one, and would hide the policy of a new target until the idle limit. */
+  #confirmPolicies(current: StoreSnapshot): void {
+    const previous = this.#previous ?? current;
+    this.#previous = current;
+    const hasChanged = (alias: string): boolean => current.alias(alias)?.revision !== previous.alias(alias)?.revision;
+    for (const { watch, targets } of this.#policies) {
+      if (this.#gaps.has(watch) || !targets.some(hasChanged)) continue;
+      watch.reconnectIfQuiet();
+      // The gap that this has opened starts before the change.
+      if (this.#gaps.delete(watch)) this.#update(watch, this.#deps.accept(previous));
+    }
+  }
+
   #update(watch: Watch, inherited?: StoreSnapshot): void {
     let gap = this.#gaps.get(watch);
     if (isUpToDate(watch)) {
       if (gap !== undefined) settle(gap, false);
       this.#gaps.delete(watch);
     } else {
-      gap ??= openGap(inherited ?? this.#accepted());
+      gap ??= openGap(inherited ?? this.#deps.accept(this.#deps.snapshot()));
       this.#gaps.set(watch, gap);
       if (watch.health() !== "reconnecting") settle(gap, true);
     }

@@ -43,6 +43,8 @@ export interface Watch {
   /** The store of a request that this watch was acquired for. */
   store(request: WatchRequest): ObjectStore;
   health(): WatchHealth;
+  /** Reopens the connection if it is quiet. The health then changes before this returns. */
+  reconnectIfQuiet(): void;
   /** The last fault, until the stream recovers. */
   fault(): Error | undefined;
   /** Calls the listener on each fault and each change of health. Returns a function that unsubscribes. */
@@ -197,6 +199,7 @@ function openWatch(
   const content = needsOnlyMetadata(first!) && { metadataOnly: true, restoresKind: true };
   const readers = new Map<string, ObjectReader>();
   const lateReads = new Subject<KubeObject>();
+  const reconnects = new Subject<void>();
   const createStore = (key: string, request: WatchRequest): ObjectStore => {
     if (request.onDemand !== true) return new ObjectStore(request, apiVersion);
     const reader = new ObjectReader(request, {
@@ -258,6 +261,7 @@ function openWatch(
         labelSelector,
         namespaces,
         onConnection,
+        reconnects,
         ...content,
         ...serverSideSelector([...requests.values()]),
       })
@@ -362,6 +366,7 @@ function openWatch(
       if (isAbsent !== (health === "absent")) actor.send({ type: isAbsent ? "KIND.REMOVED" : "KIND.SERVED" });
     },
     health: () => health,
+    reconnectIfQuiet: () => reconnects.next(),
     fault: () => fault,
     onStatus: (listener) => {
       listeners.add(listener);

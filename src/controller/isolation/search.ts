@@ -95,8 +95,8 @@ async function chooseFallback(
 async function findSuspectsAcrossGaps(failure: Failure, options: SearchOptions): Promise<Rejection[]> {
   const { catalog, snapshot, baseline } = options;
   const suspects = await findSuspects(failure, options);
-  for (const { before } of baseline?.gaps?.values() ?? []) {
-    if (suspects.length > 0) break;
+  for (const { before, isStale } of baseline?.gaps?.values() ?? []) {
+    if (suspects.length > 0 || isStale !== true) continue;
     for (const suspect of await findSuspects(failure, { ...options, baseline: before })) {
       // The revision from before the gap may lack a guard that has been deployed since.
       const at = suspect.input.fallback[0]!;

@@ -9,8 +9,10 @@ import type { Run } from "./run.ts";
 export function changedWhileStale(run: Run, watch: string, alias: string, id: string): [KubeObject | null, boolean] {
   const { snapshot, renderMode } = run.scope.inputs.context;
   const gap = snapshot.gaps?.get(watch);
+  // A run that depended on an ordinary reconnect would be repeated at the next one.
+  if (gap === undefined || gap.isStale === false) return [null, false];
   // Admission validates an object as it will be served after the recovery.
-  if (gap === undefined || renderMode === "admission") return [null, false];
+  if (renderMode === "admission") return [null, false];
   const current = snapshot.alias(alias)?.get(id);
   const earlier = gap.before.alias(alias)?.get(id);
   const isUnchanged = current === undefined || (earlier !== undefined && sameContent(earlier, current));

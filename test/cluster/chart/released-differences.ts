@@ -5,7 +5,7 @@
 
 /** New objects, fields and permissions. These patterns do not excuse a fact that is changed or removed. */
 export const ADDITIONS = [
-  /\.watchedResources\.\w+\.neededBy = /,
+  /\.watchedResources\.\w+\.(neededBy|attachesTo\[\]) = /,
   /HAProxyController(WatchStale|KindMissing|DeploymentsPaused)/,
   /HAProxy(WebhookCertificateExpiring|ControllerObjectUnreadable|ClassDeleted|GatewayParametersInvalid)/,
   /\.privateKey\.rotationPolicy = "Never"/,

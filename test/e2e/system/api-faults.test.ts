@@ -4,6 +4,7 @@
  * Fails each watched kind on a real kube-apiserver, under traffic. CI runs a sample. `HAPTIC_CASES=REGEX` selects tests
  * by title.
  */
+import { setTimeout as sleep } from "node:timers/promises";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { QuarantineStore } from "../../../src/controller/index.ts";
@@ -24,7 +25,7 @@ const PAUSED = "HAProxyControllerDeploymentsPaused";
 const POLICIES = "haproxyroutepolicies";
 const FAULTS: readonly Fault[] = ["undiscovered", 403, 404, 500, "silent"];
 const SAMPLE =
-  /^haproxyroutepolicies (undiscovered|silent):|^endpointslices 403:|^haproxyroutepolicies gone, |ReferenceGrant CRD/;
+  /^haproxyroutepolicies (undiscovered|frozen):|^endpointslices 403:|^haproxyroutepolicies gone, |ReferenceGrant CRD/;
 const selection = new RegExp(process.env["HAPTIC_CASES"] ?? (isFullTier ? "" : SAMPLE));
 const SERVICES = { apiVersion: "v1", resource: "services", namespace: "default" };
 
@@ -151,6 +152,8 @@ function faultCase(resource: string, fault: Fault, restarts: boolean): void {
   scenario(title, (name) =>
     whileAnswering(cluster, { [`${host}/${name}`]: [404, 503, 403] }, async () => {
       await cluster.fail(resource, fault);
+      // A connection counts as alive for a second after its last event.
+      if (fault === "frozen") await sleep(1_500);
       await cluster.apply(guard(name), route(name));
       await awaitAnswers(cluster, { [`${host}/${name}`]: { [POLICIES]: 503, httproutes: 404 }[stale] ?? 403 });
       if (stale !== "") await cluster.awaitAlerts([STALE]);
@@ -167,7 +170,7 @@ function faultCase(resource: string, fault: Fault, restarts: boolean): void {
 }
 
 // Policies get every fault with and without a restart. Each other kind gets its restart during one of the faults.
-for (const fault of [...FAULTS, "gone"] as const)
+for (const fault of [...FAULTS, "gone", "frozen"] as const)
   for (const restarts of [false, true]) faultCase(POLICIES, fault, restarts);
 const others = new Set(["endpointslices", "pods", ...watched.map(({ resources }) => resources)]);
 others.add("haproxytemplateconfigs").add("haproxytemplatelibraries").delete(POLICIES);

@@ -1,6 +1,6 @@
 // runner: tier ci
 import { setTimeout as delay } from "node:timers/promises";
-import type { Subscription } from "rxjs";
+import { Subject, type Subscription } from "rxjs";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import type { KubeError } from "../../../src/common/errors.ts";
@@ -280,6 +280,20 @@ test("a watch that exceeds the idle timeout is reopened without reporting an err
   second.open();
   second.event("MODIFIED", thing("b", "12"));
   assert.equal((await bench.until(5)).slice(3), ["MODIFIED a", "MODIFIED b"]);
+  await bench.close();
+});
+
+test("a quiet watch is reopened on request, once, without a list or an error", async () => {
+  const reconnects = new Subject<void>();
+  const connections = [];
+  const { bench } = await watching({ reconnects, onConnection: (isOpen) => connections.push(isOpen) });
+  await until("the watch is closed", () => (reconnects.next(), reconnects.next(), connections.length === 3));
+  const second = await bench.server.take();
+  assert.equal([isWatch(second), second.url.searchParams.get("resourceVersion")], [true, "10"]);
+  second.open();
+  second.event("MODIFIED", thing("b", "12"));
+  assert.equal((await bench.until(4)).slice(3), ["MODIFIED b"]);
+  assert.equal(connections, [false, true, false, true]);
   await bench.close();
 });
 

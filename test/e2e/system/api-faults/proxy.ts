@@ -6,22 +6,28 @@ import type { AddressInfo } from "node:net";
 import { pipeline } from "node:stream";
 import type { Plane } from "../../../cluster/kube/plane.ts";
 
-/** `undiscovered` hides the resource from discovery, and `gone` also answers 404 for it. */
-export type Fault = "undiscovered" | "gone" | 403 | 404 | 500 | "silent";
+/**
+ * `undiscovered` hides the resource from discovery, and `gone` also answers 404 for it. `silent` answers no
+ * new request, and `frozen` also keeps the running watches open without their events.
+ */
+export type Fault = "undiscovered" | "gone" | 403 | 404 | 500 | "silent" | "frozen";
 
 const PATH = /^\/(?:api|apis\/[^/]+)\/[^/?]+(?:\/(?:namespaces\/[^/]+\/)?([^/?]+))?/;
 
 /** kube-apiserver rejects loopback endpoints, so they are stored in this form, and the proxy translates them back. */
 export const routable = (loopback: string): string => loopback.replace(/^127\./, "10.");
 
-async function* mapLines(body: AsyncIterable<string>, change: (line: string) => string): AsyncGenerator<string> {
+async function* mapLines(
+  body: AsyncIterable<string>,
+  change: (line: string) => string | undefined,
+): AsyncGenerator<string> {
   let rest = "";
   for await (const chunk of body) {
     const lines = (rest + chunk).split("\n");
     rest = lines.pop()!;
-    for (const line of lines) yield `${change(line)}\n`;
+    for (const line of lines.map(change)) if (line !== undefined) yield `${line}\n`;
   }
-  if (rest !== "") yield change(rest);
+  if (rest !== "") yield change(rest) ?? "";
 }
 
 export class FaultProxy {
@@ -49,11 +55,12 @@ export class FaultProxy {
   /** `resource` is a plural, or the discovery path of a group version. */
   fail(resource: string, fault: Fault): void {
     this.#faults.set(resource, fault);
-    if (fault !== "undiscovered") this.#disconnect(resource);
+    if (fault !== "undiscovered" && fault !== "frozen") this.#disconnect(resource);
   }
 
   heal(): void {
-    for (const [resource, fault] of this.#faults) if (fault === "silent") this.#disconnect(resource);
+    for (const [resource, fault] of this.#faults)
+      if (fault === "silent" || fault === "frozen") this.#disconnect(resource);
     this.#faults.clear();
   }
 
@@ -73,14 +80,14 @@ export class FaultProxy {
     response.on("close", () => this.#reads.delete(response));
     const fault = this.#faults.get(resource || incoming.url!);
     const code = fault === "gone" ? 404 : fault;
-    if (code === "silent") return;
+    if (code === "silent" || code === "frozen") return;
     if (typeof code === "number") {
       const status = { kind: "Status", status: "Failure", code, message: `${resource} failed in the proxy` };
       response.writeHead(code, { "content-type": "application/json" }).end(JSON.stringify(status));
     } else if (resource === "endpointslices")
       this.#forward(incoming, response, (line) => line.replaceAll('["10.', '["127.'));
     else if (match !== null && resource === "") this.#forward(incoming, response, (line) => this.#hide(line));
-    else this.#forward(incoming, response, (line) => line);
+    else this.#forward(incoming, response, (line) => (this.#faults.get(resource) === "frozen" ? undefined : line));
   }
 
   #hide(discovery: string): string {
@@ -89,7 +96,7 @@ export class FaultProxy {
     return JSON.stringify({ ...list, resources: list.resources.filter(isShown) });
   }
 
-  #forward(incoming: IncomingMessage, response: ServerResponse, change: (line: string) => string): void {
+  #forward(incoming: IncomingMessage, response: ServerResponse, change: (line: string) => string | undefined): void {
     const { host, port, adminToken } = this.#plane;
     const headers = { ...incoming.headers, authorization: `Bearer ${adminToken}`, "accept-encoding": "identity" };
     const upstream = request({ host, port, headers, method: incoming.method, path: incoming.url, agent: this.#agent });

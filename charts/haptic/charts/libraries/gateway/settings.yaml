@@ -105,6 +105,7 @@ watchedResources:
     apiVersions: [gateway.networking.k8s.io/v1, gateway.networking.k8s.io/v1alpha3]
     resources: backendtlspolicies
     optional: true
+    attachesTo: [httpRoutes, grpcRoutes, tlsRoutes, tcpRoutes, services]
     indexBy: [metadata.namespace, metadata.name]
     ignoreFields: [status, metadata.annotations]
     enableValidationWebhook: true

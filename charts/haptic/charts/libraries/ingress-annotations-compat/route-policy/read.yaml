@@ -15,6 +15,7 @@ watchedResources:
     resources: haproxyroutepolicies
     optional: true
     neededBy: gateways
+    attachesTo: [httpRoutes, grpcRoutes, tlsRoutes, tcpRoutes, gateways, listenerSets, namespaces]
     indexBy: [metadata.namespace, metadata.name]
     ignoreFields: [status]
     failClosedOnNew: ["spec.targetRefs[*]"]
