@@ -16,7 +16,7 @@ const widthOf = (text: string): number =>
     text.length * 7.4 +
       count(text, /[A-Z]/g) * 1.1 +
       count(text, /[mwMW…→]/g) * 3.5 -
-      count(text, /[^\w…→]|[fijlrtI]/g) * 3.1,
+      count(text, /[^\w…→•]|[fijlrtI]/g) * 3.1,
   ) + 20;
 const escape = (text: string): string => text.replace(/[&<>"]/g, (char) => `&#${char.charCodeAt(0)};`);
 const round = (value: number): string => value.toFixed(1);
