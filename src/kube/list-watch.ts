@@ -90,6 +90,8 @@ class ListWatchSession {
   #faulted = false;
   /** True if the last attempt ended in a relist. */
   #relisted = false;
+  /** True if the server has accepted the last request, which was a watch. */
+  #wasOpen = false;
   #retries = 0;
   /** Replaces the kind of objects that come as metadata only. */
   #kind: string | undefined;
@@ -115,6 +117,7 @@ class ListWatchSession {
     while (!this.stopped) {
       const started = this.#deps.clock.now();
       let failure: unknown;
+      this.#wasOpen = false;
       try {
         if (this.#version === undefined) await this.#list();
         else if (this.#needsProbe) await this.#probe(this.#version);
@@ -168,7 +171,7 @@ class ListWatchSession {
           );
     const retryInMs = Math.max(backoffMs(++this.#retries), (error as Partial<KubeError>).retryAfterMs ?? 0);
     this.#faulted = true;
-    this.#emit({ type: "FAULT", error, retryInMs });
+    this.#emit({ type: "FAULT", error, retryInMs, wasOpen: this.#wasOpen });
     await this.#sleep(retryInMs);
   }
 
@@ -226,6 +229,7 @@ class ListWatchSession {
       else abort.abort();
     };
     guard();
+    this.#wasOpen = false;
     let isOpen = false;
     let isReconnecting = false;
     let reconnects: Subscription | undefined;
@@ -258,7 +262,7 @@ class ListWatchSession {
         what,
       });
       if (this.stopped) return "closed";
-      isOpen = true;
+      isOpen = this.#wasOpen = true;
       lastReceivedAt = clock.now();
       reconnects = this.#options.reconnects?.subscribe({ next: reconnectIfQuiet, error: close });
       this.#options.onConnection?.(true);

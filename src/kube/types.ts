@@ -46,8 +46,11 @@ export type WatchSignal =
   | { readonly type: "ADDED" | "MODIFIED" | "DELETED"; readonly object: KubeObject }
   /** Nothing was missed up to this version. Also emitted once when a watch resumes after a FAULT. */
   | { readonly type: "BOOKMARK"; readonly resourceVersion: string }
-  /** The stream goes on by itself after `retryInMs`; the objects known so far stay valid. */
-  | { readonly type: "FAULT"; readonly error: Error; readonly retryInMs: number };
+  /**
+   * The stream goes on by itself after `retryInMs`; the objects known so far stay valid. With
+   * `wasOpen`, the server had accepted the watch.
+   */
+  | { readonly type: "FAULT"; readonly error: Error; readonly retryInMs: number; readonly wasOpen?: boolean };
 
 export interface PatchOptions {
   readonly subresource?: string;

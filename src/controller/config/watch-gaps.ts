@@ -42,6 +42,12 @@ export class WatchGaps {
     return this.#watches.some((each) => each.watch.value === watch);
   }
 
+  isFailing(alias: string): boolean {
+    return this.#watches.some(
+      ({ watch, requests }) => watch.value.isFailing() && requests.some((each) => each.alias === alias),
+    );
+  }
+
   /** Call it once every watch is up to date, or tracked by the previous configuration. */
   start(previous: WatchGaps | undefined): void {
     this.#unsubscribers = this.#watches.map(({ watch: { value: watch } }) => {

@@ -43,6 +43,8 @@ export interface Watch {
   /** The store of a request that this watch was acquired for. */
   store(request: WatchRequest): ObjectStore;
   health(): WatchHealth;
+  /** Whether it is stale because a request failed or timed out, and not only because a connection was dropped. */
+  isFailing(): boolean;
   /** Reopens the connection if it is quiet. The health then changes before this returns. */
   reconnectIfQuiet(): void;
   /** The last fault, until the stream recovers. */
@@ -220,6 +222,7 @@ function openWatch(
   /** True while the `watcher` actor has been told of changes (STREAM.DIRTY) and has not collected them yet. */
   let isDirtyReported = false;
   let health: WatchHealth = "listing";
+  let isFailing = false;
   let fault: Error | undefined;
   const listeners = new Set<() => void>();
   const take = (): Tally => {
@@ -269,6 +272,7 @@ function openWatch(
         next: (signal) => {
           if (signal.type === "FAULT") {
             fault = signal.error;
+            isFailing ||= signal.wasOpen !== true;
             send({ type: "STREAM.FAULTED", message: signal.error.message, isRejected: isRejection(signal.error) });
             for (const listener of listeners) listener();
             return;
@@ -324,6 +328,7 @@ function openWatch(
     actions: {
       setHealth: (_, params) => {
         health = params.health;
+        isFailing = health === "stale" && (isFailing || fault === undefined);
         for (const listener of listeners) listener();
       },
       removeObjects: () => {
@@ -366,6 +371,7 @@ function openWatch(
       if (isAbsent !== (health === "absent")) actor.send({ type: isAbsent ? "KIND.REMOVED" : "KIND.SERVED" });
     },
     health: () => health,
+    isFailing: () => isFailing,
     reconnectIfQuiet: () => reconnects.next(),
     fault: () => fault,
     onStatus: (listener) => {

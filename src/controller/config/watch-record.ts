@@ -6,13 +6,14 @@ import type { AliasView, StoreSnapshot } from "../../stores/types.ts";
 export interface WatchRecord {
   /** The API version of each watched resource, by `plural.group`. */
   readonly versions: Readonly<Record<string, string>>;
-  /** A digest of the objects of each stale alias. */
+  /** A digest of the objects of each alias whose watch is failing. */
   readonly stale: Readonly<Record<string, string>>;
 }
 
 /** The active configuration and its stores. */
 interface Watching {
   readonly config: ResolvedConfig;
+  readonly gaps: { isFailing(alias: string): boolean };
   snapshot(): StoreSnapshot;
 }
 
@@ -36,12 +37,16 @@ async function digestOf(view: AliasView, pause: Pause): Promise<string> {
   return digests.get(view)!;
 }
 
-export function staleViews(iteration: Watching): AliasView[] {
+function staleViews(iteration: Watching): AliasView[] {
   const snapshot = iteration.snapshot();
   return [...(snapshot.gaps ?? [])].flatMap(([alias, gap]) =>
     gap.isStale === true ? (snapshot.alias(alias) ?? []) : [],
   );
 }
+
+/** A dropped connection is soon reopened, so it is not worth a write. */
+export const recordedViews = (iteration: Watching): AliasView[] =>
+  staleViews(iteration).filter(({ alias }) => iteration.gaps.isFailing(alias));
 
 export function usedVersions({ config: { assembled, resolution } }: Watching): WatchRecord["versions"] {
   const used = watchSpecs(assembled.spec).filter(({ alias }) => !resolution.empty.includes(alias));
@@ -50,7 +55,7 @@ export function usedVersions({ config: { assembled, resolution } }: Watching): W
 
 export async function recordWatches(iteration: Watching, pause: Pause): Promise<WatchRecord> {
   const stale: Record<string, string> = {};
-  for (const view of staleViews(iteration)) stale[view.alias] = await digestOf(view, pause);
+  for (const view of recordedViews(iteration)) stale[view.alias] = await digestOf(view, pause);
   return { versions: usedVersions(iteration), stale };
 }
 
@@ -60,6 +65,8 @@ export async function findOutdated(
   previous: WatchRecord | undefined,
   pause: Pause,
 ): Promise<string[]> {
-  const { stale } = await recordWatches(iteration, pause);
-  return Object.keys(stale).filter((alias) => stale[alias] !== previous?.stale[alias]);
+  const outdated: string[] = [];
+  for (const view of staleViews(iteration))
+    if ((await digestOf(view, pause)) !== previous?.stale[view.alias]) outdated.push(view.alias);
+  return outdated;
 }

@@ -7,7 +7,7 @@ import {
   quarantineWriterMachine,
   quarantineWriterReads,
 } from "../../../machines/controller/leader/quarantineWriter.ts";
-import { recordWatches, staleViews } from "../config/watch-record.ts";
+import { recordedViews, recordWatches } from "../config/watch-record.ts";
 import { onBus } from "../runtime/component.ts";
 import { component, type Feature } from "../runtime/feature.ts";
 import type { ControllerServices } from "../services.ts";
@@ -22,7 +22,7 @@ export function quarantineWriterFeature(services: ControllerServices): Feature {
     const keySets = iterations.serving?.http.keySets.map(({ source, body }) => source + body.digest).join();
     const stale =
       iterations.serving &&
-      staleViews(iterations.serving)
+      recordedViews(iterations.serving)
         .map(({ alias, revision }) => alias + revision)
         .join();
     return `${term.epoch} ${iterations.count} ${quarantine?.revision} ${quarantine?.attemptCount} ${keySets} ${stale}`;
