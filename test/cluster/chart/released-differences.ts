@@ -6,7 +6,7 @@
 /** New objects, fields and permissions. These patterns do not excuse a fact that is changed or removed. */
 export const ADDITIONS = [
   /\.watchedResources\.\w+\.(neededBy|attachesTo\[\]) = /,
-  /HAProxyController(WatchStale|KindMissing|DeploymentsPaused)/,
+  /HAProxyController(WatchStale|KindMissing|DeploymentsPaused|ConfigNotLoaded)/,
   /HAProxy(WebhookCertificateExpiring|ControllerObjectUnreadable|ClassDeleted|GatewayParametersInvalid)/,
   /\.privateKey\.rotationPolicy = "Never"/,
 ];

@@ -2,7 +2,7 @@
 
 local R = Routes
 local HEADERS = {}
-for field, suffix in ("{{ extraContext.routeSteps.cors.corsHeaders }}"):gmatch("(%S+):(%S+)") do
+for field, suffix in RouteLists.cors_headers:gmatch("(%S+):(%S+)") do
   table.insert(HEADERS, { field = field, name = "access-control-" .. suffix:lower() })
 end
 

@@ -82,6 +82,16 @@ templateSnippets:
           tune.lua.bool-sample-conversion normal
           .endif
 
+  # Lists that Lua shares with the rules. Users' copies of route-settings.lua would lack them.
+  route-lists.lua:
+    template: |
+      RouteLists = { cors_headers = "{{ extraContext.routeSteps.cors.corsHeaders }}" }
+
+  global-settings-399-route-lists:
+    template: |
+      {%- import "util-lua" for LoadLua -%}
+      {{- LoadLua("route-lists.lua", render "route-lists.lua") -}}
+
   # A file may use the ones before it while it loads. HAProxy allows 64 words in the loader's line.
   global-settings-400-route-filters:
     template: |
