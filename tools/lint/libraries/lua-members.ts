@@ -90,8 +90,10 @@ export function checkLuaMembers(files: readonly LibraryFile[]): string[] {
   const steps = readStepCatalog(files);
   const stepFields = [...steps.values()].flat();
   const writes = scripts.flatMap(accessesOf).filter(({ isWrite }) => isWrite);
-  const generated =
-    files.flatMap(({ templates }) => templates).find(({ text }) => /^Routes = \{/m.test(text))?.text ?? "";
+  const generated = files
+    .flatMap(({ templates }) => templates)
+    .flatMap(({ text }) => (/^Route(s|Lists) = \{/m.test(text) ? text : []))
+    .join("\n");
   const members = new Set([
     ...writes.map(({ owner, name }) => `${owner}.${name}`),
     ...captures(generated, /^ {2}(\w+) = /gm).map((name) => `R.${name}`),
