@@ -73,6 +73,7 @@ const stream = (kind, name, more) =>
 const objects = [
   workload(web),
   secret("site", identity),
+  secret("default-certificate", identity),
   caBundle("ca", authority.certificate),
   gateway(
     "edge",

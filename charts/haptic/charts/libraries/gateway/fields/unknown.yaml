@@ -97,7 +97,13 @@ templateSnippets:
         }
 
         var UnknownFields = func(object any) []UnknownField {
-          return find(object.kind, object.spec)
+          kind, types := tostring(object.kind), extraContext.gateway.knownFields
+          if isNil(types[kind]) {
+            // Without a schema, a fixture's kind is guessed from the plural, such as Gatewayclass.
+            return keys(types) | filter(each => toLower(each) == toLower(kind)) |
+              flat_map(each => find(each, object.spec))
+          }
+          return find(kind, object.spec)
         }
 
         // Those outside the listeners, which every ListenerSet would otherwise read again.
