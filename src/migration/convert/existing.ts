@@ -10,6 +10,7 @@ export interface ParentRef {
   readonly kind?: string;
   readonly name: string;
   readonly namespace?: string;
+  readonly sectionName?: string;
 }
 
 export interface ListenerSpec {

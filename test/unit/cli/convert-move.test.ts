@@ -5,6 +5,7 @@ import { Renewals } from "../../../src/migration/convert/move/certificates.ts";
 import { kubectl } from "../../../src/migration/convert/move/commands.ts";
 import { routeAnnotationsOf } from "../../../src/migration/convert/move/dns.ts";
 import { HAND_OVER, planConsents, planMove } from "../../../src/migration/convert/move/hosts.ts";
+import { parentSelectors } from "../../../src/migration/convert/move/procedure.ts";
 import { ingress } from "../../libraries/harness/objects.ts";
 
 const state = (id: string, host: string, { isComplete = true, state = "converted" } = {}) => ({
@@ -36,6 +37,14 @@ test("a namespace consents on its route, or on its Ingress if it has none, and e
       ["wild", "x.a.test"],
     ],
   );
+});
+
+test("the wait selects one status entry of each parent, without an index that the status may lack", () => {
+  const parentRefs = [{ name: "edge" }, { name: "set", sectionName: "a" }, { name: "set", sectionName: "b" }];
+  assert.deepEqual(parentSelectors({ spec: { parentRefs } }), [
+    '?(@.parentRef.name=="edge")',
+    '?(@.parentRef.sectionName=="b")',
+  ]);
 });
 
 const issued = (name: string, annotations = {}) =>

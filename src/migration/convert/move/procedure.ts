@@ -32,20 +32,36 @@ function create({ objects, existing, file }: Situation): MoveStep[] {
   return objects.length === 0 ? [] : [{ name: "create", text, commands: [kubectl(undefined, verb, "-f", file)] }];
 }
 
+/**
+ * JSONPath selectors for one entry of `status.parents` per parent. `kubectl wait` fails on several matches, and on an
+ * index that the status does not have yet, so the index is the last resort.
+ */
+export function parentSelectors(route: KubeObject): string[] {
+  const refs = gatewaySpecOf(route).parentRefs!;
+  return [...new Map(refs.map((ref) => [ref.name, ref])).values()].map((ref) => {
+    const isUnique = (key: "name" | "sectionName"): boolean =>
+      ref[key] !== undefined && refs.every((other) => other === ref || other[key] !== ref[key]);
+    const key = (["name", "sectionName"] as const).find(isUnique);
+    return key === undefined ? String(refs.indexOf(ref)) : `?(@.parentRef.${key}=="${ref[key]}")`;
+  });
+}
+
 function awaitStatus({ objects }: Situation, routes: readonly KubeObject[]): MoveStep {
   const parents = objects.filter(({ kind }) => kind === "Gateway" || kind === "ListenerSet");
-  // A route's status lists only the parents that exist, so wait for the last.
-  const byCount = Map.groupBy(routes, (route) => gatewaySpecOf(route).parentRefs!.length);
-  const isTrue = (type: string, count: number): string =>
-    `--for=jsonpath={.status.parents[${count - 1}].conditions[?(@.type=="${type}")].status}=True`;
+  const entries = routes.flatMap((route) => parentSelectors(route).map((selector) => ({ route, selector })));
+  const isTrue = (type: string, selector: string): string =>
+    `--for=jsonpath={.status.parents[${selector}].conditions[?(@.type=="${type}")].status}=True`;
   return {
     name: "wait",
     text: "Wait until every HAProxy pod has loaded them.",
     commands: [
       ...forObjects("wait", parents, "--for=condition=Programmed", TIMEOUT),
-      ...[...byCount].flatMap(([count, same]) =>
-        ["Accepted", "ResolvedRefs"].flatMap((type) => forObjects("wait", same, isTrue(type, count), TIMEOUT)),
-      ),
+      ...[...Map.groupBy(entries, ({ selector }) => selector)].flatMap(([selector, group]) => {
+        const same = group.map(({ route }) => route);
+        return ["Accepted", "ResolvedRefs"].flatMap((type) =>
+          forObjects("wait", same, isTrue(type, selector), TIMEOUT),
+        );
+      }),
     ],
   };
 }
