@@ -68,8 +68,7 @@ function probesOfHost(object: string, { host, scheme }: Site["hosts"][number], r
     return { ...plain, scheme, host: exampleHost(host), weighted };
   };
   // A load balancer in front may send no name, or that of another host with the same certificate.
-  const [secret] = rules.secretsOf(host);
-  const sibling = rules.byHost.keys().find((each) => each !== host && rules.secretsOf(each)[0] === secret);
+  const sibling = rules.siblingOf(host);
   const serverNames = scheme === "http" ? [] : ["", ...(sibling ? [exampleHost(sibling)] : [])];
   // A host without a rule, such as one that only redirects, still gets requests.
   const any = own[0] ?? serving[0] ?? rules.all[0]!;

@@ -146,6 +146,7 @@ export class RuleIndex {
   readonly byHost: ReadonlyMap<string, readonly Rule[]>;
   readonly #byId: ReadonlyMap<string, readonly Rule[]>;
   readonly #streams: readonly Rule[];
+  #hostsBySecret: ReadonlyMap<string | undefined, readonly string[]> | undefined;
 
   constructor(rules: readonly Rule[]) {
     this.all = rules;
@@ -160,6 +161,12 @@ export class RuleIndex {
   secretsOf(host: string): string[] {
     const settings = this.byHost.get(host)?.flatMap(({ handshake }) => handshake) ?? [];
     return settings.flatMap(({ fields }) => fields["Secret"]?.items ?? []);
+  }
+
+  /** Another host with the same certificate. */
+  siblingOf(host: string): string | undefined {
+    this.#hostsBySecret ??= Map.groupBy(this.byHost.keys(), (each) => this.secretsOf(each)[0]);
+    return this.#hostsBySecret.get(this.secretsOf(host)[0])?.find((each) => each !== host);
   }
 
   /** The rule that got a request which was made for `source`. The hosts and matches of a route share its id. */
