@@ -66,10 +66,7 @@ function describeBasis({ deployment }: SubjectOptions): Basis {
   if (deployment.published === undefined)
     return { source: "cluster", description: "a render of the cluster's objects, which may not be deployed" };
   const { namespace, name } = deployment.published.cfg.metadata;
-  return {
-    source: "deployed",
-    description: `the deployed files and server states in HAProxyCfg ${namespace}/${name}`,
-  };
+  return { source: "deployed", description: `the deployed files and server states in HAProxyCfg ${namespace}/${name}` };
 }
 
 /** What is unknown about a render that stands in for the deployed files. */
@@ -89,7 +86,9 @@ function listDeployedCaveats(deployed: RenderPlan, rendered: RenderPlan | undefi
     return ["Events, Gateways' ports and the sources of steps: the configuration fails to render."];
   const changed = listChangedFiles(deployed, rendered);
   if (changed.length === 0) return [];
-  return [`Changes that are not published yet. The objects now render to other content in ${nameSome(changed)}.`];
+  return [
+    `Why the objects now render to other content in ${nameSome(changed)}. A change may not be published yet, or this render lacks a download, such as a key set without --fetch.`,
+  ];
 }
 
 /** `outcome.result` is undefined if there are neither deployed nor rendered files. */
