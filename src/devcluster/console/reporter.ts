@@ -27,8 +27,9 @@ export interface ConsoleReporterOptions {
 
 const KEPT_LINES = 20;
 
-/** A request in JSON, or a connection that failed before its first request, which starts with the client's address. */
-const ACCESS_LINE = /^(\{|\S+:\d+ \[)/;
+/** HAProxy's own messages and their continuation lines. Any other line is an access log entry, in any format. */
+const HAPROXY_MESSAGE =
+  /^(\[(NOTICE|WARNING|ALERT|DIAG)\]|(Backup )?Server |Proxy |backend |(Health|Agent) check |\s|$)/;
 
 const BIND_HINT =
   '\n  hint: all pods share this machine; give each its own address with bind "${HAPTIC_BIND_ADDRESS-*}:PORT"';
@@ -110,7 +111,7 @@ export class ConsoleReporter implements DevListener {
     const tail = this.#tails.get(source) ?? [];
     this.#tails.set(source, [...tail, line].slice(-KEPT_LINES));
     if (this.#options.verbose) this.#options.sink.line(`${source}: ${line}`, { type: "output", source });
-    else if (this.#options.accessLog === true && source.endsWith("/haproxy") && ACCESS_LINE.test(line))
+    else if (this.#options.accessLog === true && source.endsWith("/haproxy") && !HAPROXY_MESSAGE.test(line))
       this.#options.sink.line(`${source}: ${line}`, { type: "access", source, request: parse(line) });
     if (this.#muted) return;
     const entry = parse(line);

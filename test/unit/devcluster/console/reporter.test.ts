@@ -73,16 +73,20 @@ test("haptic dev prints HAProxy's parse error, but omits generic lines such as '
 test("haptic dev prints requests and failed connections only with --access-log, and no other output with them", () => {
   const request = '{"path": "/", "status": 503, "termination": "SC"}';
   const handshake = "127.0.0.1:41234 [02/Mar/2026:09:14:07.311] https/1: SSL handshake failure";
+  const text = '127.0.0.1 - - [02/Mar/2026:09:14:07 +0000] "GET / HTTP/1.1" 200 12';
+  const messages = ["[NOTICE]   (1) : Loading success.", "Proxy http stopped.", "Server web/pod-1 is DOWN"];
   const print = (options) => {
     const { reporter, told, logs } = site(options);
-    for (const line of [request, "[NOTICE]   (1) : Loading success.", handshake])
-      reporter.output("haproxy-1/haproxy", line);
+    for (const line of [request, ...messages, handshake, text]) reporter.output("haproxy-1/haproxy", line);
     reporter.output("haproxy-1/agent", '{"level":30,"msg":"Applied"}');
     logs({ level: 30, event: "reconcile.completed" });
     return told;
   };
   assert.equal(print({}), []);
-  assert.equal(print({ accessLog: true }), [`haproxy-1/haproxy: ${request}`, `haproxy-1/haproxy: ${handshake}`]);
+  assert.equal(
+    print({ accessLog: true }),
+    [request, handshake, text].map((line) => `haproxy-1/haproxy: ${line}`),
+  );
 });
 
 test.run();
