@@ -1,14 +1,12 @@
 /** The hosts' certificates: ECDSA with a P-256 key, or RSA with a 2048-bit key and its issuer as a chain. */
 import { execFileSync } from "node:child_process";
-import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createAuthority, type Identity } from "../../../src/devcluster/host/certificates.ts";
+import { copiesOf, PLACEHOLDER } from "../certificate-copies.ts";
 import { options } from "./options.ts";
 import { folder } from "./processes.ts";
 
-/** As long as every route's host. */
-const PLACEHOLDER = "xxxxxxx.example.com";
 /** A certificate gets a warning in its last 14 days. */
 const DAYS_LEFT = options.expiring ? 10 : 29;
 
@@ -24,21 +22,6 @@ function issueRsa(name: string, issuer?: string, extensions: string[] = []): Ide
   execFileSync("openssl", args, { cwd: folder, stdio: "pipe" });
   const [certificate, key] = ["crt", "key"].map((type) => readFileSync(join(folder, `${name}.${type}`), "utf8"));
   return { certificate, key };
-}
-
-/**
- * Copies one certificate and replaces its host name, because signing 10,000 would take longer than the measurements.
- * The signature becomes invalid, but no proxy verifies its own certificate.
- */
-function copiesOf({ certificate, key }: Identity, chain = "") {
-  const der = new X509Certificate(certificate).raw.toString("latin1");
-  return (host: string): Identity => {
-    const lines = btoa(der.replaceAll(PLACEHOLDER, host)).match(/.{1,64}/g);
-    return {
-      key,
-      certificate: `-----BEGIN CERTIFICATE-----\n${lines.join("\n")}\n-----END CERTIFICATE-----\n${chain}`,
-    };
-  };
 }
 
 issueRsa("root");
