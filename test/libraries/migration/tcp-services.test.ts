@@ -4,6 +4,7 @@ import { text } from "node:stream/consumers";
 import * as assert from "uvu/assert";
 import { withGatewayClass } from "../gateway/objects.ts";
 import { ingress, trafficSuite, workload } from "../harness/index.ts";
+import { defaultCertificate } from "../routes/site.ts";
 import { check, contextOf, deployment, findingsOf, settings } from "./controller.ts";
 
 const server = createServer((socket) => socket.on("error", () => {}).pipe(socket));
@@ -28,7 +29,11 @@ const HEADER = "PROXY TCP4 192.0.2.1 192.0.2.2 1000 25\r\n";
 trafficSuite(
   "migrated TCP services",
   (version) =>
-    withGatewayClass({ version, extraContext: { gateway: contextOf(report).gateway } }).put(echo, extraObjects),
+    withGatewayClass({ version, extraContext: { gateway: contextOf(report).gateway } }).put(
+      echo,
+      extraObjects,
+      defaultCertificate,
+    ),
   (test) => {
     test("the first PROXY of an entry accepts a header, and the second sends one", async ({ proxy }) => {
       const send = (port: number, data: string) => {

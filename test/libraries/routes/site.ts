@@ -6,7 +6,7 @@ import { ingress, issue, secret } from "../harness/index.ts";
 export const APIS = ["Ingress", "HTTPRoute"];
 
 const everyNamespace = { allowedRoutes: { namespaces: { from: "All" } } };
-const defaultCertificate = secret("default-certificate", await issue(["default"]));
+export const defaultCertificate = secret("default-certificate", await issue(["default"]));
 
 export const annotated = (object, annotations) => ({ ...object, metadata: { ...object.metadata, annotations } });
 
