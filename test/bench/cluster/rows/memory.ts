@@ -7,6 +7,7 @@ import { cpuMs, pssMiB, rssMiB, volumeMiB } from "../usage.ts";
 
 const SAMPLE_INTERVAL_MS = 50;
 const REST_SECONDS = 30;
+const REST_ATTEMPTS = 3;
 
 const controllersByRole = ({ controllers: [leader, standby] }) =>
   Object.entries({ leader, ...(standby && { standby }) });
@@ -20,7 +21,20 @@ const containersOf = ({ pod, ...haptic }) => [
 /** Files in a memory volume count towards the limit of the container that wrote them. */
 const containerMiB = ({ process, volume }): number => pssMiB(process) + (volume ? volumeMiB(volume) : 0);
 
-async function measureRest(containers) {
+/** The background check of the last change can start a minute after it, so a period with a check is repeated. */
+async function measureRest(haptic) {
+  const countChecks = () => haptic.leader.metric("haptic_haproxy_checks_total");
+  for (let attempt = 0; attempt < REST_ATTEMPTS; attempt++) {
+    const checks = await countChecks();
+    const figures = await measurePeriod(containersOf(haptic));
+    await haptic.untilIdle();
+    if ((await countChecks()) === checks) return figures;
+    console.error("A background check ran during the rest, so the measurement is repeated.");
+  }
+  throw new Error("the leader keeps checking the configuration at rest");
+}
+
+async function measurePeriod(containers) {
   const before = containers.map(({ process }) => cpuMs(process));
   await sleep(REST_SECONDS * 1000);
   return Object.fromEntries(
@@ -43,7 +57,7 @@ export async function measureSteadyMemory(haptic) {
   return {
     ...figures,
     "memory: total PSS, MiB": pssMiB(...Object.values(parts)),
-    ...(await measureRest(containersOf(haptic))),
+    ...(await measureRest(haptic)),
   };
 }
 
