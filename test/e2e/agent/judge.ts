@@ -77,7 +77,8 @@ export async function workerDiffersFromFiles(
       differences.push(`${backend}: ${JSON.stringify(held)} instead of ${JSON.stringify(wanted)}`);
   }
   for (const [path, content] of Object.entries(files)) {
-    if (!path.startsWith("maps/")) continue;
+    // HAProxy loads only the maps that its configuration names. The others are records for the next render.
+    if (!path.startsWith("maps/") || !files["haproxy.cfg"]!.includes(path)) continue;
     const entries = await mapHeld(runtime, path);
     const wanted = content
       .split("\n")
