@@ -71,8 +71,10 @@ export async function loadModelSuite(
   return async (machine) => {
     try {
       for (const model of models) {
-        for (const scenario of Object.values(model.scenarios ?? {})) runScenario({ ...model, machine }, scenario);
-        explore({ ...model, machine });
+        // A model may provide guards in place of the wiring.
+        const mutated = { ...model, machine: machine.provide(model.machine.implementations) };
+        for (const scenario of Object.values(model.scenarios ?? {})) runScenario(mutated, scenario);
+        explore(mutated);
       }
     } catch {
       return true;
