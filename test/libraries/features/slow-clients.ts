@@ -6,6 +6,7 @@ import { sendTo } from "./routes.ts";
 /** On a busy machine, many TLS handshakes at once can take longer than the client timeout. */
 export const shortClientTimeout = { extraContext: { timeouts: { client: "2s", clientHs: "60s" } } };
 const PAUSE_MS = 3_000;
+const STALL_MS = 1_500;
 /** Its first part fills the buffer for which some features wait. */
 const UPLOAD = JSON.stringify("a".repeat(400_000));
 
@@ -27,7 +28,7 @@ const clients = {
   "a slow upload": { body: UPLOAD, isChunked: true, pace: { upload: Array(4).fill(PAUSE_MS / 4) } },
 };
 
-export async function slowClientFaultsOf(context, site) {
+async function runClients(context, site) {
   const limitsBodies = site.placed.some((row) => row.rejects?.some(({ status }) => status === 413));
   const faults = Object.entries(clients).map(async ([name, request]) => {
     if (request.body && limitsBodies) return [];
@@ -36,4 +37,20 @@ export async function slowClientFaultsOf(context, site) {
     return isComplete ? [] : [`${name} is cut: ${status}`];
   });
   return (await Promise.all(faults)).flat();
+}
+
+/**
+ * The short timeout applies until a request has named its route. If this process stalls after it has connected, HAProxy
+ * rightly closes the connection, so only such an attempt is repeated.
+ */
+export async function slowClientFaultsOf(context, site) {
+  let [lastTick, hasStalled] = [performance.now(), false];
+  const tick = () => {
+    hasStalled ||= performance.now() - lastTick > STALL_MS;
+    lastTick = performance.now();
+  };
+  const timer = setInterval(tick, 100);
+  const faults = await runClients(context, site).finally(() => clearInterval(timer));
+  tick();
+  return faults.length > 0 && hasStalled ? runClients(context, site) : faults;
 }
