@@ -86,6 +86,8 @@ test("a user signs in to eight applications and out of each, and never gets 431"
 
 test("eight tabs whose callbacks arrive together stay within the budget", async () => {
   const page = await signedInPage();
+  // Consent comes first. Each consent gives the provider's session a new ID, which fails one that runs in another tab.
+  for (const app of APPS) await enter(page, app);
   await page.context().clearCookies({ name: /haptic-sso/ });
   const tabs = await Promise.all(APPS.map(() => page.context().newPage()));
   // The provider holds its redirects back until it has one for every tab.
