@@ -393,6 +393,11 @@ export class Cluster {
     return Number(/^\d+\s+master\s+(\d+)/m.exec(processes)?.[1]);
   }
 
+  async hasOldWorkers(): Promise<boolean> {
+    const lists = this.pods.map((_, pod) => this.#haproxySays(pod, "haproxy-master.sock", "show proc"));
+    return (await Promise.all(lists)).some((list) => /^# old workers\n\d/m.test(list));
+  }
+
   workerPids(): Promise<number[]> {
     return Promise.all(this.pods.map((_, index) => this.workerPid(index)));
   }
@@ -444,6 +449,15 @@ export class Cluster {
   /** The last output lines of all processes, for a failure message. */
   tail(count = 40): string {
     return this.lines.slice(-count).join("\n");
+  }
+
+  /** The output around the last request of the load that got a 5xx response, without other requests. */
+  aroundLastFailure(): string {
+    const failure = this.lines.findLast((line) => /"path": "\/lane".*"status": 5/.test(line));
+    if (failure === undefined) return this.tail();
+    const lines = this.lines.filter((line) => line === failure || !/"client_ip"|Proxy \S+ stopped/.test(line));
+    const at = lines.indexOf(failure);
+    return lines.slice(Math.max(0, at - 40), at + 20).join("\n");
   }
 
   async close(): Promise<void> {

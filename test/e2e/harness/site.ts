@@ -77,7 +77,7 @@ export class Site {
 
   /** Asserts that no request failed and that more than `least` were sent. */
   unharmed({ requests, failed, failures, parts }: LoadReport, least = 300): void {
-    assert.is(failed, 0, [...failures, ...parts, this.#cluster.tail()].join("\n"));
+    assert.is(failed, 0, [...failures, ...parts, this.#cluster.aroundLastFailure()].join("\n"));
     assert.ok(requests > least, `only ${requests} requests`);
   }
 }

@@ -104,6 +104,8 @@ export function reloadProof(base: Test, network: Network, version: HaproxyVersio
       await cluster.apply(...(await hostObjects(cluster, "waits", "waits.example")));
       await eventually("its reload waits", async () => (await scheduled()) >= before + cluster.pods.length);
       const reloads = await seen();
+      // An old worker cannot change its servers, and the clients may not have had the CPU to leave it yet.
+      await eventually("the old workers have exited", async () => !(await cluster.hasOldWorkers()));
       const [moved] = await cluster.newEndpoints(NAME, 1);
       await cluster.setEndpoints(NAME, [moved!]);
       await served(cluster, HOST, { by: moved!.pod, limitMs: 4_000 });
