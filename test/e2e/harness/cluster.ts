@@ -13,6 +13,7 @@ import { ProcessSupervisor, type RunningProcess } from "../../../src/devcluster/
 import { hapticCommand } from "../../../src/devcluster/host/self-command.ts";
 import { createKubeClient, findConnection, type KubeClient } from "../../../src/kube/index.ts";
 import type { KubeObject } from "../../../src/stores/types.ts";
+import { masterProcesses } from "../../../src/haproxy/index.ts";
 import { kubernetesFolder } from "../../parts/index.ts";
 import { type HaproxyVersion, testHaproxy } from "../../support/parts.ts";
 import { eventually } from "../../support/poll.ts";
@@ -389,13 +390,16 @@ export class Cluster {
 
   /** How often HAProxy itself has reloaded since it was started. */
   async reloadsOf(pod: number): Promise<number> {
-    const processes = await this.#haproxySays(pod, "haproxy-master.sock", "show proc");
-    return Number(/^\d+\s+master\s+(\d+)/m.exec(processes)?.[1]);
+    return Number((await this.#processesOf(pod)).find(({ type }) => type === "master")?.reloads);
   }
 
   async hasOldWorkers(): Promise<boolean> {
-    const lists = this.pods.map((_, pod) => this.#haproxySays(pod, "haproxy-master.sock", "show proc"));
-    return (await Promise.all(lists)).some((list) => /^# old workers\n\d/m.test(list));
+    const lists = await Promise.all(this.pods.map((_, pod) => this.#processesOf(pod)));
+    return lists.flat().some(({ type }) => type === "old-worker");
+  }
+
+  #processesOf(pod: number) {
+    return masterProcesses(join(this.pods[pod]!.pod.baseDir, "haproxy-master.sock"), 10_000);
   }
 
   workerPids(): Promise<number[]> {
