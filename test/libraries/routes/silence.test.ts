@@ -28,7 +28,7 @@ async function handle({ url }, response) {
   if (url === "/never") await once(response, "close");
 }
 const authority = await createAuthority("pods", new Date());
-const { certificate: cert, key } = await authority.issue(["pod.test"], "server");
+const { certificate: cert, key } = await authority.issue(["pod.test", "alias.test"], "server");
 const pods = [await startBackend("web", { handle }), await startBackend("named", { handle, tls: { cert, key } })];
 for (const { server } of pods)
   new WebSocketServer({ server }).on("connection", (socket) => socket.on("message", (data) => socket.send(data)));
@@ -76,7 +76,7 @@ const objects = [
     targetRefs: [{ group: "", kind: "Service", name: "named" }],
     validation: {
       hostname: "pod.test",
-      subjectAltNames: [{ type: "Hostname", hostname: "pod.test" }],
+      subjectAltNames: [{ type: "Hostname", hostname: "alias.test" }],
       caCertificateRefs: [{ group: "", kind: "ConfigMap", name: "pods" }],
     },
   }),

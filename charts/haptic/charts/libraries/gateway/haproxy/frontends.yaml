@@ -274,6 +274,8 @@ templateSnippets:
 
       frontend {{ relay.name }}-next from haptic-base
           mode {{ relay.nextMode }}
+          {# The backends on both sides have the route's timeouts. #}
+          timeout client 24d
           bind {{ InternalSocket(relay.name) }}{% if client %} accept-proxy{% end %}
           {% if client.hasHashKey %}
           tcp-request content set-var(txn.hash_key,ifnotempty) fc_pp_tlv(0xE0)
