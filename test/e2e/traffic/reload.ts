@@ -105,6 +105,7 @@ export function reloadProof(base: Test, network: Network, version: HaproxyVersio
       await eventually("its reload waits", async () => (await scheduled()) >= before + cluster.pods.length);
       const reloads = await seen();
       // An old worker cannot change its servers, and the clients may not have had the CPU to leave it yet.
+      // test/libraries/lifecycle/last-requests.test.ts covers those that stay.
       await eventually("the old workers have exited", async () => !(await cluster.hasOldWorkers()));
       const [moved] = await cluster.newEndpoints(NAME, 1);
       await cluster.setEndpoints(NAME, [moved!]);

@@ -1,10 +1,7 @@
 // runner: tier full
 // runner: limit 300 s
 /** Idle keep-alive connections, across a reload and when the pod terminates. */
-import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import { Agent, request } from "node:http";
-import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as assert from "uvu/assert";
 import { agentPaths } from "../../../src/agent/index.ts";
@@ -12,7 +9,8 @@ import { drain } from "../../../src/agent/lifecycle/drain.ts";
 import { masterProcesses } from "../../../src/haproxy/index.ts";
 import { until } from "../../support/poll.ts";
 import { ingress, startGrpcAuth } from "../harness/index.ts";
-import { httpRoute, type LivePod, podSuite } from "./pod.ts";
+import { keepAlive, reload } from "./keep-alive.ts";
+import { httpRoute, podSuite } from "./pod.ts";
 import { serving, startApps } from "./services.ts";
 
 const [app, auth] = await startApps("app", 2);
@@ -28,32 +26,6 @@ const objects = [
   // A deadline over several attempts needs an internal relay.
   httpRoute("relayed", "app", { retry: { attempts: 2 }, timeouts: { request: "30s" } }),
 ];
-
-/** A client with one keep-alive connection, on which it has made a request. */
-async function keepAlive(pod: LivePod, host: string) {
-  const agent = new Agent({ keepAlive: true, maxSockets: 1 });
-  const client = {
-    isClosed: false,
-    async get() {
-      const outgoing = request({ host: pod.address, port: pod.portOf(host), headers: { host }, agent }).end();
-      const [response] = await once(outgoing, "response");
-      if (!outgoing.reusedSocket) response.socket.once("close", () => (client.isClosed = true));
-      await text(response);
-      return { status: response.statusCode, reused: outgoing.reusedSocket, connection: response.headers.connection };
-    },
-  };
-  assert.is((await client.get()).status, 200);
-  return client;
-}
-
-let reloads = 0;
-async function reload(pod: LivePod, ...changed: object[]): Promise<void> {
-  const annotations = {
-    "haproxy-haptic.org/affinity": "cookie",
-    "haproxy-haptic.org/session-cookie-name": `c${reloads++}`,
-  };
-  assert.is(await pod.deploy(annotate("sticky", annotations), ...changed), "reload");
-}
 
 const LAST_RESPONSE = { status: 200, reused: true, connection: "close" };
 

@@ -7,6 +7,14 @@ templateSnippets:
           http-request set-var(txn.reason) str(reload_pending)
           http-request return status 503 default-errorfiles
 
+  # A request that is under way during a reload can take its hop to the other worker, which may lack its backend.
+  backends-901-worker-replaced:
+    template: |
+      backend haptic-worker-replaced from haptic-base
+          http-request set-var(txn.reason) str(worker_replaced)
+          http-request return status 503 default-errorfiles
+          http-after-response set-header Retry-After 0
+
   # A stopping HAProxy closes its internal listeners but keeps idle client connections, whose next request could then
   # not be authenticated or relayed. The agent sets this variable first, and waits until those connections have ended.
   frontend-extra-900-closing:
@@ -17,3 +25,23 @@ templateSnippets:
           acl expects_continue var(txn.expects_continue) -m found
           acl refused status ge 300
           http-after-response set-header Connection close if closing !{ status 101 } || expects_continue refused
+
+  global-settings-401-last-requests:
+    template: |
+      {%- import "util-lua" for LoadLua -%}
+      {{- LoadLua("last-requests.lua", render "last-requests.lua") -}}
+
+  # An old worker serves one more request on each idle connection, with the guards and pods that it had at the reload.
+  # If it cannot connect to those pods, the client may retry at once: its next connection reaches the new worker.
+  frontend-filters-996-last-requests:
+    template: |
+      {% import "util-reason" for Reason %}
+      {% unreachable := "{ txn.sess_term_state -m beg SC sC } " + Reason("worker_replaced") %}
+          # After a reload, the old worker uses only pods that it knows, and asks for a retry if they are gone.
+          http-request lua.haptic_check_hops if { stopping }
+          http-after-response set-header Retry-After 0 if { stopping } {{ unreachable }}
+
+  route-checks-pods:
+    template: |
+      {# Tells an old worker which pods a backend has now. #}
+          http-request return status 204 hdr x-pods %[lua.haptic_pods] if { path /pods }

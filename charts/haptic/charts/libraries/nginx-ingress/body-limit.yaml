@@ -100,3 +100,4 @@ templateSnippets:
           {{ HopFrontendLines() }}
           http-request wait-for-body time {{ extraContext.timeouts.client }} if { var(txn.measures_body) -m found }
           use_backend %[var(txn.backend_name)]
+          default_backend haptic-worker-replaced

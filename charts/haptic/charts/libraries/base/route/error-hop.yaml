@@ -57,6 +57,8 @@ templateSnippets:
         var HopFrontendLines = func() string {
           lines := []string{
             sprintf("maxconn %d", ConnectionLimit()),
+            // Otherwise a reload would close a connection on which the outer end has just sent a request.
+            "option idle-close-on-response",
             "acl sets_connection req.fhdr(x-haptic-connection) -m found",
             "http-request set-header connection %[req.fhdr(x-haptic-connection)] if sets_connection",
             "http-request del-header x-haptic-connection",
@@ -102,6 +104,7 @@ templateSnippets:
 
       frontend error-page-reply from haptic-base
           bind {{ InternalSocket("reply") }}
+          option idle-close-on-response
           maxconn {{ ConnectionLimit() }}
           {% if rules := ReportPod("x-haptic-pod"); rules %}
           {{ rules }}
@@ -129,7 +132,7 @@ templateSnippets:
           # Snippets: error-hop-frontend-*
       {{- on_own_lines(render_glob "error-hop-frontend-*") }}
           use_backend %[var(txn.backend_name)]
-          default_backend service_unavailable
+          default_backend haptic-worker-replaced
           acl listed status,concat(:,txn.error_statuses) -m reg '^(?<status>\d+):.*\k<status>'
           acl discarded var(txn.error_status) -m found
           http-response set-var(txn.error_status) status if { status ge 400 } listed

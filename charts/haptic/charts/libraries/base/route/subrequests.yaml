@@ -71,7 +71,7 @@ templateSnippets:
       {% import "util-connection-limits" for CheckLimit %}
       {% import "util-internal-socket" for InternalSocket %}
 
-      # Internal: verifies passwords and tokens, and counts requests, for Lua.
+      # Internal: verifies passwords and tokens, counts requests and lists pods, for Lua.
       frontend route-checks from haptic-base # haptic:no-guard
           bind {{ InternalSocket("check") }}
           maxconn {{ CheckLimit }}
@@ -80,6 +80,7 @@ templateSnippets:
           http-request return status 204 if { path /password } { http_auth(haptic-passwords) }
       {{ render "route-checks-shared-limits" -}}
       {{ render "route-checks-tokens" -}}
+      {{ render "route-checks-pods" -}}
       {{ render "route-checks-limits" }}
           http-request return status 403
 

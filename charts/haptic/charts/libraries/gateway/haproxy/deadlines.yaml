@@ -46,6 +46,7 @@ templateSnippets:
           bind {{ InternalSocket("deadline") }}
           bind {{ InternalSocket("deadline-p") }} accept-proxy
           timeout client 24d
+          option idle-close-on-response
           http-request set-var(txn.next) req.fhdr(x-haptic-next)
           http-request set-var(txn.hash_key,ifnotempty) req.fhdr(x-haptic-hash-key)
           # HAProxy removes these values when it receives a request, so only the route can have set them.
@@ -62,6 +63,7 @@ templateSnippets:
           {{ rules }}
           {% end %}
           use_backend %[var(txn.next)]
+          default_backend haptic-worker-replaced
 
       {%%
         for relay in incremental_values("routes", "gateway-deadlines") {

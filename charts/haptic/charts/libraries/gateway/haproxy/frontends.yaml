@@ -276,7 +276,8 @@ templateSnippets:
           mode {{ relay.nextMode }}
           {# The backends on both sides have the route's timeouts. #}
           timeout client 24d
-          bind {{ InternalSocket(relay.name) }}{% if client %} accept-proxy{% end %}
+          {# last-requests.lua reads the name. #}
+          bind {{ InternalSocket(relay.name) }} name {{ relay.next }}{% if client %} accept-proxy{% end %}
           {% if client.hasHashKey %}
           tcp-request content set-var(txn.hash_key,ifnotempty) fc_pp_tlv(0xE0)
           {% end %}

@@ -121,6 +121,7 @@ templateSnippets:
       frontend cache-lookup from haptic-base
           timeout client 24d
           bind {{ InternalSocket("cache") }}
+          option idle-close-on-response
           maxconn {{ ConnectionLimit() }}
           http-request set-header x-haptic-cache-token %[env(HAPTIC_CACHE_TOKEN)]
           http-request set-var(txn.cache_key) req.fhdr(x-haptic-cache-key)
@@ -134,10 +135,11 @@ templateSnippets:
       frontend cache-direct from haptic-base
           timeout client 24d
           bind {{ InternalSocket("direct") }}
+          option idle-close-on-response
           http-request set-var(txn.cache_degraded) int(1) unless { req.fhdr(x-haptic-cache-key),in_table(cache) }
       {{ ForwardToBackend() }}
           http-after-response set-header x-haptic-cache-degraded 1 if { var(txn.cache_degraded) -m found }
-          default_backend default_backend
+          default_backend haptic-worker-replaced
 
       {% forwardToBackend := ForwardToBackend() %}
       {{ render "cache-origin" inherit_context }}
