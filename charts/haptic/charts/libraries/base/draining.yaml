@@ -10,9 +10,9 @@ templateSnippets:
   # A request that is under way during a reload can take its hop to the other worker, which may lack its backend.
   backends-901-worker-replaced:
     template: |
+      {% import "util-reason" for Reason %}
       backend haptic-worker-replaced from haptic-base
-          http-request set-var(txn.reason) str(worker_replaced)
-          http-request return status 503 default-errorfiles
+          http-request return status 503 default-errorfiles if {{ Reason("worker_replaced") }}
           http-after-response set-header Retry-After 0
 
   # A stopping HAProxy closes its internal listeners but keeps idle client connections, whose next request could then
@@ -37,8 +37,7 @@ templateSnippets:
     template: |
       {% import "util-reason" for Reason %}
       {% unreachable := "{ txn.sess_term_state -m beg SC sC } " + Reason("worker_replaced") %}
-          # After a reload, the old worker uses only pods that it knows, and asks for a retry if they are gone.
-          http-request lua.haptic_check_hops if { stopping }
+          http-request lua.haptic_check_hops if { stopping } # An old worker uses only pods that it knows
           http-after-response set-header Retry-After 0 if { stopping } {{ unreachable }}
 
   route-checks-pods:

@@ -156,11 +156,9 @@ templateSnippets:
           http-request set-var(txn.reason,ifnotset) str(no_route)
           http-request return status 404 default-errorfiles
       {% end %}
-
       backend internal_error from haptic-base
           http-request set-var(txn.reason,ifnotset) str(invalid_backend)
           http-request return status 500 default-errorfiles
-
       backend service_unavailable from haptic-base
           http-request set-var(txn.reason,ifnotset) str(invalid_backend)
           http-request return status 503 default-errorfiles

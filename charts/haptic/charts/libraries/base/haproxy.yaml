@@ -9,7 +9,6 @@ haproxyConfig:
       _ = render_glob "status-patches-*"
     -%%}
     # Rendered by HAPTIC. Manual changes are overwritten.
-    #
     # Contents
     #   PART 1  Global settings, defaults and shared tables
     #   PART 2  Frontends: status, those for clients (http, https, gateway-*), then internal ones

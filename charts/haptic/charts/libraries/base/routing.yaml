@@ -108,8 +108,7 @@ templateSnippets:
           {% if HasSnippets("map-hostaliasregex-*") %}
       {{ MatchHost("var(txn.host),map_reg(" + MapPath("host-alias-regex") + ")") }}
           {% end %}
-          # The first lookup that matches stores the route in txn.path_match, as BACKEND:backend:id:flags:steps. They
-          # try exact, regex and prefix paths: of the host, of its wildcard, then of rules without a host.
+          # txn.path_match gets the first exact, regex or prefix match: of the host, its wildcard, then of any host.
           acl finds_route var(txn.path_match) -m found
       {{ MatchPath("var(txn.host_match)") }}
       {{ MatchPath(wildcard) }}

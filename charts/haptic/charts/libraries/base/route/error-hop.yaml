@@ -101,7 +101,6 @@ templateSnippets:
           http-reuse never
           http-response lua.route_reply_status
           server hop {{ InternalSocket("reply") }}
-
       frontend error-page-reply from haptic-base
           bind {{ InternalSocket("reply") }}
           option idle-close-on-response
@@ -123,7 +122,6 @@ templateSnippets:
           http-response set-var(txn.upstream) {{ outcome }},field(3,|)
           http-response del-header x-haptic-outcome
           server hop {{ InternalSocket("errors") }} send-proxy-v2
-
       frontend error-pages from haptic-base
           bind {{ InternalSocket("errors") }} accept-proxy
           {{ HopFrontendLines() }}

@@ -137,7 +137,7 @@ templateSnippets:
       peers haptic-limits
           bind {{ InternalSocket("peers") }}
           server "${HAPROXY_LOCALPEER-local}"
-      {{ incremental_ranked_fragments("routes", "rate-limit-tables") }}
+      {{ incremental_ranked_fragments("routes", "rate-limit-tables") -}}
       {% for set in SpareSets() %}
       {{ TableLines(set, TableClients(0), "haptic:removable") -}}
       {% end %}

@@ -42,7 +42,7 @@ templateSnippets:
         const canary = start + `canary` + backendAndHeader + weightAndTotal + `.*','\\4,\\2,,\\3,\\1,,\\4,,')`
         const choices = "txn.haptic_choices"
         const next = `field(4,\',\',0),set-var(` + choices + `)`
-        const namesHeader = `(?:^|,)(?<name>[^,;]++)[^;]*+;\d+,\k<name>,`
+        namesHeader := `(?:^|,)(?<name>[^,;]++)[^;]*+;\d+,\k<name>,`
       %%}
           # Weights and canaries: draw a number. Each haptic_skips moves to the next backend and subtracts its weight.
           acl haptic_splits var(txn.native_head) -m sub {{ SplitMark }} {{ CanaryMark }}

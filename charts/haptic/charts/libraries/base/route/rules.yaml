@@ -115,4 +115,4 @@ templateSnippets:
           http-request use-service lua.route_reply if has_status
           http-request set-var(txn.reason) str(step_failed)
           http-request return status 500 default-errorfiles
-      {{ incremental_ranked_text_fragment("routes", "route-rules/sections") }}
+      {{ incremental_ranked_text_fragment("routes", "route-rules/sections") -}}

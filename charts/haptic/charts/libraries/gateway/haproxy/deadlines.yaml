@@ -64,7 +64,6 @@ templateSnippets:
           {% end %}
           use_backend %[var(txn.next)]
           default_backend haptic-worker-replaced
-
       {%%
         for relay in incremental_values("routes", "gateway-deadlines") {
           socket, keywords := "deadline", []string{}
