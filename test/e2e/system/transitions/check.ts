@@ -64,7 +64,8 @@ function findViolation(response: Response, run: Run): string | undefined {
   const hasMoved = servicesOf([probe], states).size > 1;
   if (hasMoved || hasGainedGuard(probe, states, probes)) return undefined;
   // An old worker cannot reach an auth service that a reload has removed. A pod's client has one request in flight.
-  const wasReplaced = logExcerpt(logs[response.pod]!, response.id).includes('"worker_replaced"');
+  const logged = logExcerpt(logs[response.pod]!, response.id);
+  const wasReplaced = logged.includes('"worker_replaced"') && !/"termination": ?"[Ss]C"/.test(logged);
   return wasReplaced && response.count === 1 ? undefined : "every state serves it";
 }
 
