@@ -174,7 +174,9 @@ class ListWatchSession {
             "HAPTIC_E_KUBE_UNAVAILABLE",
             `watch ${what}: the server closed the watch after ${Math.round(livedMs)} ms`,
           );
-    const retryInMs = Math.max(backoffMs(++this.#retries), (error as Partial<KubeError>).retryAfterMs ?? 0);
+    const delayMs = Math.max(backoffMs(++this.#retries), (error as Partial<KubeError>).retryAfterMs ?? 0);
+    // API servers that restart in turn can cut a watch twice, and removed pods get requests until it is back.
+    const retryInMs = isBroken(failure) && this.#wasOpen && this.#retries === 1 ? 0 : delayMs;
     this.#faulted = true;
     this.#emit({ type: "FAULT", error, retryInMs, wasOpen: this.#wasOpen });
     await this.#sleep(retryInMs);

@@ -55,6 +55,8 @@ export class Churn {
     drops: 0,
     expiries: 0,
   };
+  /** When the watches were cut, in milliseconds since 1970. */
+  readonly cuts: number[] = [];
   readonly #cluster: Cluster;
   readonly #services: readonly string[];
   readonly #random: () => number;
@@ -95,10 +97,12 @@ export class Churn {
       this.#every(PACE.certificates, () => this.#rotate()),
       this.#every(PACE.broken, () => this.#breakSecret()),
       this.#every(PACE.drops, async () => {
+        this.cuts.push(Date.now());
         await api.drop?.();
         this.tally.drops += 1;
       }),
       this.#every(PACE.expiries, async () => {
+        this.cuts.push(Date.now());
         await api.expire?.();
         this.tally.expiries += 1;
       }),

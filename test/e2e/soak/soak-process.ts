@@ -217,6 +217,8 @@ async function soak(): Promise<boolean> {
   );
   for (const failure of failures.product) say(`  ${failure}`);
   for (const failure of failures.machine) say(`  ${failure}, while or just after the machine stood still`);
+  if (load.failed > 0)
+    say(`watches cut at ${churn.cuts.map((at) => `+${at - watchedFrom - loadAfterMs}`).join(" ")} ms`);
   const longest = Math.max(0, ...machine.pauses.map(({ ms }) => ms));
   say(
     `the machine let nobody of ours run for more than ${PAUSE_MS} ms ${machine.pauses.length} times, at most ${longest.toFixed(0)} ms`,

@@ -44,9 +44,9 @@ class Bench {
   readonly signals: WatchSignal[] = [];
   readonly subscription: Subscription;
 
-  constructor(server: ScriptedServer, options: WatchOptions = {}) {
+  constructor(server: ScriptedServer, options: WatchOptions = {}, backoff = BACKOFF) {
     this.server = server;
-    this.client = createKubeClient(directConnection({ server: server.url }), { backoff: BACKOFF, random: () => 0.5 });
+    this.client = createKubeClient(directConnection({ server: server.url }), { backoff, random: () => 0.5 });
     this.subscription = this.client.listWatch(TARGET, options).subscribe({
       next: (signal) => this.signals.push(signal),
       error: (error: unknown) => {
@@ -268,6 +268,19 @@ test("watches that the server closes immediately are reported as errors and retr
   const waits = bench.signals.filter((signal) => signal.type === "FAULT").map((signal) => signal.retryInMs);
   assert.equal(waits.slice(0, 4), [15, 30, 60, 120]);
   assert.is(server.seen.filter(isList).length, 1);
+  await bench.close();
+});
+
+test("a young watch whose connection breaks is reported and reopened at once, but only the first time", async () => {
+  const server = await scriptedServer((exchange) => {
+    if (isList(exchange)) return exchange.json(200, listOf("10", []));
+    exchange.open();
+    exchange.response.write(" ", () => exchange.response.socket.end());
+  });
+  const bench = new Bench(server, {}, { ...BACKOFF, livedMs: 60_000 });
+  await bench.until(10);
+  const waits = bench.signals.filter((signal) => signal.type === "FAULT").map((signal) => signal.retryInMs);
+  assert.equal(waits.slice(0, 3), [0, 30, 60]);
   await bench.close();
 });
 
