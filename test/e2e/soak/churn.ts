@@ -17,6 +17,8 @@ export const PACE = {
   expiries: 60_000,
 } as const;
 
+/** Longer than a removed backend responds. */
+const REMOVAL_MS = 150;
 const MOST_ENDPOINTS = 5;
 const EXTRA_HOSTS = 20;
 /** Every nth Service has a host with its own certificate. */
@@ -64,6 +66,7 @@ export class Churn {
   readonly #changing = new Set<string>();
   #number = 0;
   #stopping = false;
+  #keepsEndpoints = false;
   #loops: Promise<void>[] = [];
   readonly #pauses = new Set<() => void>();
 
@@ -116,6 +119,14 @@ export class Churn {
     await Promise.all(this.#loops);
   }
 
+  /** Runs a measurement that stops HAPTIC's processes, at a time when no pod is being removed. */
+  async withSteadyEndpoints(measure: () => Promise<void>): Promise<void> {
+    this.#keepsEndpoints = true;
+    while (this.#changing.size > 0) await this.#pause(5);
+    await this.#pause(REMOVAL_MS);
+    await measure().finally(() => (this.#keepsEndpoints = false));
+  }
+
   /** Hosts that must be served now. */
   hosts(): string[] {
     return [...this.#services, ...this.#extra].map((name) => hostOf(name));
@@ -145,6 +156,7 @@ export class Churn {
   }
 
   async #changeEndpoints(among: readonly string[]): Promise<void> {
+    if (this.#keepsEndpoints) return;
     const service = this.#pick(among);
     // Concurrent changes of one Service would restore a removed endpoint, or remove it twice.
     if (this.#changing.has(service)) return;

@@ -182,7 +182,7 @@ async function soak(): Promise<boolean> {
       await rest(Math.min(step, Math.max(0, end - performance.now())));
       const due = snapshotsAt[0] !== undefined && performance.now() >= snapshotsAt[0];
       if (due) snapshotsAt.shift();
-      await sample(due);
+      await churn.withSteadyEndpoints(() => sample(due));
     }
     await churn.stop();
   });
