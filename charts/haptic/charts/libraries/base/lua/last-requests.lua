@@ -18,7 +18,7 @@ local function pods_backend(name)
   return frontend and next(frontend.listeners) or name
 end
 
--- The addresses that a backend leads to, separated by commas, or "missing".
+-- The addresses that a backend leads to, separated by spaces, or "missing".
 local function list_pods(txn, name)
   local known = lists:get(name)
   if known and R.milliseconds() < known.expiry then return known.text end
@@ -32,7 +32,7 @@ local function list_pods(txn, name)
     if exists and R.is_true(is_up) then addresses[#addresses + 1] = server:get_addr() end
   end
   table.sort(addresses)
-  local text = table.concat(addresses, ",")
+  local text = table.concat(addresses, " ")
   while #text > MAX_LIST_BYTES do text = R.sha256(txn, text:sub(1, MAX_LIST_BYTES)) .. text:sub(MAX_LIST_BYTES + 1) end
   lists:put(name, { text = text, expiry = R.milliseconds() + math.floor(#addresses * REUSE_MS_PER_SERVER) })
   return text
@@ -51,9 +51,8 @@ local function leads_to_known_pods(txn, name)
   if not theirs or theirs == "missing" then return false end
   local ours = list_pods(txn, name)
   if theirs == ours then return true end
-  ours = "," .. ours .. ","
-  for address in theirs:gmatch("[^,]+") do
-    if not ours:find("," .. address .. ",", 1, true) then return false end
+  for address in theirs:gmatch("%S+") do
+    if not R.has_word(ours, address) then return false end
   end
   return theirs ~= ""
 end
