@@ -6,6 +6,7 @@ import { execFile } from "node:child_process";
 import { existsSync, mkdtempSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { createAuthority, writeIdentity } from "../../../src/devcluster/host/certificates.ts";
 import type { Authority } from "../../../src/devcluster/host/certificates.ts";
@@ -432,16 +433,18 @@ export class Cluster {
     return slice(service, endpoints, [{ name: "http", port: BACKEND_PORT, protocol: "TCP" }]);
   }
 
-  /** Replaces a Service's endpoints. Removed backends begin to shut down as soon as the API server has responded. */
+  /** Replaces a Service's endpoints. Removed backends begin to shut down `preStopMs` after the API server has responded. */
   async setEndpoints(
     service: string,
     endpoints: readonly { readonly address: string; readonly pod: string }[],
+    preStopMs = 0,
   ): Promise<void> {
     const object = this.sliceOf(service, endpoints) as KubeObject;
     await this.client.apply(SLICES, object, { fieldManager: "e2e", force: true });
     const kept = new Set(endpoints.map(({ address }) => address));
     const gone = this.endpointsOf(service).filter(({ address }) => !kept.has(address));
     this.#endpoints.set(service, endpoints);
+    if (preStopMs > 0) await sleep(preStopMs);
     await this.backends.remove(gone.map(({ address }) => address));
   }
 

@@ -19,6 +19,8 @@ export const PACE = {
 
 /** Longer than a removed backend responds. */
 const REMOVAL_MS = 150;
+/** A controller cannot see a removal before its watch has reopened, so a pod removed during a cut lasts longer. */
+const REOPEN_MS = 1_000;
 const MOST_ENDPOINTS = 5;
 const EXTRA_HOSTS = 20;
 /** Every nth Service has a host with its own certificate. */
@@ -66,7 +68,6 @@ export class Churn {
   readonly #changing = new Set<string>();
   #number = 0;
   #stopping = false;
-  #keepsEndpoints = false;
   #loops: Promise<void>[] = [];
   readonly #pauses = new Set<() => void>();
 
@@ -100,13 +101,11 @@ export class Churn {
       this.#every(PACE.certificates, () => this.#rotate()),
       this.#every(PACE.broken, () => this.#breakSecret()),
       this.#every(PACE.drops, async () => {
-        this.cuts.push(Date.now());
-        await api.drop?.();
+        await this.#replacePodDuringCut(() => api.drop?.());
         this.tally.drops += 1;
       }),
       this.#every(PACE.expiries, async () => {
-        this.cuts.push(Date.now());
-        await api.expire?.();
+        await this.#replacePodDuringCut(() => api.expire?.());
         this.tally.expiries += 1;
       }),
     ];
@@ -119,12 +118,13 @@ export class Churn {
     await Promise.all(this.#loops);
   }
 
-  /** Runs a measurement that stops HAPTIC's processes, at a time when no pod is being removed. */
-  async withSteadyEndpoints(measure: () => Promise<void>): Promise<void> {
-    this.#keepsEndpoints = true;
-    while (this.#changing.size > 0) await this.#pause(5);
+  /** Runs something that delays HAPTIC, while the first Service, which gets the requests, has no random change. */
+  async withSteadyEndpoints(run: () => Promise<void>): Promise<void> {
+    const service = this.#services[0]!;
+    while (this.#changing.has(service)) await this.#pause(5);
+    this.#changing.add(service);
     await this.#pause(REMOVAL_MS);
-    await measure().finally(() => (this.#keepsEndpoints = false));
+    await run().finally(() => this.#changing.delete(service));
   }
 
   /** Hosts that must be served now. */
@@ -156,7 +156,6 @@ export class Churn {
   }
 
   async #changeEndpoints(among: readonly string[]): Promise<void> {
-    if (this.#keepsEndpoints) return;
     const service = this.#pick(among);
     // Concurrent changes of one Service would restore a removed endpoint, or remove it twice.
     if (this.#changing.has(service)) return;
@@ -172,6 +171,17 @@ export class Churn {
     else now.splice(Math.floor(this.#random() * now.length), 1, ...(await this.#cluster.newEndpoints(service, 1)));
     await this.#cluster.setEndpoints(service, now);
     this.tally.endpointChanges += 1;
+  }
+
+  #replacePodDuringCut(cutWatches: () => Promise<void> | undefined): Promise<void> {
+    return this.withSteadyEndpoints(async () => {
+      const service = this.#services[0]!;
+      const next = [...this.#cluster.endpointsOf(service).slice(1), ...(await this.#cluster.newEndpoints(service, 1))];
+      this.cuts.push(Date.now());
+      await cutWatches();
+      await this.#cluster.setEndpoints(service, next, REOPEN_MS);
+      this.tally.endpointChanges += 1;
+    });
   }
 
   async #changeHosts(): Promise<void> {
