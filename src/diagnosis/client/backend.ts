@@ -4,6 +4,7 @@ import { type Explanation, nameOf, type Subject } from "../explain/index.ts";
 import { error, type Finding, formatSelector, fromWarning, type Selector } from "../findings/index.ts";
 
 interface ServiceSpec {
+  readonly type?: string;
   readonly selector?: Selector;
   readonly ports?: readonly { readonly name?: string; readonly port: number; readonly targetPort?: number | string }[];
 }
@@ -29,14 +30,21 @@ function listSlices(objects: readonly KubeObject[], { metadata: { namespace, nam
   ) as Slice[];
 }
 
-/** Why a backend has no ready endpoint. Undefined without its Service or EndpointSlices. */
+/** Why a backend has no ready endpoint. Undefined if `objects` does not show the cause. */
 export function findMissingEndpoints(objects: readonly KubeObject[], { backend }: Explanation): Finding | undefined {
   const service = objects.find((each) => each.kind === "Service" && nameOf(each) === backend?.source);
-  const slices = service === undefined ? [] : listSlices(objects, service);
-  if (service === undefined || slices.length === 0) return undefined;
+  if (service === undefined) return undefined;
+  const slices = listSlices(objects, service);
   const object = nameOf(service);
   const report = (problem: string, fix: string): Finding => error("NoEndpoints", object, `${object} ${problem}.`, fix);
-  const { selector, ports = [] } = (service.spec ?? {}) as ServiceSpec;
+  const { type, selector, ports = [] } = (service.spec ?? {}) as ServiceSpec;
+  if (slices.length === 0) {
+    if (selector !== undefined || type === "ExternalName" || backend!.endpoints.length > 0) return undefined;
+    return report(
+      "has no selector, so its endpoints must come from your own EndpointSlices",
+      `Add one with the label kubernetes.io/service-name: ${service.metadata.name}, or add spec.selector.`,
+    );
+  }
   const kubectl = `kubectl -n ${service.metadata.namespace}`;
   if (backend!.endpoints.length > 0)
     return report(
