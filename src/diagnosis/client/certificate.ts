@@ -1,7 +1,8 @@
 /** Validates the certificate that a request was offered. */
+import { STAND_IN_ISSUER } from "../../common/stand-in-issuer.ts";
 import { baseName } from "../../plan/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
-import { checkCertificate, type Note, noteMissingIssuer } from "../certificates/index.ts";
+import { checkCertificate, isValidForHost, type Note, noteMissingIssuer } from "../certificates/index.ts";
 import { type Explanation, nameOf } from "../explain/index.ts";
 import { type Finding, fromWarning, UNUSABLE_SECRET } from "../findings/index.ts";
 
@@ -31,9 +32,11 @@ export function findCertificateProblem(
   if (certificate === undefined) return undefined;
   const object = secret === undefined ? `File ${certificate.file}` : `Secret ${secret}`;
   const finding = checkCertificate(certificate, { object, host, now });
-  if (finding?.code === "CertificateHostMismatch" && baseName(certificate.file) === "default.pem") {
+  const getsDefault = finding?.code === "CertificateHostMismatch" && baseName(certificate.file) === "default.pem";
+  const unusable = getsDefault ? events.find(({ reason }) => UNUSABLE_SECRET.has(reason)) : undefined;
+  if (certificate.issuer === STAND_IN_ISSUER) return unusable && fromWarning(unusable);
+  if (getsDefault) {
     const cause = `${host} has no certificate of its own, and the default one in ${object} is not valid for it.`;
-    const unusable = events.find(({ reason }) => UNUSABLE_SECRET.has(reason));
     if (unusable !== undefined)
       return withMisplacedSecret(objects, { ...fromWarning(unusable), cause: `${unusable.message} ${cause}` }, host);
     const fix = `List ${host} in the Ingress's spec.tls, with a Secret whose certificate has this name.`;
@@ -48,10 +51,16 @@ export function findCertificateNote(
   objects: readonly KubeObject[],
   { certificate }: Explanation,
   secret: string | undefined,
+  host: string,
 ): Note | undefined {
   if (certificate === undefined) return undefined;
   if (secret === undefined) return noteMissingIssuer(certificate, `File ${certificate.file}`, undefined);
   const object = `Secret ${secret}`;
+  if (certificate.issuer === STAND_IN_ISSUER) {
+    const cause = `${host} gets this certificate. The files lack it, so whether it has that name is unknown.`;
+    const fix = `Pass the Secret with -f, or give ${host} a certificate of its own.`;
+    return isValidForHost(certificate, host) ? undefined : { object, code: "CertificateNotChecked", cause, fix };
+  }
   const source = objects.find(
     (each) => each.kind === "Secret" && each["data"] !== undefined && nameOf(each) === object,
   );

@@ -174,7 +174,7 @@ async function assess(context: Context, hop: Hop): Promise<Omit<ClientExplanatio
       ...certificate,
       secret,
       finding,
-      note: findCertificateNote(subject.objects, explanation, secret),
+      note: findCertificateNote(subject.objects, explanation, secret, request.hostname),
     },
     findings: distinctFindings([finding, ...findings, ...observed, ignored].filter((each) => each !== undefined)),
     possibleFailures: listPossibleFailures(subject, explanation),

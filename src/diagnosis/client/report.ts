@@ -1,4 +1,5 @@
 /** The text form of an explanation. */
+import { STAND_IN_ISSUER } from "../../common/stand-in-issuer.ts";
 import type { Explanation } from "../explain/index.ts";
 import type { ClientView } from "./client-explanation.ts";
 
@@ -85,8 +86,9 @@ export function formatExplanation(explanation: Explanation & Partial<ClientView>
       certificate &&
       join(
         certificate.secret === undefined ? certificate.file : `Secret ${certificate.secret}`,
-        ...certificate.names,
-        `valid from ${certificate.notBefore} until ${certificate.notAfter}`,
+        ...(certificate.issuer === STAND_IN_ISSUER
+          ? ["a stand-in"]
+          : [...certificate.names, `valid from ${certificate.notBefore} until ${certificate.notAfter}`]),
       ),
     Note: certificate?.note && [
       `${certificate.note.object}: ${certificate.note.cause}`,

@@ -1,4 +1,5 @@
 /** Builds the Services, TLS Secrets, Namespaces and EndpointSlices that stand in for a cluster's. */
+import { STAND_IN_ISSUER } from "../../common/stand-in-issuer.ts";
 import type { KubeObject } from "../../stores/index.ts";
 import { type BackendReference, type CertificateReference, groupByTarget } from "./references.ts";
 
@@ -30,7 +31,7 @@ export async function createCertificates(
   if (references.length === 0) return [];
   // That module is large.
   const { createAuthority } = await import("../../devcluster/index.ts");
-  const authority = await createAuthority("haptic-stand-in", now);
+  const authority = await createAuthority(STAND_IN_ISSUER, now);
   return Promise.all(
     groupByTarget(references).map(async ([metadata, same]) => {
       const names = [...new Set(same.flatMap(({ hosts }) => hosts))].filter((host) => /^[-*.a-z\d]+$/.test(host));

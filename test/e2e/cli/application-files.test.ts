@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { dirname } from "node:path";
 import { suite } from "uvu";
-import { ingress } from "../../libraries/harness/objects.ts";
+import { ingress, service } from "../../libraries/harness/objects.ts";
 import { missingPrograms, programPath } from "../../parts/index.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
@@ -54,6 +54,31 @@ test("haptic test --strict fails for a misspelled annotation", async () => {
   assert.equal(code, 1);
   assert.match(out, /1 passed/);
   assert.match(err, /warning: Ingress default\/shop: .*timeout-sever/);
+});
+
+const list = (...items) => JSON.stringify({ apiVersion: "v1", kind: "List", items });
+
+test("haptic explain finds no fault in an assumed certificate, and says if its names are unknown", async () => {
+  const extraContext = { defaultCertificate: { name: "wildcard", namespace: "default" } };
+  const input = list(
+    { ...config(), spec: { templatingSettings: { extraContext } } },
+    ingress("own", { "own.test/": "web" }, { tls: [{ hosts: ["own.test"], secretName: "own" }] }),
+    ingress("shared", { "shared.test/": "web" }),
+    ingress("broken", { "broken.test/": "web" }, { tls: [{ hosts: ["broken.test"], secretName: "broken" }] }),
+    { apiVersion: "v1", kind: "Secret", metadata: { name: "broken" }, type: "kubernetes.io/tls", data: {} },
+  );
+  const explain = async (host) => (await haptic(`explain https://${host}/ --library default`, input)).out;
+  const own = await explain("own.test");
+  assert.match(own, /^Result: +The request is forwarded[^]*Secret default\/own, a stand-in\nRule:/);
+  const shared = await explain("shared.test");
+  assert.match(shared, /^Result: +The request is forwarded[^]*Note: +Secret default\/wildcard: .* is unknown/);
+  assert.match(await explain("broken.test"), /Cause: +Ingress default\/broken: /);
+});
+
+test("haptic explain names the label that links an EndpointSlice to a Service without a selector", async () => {
+  const external = { ...service("erp"), spec: { ports: [{ port: 80 }] } };
+  const { out } = await haptic("explain http://erp.test/", list(external, ingress("erp", { "erp.test/": "erp" })));
+  assert.match(out, /HAProxy answers 503[^]*Fix: +Add one with the label kubernetes.io\/service-name: erp,/);
 });
 
 test("haptic explain forwards to the Deployment's pod, without a configuration", async () => {
