@@ -55,6 +55,15 @@ spec:
                   type: string
                   minLength: 1
                   maxLength: 256
+                requires:
+                  description: Names of watchedResources entries that are added to the requires of each snippet and validation test of this
+                    library. One whose own list is empty requires nothing.
+                  type: array
+                  maxItems: 64
+                  items:
+                    type: string
+                    minLength: 1
+                    maxLength: 253
                 haproxyConfig:
                   description: The main HAProxy configuration. Exactly one object of a merged set supplies it.
                   type: object

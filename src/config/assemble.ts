@@ -4,6 +4,7 @@ import { GLOBAL_TEST, ISOLATED_TESTS_ANNOTATION } from "./names.ts";
 import { type ConfigProblem, fieldPath, objectName } from "./problems.ts";
 import { applyRenamedResources } from "./renamed-resources.ts";
 import { applyRenamedSettings } from "./renamed-settings.ts";
+import { distributeRequires } from "./shared-requires.ts";
 import type { HAProxyTemplateConfig, HAProxyTemplateConfigSpec, HAProxyTemplateLibrary } from "./types.ts";
 
 /** Spec fields that hold named templates. An entry of a later object overrides an earlier one of the same name. */
@@ -132,7 +133,7 @@ function findIsolatedTests(libraries: readonly Member[]): IsolatedTests {
 /** Keeps the spec fields that a library may contribute: templates, their settings and tests. */
 function pick(spec: object): JsonMap {
   const fields = new Set<string>(LIBRARY_FIELDS);
-  return Object.fromEntries(Object.entries(spec as JsonMap).filter(([key]) => fields.has(key)));
+  return Object.fromEntries(Object.entries(distributeRequires(spec as JsonMap)).filter(([key]) => fields.has(key)));
 }
 
 /** Top-level keys that begin with an underscore are the author's scratch values (YAML anchors). */

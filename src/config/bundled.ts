@@ -9,6 +9,7 @@ import { findTemplates, type LoadedObject, toConfigProblem } from "./files.ts";
 import { API_VERSION, ISOLATED_TESTS_ANNOTATION } from "./names.ts";
 import { deepMerge, type JsonMap } from "./merge.ts";
 import { assertUsable, type SourcePosition } from "./problems.ts";
+import { distributeRequires } from "./shared-requires.ts";
 import type { HAProxyTemplateConfig } from "./types.ts";
 
 const FOLDER = "charts/haptic/charts/libraries";
@@ -197,7 +198,9 @@ function parseFragment(file: string, source: string): Document[] {
   assertUsable(problems.map(toConfigProblem));
   return documents.map((document) => ({
     ...document,
-    value: Object.fromEntries(Object.entries(document.value as JsonMap).filter(([key]) => !key.startsWith("_"))),
+    value: distributeRequires(
+      Object.fromEntries(Object.entries(document.value as JsonMap).filter(([key]) => !key.startsWith("_"))),
+    ),
   }));
 }
 

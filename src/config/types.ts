@@ -882,6 +882,10 @@ export interface HAProxyTemplateLibrarySpec {
    * Identifies this content to the configurations that refer to it. The controller compares it and never derives it.
    */
   readonly revision: string;
+  /**
+   * Names of watchedResources entries that are added to the requires of each snippet and validation test of this library. One whose own list is empty requires nothing.
+   */
+  readonly requires?: readonly string[];
   readonly haproxyConfig?: HAProxyConfigTemplate;
   /**
    * Reusable template fragments by name, included with {{ render "NAME" }} or {{ render_glob "PATTERN" }}.

@@ -187,4 +187,27 @@ test("a snippet in an HAProxyTemplateConfig that overrides a library's snippet r
   assert.is(sources[4]!.origin.overrode, "HAProxyTemplateLibrary demo/base");
 });
 
+test("a library's requires is added to its own snippets and tests, except those with an empty list", () => {
+  const shared = library("routes", {
+    requires: ["gateways"],
+    templateSnippets: {
+      plain: { template: "" },
+      more: { template: "", requires: ["routes", "gateways"] },
+      free: { template: "", requires: [] },
+    },
+    validationTests: { serves: { assertions: [] } },
+  });
+  const own = config({ libraryRefs: refs("routes"), templateSnippets: { mine: { template: "" } } });
+  const { spec } = assembled(own, [shared]);
+  const entries = Object.entries({ ...spec.templateSnippets, ...spec.validationTests });
+  assert.equal(Object.fromEntries(entries.map(([name, { requires }]) => [name, requires])), {
+    plain: ["gateways"],
+    more: ["gateways", "routes"],
+    free: [],
+    mine: undefined,
+    serves: ["gateways"],
+  });
+  assert.not("requires" in spec);
+});
+
 test.run();

@@ -45,7 +45,14 @@
     {{- $fragment := $files.Get $path | fromYaml -}}
     {{- with $fragment.Error }}{{ fail (printf "%s: %s" $path .) }}{{ end -}}
     {{- range keys $fragment }}{{ if hasPrefix "_" . }}{{ $_ := unset $fragment . }}{{ end }}{{ end -}}
-    {{- $_ := mustMergeOverwrite $spec $fragment -}}
+    {{- if $fragment.requires -}}
+      {{- range $entry := concat (values (default dict $fragment.templateSnippets)) (values (default dict $fragment.validationTests)) -}}
+        {{- if or $entry.requires (not (hasKey $entry "requires")) -}}
+          {{- $_ := set $entry "requires" (concat $fragment.requires (default list $entry.requires) | uniq) -}}
+        {{- end -}}
+      {{- end -}}
+    {{- end -}}
+    {{- $_ := mustMergeOverwrite $spec (omit $fragment "requires") -}}
   {{- end -}}
 {{- end -}}
 {{- $_ := mustMergeOverwrite $state.spec (pick $spec "watchedResources") -}}

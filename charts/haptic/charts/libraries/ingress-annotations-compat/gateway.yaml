@@ -1,4 +1,5 @@
 # Connects annotations and policies to the gateway library. A Gateway's annotations are the host layer of its routes.
+requires: [gatewayClasses, gateways, referenceGrants]
 templatingSettings:
   extraContext:
     annotations:
@@ -7,7 +8,6 @@ templatingSettings:
 
 templateSnippets:
   gateway-route-500-annotations:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%%-
         key := split(attachment.Gateway.key, "/")
@@ -22,7 +22,6 @@ templateSnippets:
       -%%}
 
   util-gateway-annotations:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-annotations" for Invalid, Report -%}
       {%- import "util-gateway-backends" for IsStreamRoute -%}
@@ -99,7 +98,6 @@ templateSnippets:
 
   # Gives the annotation-policy-* snippets the variables that they have for an Ingress.
   annotation-gateway-route:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-acme" for IsSolverRoute -%}
       {%- import "util-annotation-challenges" for ChallengeContext -%}
@@ -154,7 +152,6 @@ templateSnippets:
 
   # TLS and TCP routes can check only addresses. It comes last, so that it sees the steps of all hooks.
   gateway-route-zzz-streams:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway-backends" for IsStreamRoute -%}
       {%- import "util-route-filters" for GuardsOfStream, ReadSteps -%}
@@ -173,7 +170,6 @@ templateSnippets:
   # Runs the annotation-backend-* snippets for a user's own annotations, with the variables that they have for an
   # Ingress. The bundled settings reach a backend through policies instead.
   gateway-backend-600-annotations:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%%-
         if settings.annotations and (hop == "" or hop == "http") {
@@ -183,7 +179,6 @@ templateSnippets:
       -%%}
 
   annotation-gateway-backend:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-route-features" for UserSettings -%}
       {%%-

@@ -1,8 +1,8 @@
 # The servers of a large Service, put together from one result for each EndpointSlice.
+requires: [services, endpointSlices]
 templateSnippets:
   # Returns the `servers` of one slice, with their `names` and `text`, provided that the Service has a ready endpoint.
   slice-servers:
-    requires: [services, endpointSlices]
     incremental: {mode: function}
     template: |
       {%- import "util-backend" for ServerLine -%}
@@ -22,7 +22,6 @@ templateSnippets:
   # Sets `sliced.servers` and `sliced.lines` for `port`. It leaves to BackendServers what takes a view of all slices: a
   # pod that is in two of them, and a Service without a ready endpoint in its first address family.
   backend-servers-by-slice:
-    requires: [services, endpointSlices]
     template: |
       {%- import "util-backend-servers" for ServerFlags -%}
       {%- import "util-endpoints" for PortOf -%}

@@ -2,9 +2,9 @@
 # The cells of the group "route-inputs":
 #   shared-detached/OBJECT  the route's claims on such hosts
 #   shared-successors/HOST  all routes of a host that was handed over
+requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
   util-shared-standing:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway" for AllowsNamespace, Group, ReadReference, ReferenceKey -%}
       {%- import "util-gateway-hostnames" for Covers -%}
@@ -75,7 +75,7 @@ templateSnippets:
       %%}
 
   route-inputs-650-shared-http-routes:
-    requires: [gatewayClasses, gateways, referenceGrants, httpRoutes]
+    requires: [httpRoutes]
     incremental:
       source: httpRoutes
       group: route-inputs
@@ -127,7 +127,7 @@ templateSnippets:
       -%%}
 
   route-inputs-651-shared-grpc-routes:
-    requires: [gatewayClasses, gateways, referenceGrants, grpcRoutes]
+    requires: [grpcRoutes]
     incremental:
       source: grpcRoutes
       group: route-inputs

@@ -4,9 +4,9 @@
 #   shared-wildcards.map   .DOMAIN| for several labels, or | for any host
 # These names sort after those of the route maps, so a host changes its API after the routes have been added.
 # record.yaml describes shared-hand-overs.map.
+requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
   global-settings-510-shared-address:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-register-map" for RegisterMap -%}
       {%%-
@@ -19,10 +19,12 @@ templateSnippets:
 
   # Adds to `crtList.lines`.
   ssl-certificates-500-shared-address:
+    requires: []
     template: |
       {%- crtList["lines"] += incremental_ranked_text_fragment("shared-hosts", "certificates.list") -%}
 
   util-shared-frontends:
+    requires: []
     template: |
       {% import "util-optional-maps" for MapPath %}
       {% macro FindServer(rule string) %}
@@ -35,7 +37,6 @@ templateSnippets:
       {% end %}
 
   ssl-tcp-request-100-shared-address:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {% import "util-shared-frontends" for FindServer %}
       {{ FindServer("tcp-request content") }}
@@ -43,7 +44,6 @@ templateSnippets:
 
   # The Ingress lookups skip a request that has a route already, so a Gateway's request gets a placeholder.
   frontend-before-routing-500-shared-address:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {% import "util-acme" for AcmeChallengePath %}
       {% import "util-optional-maps" for MapPath %}
@@ -58,7 +58,6 @@ templateSnippets:
           http-request set-var(txn.path_match) str(BACKEND:internal_error:gateway) if on_shared_gateway
 
   frontend-after-routing-500-shared-address:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {% import "util-gateway-frontends" for LookUpHost, MatchRoute %}
       {% const only = " on_shared_gateway" -%}

@@ -1,6 +1,6 @@
+requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
   gateway-resources-110-shared-class:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {% import "util-gateway" for SharedClassLabel %}
       ---
@@ -15,7 +15,6 @@ templateSnippets:
 
   # Gateways share the pod ports, so their listeners' keys in gateway-hosts.map are HOST|POD PORT-GATEWAY KEY.
   routes-511-shared-listeners:
-    requires: [gatewayClasses, gateways, referenceGrants]
     incremental: {source: gateways, group: routes, consumes: [gateway-parents], effects: [publishValue, recordEvent]}
     template: &listeners |
       {%- import "util-gateway" for ObjectKey -%}
@@ -40,7 +39,7 @@ templateSnippets:
       -%%}
 
   routes-512-shared-listener-sets:
-    requires: [gatewayClasses, gateways, referenceGrants, listenerSets]
+    requires: [listenerSets]
     incremental:
       source: listenerSets
       group: routes
@@ -50,6 +49,7 @@ templateSnippets:
 
   # Sets `found.addresses` for the status of a Gateway.
   gateway-shared-addresses-500-ingress:
+    requires: []
     template: |
       {%- import "util-ingress-addresses" for IngressAddresses -%}
       {%- found["addresses"] = IngressAddresses() -%}

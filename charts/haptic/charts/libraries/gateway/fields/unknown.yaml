@@ -1,7 +1,7 @@
 # Finds and reports the fields that known.yaml lacks. The callers close what such a field may protect.
+requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
   util-gateway-unknown-fields:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%%
         type UnknownField struct {
@@ -137,7 +137,6 @@ templateSnippets:
       %%}
 
   status-patches-540-reference-grants:
-    requires: [gatewayClasses, gateways, referenceGrants]
     incremental: {source: referenceGrants, effects: [recordEvent]}
     template: |
       {%- import "util-gateway-unknown-fields" for ReportUnknownFields, UnknownFields -%}

@@ -1,8 +1,10 @@
 # HAProxy's timeouts apply to each attempt. To limit all attempts together, a request first passes a relay: a backend
 # without retries, whose one server leads back into HAProxy and to the backend that retries. All relays share one
 # frontend and one profile, so HAProxy 3.4 adds them at run time.
+requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
   util-gateway-deadlines:
+    requires: []
     template: |
       {%%
         // Requests a relay to `next` and returns its name. With `options.client`, it passes on the client's address.
@@ -15,11 +17,9 @@ templateSnippets:
       %%}
 
   internal-hops-510-gateway-deadlines:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: "1"
 
   backends-610-gateway-deadlines:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {% import "util-backend" for Backend, Profile %}
       {% import "util-hop" for GuardedVariables, RestoreVariable, SendVariable %}

@@ -1,7 +1,9 @@
 # All Gateways share three frontends. A bind is named after its pod port, which identifies the Gateway and its port.
 # The QUIC bind of a port is named quic-PORT.
+requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
   util-gateway-frontends:
+    requires: []
     template: |
       {% import "util-bind" for Bind %}
       {% import "util-internal-socket" for InternalSocket %}
@@ -138,13 +140,11 @@ templateSnippets:
 
   # A port that several protocols share adds a hop, and so does the relay that checks subjectAltNames.
   internal-hops-500-gateway:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {{ min(1, incremental_value_count("routes", "gateway-binds/tls")) }}
       {{ min(1, incremental_value_count("routes", "gateway-relays")) }}
 
   client-frontends-500-gateway:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {% for i, kind := range []string{"http", "tls", "tcp"} %}
       {% exists := templateSnippets contains sprintf("frontends-5%d0-gateway-%s", i, kind) %}
@@ -152,6 +152,7 @@ templateSnippets:
       {% end %}
 
   client-connection-100-gateway-proxy-protocol:
+    requires: []
     template: |
       {%%-
         ports := join(toStringSlice(extraContext.gateway.proxyProtocolPorts), " ")
@@ -163,7 +164,6 @@ templateSnippets:
       -%%}
 
   client-relays-500-gateway:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {% httpBinds := incremental_values("routes", "gateway-binds/http") %}
       {% for bind in append(httpBinds, incremental_values("routes", "gateway-binds/tcp")...) %}
@@ -171,7 +171,6 @@ templateSnippets:
       {% end %}
 
   frontends-500-gateway-http:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {% import "util-gateway-frontends" %}
       {% import "util-optional-maps" for MapPath %}
@@ -204,7 +203,6 @@ templateSnippets:
       {% end %}
 
   frontends-510-gateway-tls:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {% import "util-gateway-frontends" %}
       {% if binds := incremental_values("routes", "gateway-binds/tls"); binds %}
@@ -227,7 +225,6 @@ templateSnippets:
       {% end %}
 
   frontends-520-gateway-tcp:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {% import "util-gateway-frontends" %}
       {% if binds := incremental_values("routes", "gateway-binds/tcp"); binds %}
@@ -244,7 +241,6 @@ templateSnippets:
       {% end %}
 
   backends-600-gateway-relays:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {% import "util-backend" for Backend %}
       {% import "util-internal-socket" for InternalSocket %}

@@ -1,8 +1,8 @@
 # Decides between listeners on one port. The Gateway's own come first, then those of its ListenerSets by age. A slot is
 # a port and a hostname. Each owner asks only who holds its own ports and slots, so it does not depend on the others.
+requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
   util-gateway-conflicts:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway" for Problem -%}
       {%%
@@ -73,7 +73,6 @@ templateSnippets:
 
   # `gateway` has the Gateway's `key`, and tells whether it `isShared` or `rejected`.
   util-gateway-allocation:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway" for Problem -%}
       {%- import "util-gateway-conflicts" for IsValid, KeepClaim, Slot -%}
@@ -134,7 +133,6 @@ templateSnippets:
   # Finds the first owner with a valid listener on the `port` of `gateway`, which decides the port's transport. Returns
   # its `rank`, and what is `taken` after it, or nil.
   gateway-holder-100-port:
-    requires: [gatewayClasses, gateways, referenceGrants]
     incremental: {mode: function, consumes: [gateway-listeners]}
     template: |
       {%- import "util-gateway-allocation" for ClaimOn, Contenders, ListenersOn, Outline -%}
@@ -176,7 +174,6 @@ templateSnippets:
 
   # Returns the `listener` that has a `hostname` on the `port` of `gateway` and its owner's `rank`, or nil.
   gateway-holder-200-slot:
-    requires: [gatewayClasses, gateways, referenceGrants]
     incremental: {mode: function, consumes: [gateway-listeners]}
     template: |
       {%- import "util-gateway-allocation" for ClaimOn, Contenders, ListenersOn, Outline -%}

@@ -4,9 +4,9 @@
 #   covering             the same keys for the wildcards of the TLS listeners in use
 #   sockets/GATEWAY      what the Gateway's listeners need of each port
 #   sets/GATEWAY         the ListenerSets with a valid listener
+requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
   util-gateway-acceptance:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway" for ObjectKey, Problem -%}
       {%- import "util-gateway-closed" for AddressScopeProblem -%}
@@ -39,7 +39,6 @@ templateSnippets:
       %%}
 
   util-gateway-served:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway-conflicts" for IsValid, Slot, UsesTLS -%}
       {%- import "util-gateway-hostnames" for CoveringHostnames -%}
@@ -74,7 +73,6 @@ templateSnippets:
       %%}
 
   route-inputs-520-gateway-parents:
-    requires: [gatewayClasses, gateways, referenceGrants]
     incremental:
       source: gateways
       group: gateway-parents
@@ -85,7 +83,7 @@ templateSnippets:
       {%- PublishParent(item) -%}
 
   route-inputs-521-gateway-listener-set-parents:
-    requires: [gatewayClasses, gateways, referenceGrants, listenerSets]
+    requires: [listenerSets]
     incremental:
       source: listenerSets
       group: gateway-parents
@@ -94,7 +92,6 @@ templateSnippets:
     template: *resolve
 
   util-gateway-parents:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway" for ObjectKey -%}
       {%- import "util-gateway-acceptance" for GatewayProblem -%}

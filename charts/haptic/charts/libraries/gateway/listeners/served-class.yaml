@@ -1,6 +1,6 @@
+requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
   util-gateway-managed-class:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%%
         // Whether the controller creates the Gateway's class, and so restores it at once after a deletion.
@@ -22,7 +22,6 @@ templateSnippets:
 
   # IsOurs reads this record once the Gateway's class has been deleted.
   routes-490-gateway-classes:
-    requires: [gatewayClasses, gateways, referenceGrants]
     incremental: {source: gateways, group: routes, consumes: [gateway-parents], effects: [publishValue]}
     template: |
       {%- import "util-gateway" for ObjectKey -%}

@@ -1,12 +1,14 @@
 # A Service lives in its Gateway's namespace. Selectors cannot cross namespaces, so outside the pods' namespace its
 # EndpointSlices are rendered too. Their label haproxy-haptic.org/endpoints makes the controller update their endpoints
 # without a render.
+requires: [gatewayClasses, gateways, referenceGrants]
 k8sResources:
   gateway:
     template: '{{ render_glob "gateway-resources-*" }}'
 
 templateSnippets:
   util-gateway-pods:
+    requires: []
     template: |
       {%%
         // The HAProxy pods as EndpointSlice endpoints, by address type.
@@ -36,7 +38,6 @@ templateSnippets:
       %%}
 
   util-gateway-service-names:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway-ports" for MaxAddresses, NumberedService, ServiceName -%}
       {%- import "util-gateway-service-addresses" for AssignedAddresses, Family, RequestedAddress -%}
@@ -92,7 +93,6 @@ templateSnippets:
       %%}
 
   util-gateway-services:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway" for Group -%}
       {%- import "util-gateway-pods" for PodEndpoints -%}
@@ -222,7 +222,6 @@ templateSnippets:
       %%}
 
   gateway-resources-100-class:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {% if extraContext.gatewayClass.enabled %}
       ---
@@ -238,7 +237,6 @@ templateSnippets:
   # Deleting a Service releases its address, so no mistake may do that. A Service ends with its Gateway, with its entry
   # in spec.addresses, or when the Gateway moves to another controller's class.
   gateway-resources-200-services:
-    requires: [gatewayClasses, gateways, referenceGrants]
     incremental: {source: gateways, consumes: [gateway-parents]}
     template: |
       {%- import "util-gateway" for ObjectKey -%}

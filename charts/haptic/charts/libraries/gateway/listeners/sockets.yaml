@@ -1,8 +1,8 @@
 # Stage 3: each Gateway publishes its binds. It and its ListenerSets publish their own certificates, and the map entries
 # that select a listener.
+requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
   util-gateway-sockets:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway-conflicts" for IsValid -%}
       {%- import "util-gateway-hostnames" for HostEntry -%}
@@ -95,7 +95,6 @@ templateSnippets:
       %%}
 
   routes-510-gateway-sockets:
-    requires: [gatewayClasses, gateways, referenceGrants]
     incremental: {source: gateways, group: routes, consumes: [gateway-parents], effects: [publishValue, registerFile]}
     template: &sockets |
       {%- import "util-gateway" for ObjectKey -%}
@@ -112,7 +111,7 @@ templateSnippets:
       -%%}
 
   routes-510-listener-set-sockets:
-    requires: [gatewayClasses, gateways, referenceGrants, listenerSets]
+    requires: [listenerSets]
     incremental:
       source: listenerSets
       group: routes

@@ -1,7 +1,7 @@
 # Stage 1: each Gateway and ListenerSet validates its own listeners and claims pod ports.
+requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
   util-gateway-listeners:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-certificates" for CertificateNames -%}
       {%- import "util-ca-bundle" for CAMembers -%}
@@ -178,7 +178,6 @@ templateSnippets:
       %%}
 
   route-inputs-510-gateway-listeners:
-    requires: [gatewayClasses, gateways, referenceGrants]
     incremental: {source: gateways, group: gateway-listeners, effects: [publishValue, registerFile]}
     template: |
       {%- import "util-gateway" for IsOurs -%}
@@ -190,7 +189,7 @@ templateSnippets:
       -%%}
 
   route-inputs-511-gateway-listener-sets:
-    requires: [gatewayClasses, gateways, referenceGrants, listenerSets]
+    requires: [listenerSets]
     incremental: {source: listenerSets, group: gateway-listeners, effects: [publishValue, registerFile]}
     template: |
       {%- import "util-gateway" -%}

@@ -1,7 +1,7 @@
+requires: [gatewayClasses, gateways, referenceGrants, backendTLSPolicies]
 templateSnippets:
   # Publishes each policy under its own key, and the oldest under each NAMESPACE/SERVICE/PORT NAME that it targets.
   route-inputs-530-gateway-backend-tls:
-    requires: [gatewayClasses, gateways, referenceGrants, backendTLSPolicies]
     incremental:
       source: backendTLSPolicies
       group: gateway-backend-tls
@@ -69,7 +69,6 @@ templateSnippets:
       -%%}
 
   status-patches-530-gateway-backend-tls:
-    requires: [gatewayClasses, gateways, referenceGrants, backendTLSPolicies]
     incremental:
       source: backendTLSPolicies
       consumes: [gateway-backend-tls, routes]

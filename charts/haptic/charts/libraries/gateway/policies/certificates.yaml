@@ -1,7 +1,7 @@
+requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
   # Returns the certificates in ca.crt of a Secret or ConfigMap as `bundle`, or "" if any of them is unreadable.
   route-data-420-gateway-ca:
-    requires: [gatewayClasses, gateways, referenceGrants]
     incremental: {mode: function}
     template: |
       {%- import "util-ca-bundle" for CABundle -%}
@@ -23,7 +23,6 @@ templateSnippets:
       -%%}
 
   util-gateway-certificates:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-certificates" for Certificate, LoadCertificate -%}
       {%- import "util-gateway" -%}

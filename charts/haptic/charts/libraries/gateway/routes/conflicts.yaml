@@ -1,8 +1,8 @@
 # The oldest route serves a match that several routes have. Gateway API has no condition for the others, so they get
 # an Event.
+requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
   util-gateway-claims:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway" for ObjectKey -%}
       {%- import "util-gateway-attach" for Attachment -%}
@@ -39,7 +39,7 @@ templateSnippets:
       %%}
 
   status-patches-520-gateway-http-conflicts:
-    requires: [gatewayClasses, gateways, referenceGrants, httpRoutes]
+    requires: [httpRoutes]
     incremental: {source: httpRoutes, consumes: [routes], effects: [recordEvent]}
     # A redirect on the HTTP listener may leave a route only the HTTPS one, so a match must be lost on all listeners.
     template: &report |
@@ -73,16 +73,16 @@ templateSnippets:
       -%%}
 
   status-patches-521-gateway-grpc-conflicts:
-    requires: [gatewayClasses, gateways, referenceGrants, grpcRoutes]
+    requires: [grpcRoutes]
     incremental: {source: grpcRoutes, consumes: [routes], effects: [recordEvent]}
     template: *report
 
   status-patches-522-gateway-tls-conflicts:
-    requires: [gatewayClasses, gateways, referenceGrants, tlsRoutes]
+    requires: [tlsRoutes]
     incremental: {source: tlsRoutes, consumes: [routes], effects: [recordEvent]}
     template: *report
 
   status-patches-523-gateway-tcp-conflicts:
-    requires: [gatewayClasses, gateways, referenceGrants, tcpRoutes]
+    requires: [tcpRoutes]
     incremental: {source: tcpRoutes, consumes: [routes], effects: [recordEvent]}
     template: *report

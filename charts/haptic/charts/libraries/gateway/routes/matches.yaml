@@ -1,6 +1,6 @@
+requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
   util-gateway-matches:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-expressions" for ExpressionError -%}
       {%- import "util-gateway-attach" for Attachment -%}
@@ -163,7 +163,7 @@ templateSnippets:
       %%}
 
   features-501-gateway-http-lists:
-    requires: [gatewayClasses, gateways, referenceGrants, httpRoutes]
+    requires: [httpRoutes]
     incremental:
       source: httpRoutes
       group: route-lists
@@ -180,7 +180,7 @@ templateSnippets:
       -%%}
 
   features-502-gateway-grpc-lists:
-    requires: [gatewayClasses, gateways, referenceGrants, grpcRoutes]
+    requires: [grpcRoutes]
     incremental:
       source: grpcRoutes
       group: route-lists
@@ -190,6 +190,7 @@ templateSnippets:
     template: *lists
 
   gateway-lists:
+    requires: []
     template: |
       {%- import "util-gateway-header-matches" for ListHeaders -%}
       {%- import "util-route-candidates" for ListCandidates -%}

@@ -1,7 +1,8 @@
 # Implements extraContext.reserveHosts for routes. Each listener has its own reservations.
+requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
   route-inputs-560-gateway-http-reservations:
-    requires: [gatewayClasses, gateways, referenceGrants, httpRoutes]
+    requires: [httpRoutes]
     incremental:
       bindingsTemplate: '{ {% if extraContext.reserveHosts %}"httpRoutes": {}{% end %} }'
       group: gateway-reservations
@@ -35,7 +36,7 @@ templateSnippets:
       -%%}
 
   route-inputs-561-gateway-grpc-reservations:
-    requires: [gatewayClasses, gateways, referenceGrants, grpcRoutes]
+    requires: [grpcRoutes]
     incremental:
       bindingsTemplate: '{ {% if extraContext.reserveHosts %}"grpcRoutes": {}{% end %} }'
       group: gateway-reservations
@@ -45,7 +46,7 @@ templateSnippets:
     template: *reserve
 
   route-inputs-562-gateway-tls-reservations:
-    requires: [gatewayClasses, gateways, referenceGrants, tlsRoutes]
+    requires: [tlsRoutes]
     incremental:
       bindingsTemplate: '{ {% if extraContext.reserveHosts %}"tlsRoutes": {}{% end %} }'
       group: gateway-reservations
@@ -55,7 +56,6 @@ templateSnippets:
     template: *reserve
 
   util-gateway-reservations:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-acme" for IsSolverRoute -%}
       {%- import "util-gateway-attach" for Attachment -%}

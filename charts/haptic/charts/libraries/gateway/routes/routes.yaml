@@ -1,6 +1,6 @@
+requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
   util-gateway-routes:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-acme" for IsChallengeRule -%}
       {%- import "util-gateway" -%}
@@ -250,7 +250,7 @@ templateSnippets:
       %%}
 
   routes-520-gateway-http:
-    requires: [gatewayClasses, gateways, referenceGrants, httpRoutes]
+    requires: [httpRoutes]
     incremental:
       source: httpRoutes
       group: routes
@@ -263,7 +263,7 @@ templateSnippets:
       {%- PublishRoute(item) -%}
 
   routes-521-gateway-grpc:
-    requires: [gatewayClasses, gateways, referenceGrants, grpcRoutes]
+    requires: [grpcRoutes]
     incremental:
       source: grpcRoutes
       group: routes
@@ -274,7 +274,7 @@ templateSnippets:
     template: *publish
 
   routes-522-gateway-tls:
-    requires: [gatewayClasses, gateways, referenceGrants, tlsRoutes]
+    requires: [tlsRoutes]
     incremental:
       source: tlsRoutes
       group: routes
@@ -285,7 +285,7 @@ templateSnippets:
     template: *publish
 
   routes-523-gateway-tcp:
-    requires: [gatewayClasses, gateways, referenceGrants, tcpRoutes]
+    requires: [tcpRoutes]
     incremental:
       source: tcpRoutes
       group: routes

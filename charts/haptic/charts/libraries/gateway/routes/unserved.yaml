@@ -1,7 +1,7 @@
 # Events for routes and Gateways that get no traffic, although no status condition of theirs says so.
+requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
   util-gateway-unserved:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-certificates" for NamesCover -%}
       {%- import "util-gateway" for Group, IsOurs, ReadReference -%}
@@ -57,7 +57,6 @@ templateSnippets:
       %%}
 
   routes-519-gateway-class:
-    requires: [gatewayClasses, gateways, referenceGrants]
     incremental: {source: gateways, group: routes, consumes: [gateway-parents], effects: [recordEvent]}
     template: |
       {%- import "util-gateway-unserved" for WarnOfMissingClass -%}

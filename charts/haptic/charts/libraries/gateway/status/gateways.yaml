@@ -1,6 +1,6 @@
+requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
   util-gateway-status:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway" -%}
       {%- import "util-gateway-conflicts" for IsValid -%}
@@ -69,7 +69,6 @@ templateSnippets:
       %%}
 
   util-gateway-addresses:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway" for Problem -%}
       {%- import "util-gateway-pods" for PodEndpoints -%}
@@ -174,7 +173,6 @@ templateSnippets:
       %%}
 
   util-gateway-lost-parameters:
-    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway" for Problem -%}
       {%- import "util-gateway-parameters" for GatewayParameters -%}
@@ -190,7 +188,6 @@ templateSnippets:
       %%}
 
   status-patches-510-gateways:
-    requires: [gatewayClasses, gateways, referenceGrants]
     incremental:
       source: gateways
       consumes: [gateway-parents, route-inputs, routes]
@@ -258,7 +255,7 @@ templateSnippets:
       -%%}
 
   status-patches-511-listener-sets:
-    requires: [gatewayClasses, gateways, referenceGrants, listenerSets]
+    requires: [listenerSets]
     incremental: {source: listenerSets, consumes: [gateway-parents, routes], effects: [statusPatch, recordEvent]}
     template: |
       {%- import "util-gateway" -%}

@@ -1,3 +1,4 @@
+requires: [gatewayClasses, gateways, referenceGrants]
 _settings: &settings
   gatewayClass: {controllerName: haproxy-haptic.org/test}
   gateway: {podPorts: {first: 20000, last: 29999}, service: {enabled: true}}
@@ -21,7 +22,7 @@ _services: &services
 validationTests:
   gateway-http-routes:
     description: Rules become map entries, and invalid listeners and references affect only themselves
-    requires: [gatewayClasses, gateways, referenceGrants, httpRoutes]
+    requires: [httpRoutes]
     extraContext: *settings
     fixtures:
       gatewayClasses: *classes
@@ -50,7 +51,7 @@ validationTests:
 
   gateway-tls-routes:
     description: A TLSRoute attaches to the TLS listener and is selected by SNI
-    requires: [gatewayClasses, gateways, referenceGrants, tlsRoutes]
+    requires: [tlsRoutes]
     extraContext: *settings
     fixtures:
       gatewayClasses: *classes
@@ -66,7 +67,7 @@ validationTests:
 
   gateway-invalid-backend-tls:
     description: A BackendTLSPolicy without a valid CA never falls back to plain text
-    requires: [gatewayClasses, gateways, referenceGrants, grpcRoutes, backendTLSPolicies]
+    requires: [grpcRoutes, backendTLSPolicies]
     extraContext: *settings
     fixtures:
       gatewayClasses: *classes

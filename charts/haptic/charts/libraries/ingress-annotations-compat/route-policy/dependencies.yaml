@@ -1,7 +1,7 @@
 # Secrets and ConfigMaps must be immutable, so that admission sees every change to a policy's behavior.
+requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
 templateSnippets:
   util-route-policy-config-maps:
-    requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
     template: |
       {%- import "util-gateway" for Problem -%}
       {%- import "util-readable" for CurrentObject, ReadProblem -%}
@@ -30,7 +30,6 @@ templateSnippets:
   # Each route-policy-read-* snippet sees the policy's `object`, and adds to `policy`, which all its routes get.
   # It sets `policy.unresolved` for an unusable dependency, and `policy.problem` for any other error.
   route-policy-read-100-addresses:
-    requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
     template: |
       {%- import "util-names" for IsCIDR -%}
       {%- import "util-route-policy-config-maps" for ConfigMapEntry, ConfigMapProblem -%}
@@ -62,7 +61,6 @@ templateSnippets:
       -%%}
 
   route-policy-read-200-resource-metadata:
-    requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
     template: |
       {%- import "util-gateway" for Problem -%}
       {%- import "util-route-policy-config-maps" for ConfigMapEntry, ConfigMapProblem -%}
@@ -89,7 +87,6 @@ templateSnippets:
       -%%}
 
   route-policy-read-300-credentials:
-    requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
     template: |
       {%- import "util-gateway" for Problem -%}
       {%- import "util-jwt-keys" for SecretKeys -%}

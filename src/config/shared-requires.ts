@@ -1,0 +1,23 @@
+/** The top-level `requires` of a library, or of one file of a bundled library. */
+import { isMap, type Json, type JsonMap } from "./merge.ts";
+
+/**
+ * Moves the top-level `requires` into each snippet and test, ahead of the entry's own. An entry with an empty list
+ * requires nothing. The chart's _libraries.tpl does the same.
+ */
+export function distributeRequires({ requires: shared, ...spec }: JsonMap): JsonMap {
+  if (!Array.isArray(shared)) return spec;
+  const extend = (entry: Json): Json => {
+    if (!isMap(entry)) return entry;
+    const own = entry["requires"] as readonly Json[] | undefined;
+    return own?.length === 0 ? entry : { ...entry, requires: [...new Set([...(shared as Json[]), ...(own ?? [])])] };
+  };
+  const extended = ["templateSnippets", "validationTests"].flatMap((field) => {
+    const entries = spec[field];
+    if (!isMap(entries)) return [];
+    return [
+      [field, Object.fromEntries(Object.entries(entries).map(([name, entry]) => [name, extend(entry)]))] as const,
+    ];
+  });
+  return { ...spec, ...Object.fromEntries(extended) };
+}
