@@ -20,7 +20,7 @@ import {
   WILDCARD,
   wildcardListener,
 } from "../../libraries/owners/objects.ts";
-import { importReleased } from "../../support/last-release.ts";
+import { importFrom, RELEASE_0_4 } from "../../support/last-release.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { CONFIG } from "../harness/configuration.ts";
@@ -77,8 +77,12 @@ test("the published record has every host", async () => {
   await eventually("the record is published", async () => (await countPublishedOwners()) === hosts.length + 1);
 });
 
-test("the last release finds the hand-over in that publication", async () => {
-  const { readPublished, deployedStateFromPlan } = await importReleased("src/publish/index.ts", "src/render/index.ts");
+test("0.4.0 finds the hand-over in that publication", async () => {
+  const { readPublished, deployedStateFromPlan } = await importFrom(
+    RELEASE_0_4,
+    "src/publish/index.ts",
+    "src/render/index.ts",
+  );
   const published = await eventually("the publication is complete", () =>
     readPublished(system.client, "default", CONFIG.name, AbortSignal.timeout(60_000)),
   );

@@ -3,7 +3,7 @@
 /** The record across changes of the configuration and the release, and at full size. */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import { importReleased } from "../../support/last-release.ts";
+import { importFrom, RELEASE_0_4 } from "../../support/last-release.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { withGatewayClass } from "../gateway/objects.ts";
@@ -13,7 +13,7 @@ import { serve } from "../harness/proxy.ts";
 import { basics, guardedRoute, openIngress, SHARED, SHOP, WILDCARD } from "./objects.ts";
 
 const test = needing(base, missingHaproxy("3.4"));
-const released = await importReleased("test/libraries/gateway/objects.ts");
+const released = await importFrom(RELEASE_0_4, "test/libraries/gateway/objects.ts");
 const RECORD = "shared-hand-overs.map";
 const site = [...basics, sharedGateway(), openIngress("ann/shop"), handingOver(guardedRoute("ann/shop"))];
 /** Without its policy the route could not get the host, so only the record keeps it there. */
@@ -50,7 +50,7 @@ test("an upgrade keeps a hand-over, and without a record age decides", async () 
   assert.is(await adminOutcome(await libraries.render()), 503);
 });
 
-test("the last release reads a hand-over from a record of 10,000 hosts", async () => {
+test("0.4.0 reads a hand-over from a record of 10,000 hosts", async () => {
   const record = (await renderSite()).files.get(`maps/${RECORD}`)!;
   const others = Array.from({ length: 9_999 }, (_, index) =>
     record.replace(/^#.*\n/, "").replaceAll("shop.", `app-${index}.`),

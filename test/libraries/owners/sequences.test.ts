@@ -55,9 +55,9 @@ podSuite("three teams on one domain", SHARED, (test) => {
       play(pod, seed, () => withGatewayClass({ ...SHARED, version })));
 
   if (isFullTier)
-    test("the libraries of the last release, which decide by age, do not", async (pod, version) => {
-      const { importReleased } = await import("../../support/last-release.ts");
-      const released = await importReleased("test/libraries/gateway/objects.ts");
+    test("the libraries of 0.4.0, which decide by age, do not", async (pod, version) => {
+      const { importFrom, RELEASE_0_4 } = await import("../../support/last-release.ts");
+      const released = await importFrom(RELEASE_0_4, "test/libraries/gateway/objects.ts");
       const failure = await play(pod, 1, () => released.withGatewayClass({ ...SHARED, version })).catch(String);
       assert.match(failure, /corp\.test differs, seed 1/);
     });
