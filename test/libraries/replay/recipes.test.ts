@@ -36,6 +36,7 @@ const VARYING = [
   /(?<==)[-\w.]{40,}/g, // Sealed cookies, and the parameters of a sign-in
   /(?<=haptic-sso-\w{16}-f)[-\w]{8}/g,
   /(?<=^retry-after: )\d+/gim,
+  /(?<=^mcp-session-id: )\S+/gim,
 ];
 
 /** The lines by their header's name, because the order of different headers has no meaning. */
