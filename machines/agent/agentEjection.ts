@@ -14,7 +14,7 @@ export const agentEjectionMachine = setup({
     inspect: missing<boolean>(),
     /** Connects to the servers that had failures or are ejected, to see whether they respond. */
     probe: missing<void>(),
-    /** Ejects servers, lets ejected ones try single requests, and restores servers. */
+    /** Ejects servers, lets ejected ones try single requests, restores servers, and ends requests to dead nodes. */
     apply: missing<void>(),
   },
   actions: {
@@ -26,7 +26,7 @@ export const agentEjectionMachine = setup({
   delays: { roundInterval: 1_000 },
 }).createMachine({
   id: "agentEjection",
-  description: "Only backends with failures are read, and at most half of a backend's servers are ejected.",
+  description: "Only backends with failures are read, and a backend's last server is never ejected.",
   initial: "waiting",
   states: {
     waiting: { after: { roundInterval: "inspecting" } },

@@ -3,11 +3,13 @@
  *
  * A server with failed requests is a suspect. The agent probes it with a connection of its own, and may eject it from
  * the rotation. A suspect that passes the probe is ejected only if request samples blame it. In a trial, an ejected
- * server gets one real request at a time to show that it has recovered.
+ * server gets one real request at a time to show that it has recovered. A server whose node is dead is ejected
+ * without a probe, and its requests are ended.
  */
 import { exponentialBackoff } from "../../common/backoff.ts";
 import type { ServerStats } from "../../haproxy/index.ts";
 import type { Op } from "../../plan/ops.ts";
+import type { DeadPeers } from "./dead-peers.ts";
 import type { ProbeResult } from "./probe.ts";
 import { type Sample, Samples } from "./samples.ts";
 import { statsAfter } from "./server-changes.ts";
@@ -48,7 +50,7 @@ export interface Action {
 
 type Phase =
   | { readonly kind: "serving" }
-  | { readonly kind: "ejected"; readonly since: number; readonly failsProbes: boolean }
+  | { readonly kind: "ejected"; readonly since: number; readonly failsProbes: boolean; readonly isDead?: boolean }
   | { readonly kind: "trial"; readonly since: number; readonly maxconn: number };
 
 interface Server {
@@ -63,11 +65,17 @@ interface Server {
   connectionFailedAt: number;
   /** True if the server has passed a probe since its last failure. */
   hasPassedProbe: boolean;
+  /** The sockets that were connecting to its dead node once it was out of the rotation. */
+  connecting?: ReadonlySet<string> | undefined;
 }
 
 const SERVING: Phase = { kind: "serving" };
 const NO_FAILURES = { errors: 0, abandoned: 0, hasPassedProbe: false } as const;
 const failures = ({ errors, abandoned }: Server): number => errors + abandoned;
+const isDead = ({ phase }: Server): boolean => phase.kind === "ejected" && phase.isDead === true;
+/** Whether its running requests may be waiting for a dead node. */
+const isStranded = ({ stats, connectionFailedAt }: Server, now: number): boolean =>
+  stats.isHttp && stats.sessions > 0 && now - connectionFailedAt < STRANDED_MS;
 
 function newServer(stats: ServerStats): Server {
   // Earlier responses have no known time, so they count as very old.
@@ -108,13 +116,25 @@ export class BackendHealth {
       for (const { name } of this.ejected) this.#actions.push({ kind: "eject", server: name, isNew: false });
   }
 
-  /** The HTTP servers whose running requests may be waiting for a dead node. The limits of ejection do not apply. */
-  listStranded(now: number): ServerStats[] {
-    return this.#all
-      .filter(
-        ({ stats, connectionFailedAt }) => stats.isHttp && stats.sessions > 0 && now - connectionFailedAt < STRANDED_MS,
-      )
-      .map(({ stats }) => stats);
+  hasStranded(now: number): boolean {
+    return this.#all.some((server) => isStranded(server, now));
+  }
+
+  /**
+   * Ejects the servers of dead nodes, also beyond half of the backend, and returns those whose requests must end now.
+   * HAProxy can only end all of a server's requests. So the connecting ones first get the time to fail and be retried
+   * on another server, if there is one.
+   */
+  decideDead(peers: DeadPeers, now: number): ServerStats[] {
+    const due: ServerStats[] = [];
+    for (const server of this.#all) {
+      const connecting = isStranded(server, now) ? peers.get(server.stats.address) : undefined;
+      if (connecting === undefined) server.connecting = undefined;
+      else if (!this.#all.some((other) => other !== server && this.#isInRotation(other))) due.push(server.stats);
+      else if (this.#isInRotation(server) || server.phase.kind === "trial") this.#eject(server, now, true, true);
+      else if ((server.connecting ??= connecting).isDisjointFrom(connecting)) due.push(server.stats);
+    }
+    return due;
   }
 
   /** Ends the ejections that must not outlast these operations of a deployment. */
@@ -192,13 +212,17 @@ export class BackendHealth {
       if (server === undefined) this.#servers.set(stats.name, newServer(stats));
       else update(server, stats);
     }
-    const excess = Math.max(0, -this.#remainingEjections);
-    for (const server of this.#all.filter(({ phase }) => phase !== SERVING).slice(0, excess)) this.#restore(server);
+    const dead = this.#all.filter(isDead);
+    const others = this.#all.filter((server) => server.phase !== SERVING && !isDead(server));
+    for (const server of others.slice(0, Math.max(0, -this.#remainingEjections - dead.length))) this.#restore(server);
+    const last = others[0] ?? dead[0];
+    if (last !== undefined && !this.#all.some((server) => this.#isInRotation(server))) this.#restore(last);
   }
 
   #update(server: Server, stats: ServerStats, now: number, isNewWorker: boolean): void {
     const { stats: before, phase } = server;
     server.stats = stats;
+    if (isNewWorker) server.connecting = undefined;
     if (isNewWorker && phase.kind === "trial") server.phase = { kind: "ejected", since: now, failsProbes: false };
     if (!stats.isEnabled || stats.address !== before.address) return this.#restore(server);
     if (isNewWorker) return;
@@ -226,9 +250,10 @@ export class BackendHealth {
     }
   }
 
-  #eject(server: Server, now: number, failsProbes: boolean): void {
+  #eject(server: Server, now: number, failsProbes: boolean, isNodeDead = false): void {
     this.#act("eject", server, server.phase === SERVING);
-    Object.assign(server, { phase: { kind: "ejected", since: now, failsProbes } }, NO_FAILURES);
+    const phase = { kind: "ejected", since: now, failsProbes, isDead: isNodeDead };
+    Object.assign(server, { phase, connecting: undefined }, NO_FAILURES);
     this.#samples.endStreak(server.stats.name);
   }
 

@@ -14,6 +14,11 @@ const DEAD_PROBES = 6;
 
 /** An established socket: remote address and port, unanswered retransmissions, and unanswered probes. */
 const SOCKET = /^ *\d+: \S+ (\w+:\w+) 01 \S+ \S+ (\w+) +\d+ +(\d+)/gm;
+/** A socket that waits for the answer to its SYN: local and remote address and port. */
+const CONNECTING = /^ *\d+: (\S+) (\w+:\w+) 02 /gm;
+
+/** The dead servers' addresses, each with the local addresses of the sockets that are still connecting to it. */
+export type DeadPeers = ReadonlyMap<string, ReadonlySet<string>>;
 
 /** The kernel prints an address as 32-bit words in the host's byte order. */
 function formatAddress(remote: string): string {
@@ -27,7 +32,7 @@ function formatAddress(remote: string): string {
 }
 
 /** The addresses in a /proc/net/tcp table that answer on none of their connections, and on one not for seconds. */
-export function findDeadPeers(table: string): Set<string> {
+export function findDeadPeers(table: string): DeadPeers {
   const overdue = new Set<string>();
   const answering = new Set<string>();
   for (const [, remote = "", hexRetransmissions = "", probes] of table.matchAll(SOCKET)) {
@@ -35,11 +40,13 @@ export function findDeadPeers(table: string): Set<string> {
     if (retransmissions >= DEAD_RETRANSMISSIONS || Number(probes) >= DEAD_PROBES) overdue.add(remote);
     else if (retransmissions === 0 && probes === "0") answering.add(remote);
   }
-  return new Set([...overdue.difference(answering)].map(formatAddress));
+  const dead = new Map([...overdue.difference(answering)].map((remote) => [remote, new Set<string>()]));
+  for (const [, local = "", remote = ""] of table.matchAll(CONNECTING)) dead.get(remote)?.add(local);
+  return new Map([...dead].map(([remote, connecting]) => [formatAddress(remote), connecting]));
 }
 
 /** Empty where the system has no such tables, so that requests run until their timeout. */
-export async function readDeadPeers(): Promise<Set<string>> {
+export async function readDeadPeers(): Promise<DeadPeers> {
   const tables = ["tcp", "tcp6"].map((name) => readFile(`/proc/net/${name}`, "latin1").catch(() => ""));
   return findDeadPeers((await Promise.all(tables)).join("\n"));
 }

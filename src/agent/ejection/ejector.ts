@@ -4,7 +4,7 @@
  * server's operational state, which plans neither set nor verify. A deployment's operations run through `deploy`.
  */
 import { readServerStats, sameWorker } from "../../haproxy/index.ts";
-import type { RuntimeSession, ServerStats, WorkerIdentity } from "../../haproxy/index.ts";
+import type { RuntimeSession, WorkerIdentity } from "../../haproxy/index.ts";
 import type { Op } from "../../plan/ops.ts";
 import type { Note } from "../telemetry/events.ts";
 import { BackendHealth } from "./backend-health.ts";
@@ -73,8 +73,7 @@ export class Ejector {
     await this.#readMarks(session);
     const now = this.#deps.monotonic();
     for (const [name, { health, readAt }] of this.#watched) {
-      if (health.ejected.length > 0 || health.needsSamples(now) || health.listStranded(now).length > 0)
-        this.#queue.add(name);
+      if (health.ejected.length > 0 || health.needsSamples(now) || health.hasStranded(now)) this.#queue.add(name);
       else if (now - readAt > FORGET_AFTER_MS) this.#watched.delete(name);
     }
     const backends: string[] = [];
@@ -112,8 +111,8 @@ export class Ejector {
       health.decide(probes, this.#deps.monotonic());
     }
     await this.#send(session, backends);
-    this.#save();
     await this.#disconnectDead(session, backends);
+    this.#save();
   }
 
   /** Runs a deployment's operations. First restores the servers that may not stay out once they have run. */
@@ -137,18 +136,19 @@ export class Ejector {
     }
   }
 
-  /** Ends the requests that wait for a dead node. */
+  /** Ejects the servers of dead nodes, and ends the requests that wait for them. */
   async #disconnectDead(session: RuntimeSession, backends: readonly string[]): Promise<void> {
     const now = this.#deps.monotonic();
-    const listStranded = (): ServerStats[] =>
-      backends.flatMap((name) => this.#watched.get(name)!.health.listStranded(now));
-    if (listStranded().length === 0) return;
+    const healthOf = (backend: string): BackendHealth => this.#watched.get(backend)!.health;
+    if (!backends.some((backend) => healthOf(backend).hasStranded(now))) return;
     const peers = await readDeadPeers();
-    // A deployment may have given a server another address meanwhile.
-    const dead = listStranded().filter(({ address, name }) => peers.has(address) && NAME.test(name));
+    const dead = backends
+      .flatMap((backend) => healthOf(backend).decideDead(peers, now))
+      .filter(({ name }) => NAME.test(name));
     for (const { backend, name } of dead)
       this.#deps.note({ what: "ejection", action: "disconnected", backend, server: name });
     await session.batch(dead.map(({ backend, name }) => `shutdown sessions server ${backend}/${name}`));
+    await this.#send(session, backends);
   }
 
   /** Reads a backend's counters. False if a deployment overlapped, so that they may describe its former servers. */

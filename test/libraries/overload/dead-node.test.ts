@@ -9,7 +9,7 @@ import * as assert from "uvu/assert";
 import { isolated } from "../../e2e/harness/isolation.ts";
 import { until } from "../../support/poll.ts";
 import { ingress } from "../harness/index.ts";
-import { burst, untilDown } from "../lifecycle/ejections.ts";
+import { burst, down, served, untilDown } from "../lifecycle/ejections.ts";
 import { type LivePod, podSuite } from "../lifecycle/pod.ts";
 import { serving, startApp } from "../lifecycle/services.ts";
 
@@ -74,6 +74,28 @@ podSuite("a dead node", { missing }, (test) => {
       );
       if (pods > 1) assert.equal([...new Set(await send(method))], ["200"]);
     });
+
+  test("when two of three pods die, no new client is reset, and each pod's requests are ended once", async (pod) => {
+    const apps = await startApps("pair", 3);
+    for (const app of apps) app.delayMs = 200;
+    await deploy(pod, "pair", apps);
+    const send = keepAliveClients(pod, "pair.test");
+    await send("GET");
+    await send("GET");
+    for (const { address } of apps.slice(0, 2)) killNode(address);
+    const held = send("GET");
+    const disconnected = () => pod.log().match(/(?<=server_disconnected.*)pair-\d/g) ?? [];
+    const newClients: Promise<unknown>[] = [];
+    const arrive = () => newClients.push(pod.outcome("pair.test").catch(() => "reset"));
+    await until("both pods are disconnected", () => arrive() && new Set(disconnected()).size === 2, 40_000, 70);
+    assert.not.ok((await held).includes("504"));
+    // A request gets 503 if each of its attempts goes to a dead pod.
+    const failures = (await Promise.all(newClients)).filter((outcome) => outcome !== "pair-2" && outcome !== 503);
+    assert.equal(failures, []);
+    assert.equal(await served(pod, "pair.test"), ["pair-2"]);
+    assert.equal(disconnected().toSorted(), ["pair-0", "pair-1"]);
+    assert.equal((await down(pod, "pair")).toSorted(), ["pair-0", "pair-1"]);
+  });
 
   test("a stream that was idle when its node died ends, and those of other pods continue", async (pod) => {
     const apps = await startApps("streams", 3);

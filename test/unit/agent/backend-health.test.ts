@@ -2,21 +2,22 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { BackendHealth } from "../../../src/agent/ejection/backend-health.ts";
 
+const server = (name: string) => ({
+  name,
+  address: `${name}:80`,
+  isHttp: true,
+  isEnabled: true,
+  isDown: false,
+  sessions: 0,
+  queued: 0,
+  maxconn: 50,
+  responses: 0,
+  errors: 0,
+  abandoned: 0,
+});
+
 /** Two servers, of which `a` passes probes but times out. Each round takes a second. */
 function backend() {
-  const server = (name: string) => ({
-    name,
-    address: `${name}:80`,
-    isHttp: true,
-    isEnabled: true,
-    isDown: false,
-    sessions: 0,
-    queued: 0,
-    maxconn: 50,
-    responses: 0,
-    errors: 0,
-    abandoned: 0,
-  });
   const [a, b, health] = [server("a"), server("b"), new BackendHealth()];
   let now = 0;
   const round = (isNewWorker = false, samples = []): string[] => {
@@ -94,5 +95,41 @@ for (const [name, [ops, expected]] of Object.entries({
       expected,
     );
   });
+
+/** Three servers with running requests. A round gets the dead servers, each with its connecting sockets. */
+function strandedBackend() {
+  const servers = ["a", "b", "c"].map((name) => ({ ...server(name), sessions: 1, connectionFailures: 1 }));
+  const health = new BackendHealth();
+  const round = (dead: Record<string, string[]>): string[] => {
+    health.observe(structuredClone(servers), 0, false);
+    const peers = new Map(Object.entries(dead).map(([name, sockets]) => [`${name}:80`, new Set(sockets)]));
+    const ended = health.decideDead(peers, 0).map(({ name }) => `end ${name}`);
+    const actions = health.takeActions();
+    for (const { kind, server: name } of actions) servers.find((each) => each.name === name).isDown = kind === "eject";
+    return [...actions.map(({ kind, server: name }) => `${kind} ${name}`), ...ended];
+  };
+  return { servers, round };
+}
+
+test("dead servers leave beyond the limit of half, and their requests end once the connecting ones have left", () => {
+  const { round } = strandedBackend();
+  assert.equal(round({ a: [], b: ["1"] }), ["eject a", "eject b"]);
+  assert.equal(round({ a: [], b: ["1", "2"] }), ["end a"]);
+  assert.equal(round({ b: ["2"] }), []);
+  assert.equal(round({ b: ["another backend's"] }), ["end b"]);
+  assert.equal(round({}), []);
+});
+
+test("the last server stays although it is dead, and its requests end at once", () => {
+  assert.equal(strandedBackend().round({ a: [], b: [], c: ["1"] }), ["eject a", "eject b", "end c"]);
+});
+
+test("a dead server returns when no other is left, and an unready one only loses its requests", () => {
+  const { servers, round } = strandedBackend();
+  servers[1].isEnabled = false;
+  assert.equal(round({ a: [], b: [] }), ["eject a", "end b"]);
+  servers.pop();
+  assert.equal(round({}), ["restore a"]);
+});
 
 test.run();

@@ -5,7 +5,7 @@ import { findDeadPeers } from "../../../src/agent/ejection/dead-peers.ts";
 const socket = ({ remote = "0200000A:0050", state = "01", retransmissions = 0, probes = 0 }): string =>
   `   7: 0100000A:9C40 ${remote} ${state} 00000000:00000000 01:00000014 0000000${retransmissions}    99        ${probes} 4711 2`;
 const dead = (...sockets: Parameters<typeof socket>[0][]): string[] => [
-  ...findDeadPeers(sockets.map(socket).join("\n")),
+  ...findDeadPeers(sockets.map(socket).join("\n")).keys(),
 ];
 
 test("a peer is dead if no connection gets an answer, and one has waited for seconds", () => {
@@ -17,6 +17,11 @@ test("a short loss, a dropped SYN or one stuck connection among others does not 
   assert.equal(dead({ retransmissions: 4 }, { probes: 5 }), []);
   assert.equal(dead({ state: "02", retransmissions: 6 }), []);
   assert.equal(dead({ retransmissions: 9 }, {}), []);
+});
+
+test("a dead peer has the sockets that are still connecting to it", () => {
+  const table = [{ probes: 6 }, { state: "02" }, { state: "02", remote: "0300000A:0050" }].map(socket).join("\n");
+  assert.equal([...findDeadPeers(table)], [["10.0.0.2:80", new Set(["0100000A:9C40"])]]);
 });
 
 test.run();
