@@ -166,6 +166,8 @@ export const controllerMachine = setup({
       ...params,
     })),
     reloadConfig: () => {},
+    /** The previous leader may have recorded other values in its maps than this replica derived. */
+    consultPublishedMaps: () => {},
     announceStopped: emit({ type: "CONTROLLER.STOPPED" }),
     reportCrash: (_args, _params: { component: string; message: string }) => {},
   },
@@ -360,7 +362,7 @@ export const controllerMachine = setup({
       on: { "TERM.ENDED": ".following" },
       states: {
         following: {
-          on: { "TERM.BEGAN": "leading" },
+          on: { "TERM.BEGAN": { target: "leading", actions: "consultPublishedMaps" } },
           initial: "warming",
           states: {
             warming: {

@@ -62,8 +62,8 @@ export type DiscoveryEmitted =
   | { readonly type: "POD.UNREACHABLE"; readonly pod: string; readonly name: string; readonly message: string };
 
 export type CoordinatorEmitted =
-  /** A new leader does not render, because these stale watches may be behind the pods' plan. */
-  | { readonly type: "RENDER.DEFERRED"; readonly aliases: readonly string[] }
+  /** A new leader has no plan, because these stale watches may be behind the pods' plan, or it cannot read objects. */
+  | { readonly type: "RENDER.DEFERRED"; readonly aliases: readonly string[]; readonly objects?: readonly string[] }
   | {
       readonly type: "PLAN.RENDERED";
       readonly planId: string;

@@ -103,6 +103,7 @@ export function createRootActor(services: ControllerServices, components: readon
         activateIteration: () => {
           iterations.install();
         },
+        consultPublishedMaps: () => services.previousMaps.consultPublished(),
         reloadConfig: () => source.reload(),
         reportCrash: (_, { component, message }) => {
           // A failed test of a new configuration is reported on that configuration instead; the active one keeps

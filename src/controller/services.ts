@@ -51,6 +51,7 @@ export interface ControllerServices {
   readonly resolver: ApiResolver;
   readonly http: HttpSources;
   readonly iterations: IterationManager;
+  readonly previousMaps: PreviousMapSource;
   readonly plans: PlanCache;
   /** Returns the state of the plan store. It is empty while this replica does not lead. */
   readonly planState: () => PlanState;
@@ -161,6 +162,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
       ports.haproxyFeatures,
     );
   let capabilities = capabilitiesNow();
+  const previousMaps = new PreviousMapSource(ports);
   const iterations = new IterationManager(
     source,
     {
@@ -174,7 +176,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
       },
       capabilities: () => capabilities,
       deployed: new DeployedStateSource(ports, plans, planState, term),
-      previousMaps: new PreviousMapSource(ports, term),
+      previousMaps,
       http,
       planChecker,
       plans,
@@ -249,6 +251,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     pool,
     resolver,
     iterations,
+    previousMaps,
     http,
     plans,
     planState,

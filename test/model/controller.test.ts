@@ -1,5 +1,6 @@
 import { controllerMachine } from "../../machines/controller/controller.ts";
 import { EMPTY_PLAN_STATE } from "../../machines/controller/plans/state.ts";
+import { fact } from "./harness/facts.ts";
 import { anyOf, done, exactlyWhen, failed, modelTests, not, whenever } from "./harness.ts";
 
 const restarted = (state: string) => ({ type: `xstate.after.componentRestart.controller.${state}.failed` });
@@ -13,6 +14,22 @@ const accepted = {
   output: { kind: "accepted", planId: "p", watches: ["w1"], driftIntervalMs: 5_000 },
 };
 const loaded = { type: "CONFIG.LOADED", version: "v2", generation: 2 };
+const began = { type: "TERM.BEGAN", epoch: 4 };
+const LEADER = ["planStore", "coordinator", "renderGate", "scheduler", "deployer", "driftMonitor", "termFeatures"];
+const startsLeader = LEADER.map((id) => `starts ${id}`);
+/** The steps that lead to each state in which the active configuration can be rebuilt. */
+const untilRebuild = {
+  accepted: [accepted],
+  rejected: [rejected(false)],
+  stale: [rejected(true), "RESOURCES.CHANGED"],
+  untried: [failed("trial")],
+};
+/** A scenario in which the component crashes, and only its region restarts. */
+const restarts = (id: string, region: string, running: string, ...starts: string[]) => [
+  [failed(id), `${region}.failed`, `does reportCrash component=${id}`],
+  [999, `${region}.failed`],
+  [1, `${region}.${running}`, ...(starts.length > 0 ? starts : [`starts ${id}`])],
+];
 const input = {
   backoffMs: (attempt: number) => attempt,
   contestMs: (times: number) => times,
@@ -64,13 +81,11 @@ modelTests({
     },
     term: {
       events: [
-        { type: "TERM.BEGAN", epoch: 4 },
+        began,
         { type: "TERM.ENDED", epoch: 4, reason: "lost" },
         { type: "PODS.CHANGED", pods: [pod] },
         { type: "PODS.SETTLED" },
-        ...["planStore", "coordinator", "renderGate", "scheduler", "deployer", "driftMonitor", "termFeatures"].map(
-          (id) => failed(id),
-        ),
+        ...LEADER.map((id) => failed(id)),
         restarted("term"),
         failed("warmer"),
         { type: "xstate.after.componentRestart.controller.term.following.failed" },
@@ -111,6 +126,10 @@ modelTests({
       ["on TERM.BEGAN", "from term.following.warming"],
       ["stops warmer", "starts coordinator", "starts renderGate", "starts scheduler", "starts deployer"],
     ),
+    "the published maps are consulted once for each term": exactlyWhen("does consultPublishedMaps", [
+      "on TERM.BEGAN",
+      "from term.following",
+    ]),
     "the plan store starts before the components that read it": whenever(
       "starts scheduler",
       ({ effects }) => effects.find(([verb]) => verb === "starts")[1] === "planStore",
@@ -122,6 +141,76 @@ modelTests({
     "a crashed component restarts": whenever(anyOf("after componentRestart", "after trialRetry"), "starts"),
   },
   scenarios: {
+    ...Object.fromEntries(
+      LEADER.map((id) => [
+        `a crash of ${id} restarts the leader's components within the term`,
+        [began, ...restarts(id, "term", "leading", ...startsLeader)],
+      ]),
+    ),
+    "a crashed component of the process restarts alone": [
+      ...restarts("processFeatures", "features", "running"),
+      ...restarts("configLoader", "configLoading", "running"),
+      ...restarts("discovery", "discovering", "running"),
+      ...restarts("leaderElection", "leadership", "running"),
+      ...restarts("warmer", "term.following", "warming"),
+    ],
+    "a crashed reconciler restarts after a second, or with the next configuration": [
+      loaded,
+      accepted,
+      ...restarts("reconciler", "serving", "iteration"),
+      failed("reconciler"),
+      loaded,
+      [
+        accepted,
+        "serving.iteration",
+        "does activateIteration",
+        "emits ITERATION.ACCEPTED",
+        "starts reconciler iteration=2",
+      ],
+    ],
+    "a term starts with the pods that were found before it, and ends in standby": [
+      { type: "PODS.CHANGED", pods: [pod] },
+      "PODS.SETTLED",
+      [
+        began,
+        "term.leading",
+        "does consultPublishedMaps",
+        "starts coordinator iterationReady=false podsSettled=true",
+        fact("starts", "deployer", { admitted: [pod] }).join(" "),
+        ...startsLeader.filter((effect) => !/coordinator|deployer/.test(effect)),
+      ],
+      ["TERM.ENDED", "term.following.warming", "starts warmer"],
+    ],
+    "a configuration that was rejected for its HTTP content is validated again when new content is offered": [
+      loaded,
+      [rejected(true), "configuration.rejected", "emits ITERATION.REJECTED"],
+      ["HTTP.OFFERED", "configuration.stale"],
+      [2_000, "configuration.trying", "starts trial"],
+      rejected(false),
+      ["HTTP.OFFERED", "configuration.rejected"],
+    ],
+    "a test that could not run is repeated after five seconds": [
+      loaded,
+      [failed("trial"), "configuration.untried", "does reportCrash", "emits ITERATION.REJECTED"],
+      [5_000, "configuration.trying", "starts trial"],
+    ],
+    ...Object.fromEntries(
+      Object.entries(untilRebuild).map(([state, steps]) => [
+        `changed APIs rebuild the active configuration while the newest one is ${state}`,
+        [
+          loaded,
+          ...steps,
+          ["ITERATION.OUTDATED", "configuration.rebuilding", "starts rebuild"],
+          [done("rebuild", rejected(false).output), "configuration.accepted", "does reloadConfig"],
+          "ITERATION.OUTDATED",
+          [failed("rebuild"), "configuration.accepted", "does reportCrash", "does reloadConfig"],
+        ],
+      ]),
+    ),
+    "a controller whose election has crashed stops at once": [
+      failed("leaderElection"),
+      ["CONTROLLER.STOPPING", "leadership.stopped", "emits CONTROLLER.STOPPED"],
+    ],
     "a configuration that was rejected because of watched objects is validated again when they change": [
       [loaded, "configuration.trying", "starts trial version=v2"],
       rejected(true),

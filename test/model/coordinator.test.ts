@@ -2,6 +2,8 @@ import { coordinatorMachine } from "../../machines/controller/leader/coordinator
 import { anyOf, done, exactlyWhen, failed, modelTests, not, whenever } from "./harness.ts";
 
 const trigger = (reason: string) => ({ type: "RECONCILE.TRIGGERED", reason });
+const missesObjects = done("render", { type: "RENDER.DEFERRED", aliases: [], objects: ["secrets/n/a"] });
+const start = [trigger("became_leader"), "ITERATION.ACCEPTED", "PODS.SETTLED"];
 
 modelTests({
   machine: coordinatorMachine,
@@ -14,6 +16,10 @@ modelTests({
     done("render", { type: "PLAN.RENDERED", planId: "p1", seq: 5, iteration: 2 }),
     done("render", { type: "RENDER.FAILED", iteration: 2, message: "map.tmpl:1:2" }),
     failed("render"),
+    missesObjects,
+    done("awaitReads"),
+    failed("awaitReads"),
+    { type: "xstate.after.readLimit.coordinator.awaitingReads" },
   ],
   key: ({ current, pending, iterationReady, podsSettled }: Record<string, unknown>) => ({
     current,
@@ -22,9 +28,17 @@ modelTests({
     podsSettled,
   }),
   invariants: {
-    "a finished render leads to idle or the next render": whenever(
+    "a finished render leads to idle, the next render or the wait for objects": whenever(
       anyOf("done", "failed"),
-      anyOf("in idle", "starts render"),
+      anyOf("in idle", "starts render", "starts awaitReads"),
+    ),
+    "the wait for objects ends with a render that cannot wait again": whenever(
+      ["from awaitingReads", not("on")],
+      "starts render mayAwaitReads=false",
+    ),
+    "only the first plan may wait for objects": whenever(
+      "emits PLAN.RENDERED",
+      ({ after }) => !after.context.mayAwaitReads,
     ),
     "a render needs a configuration and the pod list": whenever(
       "starts render",
@@ -36,13 +50,13 @@ modelTests({
       ({ after }) => after.context.pending.length > 0,
     ]),
     "a superseded render is followed by one more": whenever(
-      ["from rendering.superseded", anyOf("done", "failed")],
+      ["from rendering.superseded", anyOf("done", "failed"), not("emits RENDER.DEFERRED")],
       ["starts render", "in rendering.current"],
     ),
     "every plan is announced": exactlyWhen("emits PLAN.RENDERED", "done render planId=p1"),
-    "a coordinator that is ready is idle or renders": whenever(
+    "a coordinator that is ready is idle, renders or waits for objects": whenever(
       ({ after }) => after.context.iterationReady && after.context.podsSettled,
-      anyOf("in idle", "in rendering"),
+      anyOf("in idle", "in rendering", "in awaitingReads"),
     ),
     "a render has a reason": whenever("starts render", ({ after }) => after.context.current.length > 0),
     "no trigger waits while idle": whenever("in idle", ({ after }) => after.context.pending.length === 0),
@@ -52,6 +66,15 @@ modelTests({
     ),
   },
   scenarios: {
+    "the first plan waits for unreadable objects for a minute, however many triggers arrive": [
+      ...start,
+      [failed("render"), "idle", "emits RENDER.FAILED"],
+      [trigger("resync"), "rendering", "starts render mayAwaitReads=true"],
+      [missesObjects, "awaitingReads", "emits RENDER.DEFERRED", "starts awaitReads"],
+      59_999,
+      [trigger("resource_change"), "awaitingReads"],
+      [1, "rendering.current", "starts render reasons=[resync,resource_change] mayAwaitReads=false"],
+    ],
     "render requests that arrive during a render are merged into a single follow-up render": [
       [trigger("configuration"), "waiting"],
       ["ITERATION.ACCEPTED", "waiting"],

@@ -9,12 +9,16 @@
  * Merged triggers keep all their reasons. The first render waits until discovery has probed the existing pods or timed
  * out. Otherwise it could target the wrong HAProxy version and would be replaced right after its deployment. Later
  * renders never wait for discovery.
+ *
+ * A term's first plan also waits for up to a minute for objects, such as Secrets, whose reads fail for the moment. The
+ * pods still have their content, and the plan would close their routes.
  */
-import { assign, emit, fromPromise, setup, stateIn } from "xstate";
+import { assign, emit, enqueueActions, fromPromise, setup, stateIn } from "xstate";
 import type { BusEventOf, CoordinatorEmitted, TriggerReason } from "../events.ts";
 
 export interface RenderRequest {
   readonly reasons: readonly TriggerReason[];
+  readonly mayAwaitReads: boolean;
 }
 
 /** The event to announce. The coordinator adds the reasons. */
@@ -34,6 +38,8 @@ interface CoordinatorContext extends CoordinatorInput {
   readonly current: readonly TriggerReason[];
   /** The reasons for the next render; empty if none is requested. */
   readonly pending: readonly TriggerReason[];
+  /** Until the first plan, or the end of the one wait. */
+  readonly mayAwaitReads: boolean;
 }
 
 const merge = (known: readonly TriggerReason[], reason: TriggerReason): readonly TriggerReason[] =>
@@ -63,6 +69,8 @@ export const coordinatorMachine = setup({
     render: fromPromise<RenderReply, RenderRequest>(() =>
       Promise.reject(new Error("the render actor is provided by the wiring")),
     ),
+    /** Resolves once a render misses no such object. */
+    awaitReads: fromPromise<void>(() => Promise.reject(new Error("the awaitReads actor is provided by the wiring"))),
   },
   actions: {
     /** Adds the reason to those of the next render, without duplicates. */
@@ -72,19 +80,26 @@ export const coordinatorMachine = setup({
     markIterationReady: assign({ iterationReady: true }),
     markPodsSettled: assign({ podsSettled: true }),
     takeQueuedReasons: assign(({ context }) => ({ current: context.pending, pending: [] })),
-    announceResult: emit(({ context }, reply: RenderReply) =>
-      reply.type === "PLAN.RENDERED" ? { ...reply, reasons: context.current } : reply,
-    ),
+    announceResult: enqueueActions(({ context, enqueue }, reply: RenderReply) => {
+      if (reply.type === "PLAN.RENDERED") enqueue.assign({ mayAwaitReads: false });
+      enqueue.emit(reply.type === "PLAN.RENDERED" ? { ...reply, reasons: context.current } : reply);
+    }),
+    requeueReasonsWithoutWait: assign(({ context }) => ({
+      pending: context.pending.reduce(merge, context.current),
+      mayAwaitReads: false,
+    })),
     announceFailed: emit((_, { message }: { message: string }) => ({ type: "RENDER.FAILED", iteration: 0, message })),
   },
   guards: {
     isConfigAcceptedAndDiscoverySettled: ({ context }) => context.iterationReady && context.podsSettled,
     hasQueuedRenderTriggers: ({ context }) => context.pending.length > 0,
     isCurrent: stateIn({ rendering: "current" }),
+    missesObjects: (_, reply: RenderReply) => reply.type === "RENDER.DEFERRED" && reply.objects !== undefined,
   },
+  delays: { readLimit: 60_000 },
 }).createMachine({
   id: "coordinator",
-  context: ({ input }) => ({ ...input, current: [], pending: [] }),
+  context: ({ input }) => ({ ...input, current: [], pending: [], mayAwaitReads: true }),
   initial: "waiting",
   on: {
     "RECONCILE.TRIGGERED": { actions: queueRenderReason },
@@ -100,8 +115,13 @@ export const coordinatorMachine = setup({
       invoke: {
         id: "render",
         src: "render",
-        input: ({ context }) => ({ reasons: context.current }),
+        input: ({ context }) => ({ reasons: context.current, mayAwaitReads: context.mayAwaitReads }),
         onDone: [
+          {
+            guard: { type: "missesObjects", params: ({ event }) => event.output },
+            target: "awaitingReads",
+            actions: [announceResult, "requeueReasonsWithoutWait"],
+          },
           { guard: "isCurrent", target: "idle", actions: announceResult },
           { target: "rendering", reenter: true, actions: announceResult },
         ],
@@ -115,6 +135,10 @@ export const coordinatorMachine = setup({
         current: { on: { "RECONCILE.TRIGGERED": { target: "superseded", actions: queueRenderReason } } },
         superseded: {},
       },
+    },
+    awaitingReads: {
+      invoke: { id: "awaitReads", src: "awaitReads", onDone: "rendering", onError: "rendering" },
+      after: { readLimit: "rendering" },
     },
   },
 });

@@ -207,6 +207,7 @@ function openWatch(
     const reader = new ObjectReader(request, {
       kube,
       clock,
+      registry,
       collection: { target, labelSelector, namespaces },
       onChange: (stub) => lateReads.next(stub),
       onUnreadable: (stub, problem) => onUnreadable(`${id} ${key}`, stub, problem),

@@ -23,6 +23,8 @@ export interface StoredQuarantine {
   readonly keySets?: readonly StoredKeySet[] | undefined;
   /** Absent if a release before 0.5.0 wrote the Secret. */
   readonly watches?: WatchRecord | undefined;
+  /** The objects whose content the leader lacks, as `resource/namespace/name`. Absent if there are none. */
+  readonly unreadable?: readonly string[] | undefined;
 }
 
 interface Ports {
@@ -43,8 +45,17 @@ const MAX_BYTES = 1_000_000;
 const MAX_KEY_SET_BYTES = 500_000;
 const NOTHING: StoredQuarantine = { validated: "", records: [] };
 
-const serialize = ({ validated, records, keySets, watches }: StoredQuarantine): string =>
-  JSON.stringify({ format: FORMAT, validated, records, watches, keySets: keySets?.length === 0 ? undefined : keySets });
+const unlessEmpty = <T>(items: readonly T[] | undefined): typeof items => (items?.length === 0 ? undefined : items);
+
+const serialize = ({ validated, records, keySets, watches, unreadable }: StoredQuarantine): string =>
+  JSON.stringify({
+    format: FORMAT,
+    validated,
+    records,
+    watches,
+    keySets: unlessEmpty(keySets),
+    unreadable: unlessEmpty(unreadable),
+  });
 
 /** Small items go first, so that a large one cannot displace the others. */
 const sortBySize = <T>(items: readonly T[]): { item: T; size: number }[] =>
@@ -110,14 +121,14 @@ export class QuarantineStore {
 
   /** Returns how many records and key sets did not fit. */
   async write(
-    { validated, records, keySets = [], watches }: StoredQuarantine,
+    { validated, records, keySets = [], watches, unreadable }: StoredQuarantine,
     configUid: string,
     signal: AbortSignal,
   ): Promise<number> {
     const sorted = sortBySize(records).map(({ item }) => item);
     const fitting = fittingKeySets(keySets);
     for (let count = sorted.length; ; count = Math.floor(count * 0.75)) {
-      const text = serialize({ validated, records: sorted.slice(0, count), keySets: fitting, watches });
+      const text = serialize({ validated, records: sorted.slice(0, count), keySets: fitting, watches, unreadable });
       if (sha256(text) !== this.#stored) {
         const packed = await promisify(gzip)(text);
         if (packed.length > MAX_BYTES) continue;

@@ -8,6 +8,7 @@ import {
   quarantineWriterReads,
 } from "../../../machines/controller/leader/quarantineWriter.ts";
 import { recordedViews, recordWatches } from "../config/watch-record.ts";
+import { listUnreadable } from "../reconcile/awaited-reads.ts";
 import { onBus } from "../runtime/component.ts";
 import { component, type Feature } from "../runtime/feature.ts";
 import type { ControllerServices } from "../services.ts";
@@ -17,6 +18,8 @@ export function quarantineWriterFeature(services: ControllerServices): Feature {
   const { bus, actors, iterations, source, faultReporter, quarantineStore: store, term, backoffMs } = services;
   const warn = (message?: string): void =>
     faultReporter.term.warnOnConfig("quarantineStore", "QuarantineNotStored", message);
+  // Before its first plan, this leader has closed no route.
+  const unreadable = (): string[] => (term.seq > 0 ? listUnreadable(actors) : [...term.unreadableBefore]);
   const currentState = (): string => {
     const quarantine = iterations.serving?.inputs.quarantine;
     const keySets = iterations.serving?.http.keySets.map(({ source, body }) => source + body.digest).join();
@@ -25,7 +28,7 @@ export function quarantineWriterFeature(services: ControllerServices): Feature {
       recordedViews(iterations.serving)
         .map(({ alias, revision }) => alias + revision)
         .join();
-    return `${term.epoch} ${iterations.count} ${quarantine?.revision} ${quarantine?.attemptCount} ${keySets} ${stale}`;
+    return `${term.epoch} ${iterations.count} ${quarantine?.revision} ${quarantine?.attemptCount} ${keySets} ${stale} ${unreadable().join()}`;
   };
   let savedState = "";
 
@@ -35,7 +38,7 @@ export function quarantineWriterFeature(services: ControllerServices): Feature {
       const validated = store.markOf(serving.config.version);
       const records = serving.inputs.quarantine.attempts().map(toRecord);
       const watches = await recordWatches(serving, services.ports.pause);
-      const stored = { validated, records, watches, keySets: serving.http.keySets };
+      const stored = { validated, records, watches, keySets: serving.http.keySets, unreadable: unreadable() };
       const omitted = await store.write(stored, uid, signal);
       const message = `${omitted} quarantined objects or key sets do not fit into a Secret and lose their earlier revisions at a restart`;
       warn(omitted === 0 ? undefined : message);

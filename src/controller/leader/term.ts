@@ -16,6 +16,8 @@ export class Term {
   isRestored = false;
   /** What the previous leader stored about its watches. */
   previousWatches: WatchRecord | undefined;
+  /** The objects that the previous leader could not read. */
+  unreadableBefore: ReadonlySet<string> = new Set();
   /** Whether this leader's watches are known to be no older than the previous leader's. It renders only then. */
   isCaughtUp = false;
   #output: RenderOutput | undefined;
@@ -43,6 +45,7 @@ export class Term {
     // No other replica has led between consecutive epochs.
     this.isCaughtUp &&= epoch <= this.epoch + 1;
     this.previousWatches = undefined;
+    this.unreadableBefore = new Set();
     this.epoch = epoch;
     this.seq = 0;
     this.isRestored = false;

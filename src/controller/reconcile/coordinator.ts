@@ -13,6 +13,8 @@ import type { HttpSources } from "../http/sources.ts";
 import { restoreKeySets } from "../http/stored-key-sets.ts";
 import { isRetained } from "../isolation/inputs.ts";
 import type { QuarantineStore } from "../isolation/quarantine-store.ts";
+import type { RunningActors } from "../runtime/actor-registry.ts";
+import { findAwaited, settleReads } from "./awaited-reads.ts";
 import type { PlanCache } from "./plan-cache.ts";
 import type { ControllerObserver } from "../telemetry/observer.ts";
 import type { Log } from "../ports.ts";
@@ -40,6 +42,7 @@ export interface CoordinatorDeps {
   readonly pause: () => Promise<void>;
   readonly iterations: IterationManager;
   readonly term: Term;
+  readonly actors: RunningActors;
   readonly quarantineStore: QuarantineStore;
   readonly http: HttpSources;
   readonly plans: PlanCache;
@@ -58,10 +61,12 @@ async function restoreQuarantine(deps: CoordinatorDeps, signal: AbortSignal): Pr
       records,
       keySets = [],
       watches,
+      unreadable,
     } = await deps.quarantineStore.read(AbortSignal.any([signal, AbortSignal.timeout(RESTORE_MS)]));
     deps.iterations.serving?.inputs.restore(records);
     restoreKeySets(deps.http, keySets);
     deps.term.previousWatches = watches;
+    deps.term.unreadableBefore = new Set(unreadable);
     deps.term.isRestored = true;
   } catch (error) {
     signal.throwIfAborted();
@@ -74,12 +79,33 @@ function reportDeferral({ faultReporter }: CoordinatorDeps, aliases: readonly st
   faultReporter.term.warnOnConfig("deferred", "DeploymentsPaused", aliases.length > 0 ? message : undefined);
 }
 
+function reportAwaited({ faultReporter }: CoordinatorDeps, objects: readonly string[]): void {
+  const names = objects.slice(0, 3).join(", ") + (objects.length > 3 ? ` and ${objects.length - 3} more` : "");
+  const message = `the new leader cannot read ${names}. Changes wait for up to a minute, so that their routes stay served`;
+  faultReporter.term.warnOnConfig("deferred", "DeploymentsPaused", objects.length > 0 ? message : undefined);
+}
+
+/** Renders after each batch of reads, because their content may lead the templates to further objects. */
+async function awaitReads({ actors, term, iterations }: CoordinatorDeps, signal: AbortSignal): Promise<void> {
+  for (;;) {
+    const awaited = findAwaited(actors, term.unreadableBefore);
+    if (awaited.size === 0) return;
+    await settleReads(awaited.values(), signal);
+    signal.throwIfAborted();
+    await iterations.serving?.render(signal);
+  }
+}
+
 function delayUntil(time: number, now: number): number {
   const step = Math.ceil(time / TIME_STEP_MS) * TIME_STEP_MS;
   return Math.min(Math.max(step - now, 0) + TIME_MARGIN_MS, MAX_WAIT_MS);
 }
 
-export async function renderServing(deps: CoordinatorDeps, signal: AbortSignal): Promise<RenderReply> {
+export async function renderServing(
+  deps: CoordinatorDeps,
+  signal: AbortSignal,
+  mayAwaitReads = false,
+): Promise<RenderReply> {
   const { iterations, term, observation } = deps;
   const { serving, count } = iterations;
   if (serving === undefined) throw new ControllerError("no configuration is active");
@@ -98,6 +124,9 @@ export async function renderServing(deps: CoordinatorDeps, signal: AbortSignal):
   const first = await serving.render(signal);
   // The first render has closed the routes whose policies arrived meanwhile.
   const outcome = catchUps === serving.gaps.catchUps ? first : await serving.render(signal);
+  const objects = mayAwaitReads ? [...findAwaited(deps.actors, term.unreadableBefore).keys()] : [];
+  if (term.seq === 0) reportAwaited(deps, objects);
+  if (objects.length > 0) return { type: "RENDER.DEFERRED", aliases: [], objects };
   const reply = await recordRender(deps, { serving, count, outcome }, signal);
   const { nextTime } = outcome;
   return nextTime === undefined ? reply : { ...reply, renderAgainInMs: delayUntil(nextTime, deps.wallClock()) };
@@ -156,7 +185,12 @@ async function recordRender(
 export const wireCoordinator = (deps: CoordinatorDeps, bus: Bus, registry: ActorRegistry) =>
   onBus(
     coordinatorMachine.provide({
-      actors: { render: fromPromise<RenderReply, RenderRequest>(({ signal }) => renderServing(deps, signal)) },
+      actors: {
+        render: fromPromise<RenderReply, RenderRequest>(({ input, signal }) =>
+          renderServing(deps, signal, input.mayAwaitReads),
+        ),
+        awaitReads: fromPromise(({ signal }) => awaitReads(deps, signal)),
+      },
     }),
     coordinatorReads,
     bus,

@@ -10,7 +10,6 @@ import { baseName, joinBlocks } from "../../plan/index.ts";
 import type { PlanFile, RenderPlan } from "../../plan/types.ts";
 import { readPublishedMap } from "../../publish/index.ts";
 import { indexMap, type PreviousMaps } from "../../render/index.ts";
-import type { Term } from "../leader/term.ts";
 import type { PublicationPorts } from "./deployed-state.ts";
 
 type Entries = ReadonlyMap<string, string>;
@@ -38,22 +37,23 @@ function parseMap(file: PlanFile, before: ParsedMap | undefined): ParsedMap {
 
 export class PreviousMapSource {
   readonly #ports: PublicationPorts;
-  readonly #term: Pick<Term, "epoch">;
   /** By name. It saves searching for a map in each render, and parsing an unchanged one. */
   readonly #parsed = new Map<string, ParsedMap>();
   readonly #publishedNames = new Set<string>();
   #files: RenderPlan["files"] | undefined;
-  #current: { readonly epoch: number; readonly maps: PreviousMaps } | undefined;
+  #current = this.#createView(undefined, true);
 
-  constructor(ports: PublicationPorts, term: Pick<Term, "epoch">) {
+  constructor(ports: PublicationPorts) {
     this.#ports = ports;
-    this.#term = term;
   }
 
   get(): PreviousMaps {
-    const { epoch } = this.#term;
-    if (this.#current?.epoch !== epoch) this.#current = { epoch, maps: this.#createView(this.#files, true) };
-    return this.#current.maps;
+    return this.#current;
+  }
+
+  /** Makes the next render consult the published maps. The root machine calls this when a term begins. */
+  consultPublished(): void {
+    this.#current = this.#createView(this.#files, true);
   }
 
   /** Loads the published maps in use before a render. A pending value would make each of its readers run again. */
@@ -65,7 +65,7 @@ export class PreviousMapSource {
   /** `used` is what `get` returned when the render began. */
   noteRendered({ files }: RenderPlan, used: PreviousMaps): void {
     this.#files = files;
-    if (this.#current?.maps === used) this.#current = { ...this.#current, maps: this.#createView(files, false) };
+    if (this.#current === used) this.#current = this.#createView(files, false);
   }
 
   #createView(files: RenderPlan["files"] | undefined, needsPublished: boolean): PreviousMaps {

@@ -140,7 +140,7 @@ function deploymentOf(state: StatusState, config: HAProxyTemplateConfig): Condit
     reason: "DeploymentsPaused",
     message: `Changes wait for ${cause}. See the Events`,
   });
-  if (state.isPaused === true) return waitFor("a watch that fails");
+  if (state.isPaused === true) return waitFor("a watch or a read that fails");
   if (state.render !== "" && state.renderCause === "validatorUnavailable") return waitFor("a validator that is down");
   return keepWhilePending(state.rollout, liveCondition(config, "Deployed"), state.generation);
 }

@@ -193,7 +193,7 @@ const CONTROLLER = {
     "Check that the API server is reachable, and that the controller may list and watch the resource.",
   ),
   KindMissing: fails("Install the kind's CRD. If it exists, check that `kubectl api-resources` lists the kind."),
-  DeploymentsPaused: fails("Restore the failing watch. If another replica can watch, delete the leader's pod."),
+  DeploymentsPaused: fails("Restore the failing watch or read. If another replica can watch, delete the leader's pod."),
   PolicyWatchStale: fails(
     "Ask the cluster's operator to restore the controller's watch. `haptic doctor` names the cause.",
   ),

@@ -1,4 +1,6 @@
+// runner: limit 600 s
 /** A Secret that cannot be read affects only its own routes. */
+import { setTimeout as sleep } from "node:timers/promises";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { unlessAborted } from "../../../src/common/concurrency.ts";
@@ -95,6 +97,39 @@ for (const [verb, failure] of Object.entries(FAILURES)) {
     await awaitAnswers(system, { "ann.test/admin key-1": "blue", "ann.test/admin key-0": 401, "tls opaque": "opaque" });
     await eventually("the fault ends", async () => !(await metrics()).includes("ObjectUnreadable"));
   });
+
+  /** Restarts both controllers while the reads fail, until the new leader waits for them. */
+  async function restartWithoutReads(): Promise<void> {
+    await system.settle();
+    isFailing = true;
+    await system.restartAll();
+    await eventually(
+      "the leader waits",
+      async () => (await system.leader()).handle.states()["coordinator"] === "awaitingReads",
+    );
+  }
+  const SERVED = { ...ALWAYS, "ann.test/admin": 401, "ann.test/admin key-1": "blue", "tls opaque": "opaque" };
+
+  test("controllers that start while reads fail leave the routes served, and deploy once the reads succeed", () =>
+    whileAnswering(system, SERVED, async () => {
+      await restartWithoutReads();
+      assert.match(await metrics(), "haptic_deployments_paused 1");
+      assert.is(await system.submit(ingress("bob", "next", ["/"], {}, { host: "next.test" })), "admitted");
+      isFailing = false;
+      await awaitAnswers(system, { "next.test/": ["blue", "green"] });
+      await system.settle();
+      assert.match(await metrics(), "haptic_deployments_paused 0");
+    }));
+
+  if (isFullTier && verb === "fail")
+    test("if the reads still fail after a minute, their routes close and endpoints flow again", async () => {
+      await whileAnswering(system, SERVED, async () => {
+        await restartWithoutReads();
+        system.put(endpoints("bob", "green"));
+        await sleep(30_000);
+      });
+      await awaitAnswers(system, { "bob.test/": "green", "ann.test/admin key-1": 503 });
+    });
 
   test.run();
 }

@@ -5,11 +5,15 @@ import { SimulatedClock } from "xstate";
 import { unlessAborted } from "../../../../src/common/concurrency.ts";
 import { KubeError } from "../../../../src/common/errors.ts";
 import { ObjectReader } from "../../../../src/controller/config/object-reader.ts";
+import { findAwaited, listUnreadable } from "../../../../src/controller/reconcile/awaited-reads.ts";
+import { RunningActors } from "../../../../src/controller/runtime/actor-registry.ts";
 import { sleep } from "../../../../src/kube/index.ts";
 
+const refuse = (status: number) => () =>
+  Promise.reject(new KubeError("HAPTIC_E_KUBE_STATUS", String(status), { status }));
 const FAILURES = {
   "gets 500": () => Promise.reject(new Error("500")),
-  "gets 404": () => Promise.reject(Object.assign(new KubeError("HAPTIC_E_KUBE_STATUS", "404"), { status: 404 })),
+  "gets 404": refuse(404),
   hangs: (signal) => unlessAborted(new Promise(() => {}), signal),
 };
 
@@ -23,11 +27,13 @@ function setUp() {
     if (name !== "healthy") await api.before?.(signal);
     return objects.get(name);
   };
+  const registry = new RunningActors(() => {});
   const reader = new ObjectReader(
     { indexBy: ["metadata.name"], ignoreFields: [], fieldSelector: "" },
     {
       kube: { get, list: FAILURES["gets 500"] },
       clock,
+      registry,
       collection: { target: { apiVersion: "v1", resource: "secrets" }, labelSelector: "" },
       onChange: () => api.changes++,
       onUnreadable: ({ metadata }, problem) => api.reported[problem ? "add" : "delete"](metadata.name),
@@ -54,7 +60,7 @@ function setUp() {
     const readings = new Set((await loading).map(({ state, object }) => `${state} ${object?.data ?? "-"}`));
     return [...readings, clock.now() - started];
   };
-  return { api, clock, reader, put, pass, read };
+  return { api, clock, reader, registry, put, pass, read };
 }
 
 for (const [what, failure] of Object.entries(FAILURES)) {
@@ -105,6 +111,44 @@ test("one failed request is repeated within the render", async () => {
   put("a", "one");
   assert.equal([await read("a"), api.reported.size], [["current one", 100], 0]);
 });
+
+test("an object that is edited while its retry runs gets the content of that edit", async () => {
+  const { api, clock, put, pass, read, reader } = setUp();
+  api.before = FAILURES["gets 500"];
+  put("a", "one");
+  await read("a");
+  api.before = () => sleep(clock, 1_000);
+  const { gets } = api;
+  while (api.gets === gets) await pass(100);
+  put("a", "two");
+  await pass(15_000);
+  const content = reader.store.loader.peek(reader.store.version().get("/a"));
+  assert.equal([api.gets - gets, content?.data, api.reported.size], [2, "two", 0]);
+});
+
+for (const [what, [failure, isAwaited]] of Object.entries({
+  "gets 429": [refuse(429), true],
+  "gets 503": [refuse(503), true],
+  hangs: [FAILURES.hangs, true],
+  "gets 403": [refuse(403), false],
+  "gets 404": [refuse(404), false],
+}))
+  test(`a first plan ${isAwaited ? "waits" : "does not wait"} for an object without content whose read ${what}`, async () => {
+    const { api, registry, put, pass, read } = setUp();
+    const awaited = (...before: string[]) => [...findAwaited(registry, new Set(before)).keys()];
+    put("edited", "old");
+    await read("edited");
+    assert.equal(registry.states(), {});
+    api.before = failure;
+    for (const name of ["a", "edited"]) put(name, "new");
+    await read("a", "edited");
+    await pass(5_000);
+    assert.equal([awaited(), awaited("secrets//a")], [isAwaited ? ["secrets//a"] : [], []]);
+    assert.equal(listUnreadable(registry).toSorted(), ["secrets//a", "secrets//edited"]);
+    api.before = undefined;
+    await pass(15_000);
+    assert.equal(registry.states(), {});
+  });
 
 const MANY = Array.from({ length: 320 }, (_, index) => `s${index}`);
 

@@ -15,44 +15,43 @@ function setUp() {
     if (resource === "haproxycfgs") return { status: { auxiliaryFiles: { mapFiles } } };
     return { spec: { path, entries, checksum: `sha256:${sha256(entries)}` } };
   };
-  const term = { epoch: 0 };
-  const source = new PreviousMapSource({ kube: { get }, namespace: "n", configName: "c", log: { warn() {} } }, term);
+  const source = new PreviousMapSource({ kube: { get }, namespace: "n", configName: "c", log: { warn() {} } });
   const read = async (key) => {
     if (source.get().value("a.map", key) === undefined) await source.get().load("a.map", new AbortController().signal);
     return source.get().value("a.map", key);
   };
   const render = (text) =>
     source.noteRendered({ files: new Map([[path, planFile(path, "map", cutBytes(Buffer.from(text)))]]) }, source.get());
-  return { source, api, term, read, render };
+  return { source, api, read, render };
 }
 
 test("only the first render of a process or a term reads the published map", async () => {
-  const { api, term, read, render } = setUp();
+  const { source, api, read, render } = setUp();
   assert.equal([await read("published"), await read("#"), api.requests], ["yes", "", 2]);
   render("own two words\n");
   assert.equal([await read("published"), api.requests], ["", 2]);
-  term.epoch++;
+  source.consultPublished();
   assert.equal([await read("own"), api.requests, await read("published")], ["two words", 4, "yes"]);
 });
 
 test("a new leader adopts a published value, unless it has replaced that value itself", async () => {
   for (const [first, expected] of Object.entries({ yes: "own", other: "yes" })) {
-    const { source, term, read, render } = setUp();
+    const { source, read, render } = setUp();
     render(`published ${first}\n`);
     await read("published");
     render("published own\n");
-    term.epoch++;
+    source.consultPublished();
     await source.prepare(new AbortController().signal);
     assert.is(source.get().value("a.map", "published"), expected);
   }
 });
 
 test("a failed read of the published map fails a cold render, but not that of a standby that takes over", async () => {
-  const { api, term, read, render } = setUp();
+  const { source, api, read, render } = setUp();
   api.isDown = true;
   assert.is(await read("published").catch(String), "Error: 500");
   render("own yes\n");
-  term.epoch++;
+  source.consultPublished();
   assert.equal([await read("published"), await read("own")], ["", "yes"]);
 });
 

@@ -42,6 +42,7 @@ export const nodes = [
   { id: "rolloutMonitor", label: "rolloutMonitor", wide: [5, 2], tall: [1, 13] },
   { id: "serverMonitor", label: "serverMonitor", wide: [6, 2], tall: [0, 15] },
   { id: "backgroundGate", label: "backgroundGate", wide: [7, 2], tall: [1, 15] },
+  { id: "objectRead", label: "objectRead", wide: [0, 4], tall: [0, 16] },
   { id: "podApply", label: "podApply", wide: [6, 1], tall: [0, 7] },
   { id: "pods", label: "HAProxy pods", wide: [7, 1], tall: [0, 8], outside: "agents and HAProxy" },
 ];
@@ -85,6 +86,7 @@ export const edges = [
   { from: "reconciler", to: "warmer", types: ["RECONCILE.TRIGGERED"] },
   { from: "controller", to: "warmer", types: ["ITERATION.ACCEPTED"] },
   { from: "watcher", to: "discovery", types: ["PODS.LISTED"], source: "" },
+  { from: "objectRead", to: "watcher", types: ["RESOURCES.CHANGED"], source: "" },
   { from: "discovery", to: "podProbe", types: ["PODS.LISTED"], source: "" },
   { from: "discovery", to: "reconciler", types: ["PODS.CHANGED"] },
   { from: "leaderElection", to: "reconciler", types: ["TERM.BEGAN"] },
