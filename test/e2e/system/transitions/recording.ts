@@ -1,11 +1,16 @@
 /** Makes edits on a running system while clients send requests, and records both for the check. */
+import { EventEmitter, once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { HaproxyVersion } from "../../../support/parts.ts";
 import { eventually as poll } from "../../../support/poll.ts";
+import { isFullTier } from "../../../support/tier.ts";
 import { readAnswers } from "../answers.ts";
 import { endpoints } from "../objects.ts";
 import { eventually, System, type SystemOptions } from "../system.ts";
 import { type Outcome, outcomeOf, type Probe } from "./probes.ts";
+
+/** Between a client's turns. Without it, the clients take all CPU time that the system leaves. */
+const CLIENT_PAUSE_MS = isFullTier ? 0 : 25;
 
 /** State N of the cluster is the one after N writes. */
 export interface Write {
@@ -76,6 +81,8 @@ export class Recording {
   #requests = 0;
   #clients: Promise<void>[] = [];
   readonly #stop = new AbortController();
+  /** Emits a pod's index when its client has had a response about the site that was edited last. */
+  readonly #turns = new EventEmitter();
 
   constructor(system: TestedSystem) {
     this.system = system;
@@ -90,6 +97,8 @@ export class Recording {
         const recent = bySite.get(this.writes.at(-1)?.site ?? "") ?? probes;
         await this.#request(pod, probes[turn % probes.length]!);
         await this.#request(pod, recent[turn % recent.length]!);
+        this.#turns.emit(String(pod));
+        if (CLIENT_PAUSE_MS > 0) await sleep(CLIENT_PAUSE_MS);
       }
     });
   }
@@ -99,15 +108,16 @@ export class Recording {
     await Promise.all(this.#clients);
   }
 
-  /** Writes through the webhook, which must admit the object. */
+  /** Writes through the webhook, which must admit the object. Every pod gets a request before the next write. */
   async write(write: Write, pauseMs: number): Promise<void> {
     this.writes.push(write);
+    const requested = this.system.pods.map((_, pod) => once(this.#turns, String(pod)));
     if (write.isDeletion) this.system.remove(write.object);
     else {
       const result = await this.system.submit(write.object);
       if (result !== "admitted") throw new Error(`${write.cause} of ${write.site}: ${result}`);
     }
-    await sleep(pauseMs);
+    await Promise.all([sleep(pauseMs), ...requested]);
   }
 
   /** Waits until the writes so far must have had their effect on guards and endpoints, and tries the site's probes. */
