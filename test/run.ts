@@ -1,18 +1,22 @@
-/** The test runner: one process per uvu file. See docs/development/testing.md. */
+/** The test runner: runs uvu files in child processes. See docs/development/testing.md. */
 import { writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join, resolve } from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { HaproxyNotFoundError } from "../src/common/errors.ts";
 import { cacheFolder } from "../src/haproxy/binary/locate.ts";
-import { findAffected } from "./support/runner/affected.ts";
+import { Dependencies } from "./support/runner/affected.ts";
 import { listChanged, watchFiles } from "./support/runner/changes.ts";
 import { type TestFile, type Tier, TIERS } from "./support/runner/directives.ts";
-import { execute, type FileResult, killAll } from "./support/runner/execute.ts";
+import { estimateSeconds, readDurations, updateDurations } from "./support/runner/durations.ts";
+import { Executor, type JobResult } from "./support/runner/execute.ts";
+import { type Job, toJobs } from "./support/runner/jobs.ts";
 import { failMissingParts, PRIVILEGES } from "./support/runner/missing-parts.ts";
 import { printResult, printRows, printSummary } from "./support/runner/output.ts";
+import { RunRecord } from "./support/runner/record.ts";
 import { inStartOrder, parseShard, selectShard, type Shard } from "./support/runner/schedule.ts";
 import { selectFiles } from "./support/runner/select.ts";
+import { killAll } from "./support/runner/test-process.ts";
 
 interface Options {
   readonly tier: Tier;
@@ -20,6 +24,8 @@ interface Options {
   readonly since?: string;
   readonly watch?: boolean;
   readonly list?: boolean;
+  readonly resume?: boolean;
+  readonly updateDurations?: boolean;
   readonly shard?: Shard;
   readonly jobs?: number;
   readonly limit?: number;
@@ -35,55 +41,86 @@ function parseCount(text: string): number {
   return Number(text);
 }
 
+const pathsOf = (tests: readonly TestFile[]): string[] => tests.map(({ file }) => resolve(file));
+
+/** Every test file of the repository, and these, which may be elsewhere. */
+const withAllFiles = (tests: readonly TestFile[]): TestFile[] => [...selectFiles(import.meta.dirname, []), ...tests];
+
 async function runInParallel(
-  tests: readonly TestFile[],
+  jobs: readonly Job[],
   workers: number,
   env: NodeJS.ProcessEnv,
-): Promise<FileResult[]> {
-  const results: FileResult[] = [];
-  const queue = inStartOrder(tests).values();
+  report: (result: JobResult) => void,
+): Promise<void> {
+  const queue = jobs.values();
   const work = async (): Promise<void> => {
-    for (const test of queue) {
-      const result = await execute(test, env);
-      results.push(result);
-      printResult(result);
-    }
+    const executor = new Executor(env);
+    for (const job of queue) report(await executor.run(job));
+    await executor.close();
   };
   await Promise.all(Array.from({ length: workers }, work));
-  return results;
 }
 
-/** Runs the files and prints the summary. Returns whether all passed. */
-async function runTests(
-  tests: readonly TestFile[],
-  { tier, jobs, json, strict, allowMissing = [] }: Options,
-): Promise<boolean> {
-  const needed = new Set(tests.flatMap((test) => [...test.needs, ...(tier === "full" ? test.fullNeeds : [])]));
+/** Installs the parts that the jobs need, and runs them in this order. */
+async function runJobs(
+  jobs: readonly Job[],
+  { tier, jobs: count, allowMissing = [] }: Options,
+  seed: string | undefined,
+  record: RunRecord | undefined,
+): Promise<JobResult[]> {
+  const needed = new Set(jobs.flatMap((job) => [...job.needs, ...(tier === "full" ? job.fullNeeds : [])]));
   if (allowMissing.some((name) => /^haproxy/i.test(name))) needed.delete("haproxy");
   if (needed.size > 0) await (await import("./support/runner/provide.ts")).provideParts(needed, tier);
 
   const env: NodeJS.ProcessEnv = {
     HAPTIC_TEST_TIER: tier,
+    HAPTIC_SEED: seed,
     // A test must not contact a public registry.
     HAPTIC_NO_DOWNLOAD: "1",
     // Without the cache, every process would strip the types of the same sources again.
     NODE_COMPILE_CACHE: process.env["NODE_COMPILE_CACHE"] ?? join(cacheFolder(process.env), "compile-cache"),
   };
-  if (tier === "full") {
-    env["HAPTIC_SEED"] = process.env["HAPTIC_SEED"] ?? String(Math.floor(Date.now() / 86_400_000));
-    console.log(`HAPTIC_SEED=${env["HAPTIC_SEED"]}`);
-  }
-  const { parallel = [], alone = [] } = Object.groupBy(tests, (test) => (test.alone ? "alone" : "parallel"));
+  const results: JobResult[] = [];
+  const report = (result: JobResult): void => {
+    results.push(result);
+    record?.add(result);
+    printResult(result);
+  };
+  const { parallel = [], alone = [] } = Object.groupBy(jobs, (job) => (job.alone ? "alone" : "parallel"));
   // Most files spend part of their time waiting for servers. The full tier also measures, so it keeps a core for each.
-  const workers = jobs ?? Math.ceil(availableParallelism() * (tier === "full" ? 1 : 1.5));
-  const results = [...(await runInParallel(parallel, workers, env)), ...(await runInParallel(alone, 1, env))];
+  await runInParallel(parallel, count ?? Math.ceil(availableParallelism() * (tier === "full" ? 1 : 1.5)), env, report);
+  await runInParallel(alone, 1, env, report);
+  return results;
+}
 
+/** Runs the jobs, or reuses their recorded results, and prints the summary. Returns whether all passed. */
+async function runTests(jobs: readonly Job[], options: Options): Promise<boolean> {
+  const { tier, json, strict, allowMissing = [] } = options;
+  const allowed = strict ? allowMissing : [...PRIVILEGES, ...allowMissing];
+  const required = strict || tier === "ci" ? /./ : /^needs HAProxy/;
+  const checkParts = (result: JobResult): JobResult => failMissingParts(result, required, allowed);
+
+  const dailySeed = tier === "full" ? String(Math.floor(Date.now() / 86_400_000)) : undefined;
+  const record = options.resume ? new RunRecord(root, tier, dailySeed) : undefined;
+  const seed = record?.seed ?? process.env["HAPTIC_SEED"] ?? dailySeed;
+  if (tier === "full") console.log(`HAPTIC_SEED=${seed}`);
+  const current = record?.findCurrent(jobs, new Dependencies(root, pathsOf(withAllFiles(jobs)))) ?? [];
+  // A job that skipped all its tests costs nothing to try again, and its part may be there by now.
+  const reused = current.filter((result) => result.passed > 0 && checkParts(result).failed === 0);
+  if (record !== undefined)
+    console.log(`reusing ${reused.length} of ${jobs.length} jobs; delete ${record.path} to start a new run`);
+
+  const done = new Set(reused.map(({ name }) => name));
+  const pending = jobs.filter(({ name }) => !done.has(name));
+  const results = [...reused, ...(await runJobs(pending, options, seed, record))];
+  if (options.updateDurations) {
+    const existing = selectFiles(import.meta.dirname, []).flatMap((test) => toJobs(test, tier));
+    updateDurations(tier, results, new Set(existing.map(({ name }) => name)));
+  }
   const rows = results.flatMap((result) => result.rows);
   if (rows.length > 0) printRows(rows);
   if (json !== undefined) writeFileSync(json, `${JSON.stringify(rows, null, 2)}\n`);
-  const allowed = strict ? allowMissing : [...PRIVILEGES, ...allowMissing];
-  const required = strict || tier === "ci" ? /./ : /^needs HAProxy/;
-  return printSummary(results.map((result) => failMissingParts(result, required, allowed)));
+  return printSummary(results.map(checkParts), reused);
 }
 
 /**
@@ -93,8 +130,8 @@ async function runTests(
 async function runSelection(selectors: string[], options: Options, changed?: readonly string[]): Promise<boolean> {
   let tests = selectFiles(import.meta.dirname, selectors);
   if (changed !== undefined) {
-    const paths = tests.map(({ file }) => resolve(file));
-    const affected = findAffected(root, paths, changed);
+    const paths = pathsOf(tests);
+    const affected = new Dependencies(root, paths).findAffected(changed);
     tests = tests.filter(({ file }) => affected.has(resolve(file)));
     console.log(`changed files: ${changed.length}; affected test files: ${tests.length} of ${paths.length}`);
   }
@@ -108,15 +145,22 @@ async function runSelection(selectors: string[], options: Options, changed?: rea
     if (!options.list) console.log(message);
   }
   if (taken.length === 0) return true;
-  tests = options.shard === undefined ? taken : selectShard(taken, options.shard);
-  if (tests.length === 0) throw new Error(`this shard is empty; use at most ${taken.length} shards for these files`);
-  tests = tests.map((test) => (options.limit === undefined ? test : { ...test, limitMs: options.limit * 1_000 }));
-  if (!options.list) return runTests(tests, options);
-  for (const test of tests) console.log([test.tier.padEnd(4), test.file, ...new Set(test.needs)].join(" "));
-  return true;
+  const { tier, shard, limit } = options;
+  const durations = readDurations();
+  const estimate = (job: Job): number => estimateSeconds(durations, tier, job);
+  const all = taken.flatMap((test) => toJobs(test, tier));
+  const jobs = shard === undefined ? all : selectShard(all, shard, estimate);
+  if (jobs.length === 0) throw new Error(`this shard is empty; use at most ${all.length} shards for these files`);
+  if (options.list) {
+    for (const job of jobs) console.log([job.tier.padEnd(4), job.name, ...new Set(job.needs)].join(" "));
+    return true;
+  }
+  const ordered = inStartOrder(jobs, estimate);
+  return runTests(limit === undefined ? ordered : ordered.map((job) => ({ ...job, limitMs: limit * 1_000 })), options);
 }
 
 async function main(selectors: string[], options: Options): Promise<void> {
+  if (options.resume && process.env["CI"]) throw new Error("CI always runs every test; remove --resume, or unset CI");
   const waitForSave = options.watch ? watchFiles(root) : undefined;
   const onlyChanged = options.changed || options.since !== undefined || (options.watch && selectors.length === 0);
   const changed = onlyChanged ? listChanged(root, options.since ?? "HEAD") : undefined;
@@ -141,10 +185,12 @@ await new Command("npm test --")
   .option("--changed", "run only the files that uncommitted changes may affect")
   .option("--since <revision>", "like --changed, for everything since the branch left this revision")
   .option("--watch", "run the affected files again whenever a file is saved")
-  .option("--list", "list the files with their tiers and parts")
-  .option("--shard <index/count>", "run one share of the files, such as 1/4", parseShard)
-  .option("--jobs <count>", "how many files run at a time", parseCount)
-  .option("--limit <seconds>", "replace each file's time limit", parseCount)
+  .option("--resume", "record the results, and run only what has not passed or what a change affects")
+  .option("--update-durations", "store the jobs' times in test/durations.json, which balances shards")
+  .option("--list", "list the jobs with their tiers and parts")
+  .option("--shard <index/count>", "run one share of the jobs, such as 1/4", parseShard)
+  .option("--jobs <count>", "how many jobs run at a time", parseCount)
+  .option("--limit <seconds>", "replace each job's time limit", parseCount)
   .option("--json <file>", "save the rows of benchmarks")
   .option("--strict", "fail every test that would be skipped, also for lack of root")
   .option(

@@ -1,4 +1,5 @@
 /** Container images for the real node, built without a daemon or a registry. */
+// Depends on the whole checkout, which it builds.
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { appendFile, cp, mkdir, mkdtemp, readFile, realpath, rename, rm, writeFile } from "node:fs/promises";

@@ -4,6 +4,12 @@ export const isFullTier: boolean = process.env["HAPTIC_TEST_TIER"] === "full";
 /** The seed of a randomized test: `HAPTIC_SEED` if set, otherwise `fixed`. The runner sets a new one daily in the full tier. */
 export const testSeed = (fixed: number): number => Number(process.env["HAPTIC_SEED"] ?? fixed);
 
+/** The seeds of a long file: `HAPTIC_SCENARIOS=FIRST-LAST`, or else 1. The directive `seeds N` sets it in the full tier. */
+export function scenarioSeeds(): number[] {
+  const [first = 1, last = first] = (process.env["HAPTIC_SCENARIOS"] ?? "1").split("-").map(Number);
+  return Array.from({ length: last - first + 1 }, (_, index) => first + index);
+}
+
 /** The HAProxy version of the rollout and fault suites: `HAPTIC_TEST_HAPROXY`, or else 3.4. */
 export const clusterVersion = (process.env["HAPTIC_TEST_HAPROXY"] || "3.4") as "3.4" | "3.2" | "3.0";
 

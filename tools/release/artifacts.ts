@@ -1,4 +1,5 @@
 /** Builds the files of a release. */
+// Depends on the whole checkout, which it packs.
 import { execFileSync } from "node:child_process";
 import { createHash, randomUUID } from "node:crypto";
 import {

@@ -1,6 +1,7 @@
 // runner: needs registry
 // runner: limit 1500 s
 /** The README's commands, for a user without root, in a root file system that has neither apt nor HAProxy. */
+// Depends on the whole checkout, which it copies.
 import { execFile } from "node:child_process";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

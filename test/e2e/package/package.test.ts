@@ -1,5 +1,6 @@
 // runner: tier full
 // runner: beside
+// Depends on the whole checkout, which it packs.
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { appendFileSync, cpSync, existsSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";

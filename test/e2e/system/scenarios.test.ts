@@ -1,4 +1,5 @@
-// runner: limit 3600 s
+// runner: limit 1200 s
+// runner: seeds 30
 /**
  * Seeded scenarios of the whole system. `HAPTIC_SCENARIOS=FIRST-LAST` selects seeds, and `HAPTIC_STEPS` replays a printed sequence.
  * See docs/development/testing.md.
@@ -7,19 +8,18 @@ import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
-import { isFullTier } from "../../support/tier.ts";
+import { scenarioSeeds } from "../../support/tier.ts";
 import { generate, runScenario } from "./scenario.ts";
 import { shrink } from "./shrink.ts";
 
 const test = needing(base, missingHaproxy("3.4"));
-const { HAPTIC_SCENARIOS = isFullTier ? "1-30" : "1-1", HAPTIC_STEPS, HAPTIC_SHRINK } = process.env;
-const [first, last = first] = HAPTIC_SCENARIOS.split("-").map(Number);
+const { HAPTIC_STEPS, HAPTIC_SHRINK } = process.env;
 
 if (HAPTIC_STEPS !== undefined) {
   test("replaying the cluster changes in the HAPTIC_STEPS environment variable exposes no protected route and breaks no valid one", async () =>
     assert.equal(await runScenario(HAPTIC_STEPS.split(" ")), undefined));
 } else {
-  for (let seed = first; seed <= last; seed++) {
+  for (const seed of scenarioSeeds()) {
     test(`random cluster changes (seed ${seed}) bypass no access rule and break no valid route`, async () => {
       const violation = await runScenario(generate(seed));
       if (violation === undefined) return;

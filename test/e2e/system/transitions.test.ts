@@ -1,4 +1,5 @@
-// runner: limit 7200 s
+// runner: limit 1800 s
+// runner: seeds 20
 /**
  * Tenants make ordinary edits while a reload is pending, a search or slow check runs, the leader changes or is killed, or
  * a pod lags. Every response must fit the cluster's states since the pods last settled.
@@ -8,13 +9,12 @@ import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
-import { haproxyVersions, isFullTier } from "../../support/tier.ts";
+import { haproxyVersions, scenarioSeeds } from "../../support/tier.ts";
 import { runTransitions } from "./transitions/run.ts";
 
-const [first, last = first] = (process.env["HAPTIC_SCENARIOS"] ?? (isFullTier ? "1-20" : "1")).split("-").map(Number);
 const SEEDS_ON_OLDER_HAPROXY = 5;
 
-for (let seed = first; seed <= last; seed++) {
+for (const seed of scenarioSeeds()) {
   for (const version of haproxyVersions.slice(0, seed <= SEEDS_ON_OLDER_HAPROXY ? 2 : 1)) {
     const test = needing(base, missingHaproxy(version));
     test(`seed ${seed} on HAProxy ${version}: no random edit exposes a protected URL or interrupts a served one`, async () => {

@@ -21,9 +21,9 @@ import {
   type RenderService,
 } from "../../../src/render/index.ts";
 import { createStoreSet, type KubeObject, ObjectStore, type WatchGap } from "../../../src/stores/index.ts";
-import { openCompileCache } from "../../../src/templating/index.ts";
 import { mockHttp } from "../../../src/validation/http-mocks.ts";
 import type { HaproxyVersion } from "../../support/parts.ts";
+import { cache, schemas } from "../../support/shared/libraries.ts";
 
 interface Options {
   /** In addition to the default set. */
@@ -60,10 +60,6 @@ export interface Rendered {
   /** The status variants that were rendered for an object. */
   status(kind: string, name: string, namespace?: string): unknown;
 }
-
-const { schemas } = loadOfflineApi({});
-/** Most files set the libraries up several times. */
-const cache = openCompileCache();
 
 const HAPROXY_PODS = {
   watchedResources: {

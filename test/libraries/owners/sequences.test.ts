@@ -1,8 +1,9 @@
 // runner: limit 900 s
+// runner: seeds 10
 /** After each random edit of three teams, requests get the backend, guard and certificate that the model predicts. */
 import * as assert from "uvu/assert";
 import { generator } from "../../support/random.ts";
-import { isFullTier, testSeed } from "../../support/tier.ts";
+import { isFullTier, scenarioSeeds, testSeed } from "../../support/tier.ts";
 import { withGatewayClass } from "../gateway/objects.ts";
 import { type LivePod, podSuite } from "../lifecycle/pod.ts";
 import { Model } from "./model.ts";
@@ -49,12 +50,11 @@ async function play(pod: LivePod, seed: number, start): Promise<void> {
 }
 
 podSuite("three teams on one domain", SHARED, (test) => {
-  const first = testSeed(1);
-  for (let seed = first; seed < first + (isFullTier ? 10 : 1); seed++)
+  for (const seed of scenarioSeeds().map((index) => testSeed(1) + index - 1))
     test(`requests agree with the model (seed ${seed})`, (pod, version) =>
       play(pod, seed, () => withGatewayClass({ ...SHARED, version })));
 
-  if (isFullTier)
+  if (isFullTier && scenarioSeeds().includes(1))
     test("the libraries of 0.4.0, which decide by age, do not", async (pod, version) => {
       const { importFrom, RELEASE_0_4 } = await import("../../support/last-release.ts");
       const released = await importFrom(RELEASE_0_4, "test/libraries/gateway/objects.ts");

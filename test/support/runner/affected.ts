@@ -5,6 +5,11 @@
 import { readFileSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 
+const MODULE = /\.(ts|m?js)$/;
+/** The comment for a source file that packs, copies or scans the repository. */
+const WHOLE_CHECKOUT = /^\/\/ Depends on the whole checkout\b/m;
+/** Test code that uses one of these starts `haptic` by a computed path. */
+const STARTS_HAPTIC = /\b(hapticCommand|startDevCluster|DevPod)\b/;
 const TYPE_IMPORT = /^(?:import|export) type [^;]*;/gm;
 /** One literal, or several in a row as in `join(root, "src", "main.ts")`. A template counts up to its first `${`. */
 const LITERALS = /(?<=["'`}])[\w./@-]+(?:", "[\w./@-]+)*(?=["'`]|\$\{)/g;
@@ -15,8 +20,9 @@ const isWithin = (path: string, folder: string): boolean => `${path}/`.startsWit
 
 /** The existing files and folders that a source file names, relative to itself or to the repository. */
 function readDependencies(file: string, root: string): string[] {
-  if (!/\.(ts|m?js)$/.test(file) || !statSync(file, { throwIfNoEntry: false })?.isFile()) return [];
-  const literals = readFileSync(file, "utf8").replaceAll(TYPE_IMPORT, "").match(LITERALS) ?? [];
+  if (!MODULE.test(file) || !statSync(file, { throwIfNoEntry: false })?.isFile()) return [];
+  const source = readFileSync(file, "utf8");
+  const literals = source.replaceAll(TYPE_IMPORT, "").match(LITERALS) ?? [];
   const paths = literals
     .flatMap((literal) => [literal.replaceAll('", "', "/"), ...literal.split('", "')])
     .flatMap((name) => {
@@ -24,7 +30,10 @@ function readDependencies(file: string, root: string): string[] {
       // A single word such as "test" or "src" is rarely a path from the root.
       return [resolve(dirname(file), path), ...(/[/.]/.test(path) ? [resolve(root, path)] : [])];
     });
-  return [...new Set(paths)].filter((path) => isWithin(path, root) && !isWithin(file, path) && exists(path));
+  const named = [...new Set(paths)].filter((path) => isWithin(path, root) && !isWithin(file, path) && exists(path));
+  if (WHOLE_CHECKOUT.test(source)) named.push(root);
+  if (isWithin(file, resolve(root, "test")) && STARTS_HAPTIC.test(source)) named.push(resolve(root, "src/main.ts"));
+  return named;
 }
 
 function exists(path: string): boolean {
@@ -36,20 +45,40 @@ function exists(path: string): boolean {
   }
 }
 
-/** Returns the `tests` that depend on one of the `changed` files, directly or not. All paths are absolute. */
-export function findAffected(root: string, tests: readonly string[], changed: readonly string[]): Set<string> {
-  const containsChange = (path: string): boolean => changed.some((file) => isWithin(file, path));
-  if (GLOBAL_INPUTS.some((path) => containsChange(resolve(root, path)))) return new Set(tests);
+/** Which files depend on which, starting from the test files. All paths are absolute. */
+export class Dependencies {
+  readonly #root: string;
+  readonly #tests: ReadonlySet<string>;
+  readonly #dependents: Map<string, string[]>;
 
-  const dependents = new Map(tests.map((test): [string, string[]] => [test, []]));
-  // Iteration also visits the entries that the loop adds.
-  for (const file of dependents.keys()) {
-    for (const dependency of readDependencies(file, root)) {
-      if (!dependents.has(dependency)) dependents.set(dependency, []);
-      dependents.get(dependency)!.push(file);
+  constructor(root: string, tests: readonly string[]) {
+    this.#root = root;
+    this.#tests = new Set(tests);
+    this.#dependents = new Map(tests.map((test) => [test, []]));
+    // Iteration also visits the entries that the loop adds.
+    for (const file of this.#dependents.keys()) {
+      for (const dependency of readDependencies(file, root)) {
+        if (!this.#dependents.has(dependency)) this.#dependents.set(dependency, []);
+        this.#dependents.get(dependency)!.push(file);
+      }
     }
   }
-  const affected = new Set(dependents.keys().filter(containsChange));
-  for (const file of affected) for (const dependent of dependents.get(file)!) affected.add(dependent);
-  return affected.intersection(new Set(tests));
+
+  /** The tests that depend on one of the `changed` files, directly or not. */
+  findAffected(changed: readonly string[]): ReadonlySet<string> {
+    const containsChange = (path: string): boolean => changed.some((file) => isWithin(file, path));
+    if (GLOBAL_INPUTS.some((path) => containsChange(resolve(this.#root, path)))) return this.#tests;
+    const affected = new Set(this.#dependents.keys().filter(containsChange));
+    for (const file of affected) for (const dependent of this.#dependents.get(file)!) affected.add(dependent);
+    return affected.intersection(this.#tests);
+  }
+
+  /**
+   * Whether the tests that use this file are known. They are not for a file that nothing names, which may be read by a
+   * computed path, or for a deleted module, whose importers no longer lead to it. A deleted test affects nothing.
+   */
+  isTraced(file: string): boolean {
+    if (MODULE.test(file) && !exists(file)) return file.endsWith(".test.ts");
+    return this.#dependents.keys().some((path) => path !== this.#root && isWithin(file, path));
+  }
 }

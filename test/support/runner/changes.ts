@@ -1,4 +1,4 @@
-/** Asks git which files have changed, for `--changed` and `--watch`. */
+/** Asks git which files have changed, for `--changed`, `--watch` and `--resume`. */
 import { execFileSync } from "node:child_process";
 import { statSync } from "node:fs";
 import { resolve } from "node:path";
@@ -6,18 +6,24 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 const POLL_MS = 500;
 
-function listFiles(root: string, command: string, ...args: string[]): string[] {
+function git(root: string, ...args: string[]): string {
   try {
-    return execFileSync("git", [command, "-z", ...args], { cwd: root, encoding: "utf8", stdio: "pipe" })
-      .split("\0")
-      .filter((file) => file !== "")
-      .map((file) => resolve(root, file));
+    return execFileSync("git", args, { cwd: root, encoding: "utf8", stdio: "pipe" });
   } catch (error) {
-    throw new Error(`--changed, --since and --watch need a git checkout and a valid revision: ${String(error)}`, {
-      cause: error,
-    });
+    throw new Error(
+      `--changed, --since, --watch and --resume need a git checkout and a valid revision: ${String(error)}`,
+      {
+        cause: error,
+      },
+    );
   }
 }
+
+const listFiles = (root: string, command: string, ...args: string[]): string[] =>
+  git(root, command, "-z", ...args)
+    .split("\0")
+    .filter((file) => file !== "")
+    .map((file) => resolve(root, file));
 
 /** The files that differ from the last commit that HEAD shares with `revision`, including untracked ones. */
 export function listChanged(root: string, revision: string): string[] {
@@ -27,10 +33,24 @@ export function listChanged(root: string, revision: string): string[] {
   ];
 }
 
-function readModificationTimes(root: string): Map<string, number | undefined> {
+export const readCommit = (root: string): string => git(root, "rev-parse", "HEAD").trim();
+
+/** Something that changes with a file, for each file that git does not ignore. */
+export type FileStates = ReadonlyMap<string, unknown>;
+
+export function readModificationTimes(root: string): Map<string, number> {
   const files = listFiles(root, "ls-files", "--cached", "--others", "--exclude-standard");
-  return new Map(files.map((file) => [file, statSync(file, { throwIfNoEntry: false })?.mtimeMs]));
+  return new Map(
+    files.flatMap((file) => {
+      const stats = statSync(file, { throwIfNoEntry: false });
+      return stats?.isFile() ? [[file, stats.mtimeMs]] : [];
+    }),
+  );
 }
+
+/** The files that were added, changed or deleted. */
+export const listDifferences = (before: FileStates, after: FileStates): string[] =>
+  [...new Set([...before.keys(), ...after.keys()])].filter((file) => before.get(file) !== after.get(file));
 
 /**
  * Starts to watch the checkout. The returned function waits for the files saved since its previous call. It polls,
@@ -43,9 +63,7 @@ export function watchFiles(root: string): () => Promise<string[]> {
       await sleep(POLL_MS);
       const [before, now] = [known, readModificationTimes(root)];
       known = now;
-      const saved = [...new Set([...before.keys(), ...now.keys()])].filter(
-        (file) => before.get(file) !== now.get(file),
-      );
+      const saved = listDifferences(before, now);
       if (saved.length > 0) return saved;
     }
   };

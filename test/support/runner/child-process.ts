@@ -1,12 +1,20 @@
-/** Runs the uvu suites of one test file and sends the counts to the runner. */
+/** Runs the uvu suites of the file in its argument, or else of each file that the runner sends, and reports the counts. */
+import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { testSeed } from "../tier.ts";
-import type { Outcome } from "./execute.ts";
+import { isolateFile } from "./isolation.ts";
+import type { Message, Outcome, Request } from "./test-process.ts";
 
 type UvuRun = () => Promise<[errors: string | true, passed: number, skipped: number, total: number]>;
 
-async function runFile(file: string): Promise<void> {
+/** Modules are never unloaded, so a shared process ends when its heap has grown to this size. */
+const MAX_HEAP_BYTES = 600 << 20;
+
+const send = (message: Message): Promise<unknown> =>
+  new Promise((done) => process.send!(message, undefined, undefined, done));
+
+async function runFile(file: string): Promise<Outcome> {
   const uvu = globalThis as unknown as { UVU_DEFER: number; UVU_INDEX: number; UVU_QUEUE: (null | UvuRun)[][] };
   Object.assign(uvu, { UVU_DEFER: 1, UVU_INDEX: 0, UVU_QUEUE: [[null]] });
   await explainHooks();
@@ -23,15 +31,7 @@ async function runFile(file: string): Promise<void> {
     skipped += left;
     if (errors !== true) process.stdout.write(`\n${errors}\n`);
   }
-  const outcome: Outcome = { passed, failed, skipped, suites: suites.length, skips, rows };
-  process.send!(outcome, undefined, undefined, () => process.disconnect());
-  const leftOpen = setTimeout(() => {
-    const kinds = [...new Set(process.getActiveResourcesInfo())].filter((kind) => kind !== "Timeout");
-    process.stdout.write(`\n  note: the file has ended but keeps open: ${kinds.join(", ") || "a timer"}\n`);
-    process.exit();
-  }, 3_000);
-  leftOpen.unref();
-  // The timer above must fire while a handle keeps the process alive, and must not itself keep it alive.
+  return { passed, failed, skipped, suites: suites.length, skips, rows };
 }
 
 /** uvu swallows errors from `before` and `after` hooks and silently omits the tests. This prints those errors. */
@@ -55,4 +55,46 @@ async function explainHooks(): Promise<void> {
   }
 }
 
-await runFile(process.argv[2]!);
+/** Waits until nothing keeps the process alive. If something still does after three seconds, names it and exits. */
+async function awaitIdle(): Promise<void> {
+  const timer = setTimeout(() => {
+    const kinds = [...new Set(process.getActiveResourcesInfo())].filter((kind) => kind !== "Timeout");
+    process.stdout.write(`\n  note: the file has ended but keeps open: ${kinds.join(", ") || "a timer"}\n`);
+    process.exit();
+  }, 3_000).unref();
+  await once(process, "beforeExit");
+  clearTimeout(timer);
+}
+
+/** The channel keeps the process alive only while it has a listener, so a test that can never end still ends it. */
+function receive(): Promise<Request> {
+  return new Promise((done) => {
+    const exit = (): never => process.exit();
+    process.once("disconnect", exit).once("message", (request: Request) => {
+      process.off("disconnect", exit);
+      done(request);
+    });
+  });
+}
+
+async function runAndReport(file: string): Promise<Outcome> {
+  const outcome = await runFile(file);
+  await send(outcome);
+  await awaitIdle();
+  return outcome;
+}
+
+/** Takes files until one fails, which may have left the process in any state. */
+async function runSharedFiles(): Promise<void> {
+  for (;;) {
+    const { file, env } = await receive();
+    const restore = isolateFile(file);
+    Object.assign(process.env, env);
+    const { failed } = await runAndReport(file);
+    if (failed > 0 || process.exitCode || process.memoryUsage().heapUsed > MAX_HEAP_BYTES) return;
+    restore();
+    await send("ready");
+  }
+}
+
+await (process.argv[2] === undefined ? runSharedFiles() : runAndReport(process.argv[2]));

@@ -38,6 +38,10 @@ export interface TestFile {
   tier: Tier;
   alone: boolean;
   openRealm: boolean;
+  /** The file may run in a process that has run other files. */
+  sharesProcess: boolean;
+  /** The full tier runs the file this often, each time with another `HAPTIC_SCENARIOS`. */
+  seeds?: number;
   limitMs: number;
   readonly needs: Part[];
   /** External dependencies that the file needs only in the full tier. */
@@ -55,6 +59,8 @@ function apply(test: TestFile, directive: string, source: string): void {
   const [keyword, ...values] = directive.split(/[ ,]+/);
   if (directive === "alone" || directive === "beside") test.alone = directive === "alone";
   else if (directive === "open realm") test.openRealm = true;
+  else if (/^(shared|own) process$/.test(directive)) test.sharesProcess = keyword === "shared";
+  else if (/^seeds [1-9]\d*$/.test(directive)) test.seeds = Number(values[0]);
   else if (/^limit \d+ s$/.test(directive)) test.limitMs = Number(values[0]) * 1_000;
   else if (keyword === "tier") test.tier = oneOf(TIERS, values.join(" "), source);
   else if (keyword === "needs") test.needs.push(...values.map((value) => oneOf(PARTS, value, source)));
@@ -76,6 +82,7 @@ export function readDirectives(file: string, root: string): TestFile {
     tier: "fast",
     alone: false,
     openRealm: false,
+    sharesProcess: false,
     limitMs: 180_000,
     needs: [],
     fullNeeds: [],
@@ -85,6 +92,8 @@ export function readDirectives(file: string, root: string): TestFile {
   const text = readFileSync(file, "utf8");
   for (const [, directive] of text.matchAll(/^\/\/ runner: (.+)$/gm)) apply(test, directive!, file);
   if (/\b(test|missing)Haproxy\(/.test(text)) test.needs.push("haproxy");
+  // Such a file starts itself again in namespaces, and exits.
+  if (text.includes("isolated(import.meta")) test.sharesProcess = false;
   // `npm test` downloads nothing but HAProxy.
   if (test.tier === "fast" && test.needs.some((part) => part !== "haproxy")) test.tier = "ci";
   return test;

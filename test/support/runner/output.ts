@@ -1,26 +1,25 @@
 /** The runner's console output. */
 import type { Row } from "../report.ts";
-import type { FileResult } from "./execute.ts";
+import type { JobResult } from "./execute.ts";
+import type { RecordedResult } from "./record.ts";
 
-export function printResult(result: FileResult): void {
-  const { file, passed, failed, skips, output, complaints, tookMs } = result;
+export function printResult(result: JobResult): void {
+  const { name, passed, failed, skips, output, complaints, tookMs } = result;
   const counts = [
     `${passed} passed`,
     ...(failed ? [`${failed} failed`] : []),
     ...(skips.length ? [`${skips.length} skipped`] : []),
   ];
-  process.stdout.write(`${failed ? "✘" : "•"} ${file}  ${counts.join(", ")}  (${(tookMs / 1_000).toFixed(1)} s)\n`);
+  process.stdout.write(`${failed ? "✘" : "•"} ${name}  ${counts.join(", ")}  (${(tookMs / 1_000).toFixed(1)} s)\n`);
   if (failed > 0 || /^ {2}note: /m.test(output)) process.stdout.write(`${output.trimEnd()}\n`);
-  for (const complaint of complaints) process.stdout.write(`  ${file} ${complaint}\n`);
+  for (const complaint of complaints) process.stdout.write(`  ${name} ${complaint}\n`);
 }
 
 /** Prints the name and the first line of the message of each failed test. */
-function printFailures({ file, output, complaints }: FileResult): void {
+function printFailures({ name: job, output, complaints }: JobResult): void {
   const tests = [...output.matchAll(/^ +FAIL +(.+)\n *(.{0,200})/gm)].map(([, name, why]) => `${name}: ${why}`);
   const hooks = output.match(/a \S+ hook failed: .{0,200}/g) ?? [];
-  process.stdout.write(
-    `failed, ${file}:\n${[...tests, ...hooks, ...complaints].map((line) => `  ${line}\n`).join("")}`,
-  );
+  process.stdout.write(`failed, ${job}:\n${[...tests, ...hooks, ...complaints].map((line) => `  ${line}\n`).join("")}`);
 }
 
 export function printRows(rows: readonly Row[]): void {
@@ -36,19 +35,32 @@ export function printRows(rows: readonly Row[]): void {
   }
 }
 
-/** Prints skips, failures and the closing count. Returns whether the run succeeded. */
-export function printSummary(results: readonly FileResult[]): boolean {
+const COUNTS = ["passed", "failed", "skipped"] as const;
+
+const sum = (results: readonly JobResult[], key: (typeof COUNTS)[number]): number =>
+  results.reduce((total, result) => total + result[key], 0);
+
+const describeCounts = (results: readonly JobResult[]): string =>
+  COUNTS.map((key) => `${sum(results, key)} ${key}`).join(", ");
+
+/** Prints skips, failures and the closing count. `results` include the reused ones. Returns whether the run succeeded. */
+export function printSummary(results: readonly JobResult[], reused: readonly RecordedResult[]): boolean {
   const reasons = Map.groupBy(
-    results.flatMap((result) => result.skips.map((skip) => ({ ...skip, file: result.file }))),
+    results.flatMap((result) => result.skips.map((skip) => ({ ...skip, job: result.name }))),
     (skip) => skip.reason,
   );
   for (const [reason, skipped] of reasons) {
-    process.stdout.write(`skipped, ${reason}:\n${skipped.map(({ file, name }) => `  ${file}: ${name}\n`).join("")}`);
+    process.stdout.write(`skipped, ${reason}:\n${skipped.map(({ job, name }) => `  ${job}: ${name}\n`).join("")}`);
   }
   // Repeat the failures at the end, because a long output may be truncated in the log.
   for (const result of results.filter(({ failed }) => failed > 0)) printFailures(result);
-  const sum = (key: "passed" | "failed" | "skipped"): number =>
-    results.reduce((total, result) => total + result[key], 0);
-  process.stdout.write(`${sum("passed")} passed, ${sum("failed")} failed, ${sum("skipped")} skipped\n`);
-  return sum("failed") === 0 && sum("passed") > 0;
+  if (reused.length > 0) {
+    const commits = [...new Set(reused.map(({ commit }) => commit.slice(0, 8)))].join(", ");
+    const earlier = new Set(reused.map(({ name }) => name));
+    const fresh = results.filter(({ name }) => !earlier.has(name));
+    process.stdout.write(`reused from ${commits} (${reused.length} jobs): ${describeCounts(reused)}\n`);
+    process.stdout.write(`run now (${fresh.length} jobs): ${describeCounts(fresh)}\n`);
+  }
+  process.stdout.write(`${describeCounts(results)}\n`);
+  return sum(results, "failed") === 0 && sum(results, "passed") > 0;
 }

@@ -1,6 +1,6 @@
-/** Decides in which order, and in which shard, the test files run. A file's time limit stands for its duration. */
+/** Decides in which order, and in which shard, the jobs run. */
 import { InvalidArgumentError } from "commander";
-import type { TestFile } from "./directives.ts";
+import type { Job } from "./jobs.ts";
 
 export interface Shard {
   /** From 1. */
@@ -14,24 +14,26 @@ export function parseShard(text: string): Shard {
   return { index, count };
 }
 
-/** A file that runs alone also keeps the other workers idle. */
-const weightOf = ({ limitMs, alone }: TestFile): number => limitMs * (alone ? 2 : 1);
+/** A job's expected duration, in any unit. */
+export type Estimate = (job: Job) => number;
 
-/** Gives each file, longest first, to the shard with the least work so far. */
-export function selectShard(tests: readonly TestFile[], { index, count }: Shard): TestFile[] {
+/** Gives each job, longest first, to the shard with the least work so far. */
+export function selectShard(jobs: readonly Job[], { index, count }: Shard, estimate: Estimate): Job[] {
+  // A job that runs alone also keeps the other workers idle.
+  const weightOf = (job: Job): number => estimate(job) * (job.alone ? 2 : 1);
   const loads = Array.from({ length: count }, () => 0);
-  const selected = new Set<TestFile>();
+  const selected = new Set<Job>();
   // Comparing by code unit makes machines with different locales agree.
-  for (const test of tests.toSorted((a, b) => weightOf(b) - weightOf(a) || (a.file < b.file ? -1 : 1))) {
+  for (const job of jobs.toSorted((a, b) => weightOf(b) - weightOf(a) || (a.name < b.name ? -1 : 1))) {
     const lightest = loads.indexOf(Math.min(...loads));
-    loads[lightest]! += weightOf(test);
-    if (lightest === index - 1) selected.add(test);
+    loads[lightest]! += weightOf(job);
+    if (lightest === index - 1) selected.add(job);
   }
-  return tests.filter((test) => selected.has(test));
+  return jobs.filter((job) => selected.has(job));
 }
 
-const rankOf = ({ file }: TestFile): number => (/(^|\/)test\/(unit|model)\//.test(file) ? 0 : 1);
+const rankOf = ({ file }: Job): number => (/(^|\/)test\/(unit|model)\//.test(file) ? 0 : 1);
 
-/** Unit and model tests report first. Then long files start, so that the workers finish at about the same time. */
-export const inStartOrder = (tests: readonly TestFile[]): TestFile[] =>
-  tests.toSorted((a, b) => rankOf(a) - rankOf(b) || b.limitMs - a.limitMs);
+/** Unit and model tests report first. Then long jobs start, so that the workers finish at about the same time. */
+export const inStartOrder = (jobs: readonly Job[], estimate: Estimate): Job[] =>
+  jobs.toSorted((a, b) => rankOf(a) - rankOf(b) || estimate(b) - estimate(a));

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:
 import { tmpdir } from "node:os";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { test } from "uvu";
-import { findAffected } from "../../support/runner/affected.ts";
+import { Dependencies } from "../../support/runner/affected.ts";
 import { listChanged, watchFiles } from "../../support/runner/changes.ts";
 
 const root = mkdtempSync(join(tmpdir(), "haptic-affected-"));
@@ -48,22 +48,32 @@ for (const [title, changed, expected] of [
 ] as const) {
   test(title, () => {
     const tests = ["imports", "reads", "spawns"].map((name) => join(root, `t/${name}.ts`));
-    const affected = findAffected(root, tests, [join(root, changed)]);
+    const affected = new Dependencies(root, tests).findAffected([join(root, changed)]);
     assert.deepEqual([...affected].map((file) => basename(file, ".ts")).sort(), expected);
   });
 }
 
-test("the search for tests affected by a change selects the routing tests for an edited routing.yaml, but not for src/main.ts", () => {
+test("an edited template or Lua file selects the tests that load the libraries, and src/main.ts those that start it", () => {
   const path = (file: string) => resolve(import.meta.dirname, "../../..", file);
-  const tests = ["libraries/core/routing", "e2e/cli/render", "model/watcher"].map((name) =>
-    path(`test/${name}.test.ts`),
+  const tests = [
+    "libraries/core/routing",
+    "e2e/cli/render",
+    "e2e/dev/libraries",
+    "model/watcher",
+    "e2e/package/package",
+  ];
+  const dependencies = new Dependencies(
+    path("."),
+    tests.map((name) => path(`test/${name}.test.ts`)),
   );
   const affectedBy = (file: string) => {
-    const affected = findAffected(path("."), tests, [path(file)]);
-    return tests.map((each) => affected.has(each));
+    const affected = dependencies.findAffected([path(file)]);
+    return tests.map((name) => affected.has(path(`test/${name}.test.ts`)));
   };
-  assert.deepEqual(affectedBy("charts/haptic/charts/libraries/base/routing.yaml"), [true, true, false]);
-  assert.deepEqual(affectedBy("src/main.ts"), [false, true, false]);
+  for (const file of ["routing.yaml", "lua/route-core.lua"])
+    assert.deepEqual(affectedBy(`charts/haptic/charts/libraries/base/${file}`), [true, true, true, false, true]);
+  assert.deepEqual(affectedBy("src/main.ts"), [false, true, true, false, true]);
+  assert.deepEqual(affectedBy("SECURITY.md"), [false, false, false, false, true]);
 });
 
 test("the search for affected tests counts files as changed if they are untracked or differ from the given Git revision", () => {

@@ -1,14 +1,20 @@
 import assert from "node:assert/strict";
 import { resolve } from "node:path";
 import { test } from "uvu";
+import { estimateSeconds, readDurations } from "../../support/runner/durations.ts";
+import { toJobs } from "../../support/runner/jobs.ts";
 import { inStartOrder, parseShard, selectShard } from "../../support/runner/schedule.ts";
 import { selectFiles } from "../../support/runner/select.ts";
 
-const files = selectFiles(resolve(import.meta.dirname, "../.."), []);
-const names = (tests) => tests.map(({ file }) => file);
-const split = (tests, count) => Array.from({ length: count }, (_, at) => selectShard(tests, { index: at + 1, count }));
+delete process.env["HAPTIC_SCENARIOS"];
+const files = selectFiles(resolve(import.meta.dirname, "../.."), []).flatMap((file) => toJobs(file, "full"));
+const names = (jobs) => jobs.map(({ name }) => name);
+const durations = readDurations();
+const measured = (job) => estimateSeconds(durations, "full", job);
+const split = (jobs, count, estimate = measured) =>
+  Array.from({ length: count }, (_, at) => selectShard(jobs, { index: at + 1, count }, estimate));
 
-test("every file is in exactly one shard, whatever the order of the files", () => {
+test("every job is in exactly one shard, whatever the order of the jobs", () => {
   for (const count of [1, 3, 8]) {
     const shards = split(files, count).map(names);
     assert.deepEqual(shards.flat().toSorted(), names(files).toSorted());
@@ -19,9 +25,22 @@ test("every file is in exactly one shard, whatever the order of the files", () =
   }
 });
 
-test("a long file gets a shard of its own", () => {
-  const tests = [1, 1, 3, 1].map((limitMs, at) => ({ file: "abcd"[at], limitMs }));
-  assert.deepEqual(split(tests, 2).map(names), [["c"], ["a", "b", "d"]]);
+test("a job that was measured as long gets a shard of its own, whatever its time limit", () => {
+  const jobs = [9, 9, 1, 9].map((limit, at) => ({ name: "abcd"[at], limitMs: limit * 1_000 }));
+  const times = { ci: {}, full: { a: 1, b: 1, c: 3, d: 1 } };
+  const shards = split(jobs, 2, (job) => estimateSeconds(times, "full", job));
+  assert.deepEqual(shards.map(names), [["c"], ["a", "b", "d"]]);
+});
+
+test("each seed of a long file is a job, and every shard gets some", () => {
+  const isSeed = ({ file }) => file.endsWith("system/transitions.test.ts");
+  const seeds = files.filter(isSeed).map(({ env }) => Number(env.HAPTIC_SCENARIOS));
+  assert.deepEqual(
+    seeds,
+    Array.from({ length: 20 }, (_, index) => index + 1),
+  );
+  assert.ok(split(files, 8).every((shard) => shard.some(isSeed)));
+  assert.equal(toJobs(files.find(isSeed), "ci").length, 1);
 });
 
 test("an invalid shard is refused", () => {
@@ -31,8 +50,12 @@ test("an invalid shard is refused", () => {
 
 test("unit tests start before all others, and long files before short ones", () => {
   const limits = { "test/e2e/short": 2, "test/e2e/long": 9, "test/unit/a": 1 };
-  const tests = Object.entries(limits).map(([file, limitMs]) => ({ file, limitMs }));
-  assert.deepEqual(names(inStartOrder(tests)), ["test/unit/a", "test/e2e/long", "test/e2e/short"]);
+  const tests = Object.entries(limits).map(([file, limitMs]) => ({ file, name: file, limitMs }));
+  assert.deepEqual(names(inStartOrder(tests, (job) => job.limitMs)), [
+    "test/unit/a",
+    "test/e2e/long",
+    "test/e2e/short",
+  ]);
 });
 
 test.run();

@@ -1,0 +1,133 @@
+/** A Node.js process, in a process group of its own, that runs test files one after another. */
+import { type ChildProcess, fork } from "node:child_process";
+import { readdirSync, readFileSync } from "node:fs";
+import type { Row, Skip } from "../report.ts";
+
+/** The Node.js hardening flags that HAPTIC runs with. The directive `open realm` turns them off for a test file. */
+const CLOSED_REALM = ["--disallow-code-generation-from-strings", "--disable-proto=throw"];
+const COMMON = ["--max-semi-space-size=4", "-C", "development"];
+
+export interface Request {
+  readonly file: string;
+  readonly env: NodeJS.ProcessEnv;
+}
+
+export interface Outcome {
+  readonly passed: number;
+  readonly failed: number;
+  /** Tests that uvu itself counted as skipped. */
+  readonly skipped: number;
+  readonly suites: number;
+  readonly skips: readonly Skip[];
+  readonly rows: readonly Row[];
+}
+
+/** The process sends the outcome when the tests have ended, and "ready" if it can take another file. */
+export type Message = Outcome | "ready";
+
+export interface Run {
+  readonly outcome: Outcome | undefined;
+  readonly output: string;
+  /** A signal or an exit code other than 0. */
+  readonly abnormalExit: string | undefined;
+  readonly isTimedOut: boolean;
+}
+
+const running = new Set<TestProcess>();
+
+export function killAll(): void {
+  for (const each of running) each.kill();
+}
+
+function readProcessStatus(pid: string): string {
+  try {
+    return readFileSync(`/proc/${pid}/stat`, "latin1");
+  } catch {
+    return "";
+  }
+}
+
+export class TestProcess {
+  /** The files that it has run. */
+  readonly files: string[] = [];
+  readonly #isShared: boolean;
+  readonly #child: ChildProcess;
+  readonly #exited: Promise<string | undefined>;
+  #chunks: Buffer[] = [];
+
+  /** With `only`, the process runs that file and exits. */
+  constructor(openRealm: boolean, env: NodeJS.ProcessEnv, only?: Request) {
+    this.#isShared = only === undefined;
+    this.#child = fork(new URL("child-process.ts", import.meta.url), only === undefined ? [] : [only.file], {
+      stdio: ["ignore", "pipe", "pipe", "ipc"],
+      detached: true,
+      execArgv: [...(openRealm ? [] : CLOSED_REALM), ...COMMON],
+      env: { ...process.env, FORCE_COLOR: "0", ...env, ...only?.env },
+    });
+    running.add(this);
+    for (const stream of [this.#child.stdout!, this.#child.stderr!])
+      stream.on("data", (chunk: Buffer) => this.#chunks.push(chunk));
+    // "exit", not "close": a process that a test left behind may hold the pipes open for ever.
+    this.#exited = new Promise((done) =>
+      this.#child.on("exit", (code, signal) => {
+        this.kill();
+        done(code === 0 ? undefined : (signal ?? `exit code ${code}`));
+      }),
+    );
+  }
+
+  get isAlive(): boolean {
+    return running.has(this);
+  }
+
+  /** Resolves when the process has exited, or is ready for another file. */
+  async run(request: Request, limitMs: number): Promise<Run> {
+    this.files.push(request.file);
+    this.#chunks = [];
+    let outcome: Outcome | undefined;
+    let isTimedOut = false;
+    const ready = new Promise<undefined>((done) =>
+      this.#child.removeAllListeners("message").on("message", (message: Message) => {
+        // Output that was written before the message may arrive later in this turn of the event loop.
+        if (message === "ready") setImmediate(() => done(undefined));
+        else outcome = message;
+      }),
+    );
+    const timer = setTimeout(() => {
+      isTimedOut = true;
+      this.kill();
+    }, limitMs);
+    // If sending fails, the process has exited, which the result reports.
+    if (this.#isShared) this.#child.send(request, () => undefined);
+    const abnormalExit = await Promise.race([ready, this.#exited]);
+    clearTimeout(timer);
+    if (this.isAlive && this.#hasChildren()) await this.close();
+    return { outcome, output: Buffer.concat(this.#chunks).toString("utf8"), abnormalExit, isTimedOut };
+  }
+
+  /** Lets a process that is ready exit, so that its exit handlers remove their files. */
+  async close(): Promise<void> {
+    if (this.#child.connected) this.#child.disconnect();
+    const timer = setTimeout(() => this.kill(), 10_000);
+    await this.#exited;
+    clearTimeout(timer);
+  }
+
+  kill(): void {
+    if (!running.delete(this)) return;
+    try {
+      process.kill(-this.#child.pid!, "SIGKILL");
+    } catch {
+      // The group is gone already.
+    }
+  }
+
+  #hasChildren(): boolean {
+    const leader = String(this.#child.pid);
+    // The command's name is followed by the state, the parent and the process group.
+    const isMember = new RegExp(`\\) [^Z] \\d+ ${leader} `);
+    return readdirSync("/proc").some(
+      (pid) => /^\d+$/.test(pid) && pid !== leader && isMember.test(readProcessStatus(pid)),
+    );
+  }
+}
