@@ -2,15 +2,11 @@
  * `node test/bench/certificate-load-process.ts HAPROXY…`: the time and memory of each binary for 10,000 ECDSA
  * certificates from a crt-list. The binaries take turns, and each figure is the median of three starts.
  */
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { text } from "node:stream/consumers";
-import { setTimeout as sleep } from "node:timers/promises";
 import { createAuthority } from "../../src/devcluster/host/certificates.ts";
+import { startHaproxy } from "../support/haproxy.ts";
 import { cpuMs, rssMiB } from "./cluster/usage.ts";
 
 const COUNT = 10_000;
@@ -31,7 +27,7 @@ async function writeFiles(folder: string): Promise<void> {
   const config = `global
   maxconn 1000
   ssl-load-extra-files none
-  stats socket ${folder}/runtime.sock
+  stats socket ${folder}/haproxy-worker.sock
 frontend https
   timeout client 1s
   bind ${folder}/https.sock ssl crt-list certificates.list
@@ -41,15 +37,9 @@ frontend https
 
 async function measure(binary: string, folder: string) {
   const start = performance.now();
-  const child = spawn(binary, ["-db", "-f", "haproxy.cfg"], { cwd: folder, stdio: "inherit" });
-  const exited = once(child, "exit");
-  while (!(await text(connect(join(folder, "runtime.sock")).end("show version\n")).catch(() => ""))) {
-    if ((child.exitCode ?? child.signalCode) !== null) throw new Error(`${binary} did not start`);
-    await sleep(20);
-  }
+  const { child, close } = await startHaproxy({ binary, folder });
   const result = { binary, loadMs: performance.now() - start, cpuMs: cpuMs(child), rssMiB: rssMiB(child) };
-  child.kill();
-  await exited;
+  await close();
   return result;
 }
 

@@ -1,2 +1,1 @@
-export * from "./control-plane.ts";
 export * from "./programs.ts";

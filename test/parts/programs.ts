@@ -42,8 +42,6 @@ export interface Missing {
   readonly reason: string;
 }
 
-export const isMissing = (part: object): part is Missing => "reason" in part;
-
 export const cacheFolder = (part: string, version: string): string =>
   join(cacheRoot(process.env), `${part}-${version}`);
 

@@ -6,7 +6,8 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { locateHaproxy } from "../../../src/haproxy/index.ts";
 import { crdFiles } from "../../conformance/cluster.ts";
-import { isMissing, programPath, providePrograms, realControlPlane } from "../../parts/index.ts";
+import { missingIsolatedPlane, startIsolatedPlane } from "../../cluster/kube/real-plane.ts";
+import { CONTROL_PLANE, programPath, providePrograms } from "../../parts/index.ts";
 import { provideNginx } from "../../parts/nginx.ts";
 import { measureCpu } from "../requests/cpu.ts";
 import { countInstructions, missingValgrind } from "../requests/instructions.ts";
@@ -43,9 +44,10 @@ for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => interruptio
 
 /** Runs the benchmarks in `rows` in a new cluster, so that no size inherits statuses, Leases or routes from another. */
 async function measureCluster(kind: string, size: number, rows: string[]) {
-  const plane = await realControlPlane({ address: "127.98.51.1", controllers: "" });
-  if (isMissing(plane))
-    exitWith(`The benchmark ${plane.reason}. \`npm run test:full -- test/bench\` runs without a cluster.`);
+  await providePrograms(CONTROL_PLANE);
+  const missing = missingIsolatedPlane();
+  if (missing) exitWith(`The benchmark ${missing}. \`npm run test:full -- test/bench\` runs without a cluster.`);
+  const plane = await startIsolatedPlane("127.98.51.1");
   const folder = mkdtempSync(join(tmpdir(), "haptic-bench-"));
   const logs = resolve(options.logs ?? folder, `${kind}-${size}`);
   mkdirSync(logs, { recursive: true });
@@ -79,7 +81,7 @@ async function measureCluster(kind: string, size: number, rows: string[]) {
     );
     return { kind: rows.includes("small") ? "small" : kind, size, ...JSON.parse(readFileSync(output, "utf8")) };
   } finally {
-    await plane.stop();
+    await plane.close();
     rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
   }
 }

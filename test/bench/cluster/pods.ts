@@ -5,6 +5,7 @@ import { existsSync, mkdirSync } from "node:fs";
 import { get } from "node:https";
 import { delimiter, dirname, join, resolve } from "node:path";
 import { writeIdentity } from "../../../src/devcluster/host/certificates.ts";
+import { haproxyCommand } from "../../support/haproxy.ts";
 import { GLIBC_MALLOC } from "../requests/peers.ts";
 import { create, patch, remove } from "./api.ts";
 import { NAMESPACE } from "./chart.ts";
@@ -140,7 +141,7 @@ export class HaproxyPod {
   /** Starts HAProxy without an agent on the files that the stopped pod has left. */
   startHaproxyAlone(): void {
     const config = join(this.volume, "current/haproxy.cfg");
-    this.#startHaproxy(`${this.name}-alone`, [this.program, "-C", this.volume, "-W", "-db", "-f", config]);
+    this.#startHaproxy(`${this.name}-alone`, haproxyCommand(this.program, config, "-C", this.volume, "-W"));
   }
 
   /** The agent's readiness probe. Like a kubelet, it does not verify the certificate. */

@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { openSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { descendants } from "../../e2e/harness/memory.ts";
+import { haproxyCommand } from "../../support/haproxy.ts";
 import { GLIBC_MALLOC } from "../requests/peers.ts";
 import { options } from "./options.ts";
 
@@ -63,5 +64,5 @@ export function startStaticHaproxy(name: string, sections: string): ChildProcess
   const defaults =
     "global\n maxconn 1000\ndefaults\n mode http\n timeout client 60s\n timeout server 60s\n timeout connect 1s";
   writeFileSync(file, `${defaults}\n${sections}\n`);
-  return start(name, [haproxy, "-db", "-f", file], { env: GLIBC_MALLOC, isProxy: true });
+  return start(name, haproxyCommand(haproxy, file), { env: GLIBC_MALLOC, isProxy: true });
 }

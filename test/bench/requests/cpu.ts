@@ -9,6 +9,7 @@ import { promisify } from "node:util";
 import { takeAddresses } from "../../../src/devcluster/host/addresses.ts";
 import { programPath } from "../../parts/index.ts";
 import { findNginx } from "../../parts/nginx.ts";
+import { haproxyCommand } from "../../support/haproxy.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { eventually } from "../../support/poll.ts";
 import { cpuMs } from "../cluster/usage.ts";
@@ -102,7 +103,7 @@ export async function measureCpu({ rounds, withTraefik }) {
   };
   const startHaproxy = (name, routes, { files, gatewayPort }) => {
     for (const [path, text] of files) save(`${name}/${path}`, text);
-    const command = [testHaproxy("3.4"), "-db", "-f", join(folder, name, "haproxy.cfg")];
+    const command = haproxyCommand(testHaproxy("3.4"), join(folder, name, "haproxy.cfg"));
     start(name, routes, () => command, { env: GLIBC_MALLOC, portFor: (route) => portOf(route, gatewayPort) });
   };
   try {

@@ -25,7 +25,7 @@ export class HelmCluster {
       maxBuffer: 1 << 26,
     });
 
-  kubectl = (command, object) => this.run("kubectl", command.split(" "), object);
+  kubectl = (command, object) => this.plane.kubectl(command.split(" "), object);
 
   /** A release in a namespace of the same name. Its objects are called `haptic`. */
   release(program, name) {
@@ -44,23 +44,8 @@ export class HelmCluster {
 
   /** Defines kinds of the Gateway API without their schemas. */
   defineGatewayApi() {
-    const group = "gateway.networking.k8s.io";
-    const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
-    for (const [kind, plural, scope] of [
-      ["GatewayClass", "gatewayclasses", "Cluster"],
-      ["Gateway", "gateways", "Namespaced"],
-    ])
-      this.kubectl("create -f -", {
-        apiVersion: "apiextensions.k8s.io/v1",
-        kind: "CustomResourceDefinition",
-        metadata: { name: `${plural}.${group}`, annotations: { "api-approved.kubernetes.io": "unapproved" } },
-        spec: {
-          group,
-          scope,
-          names: { plural, kind },
-          versions: [{ name: "v1", served: true, storage: true, schema }],
-        },
-      });
-    this.kubectl("wait --for=condition=Established crd --all");
+    const apiVersion = "gateway.networking.k8s.io/v1";
+    this.plane.defineKinds(apiVersion, ["GatewayClass"], { scope: "Cluster", hasStatus: false });
+    this.plane.defineKinds(apiVersion, ["Gateway"], { hasStatus: false });
   }
 }

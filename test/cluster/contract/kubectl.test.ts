@@ -8,9 +8,9 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { startEmbeddedApi } from "../../../src/devcluster/api/index.ts";
 import type { EmbeddedApi } from "../../../src/devcluster/api/index.ts";
-import { isMissing, kubernetesFolder, realControlPlane } from "../../parts/index.ts";
-import type { ControlPlane } from "../../parts/index.ts";
+import { kubernetesFolder } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
+import { missingIsolatedPlane, type RealPlane, startIsolatedPlane } from "../kube/real-plane.ts";
 import type { Command, Place } from "./command.ts";
 import { commands } from "./commands.ts";
 import { kubectl, watchDuring } from "./kubectl.ts";
@@ -20,13 +20,12 @@ import { Webhooks } from "./webhook-pair.ts";
 import { withoutVersionSkew } from "./version-skew.ts";
 
 const fixtures = join(import.meta.dirname, "fixtures");
-const plane = await realControlPlane({
-  address: "127.98.20.1",
-  // Run only the controllers that finish deletions. Others would add objects of their own.
-  controllers: "namespace-controller,garbage-collector-controller",
-});
+const missing = missingIsolatedPlane();
+/** Only the controllers that finish deletions. Others would add objects of their own. */
+const CONTROLLERS = "namespace-controller,garbage-collector-controller";
+const plane = missing === undefined ? await startIsolatedPlane("127.98.20.1", CONTROLLERS) : undefined;
 // Skipped tests must not leave a folder behind.
-const folder = isMissing(plane) ? "" : await mkdtemp(join(tmpdir(), "haptic-contract-"));
+const folder = plane === undefined ? "" : await mkdtemp(join(tmpdir(), "haptic-contract-"));
 
 function target(name: string, prefix: readonly string[], kubeconfig: string): Target {
   const cache = join(folder, name);
@@ -36,7 +35,7 @@ function target(name: string, prefix: readonly string[], kubeconfig: string): Ta
   };
 }
 
-async function targets(api: EmbeddedApi, real: ControlPlane): Promise<readonly [Target, Target]> {
+async function targets(api: EmbeddedApi, real: RealPlane): Promise<readonly [Target, Target]> {
   await mkdir(folder, { recursive: true });
   const kubeconfig = join(folder, "kubeconfig");
   await writeFile(kubeconfig, api.kubeconfig);
@@ -91,13 +90,12 @@ function shown(outcome: Outcome, command: Command): string {
   return `exit ${outcome.code}\n${lines(outcome.stdout)}--- errors\n${lines(outcome.stderr)}`;
 }
 
-const test = needing(suite("kubectl contract"), isMissing(plane) ? plane.reason : undefined);
+const test = needing(suite("kubectl contract"), missing);
 let api: EmbeddedApi | undefined;
 let pair: readonly [Side, Side] | undefined;
 let webhooks: Webhooks | undefined;
 
 test.before(async () => {
-  if (isMissing(plane)) return;
   api = await startEmbeddedApi({ host: "127.98.21.1" });
   const [embedded, real] = await targets(api, plane);
   webhooks = await Webhooks.start(folder, plane);
@@ -110,7 +108,7 @@ test.before(async () => {
 test.after(async () => {
   webhooks?.stop();
   await api?.close();
-  if (!isMissing(plane)) await plane.stop();
+  await plane.close();
   await rm(folder, { recursive: true, force: true });
 });
 

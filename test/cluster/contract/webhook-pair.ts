@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
-import type { ControlPlane } from "../../parts/index.ts";
+import type { RealPlane } from "../kube/real-plane.ts";
 import type { Place } from "./command.ts";
 import { HOOK_ADDRESS, HOOK_PORT, HOOK_SERVICE, HOOK_STRANGER } from "./webhooks.ts";
 
@@ -34,7 +34,7 @@ export class Webhooks {
     this.there = { caBundle, serviceAddress: THERE };
   }
 
-  static async start(folder: string, plane: ControlPlane): Promise<Webhooks> {
+  static async start(folder: string, plane: RealPlane): Promise<Webhooks> {
     const authority = await createAuthority("contract", new Date());
     const { certificate, key } = await authority.issue([HOOK_ADDRESS, HOOK_SERVICE], "server");
     const files = [join(folder, "hook.crt"), join(folder, "hook.key")] as const;

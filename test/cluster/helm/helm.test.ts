@@ -1,5 +1,5 @@
 // runner: tier full
-// runner: needs kubernetes
+// runner: needs kubernetes, helm
 /** helm has the same effects and output on the embedded API as on a real kube-apiserver. */
 // runner: limit 600 s
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
@@ -9,26 +9,17 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { startEmbeddedApi } from "../../../src/devcluster/api/index.ts";
 import type { EmbeddedApi } from "../../../src/devcluster/api/index.ts";
-import { isMissing, kubernetesFolder, realControlPlane } from "../../parts/index.ts";
-import { programPath, providePrograms } from "../../parts/programs.ts";
+import { missingPrograms, programPath } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
 import { kubectl as run } from "../contract/kubectl.ts";
 import type { Target } from "../contract/kubectl.ts";
+import { missingIsolatedPlane, type RealPlane, startIsolatedPlane } from "../kube/real-plane.ts";
 import { commands } from "./commands.ts";
 import type { HelmCommand } from "./commands.ts";
 import { mask } from "./mask.ts";
 import { withoutVersionSkew } from "../contract/version-skew.ts";
 
-const helm = (await providePrograms(["helm"])) ?? programPath("helm");
-const plane =
-  typeof helm === "string"
-    ? await realControlPlane({
-        address: "127.98.23.1",
-        controllers: "namespace-controller,garbage-collector-controller",
-      })
-    : helm;
-
-const test = needing(suite("helm contract"), isMissing(plane) ? plane.reason : undefined);
+const test = needing(suite("helm contract"), missingIsolatedPlane() ?? missingPrograms("helm"));
 
 interface Side {
   readonly name: string;
@@ -36,12 +27,13 @@ interface Side {
   readonly kubeconfig: string;
 }
 
+let plane: RealPlane | undefined;
 let folder = "";
 let api: EmbeddedApi | undefined;
 let sides: readonly Side[] = [];
 
 test.before(async () => {
-  if (isMissing(plane)) return;
+  plane = await startIsolatedPlane("127.98.23.1", "namespace-controller,garbage-collector-controller");
   folder = await mkdtemp(join(tmpdir(), "haptic-helm-"));
   api = await startEmbeddedApi({ host: "127.98.24.1" });
   const kubeconfig = join(folder, "kubeconfig");
@@ -55,13 +47,13 @@ test.before(async () => {
 
 test.after(async () => {
   await api?.close();
-  if (!isMissing(plane)) await plane.stop();
+  await plane?.close();
   if (folder !== "") await rm(folder, { recursive: true, force: true });
 });
 
 /** Each server gets its own HOME, because helm and kubectl cache discovery data there. */
 function target({ name, prefix, kubeconfig }: Side, program: HelmCommand["program"]): Target {
-  const path = program === "helm" && typeof helm === "string" ? helm : join(kubernetesFolder(), "kubectl");
+  const path = programPath(program);
   return {
     command: [...prefix, path],
     environment: { PATH: process.env["PATH"], HOME: join(folder, name), KUBECONFIG: kubeconfig },

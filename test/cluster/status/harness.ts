@@ -5,13 +5,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { createController } from "../../../src/controller/compose.ts";
 import { createCompiler } from "../../../src/controller/config/compiler.ts";
-import { startEmbeddedApi } from "../../../src/devcluster/api/index.ts";
-import { createKubeClient, directConnection } from "../../../src/kube/index.ts";
 import { CONFIG, emptyConfig, withLibraries } from "../../e2e/harness/configuration.ts";
-import { readObjects } from "../../e2e/harness/in-process.ts";
+import { InProcessCluster, readObjects } from "../../e2e/harness/in-process.ts";
 import { gateway, listener } from "../../libraries/gateway/objects.ts";
 import { FakeAgent, makeWorld } from "../../simulation/world.ts";
-import { until } from "../../support/poll.ts";
 
 const GROUPS = {
   Gateway: "gateway.networking.k8s.io/v1",
@@ -46,8 +43,8 @@ class PacedAgent extends FakeAgent {
 export type Stage = Awaited<ReturnType<typeof startStage>>;
 
 export async function startStage(host: string, spec = {}) {
-  const api = await startEmbeddedApi({ host });
-  const kube = createKubeClient(directConnection({ server: api.url }));
+  const cluster = await new InProcessCluster().open(host);
+  const { api, admin: kube } = cluster;
   const world = makeWorld(1);
   const { clock } = world;
   const agents = new Map<string, PacedAgent>();
@@ -129,13 +126,11 @@ export async function startStage(host: string, spec = {}) {
     },
     async close() {
       await stage.controller.close();
-      await kube.close();
-      await api.close();
+      await cluster.close();
     },
   };
 
-  stage.put(...readObjects("crds/*.yaml"), ...readObjects("examples/gateway/crds.yaml"));
-  await until("the CRDs are served", () => api.objects.serves(GROUPS.HTTPRoute, "HTTPRoute"));
+  await cluster.define(...readObjects("examples/gateway/crds.yaml"));
   const own = emptyConfig();
   // Disable leader election, because jumps of the simulated clock would expire the Lease.
   Object.assign(own.spec, { controller: { leaderElection: { enabled: false } }, ...spec });

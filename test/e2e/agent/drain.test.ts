@@ -1,13 +1,13 @@
 // runner: beside
 /** Tests draining with a real HAProxy: which connections delay it, and what the readiness path returns meanwhile. */
-import { type ChildProcess, spawn } from "node:child_process";
-import { writeFileSync } from "node:fs";
+import type { ChildProcess } from "node:child_process";
 import { join } from "node:path";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { drain } from "../../../src/agent/index.ts";
 import { startDrain } from "../../../src/agent/lifecycle/drain.ts";
 import { RuntimeSession } from "../../../src/haproxy/index.ts";
+import { startHaproxy } from "../../support/haproxy.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
@@ -18,17 +18,14 @@ const test = needing(base, binary === undefined ? "HAProxy 3.4 is not here" : un
 
 const root = scratch("drain");
 const ADDRESS = "127.77.40.1";
-const workerSocket = join(root, "w.sock");
-const masterSocket = join(root, "m.sock");
+const workerSocket = join(root, "haproxy-worker.sock");
+const masterSocket = join(root, "haproxy-master.sock");
 let haproxy: ChildProcess | undefined;
 
 const status = async (port: number): Promise<number> => (await get(ADDRESS, "any", port)).status;
 
 test.before(async () => {
-  const config = join(root, "haproxy.cfg");
-  writeFileSync(
-    config,
-    `global
+  const config = `global
     stats socket "${workerSocket}" mode 600 level admin
 defaults
     mode http
@@ -42,15 +39,8 @@ frontend status
 frontend http
     bind ${ADDRESS}:8080
     http-request return status 200
-`,
-  );
-  haproxy = spawn(binary!, ["-W", "-S", masterSocket, "-db", "-f", config], { stdio: "ignore" });
-  await until("HAProxy listens", async () =>
-    status(8080).then(
-      (code) => code === 200,
-      () => false,
-    ),
-  );
+`;
+  haproxy = (await startHaproxy({ binary, folder: root, files: [["haproxy.cfg", config]], withMaster: true })).child;
 });
 
 test.after(() => {

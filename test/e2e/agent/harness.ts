@@ -1,5 +1,5 @@
 /** A pod for tests: a real HAProxy started as in production, its agent, certificates and a client for the agent. */
-import { spawn, type ChildProcess } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, createWriteStream } from "node:fs";
 import { createServer, request, type Server } from "node:http";
 import { once } from "node:events";
@@ -14,6 +14,7 @@ import { RuntimeSession } from "../../../src/haproxy/runtime/runtime.ts";
 import { blockOf, cutBytes, rootDigest, splices, totalSize } from "../../../src/plan/tree/chunks.ts";
 import type { Op } from "../../../src/plan/ops.ts";
 import type { Block, FileKind } from "../../../src/plan/types.ts";
+import { type Haproxy, spawnHaproxy } from "../../support/haproxy.ts";
 import { until } from "../../support/poll.ts";
 
 export const CLIENT_NAME = "haptic-controller-tls.haptic.svc";
@@ -88,7 +89,7 @@ export async function startPod(options: PodOptions): Promise<Pod> {
   const paths = agentPaths({ baseDir });
   const logFile = join(options.identities.root, `${options.name}.log`);
   const log = createWriteStream(logFile, { flags: "a" });
-  let master: ChildProcess | undefined;
+  let master: Haproxy | undefined;
   let agent: RunningAgent | undefined;
   const listen = `${options.address}:${options.port ?? 5555}`;
   const { basic } = options;
@@ -103,7 +104,7 @@ export async function startPod(options: PodOptions): Promise<Pod> {
     logFile,
     client,
     agent: () => agent!,
-    haproxy: () => master!,
+    haproxy: () => master!.child,
     async runtime(line) {
       const session = await RuntimeSession.connect(paths.workerSocket);
       try {
@@ -119,16 +120,20 @@ export async function startPod(options: PodOptions): Promise<Pod> {
         now: () => performance.timeOrigin + performance.now(),
       });
       const program = selectMasterProgram(options.binary);
-      master = spawn(
-        program.path,
-        ["-C", baseDir, "-W", "-db", "-S", `${paths.masterSocket},level,admin`, "-f", prepared.configPath],
-        {
-          stdio: ["ignore", "pipe", "pipe"],
-          env: { ...process.env, ...program.environment, HAPTIC_BIND_ADDRESS: options.address, HAPTIC_BASE: baseDir },
+      master = spawnHaproxy({
+        binary: program.path,
+        folder: baseDir,
+        config: prepared.configPath,
+        withMaster: true,
+        log,
+        environment: {
+          ...program.environment,
+          HAPTIC_BIND_ADDRESS: options.address,
+          HAPTIC_BASE: baseDir,
+          // The agent's checks run with this process's value.
+          HAPTIC_WORKER_SOCKET: process.env["HAPTIC_WORKER_SOCKET"],
         },
-      );
-      master.stdout!.pipe(log, { end: false });
-      master.stderr!.pipe(log, { end: false });
+      });
     },
     async startAgent(run = runAgent) {
       agent = await run({
@@ -148,18 +153,13 @@ export async function startPod(options: PodOptions): Promise<Pod> {
       });
       await until("the agent is ready", () => agent!.isReady());
     },
-    async killHaproxy() {
-      if (master === undefined || master.exitCode !== null || master.signalCode !== null) return;
-      const gone = once(master, "exit");
-      master.kill("SIGTERM");
-      await gone;
-    },
+    killHaproxy: async () => master?.close(),
     async close() {
       await client.close().catch(() => undefined);
       await agent?.close();
       await pod.killHaproxy();
       // An old worker may still write output after the log has closed.
-      for (const stream of [master?.stdout, master?.stderr]) stream?.unpipe(log).destroy();
+      for (const stream of [master?.child.stdout, master?.child.stderr]) stream?.unpipe(log).destroy();
       log.end();
     },
   };

@@ -1,9 +1,6 @@
 // runner: alone
 // runner: limit 1800 s
 /** The leader is killed again and again while a Service rolls. `HAPTIC_KILLS` sets how often. */
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { test } from "uvu";
@@ -16,6 +13,7 @@ import { hostObjects, served } from "../harness/hosts.ts";
 import { isolated } from "../harness/isolation.ts";
 import { apiServers } from "../harness/planes.ts";
 import { ROUTE_KINDS } from "../harness/routes.ts";
+import { startFresh } from "../plan/fresh.ts";
 import { compareWorkers, readWorker } from "../plan/worker-state.ts";
 import { type Candidate, FirstCandidate, SecondCandidate } from "./candidates.ts";
 
@@ -46,23 +44,13 @@ async function stateIn(folder: string) {
 
 async function assertEqualsFreshHaproxy(cluster: Cluster, index: number): Promise<void> {
   const { baseDir } = cluster.pods[index].pod;
-  const folder = join(cluster.folder, `fresh-${index}`);
-  cpSync(`${baseDir}/current/`, folder, { recursive: true, dereference: true });
-  const master = `${folder}/master.sock,level,admin`;
-  const fresh = spawn(testHaproxy("3.4"), ["-C", folder, "-W", "-db", "-S", master, "-f", `${folder}/haproxy.cfg`], {
-    stdio: "ignore",
-    env: {
-      ...process.env,
-      HAPTIC_BIND_ADDRESS: `${network.prefix}.1.${101 + index}`,
-      HAPTIC_WORKER_SOCKET: join(folder, "haproxy-worker.sock"),
-    },
-  });
+  const fresh = await startFresh(testHaproxy("3.4"), baseDir, `${network.prefix}.1.${101 + index}`);
   try {
     await eventually(
       "the worker equals a fresh HAProxy",
       async () => {
         const names = { left: "the worker", right: "a fresh one" };
-        const differences = compareWorkers(await stateIn(baseDir), await stateIn(folder), names);
+        const differences = compareWorkers(await stateIn(baseDir), await stateIn(fresh.folder), names);
         if (differences.length > 0) throw new Error(differences.join("\n"));
         return true;
       },
@@ -70,7 +58,7 @@ async function assertEqualsFreshHaproxy(cluster: Cluster, index: number): Promis
       500,
     );
   } finally {
-    if (fresh.kill()) await once(fresh, "exit");
+    await fresh.close();
   }
 }
 

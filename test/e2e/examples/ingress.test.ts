@@ -1,13 +1,10 @@
 // runner: tier ci
 // runner: beside
-import { type ChildProcess, spawn } from "node:child_process";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type IncomingHttpHeaders, request, type Server } from "node:http";
-import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
 import { connect as connectTls } from "node:tls";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { startHaproxy } from "../../support/haproxy.ts";
 import { type HaproxyVersion, testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { ingress, service, slice } from "../../unit/examples/objects.ts";
@@ -128,33 +125,9 @@ const hostLess = (): object =>
 
 /** Starts HAProxy with an example's rendered files. The returned function stops it. */
 async function serve(example: Example, version: HaproxyVersion, address: string): Promise<() => Promise<void>> {
-  const base = mkdtempSync(join(tmpdir(), "haptic-example-"));
-  for (const [path, text] of (await example.render()).files) {
-    mkdirSync(dirname(join(base, path)), { recursive: true });
-    writeFileSync(join(base, path), text);
-  }
-  const child: ChildProcess = spawn(testHaproxy(version)!, ["-db", "-f", join(base, "haproxy.cfg")], {
-    env: { HAPTIC_BIND_ADDRESS: address, HAPTIC_WORKER_SOCKET: join(base, "worker.sock") },
-    stdio: ["ignore", "ignore", "pipe"],
-  });
-  let said = "";
-  child.stderr!.setEncoding("utf8").on("data", (text: string) => (said += text));
-  const ended = new Promise<void>((resolve) => child.once("exit", () => resolve()));
-  for (let tries = 0; ; tries++) {
-    try {
-      await ask(address, "ready", "/");
-      break;
-    } catch (error) {
-      if (tries === 200 || child.exitCode !== null)
-        throw new Error(`HAProxy ${version} does not answer: ${said}`, { cause: error });
-      await new Promise((resolve) => setTimeout(resolve, 25));
-    }
-  }
-  return async () => {
-    child.kill("SIGTERM");
-    await ended;
-    rmSync(base, { recursive: true, force: true });
-  };
+  const { files } = await example.render();
+  return (await startHaproxy({ binary: testHaproxy(version)!, files, environment: { HAPTIC_BIND_ADDRESS: address } }))
+    .close;
 }
 
 const base = suite("ingress example with traffic");

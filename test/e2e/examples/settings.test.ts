@@ -1,12 +1,7 @@
 // runner: beside
 /** A backend setting that a template declares can change in a running HAProxy without a reload, on every version. */
-import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, request } from "node:http";
-import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { agentOpsForVersion } from "../../../src/agent/capabilities.ts";
@@ -14,6 +9,7 @@ import { runOps, RuntimeSession } from "../../../src/haproxy/index.ts";
 import { diffPlans, joinBlocks, type PlanDiff, type RenderPlan } from "../../../src/plan/index.ts";
 import { Tokens } from "../../../src/render/assembly/segments.ts";
 import { PlanRecorder, ProfileCache } from "../../../src/render/registry/plan-registry.ts";
+import { startHaproxy } from "../../support/haproxy.ts";
 import { type HaproxyVersion, testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { ingress, service, slice } from "../../unit/examples/objects.ts";
@@ -35,36 +31,8 @@ const timed = (name: string, timeout: string): object => {
 };
 const pods = (name: string): object => slice(name, [{ address: POD, pod: `${name}-1` }], [{ port: POD_PORT }]);
 
-/** Starts HAProxy with the files of a folder. */
-async function start(
-  version: HaproxyVersion,
-  folder: string,
-  address: string,
-): Promise<{ readonly socket: string; readonly end: () => Promise<void> }> {
-  const socket = join(folder, "worker.sock");
-  const child = spawn(testHaproxy(version)!, ["-db", "-f", join(folder, "haproxy.cfg")], {
-    env: { HAPTIC_BIND_ADDRESS: address, HAPTIC_WORKER_SOCKET: socket },
-    stdio: ["ignore", "ignore", "pipe"],
-  });
-  let said = "";
-  child.stderr.setEncoding("utf8").on("data", (text: string) => (said += text));
-  const ended = once(child, "exit");
-  for (let tries = 0; !existsSync(socket); tries++) {
-    if (tries === 400 || child.exitCode !== null) throw new Error(`HAProxy ${version} does not start: ${said}`);
-    await sleep(25);
-  }
-  return {
-    socket,
-    end: async () => {
-      child.kill("SIGTERM");
-      await ended;
-    },
-  };
-}
-
 /** Runs HAProxy with an example's files, and applies changes to it through the runtime API. */
 class Serving {
-  readonly #base = mkdtempSync(join(tmpdir(), "haptic-settings-"));
   readonly #version: HaproxyVersion;
   readonly #address: string;
   readonly #example: Example;
@@ -80,16 +48,13 @@ class Serving {
 
   async start(): Promise<this> {
     this.#plan = (await this.#example.render()).outcome.result!.plan;
-    for (const [path, { blocks }] of this.#plan.files.entries()) {
-      mkdirSync(dirname(join(this.#base, path)), { recursive: true });
-      writeFileSync(join(this.#base, path), joinBlocks(blocks));
-    }
-    const { socket, end } = await start(this.#version, this.#base, this.#address);
-    this.#end = async () => {
-      await end();
-      rmSync(this.#base, { recursive: true, force: true });
-    };
-    this.session = await RuntimeSession.connect(socket);
+    const { workerSocket, close } = await startHaproxy({
+      binary: testHaproxy(this.#version)!,
+      files: [...this.#plan.files.entries()].map(([path, { blocks }]) => [path, joinBlocks(blocks)]),
+      environment: { HAPTIC_BIND_ADDRESS: this.#address },
+    });
+    this.#end = close;
+    this.session = await RuntimeSession.connect(workerSocket);
     return this;
   }
 
@@ -222,14 +187,14 @@ for (const [index, version] of VERSIONS.entries()) {
     });
     echo.listen(POD_PORT + 1, POD);
     await once(echo, "listening");
-    const folder = mkdtempSync(join(tmpdir(), "haptic-declared-"));
     const { cfg, maps } = declared();
-    mkdirSync(join(folder, "maps"));
-    for (const map of maps) writeFileSync(join(folder, map), "");
-    writeFileSync(join(folder, "haproxy.cfg"), cfg);
     const address = `127.77.22.${index + 5}`;
-    const { socket, end } = await start(version, folder, address);
-    const session = await RuntimeSession.connect(socket);
+    const haproxy = await startHaproxy({
+      binary: testHaproxy(version),
+      files: [["haproxy.cfg", cfg], ...maps.map((map) => [map, ""])],
+      environment: { HAPTIC_BIND_ADDRESS: address },
+    });
+    const session = await RuntimeSession.connect(haproxy.workerSocket);
     const context = { nameOf: (path: string) => path, content: () => Promise.resolve(undefined), redo: false };
     const set = async (setting: string, value: string, kind: "map_add" | "map_set" | "map_del"): Promise<void> => {
       const [outcome] = await runOps(session, [{ kind, path: `maps/${setting}.map`, key: "web", value }], context);
@@ -254,10 +219,9 @@ for (const [index, version] of VERSIONS.entries()) {
       assert.is(await ask(), "200 /x other DENY");
     } finally {
       session.close();
-      await end();
+      await haproxy.close();
       echo.closeAllConnections();
       echo.close();
-      rmSync(folder, { recursive: true, force: true });
     }
   });
 }

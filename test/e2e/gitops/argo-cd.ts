@@ -18,7 +18,8 @@ export class ArgoCD {
     for (const folder of [home, this.repository]) mkdirSync(folder);
     symlinkSync(programPath("helm3"), join(home, "helm"));
     this.#git("init", "--initial-branch=main");
-    cluster.defineKinds(apiVersion, "Application", "AppProject");
+    // Argo CD writes its status with the object.
+    cluster.plane.defineKinds(apiVersion, ["Application", "AppProject"], { hasStatus: false });
     const permissions = {
       sourceRepos: ["*"],
       destinations: [{ server: "*", namespace: "*" }],

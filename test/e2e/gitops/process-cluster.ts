@@ -3,7 +3,6 @@
  * controller run as processes, from the sources that their image's tag names. The one HAProxy pod has today's agent.
  * It needs a network namespace of its own.
  */
-import { execFileSync } from "node:child_process";
 import { appendFileSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -14,7 +13,6 @@ import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
 import { ProcessSupervisor } from "../../../src/devcluster/host/process-supervisor.ts";
 import { createKubeClient, findConnection } from "../../../src/kube/index.ts";
 import { startRealPlane } from "../../cluster/kube/real-plane.ts";
-import { programPath } from "../../parts/index.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { eventually } from "../../support/poll.ts";
 import { PodKeeper } from "../harness/pods.ts";
@@ -43,7 +41,7 @@ export class ProcessCluster {
     this.client = createKubeClient(await findConnection({ kubeconfig: this.plane.kubeconfig }));
     this.authority = await createAuthority("cert-manager", new Date());
     this.kubectl(["apply", "-f", join(import.meta.dirname, "../../../examples/gateway/crds.yaml")]);
-    this.defineKinds("cert-manager.io/v1", "Certificate", "Issuer");
+    this.plane.defineKinds("cert-manager.io/v1", ["Certificate", "Issuer"]);
     this.loops = [
       this.#reconcile("cert-manager.io/v1", "issuers", () => READY),
       this.#reconcile("cert-manager.io/v1", "certificates", (each) => this.#issue(each)),
@@ -65,37 +63,10 @@ export class ProcessCluster {
     ];
   }
 
-  kubectl = (args, input) =>
-    execFileSync(
-      programPath("kubectl"),
-      [`--kubeconfig=${this.plane.kubeconfig}`, `--cache-dir=${this.folder}/cache`, ...args],
-      { input, encoding: "utf8", stdio: "pipe" },
-    );
+  kubectl = (args, input) => this.plane.kubectl(args, input);
 
   apply = (...items) =>
-    this.kubectl(["apply", "--validate=false", "-f", "-"], JSON.stringify({ apiVersion: "v1", kind: "List", items }));
-
-  defineKinds(apiVersion, ...kinds) {
-    const [group, name] = apiVersion.split("/");
-    const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
-    // Argo CD writes its status with the object.
-    const subresources = group === "argoproj.io" ? {} : { status: {} };
-    for (const kind of kinds) {
-      const plural = `${kind.toLowerCase()}s`;
-      this.apply({
-        apiVersion: "apiextensions.k8s.io/v1",
-        kind: "CustomResourceDefinition",
-        metadata: { name: `${plural}.${group}` },
-        spec: {
-          group,
-          scope: "Namespaced",
-          names: { plural, kind },
-          versions: [{ name, served: true, storage: true, schema, subresources }],
-        },
-      });
-    }
-    this.kubectl(["wait", "--for=condition=Established", "crd", "--all"]);
-  }
+    this.kubectl(["apply", "--validate=false", "-f", "-"], { apiVersion: "v1", kind: "List", items });
 
   #note(name, line) {
     this.log.push(`${name}: ${line.slice(0, 500)}`);

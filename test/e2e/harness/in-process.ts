@@ -5,11 +5,11 @@
 import { globSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { pino } from "pino";
-import { parseAllDocuments } from "yaml";
 import { startController } from "../../../src/controller/index.ts";
 import { type EmbeddedApi, startEmbeddedApi } from "../../../src/devcluster/api/index.ts";
 import { writeIdentity } from "../../../src/devcluster/host/certificates.ts";
 import { createKubeClient, directConnection, type KubeClient } from "../../../src/kube/index.ts";
+import { parseYaml } from "../../../src/manifest/index.ts";
 import type { Plane } from "../../cluster/kube/plane.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { clusterVersion } from "../../support/tier.ts";
@@ -36,9 +36,7 @@ export type Replica = Awaited<ReturnType<InProcessCluster["startReplica"]>>;
 
 /** The documents of the YAML files that match a pattern, relative to the repository. */
 export const readObjects = (pattern: string): object[] =>
-  globSync(resolve(ROOT, pattern)).flatMap((file) =>
-    parseAllDocuments(readFileSync(file, "utf8")).map((document) => document.toJS()),
-  );
+  globSync(resolve(ROOT, pattern)).flatMap((file) => parseYaml(readFileSync(file, "utf8")));
 
 export class InProcessCluster {
   /** Set for the embedded API. `api.objects` bypasses webhooks. */

@@ -3,9 +3,9 @@
  * own code renders, diffs and applies each change. For comparison, it can start a second, "fresh" HAProxy from a copy
  * of the agent's files.
  */
-import { type ChildProcess, fork, spawn } from "node:child_process";
+import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
-import { createWriteStream, cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { createWriteStream, readdirSync, readFileSync } from "node:fs";
 import { X509Certificate } from "node:crypto";
 import { createServer, type Server } from "node:net";
 import { join, relative, resolve } from "node:path";
@@ -22,6 +22,7 @@ import { PlanCache } from "../../../src/controller/reconcile/plan-cache.ts";
 import { joinBlocks, type RenderPlan } from "../../../src/plan/index.ts";
 import { until } from "../../support/poll.ts";
 import { CLIENT_NAME, type Identities, type Pod, SERVER_NAME, startPod } from "../agent/harness.ts";
+import { startFresh } from "./fresh.ts";
 import { type Model, objectsOf } from "./model.ts";
 import { createService, createStores, isOrdered, type Alias } from "./templates.ts";
 import { compareWorkers, readWorker, type WorkerState, ask } from "./worker-state.ts";
@@ -249,16 +250,19 @@ export class Rig {
     const wrong = this.#wrongFiles();
     if (state.invariant_violation !== undefined) wrong.push(`invariant violated: ${state.invariant_violation}`);
     if (wrong.length > 0) return wrong;
-    const fresh = await Fresh.start(this.#options, join(this.#pod.baseDir, "current"));
+    const fresh = await startFresh(this.#options.binary, this.#pod.baseDir, this.#options.freshAddress);
     try {
       const deadline = performance.now() + patienceMs;
       for (;;) {
-        const [worker, started] = [await this.worker(), await fresh.worker()];
+        const [worker, started] = [
+          await this.worker(),
+          await readWorker({ socket: fresh.workerSocket, ordered: isOrdered }),
+        ];
         const found = compareWorkers(worker, started, { left: "the worker", right: "a fresh one" }).filter(
           (difference) => !this.#isHeldReady(difference, worker),
         );
         if (found.length === 0 || performance.now() > deadline) {
-          return [...found, ...(await this.#servedDifferently(fresh, names))];
+          return [...found, ...(await this.#servedDifferently(names))];
         }
         await sleep(100);
       }
@@ -284,10 +288,13 @@ export class Rig {
   }
 
   /** Compares the certificates that the pod and the fresh HAProxy present for each name, and without SNI. */
-  async #servedDifferently(fresh: Fresh, names: readonly string[]): Promise<string[]> {
+  async #servedDifferently(names: readonly string[]): Promise<string[]> {
     const differences: string[] = [];
     for (const name of ["", ...names]) {
-      const [held, wanted] = [await served(this.#options.address, name), await served(fresh.address, name)];
+      const [held, wanted] = [
+        await served(this.#options.address, name),
+        await served(this.#options.freshAddress, name),
+      ];
       if (held !== wanted)
         differences.push(
           `a client that asks for ${name === "" ? "no name" : name} gets ${held}, of a fresh one ${wanted}`,
@@ -328,59 +335,6 @@ export class Rig {
     }
     await this.#pod.close();
     this.#log.end();
-  }
-}
-
-/** A HAProxy that was started from a copy of a set of files. */
-class Fresh {
-  readonly address: string;
-  readonly #folder: string;
-  readonly #process: ChildProcess;
-
-  private constructor(address: string, folder: string, running: ChildProcess) {
-    this.address = address;
-    this.#folder = folder;
-    this.#process = running;
-  }
-
-  static async start(options: RigOptions, files: string): Promise<Fresh> {
-    const folder = join(options.identities.root, `${options.name}-fresh`);
-    rmSync(folder, { recursive: true, force: true });
-    mkdirSync(folder, { recursive: true });
-    cpSync(`${files}/`, join(folder, "set"), { recursive: true, dereference: true });
-    // Run with a master, as the pod does. That affects the worker's file descriptor limit and thus its connection
-    // limit.
-    const masterSocket = `${join(folder, "haproxy-master.sock")},level,admin`;
-    const running = spawn(options.binary, ["-W", "-db", "-S", masterSocket, "-f", join(folder, "set/haproxy.cfg")], {
-      stdio: ["ignore", "pipe", "pipe"],
-      env: { ...process.env, HAPTIC_BIND_ADDRESS: options.freshAddress, HAPTIC_BASE: folder },
-    });
-    let said = "";
-    for (const stream of [running.stdout, running.stderr])
-      stream.on("data", (text: Buffer) => (said += text.toString()));
-    const fresh = new Fresh(options.freshAddress, folder, running);
-    await until("a fresh HAProxy answers", async () => {
-      if (running.exitCode !== null) throw new Error(`a fresh HAProxy does not take the files:\n${said}`);
-      return existsSync(fresh.socket) && (await ask(fresh.socket, "show info").catch(() => "")) !== "";
-    });
-    return fresh;
-  }
-
-  get socket(): string {
-    return join(this.#folder, "haproxy-worker.sock");
-  }
-
-  worker(): Promise<WorkerState> {
-    return readWorker({ socket: this.socket, ordered: isOrdered });
-  }
-
-  async close(): Promise<void> {
-    if (this.#process.exitCode === null && this.#process.signalCode === null) {
-      const gone = once(this.#process, "exit");
-      this.#process.kill("SIGTERM");
-      await gone;
-    }
-    rmSync(this.#folder, { recursive: true, force: true });
   }
 }
 

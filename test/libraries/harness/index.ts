@@ -1,5 +1,4 @@
 export { refusingBackend, startBackend, startDns } from "./backend.ts";
-export { closerFor } from "./child.ts";
 export { startGrpcAuth } from "./grpc-auth.ts";
 export { luaActions, TRACE_LUA } from "./lua-trace.ts";
 export { send } from "./proxy.ts";

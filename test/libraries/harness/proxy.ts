@@ -1,21 +1,17 @@
 /** One real HAProxy that serves a render on a loopback address of its own. */
-import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { type IncomingHttpHeaders, type IncomingMessage, type OutgoingHttpHeaders, request } from "node:http";
 import { connect as connectHttp2 } from "node:http2";
 import { connect, type Socket } from "node:net";
-import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
 import type { Readable, Writable } from "node:stream";
-import { buffer, text } from "node:stream/consumers";
+import { buffer } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connect as connectTls, type ConnectionOptions, TLSSocket } from "node:tls";
 import { takeAddresses } from "../../../src/devcluster/host/addresses.ts";
+import { startHaproxy } from "../../support/haproxy.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { until } from "../../support/poll.ts";
 import type { Echo } from "./backend.ts";
-import { closerFor } from "./child.ts";
 import type { Rendered } from "./render.ts";
 
 interface Request {
@@ -150,49 +146,33 @@ export async function serve(
   environment: Record<string, string> = {},
   wrapper: readonly string[] = [],
 ): Promise<Proxy> {
-  const folder = mkdtempSync(join(tmpdir(), "haptic-libraries-"));
-  for (const [path, content] of files) {
-    mkdirSync(dirname(join(folder, path)), { recursive: true });
-    writeFileSync(join(folder, path), content);
-  }
   const block = await takeAddresses();
   const address = block.pod(0);
-  const socket = environment["HAPTIC_WORKER_SOCKET"] ?? join(folder, "worker.sock");
-  const [program, ...args] = [...wrapper, testHaproxy(version)!, "-db", "-f", join(folder, "haproxy.cfg")];
-  const child = spawn(program, args, {
-    cwd: folder,
-    env: { ...process.env, HAPTIC_BIND_ADDRESS: address, HAPTIC_WORKER_SOCKET: socket, ...environment },
+  const { child, runtime, stdout, stderr, close } = await startHaproxy({
+    binary: testHaproxy(version)!,
+    files,
+    wrapper,
+    environment: { HAPTIC_BIND_ADDRESS: address, ...environment },
+  }).catch((error: unknown) => {
+    block.release();
+    throw error;
   });
-  const close = closerFor(child, block, folder);
-  let [stdout, stderr] = ["", ""];
-  child.stdout.on("data", (chunk) => (stdout += chunk));
-  child.stderr.on("data", (chunk) => (stderr += chunk));
-  const hasExited = () => (child.exitCode ?? child.signalCode) !== null;
-  const runtime = (command: string) => text(connect(socket).end(`${command}\n`));
-  await until(
-    () => `HAProxy starts:\n${stderr}`,
-    async () => hasExited() || runtime("show version").catch(() => ""),
-  );
-  if (hasExited()) {
-    await close();
-    throw new Error(`HAProxy ${version} did not start:\n${stderr}`);
-  }
   return {
     address,
     request: (options) => send(address, options),
     runtime,
     logLine: (part) =>
       until(
-        () => `${part} is logged. The log ends with:\n${stdout.slice(-4_000)}`,
+        () => `${part} is logged. The log ends with:\n${stdout().slice(-4_000)}`,
         () =>
-          stdout
+          stdout()
             .split("\n")
             .slice(0, -1)
             .find((line) => line.includes(part)),
       ),
-    stdout: () => stdout,
-    stderr: () => stderr,
+    stdout,
+    stderr,
     stop: () => void child.kill("SIGUSR1"),
-    close,
+    close: () => close().then(() => block.release()),
   };
 }

@@ -1,12 +1,11 @@
 /** Loads the Lua readers of the base library into HAProxy without a render, and calls them through driver.lua. */
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import * as fc from "fast-check";
 import { Client } from "undici";
 import { suite } from "uvu";
+import { spawnHaproxy } from "../../support/haproxy.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
 import { eventually } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
@@ -61,19 +60,14 @@ function startReaders(version, credentials) {
       http-request lua.read
       http-request return status 200 content-type text/plain lf-string %[var(txn.answer)]\n`,
   };
-  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
-  const child = spawn(testHaproxy(version), ["-db", "-f", "haproxy.cfg"], { cwd: folder });
-  const exited = once(child, "exit");
-  process.on("exit", () => child.kill());
-  let output = "";
-  child.stderr.on("data", (chunk) => (output += chunk));
+  const haproxy = spawnHaproxy({ binary: testHaproxy(version), folder, files: Object.entries(files) });
   const client = new Client("http://readers", { socketPath: join(folder, "readers.sock") });
   return {
     folder,
     /** Returns undefined if the reader rejects the input, and throws after a Lua error. */
     async read(reader, input, headers = {}) {
-      const end = child.exitCode ?? child.signalCode;
-      if (end !== null) throw new Error(`HAProxy has exited with ${end}: ${output}`);
+      const end = haproxy.child.exitCode ?? haproxy.child.signalCode;
+      if (end !== null) throw new Error(`HAProxy has exited with ${end}: ${haproxy.stderr()}`);
       const { body } = await client.request({ method: "POST", path: `/${reader}`, body: input, headers });
       const { result, defect } = JSON.parse(Buffer.from(await body.arrayBuffer()).toString("latin1"));
       if (defect !== undefined) throw new Error(defect);
@@ -81,8 +75,7 @@ function startReaders(version, credentials) {
     },
     async close() {
       await client.destroy();
-      child.kill();
-      await exited;
+      await haproxy.close();
       rmSync(folder, { recursive: true });
     },
   };

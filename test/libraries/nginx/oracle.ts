@@ -8,7 +8,8 @@ import * as assert from "uvu/assert";
 import { takeAddresses } from "../../../src/devcluster/host/addresses.ts";
 import { findNginx, missingNginx } from "../../parts/nginx.ts";
 import { needing } from "../../support/skip.ts";
-import { closerFor, issue, Libraries, secret, send, trafficSuite } from "../harness/index.ts";
+import { issue, Libraries, secret, send, trafficSuite } from "../harness/index.ts";
+import { closerFor } from "./child.ts";
 import { nginxServers } from "./oracle-config.ts";
 
 /** Starts NGINX on a loopback address of its own. It fails with NGINX's message if the configuration is rejected. */
