@@ -66,6 +66,16 @@ modelTests({
     ),
   },
   scenarios: {
+    "the first plan is rendered as soon as its objects are read": [
+      ...start,
+      missesObjects,
+      [done("awaitReads"), "rendering.current", "starts render reasons=[became_leader]"],
+    ],
+    "a failure during the wait for objects ends it": [
+      ...start,
+      missesObjects,
+      [failed("awaitReads"), "rendering.current", "starts render"],
+    ],
     "the first plan waits for unreadable objects for a minute, however many triggers arrive": [
       ...start,
       [failed("render"), "idle", "emits RENDER.FAILED"],

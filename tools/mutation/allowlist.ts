@@ -13,8 +13,11 @@ const explanations: Readonly<Record<string, readonly string[]>> = {
   ].flatMap((state) =>
     [
       "idle on RECONCILE.TRIGGERED #0",
-      "rendering done(render) #0",
       "rendering done(render) #1",
+      "rendering done(render) #2",
+      "awaitingReads done(awaitReads) #0",
+      "awaitingReads error(awaitReads) #0",
+      "awaitingReads after readLimit #0",
       "rendering error(render) #0",
       "rendering error(render) #1",
     ].map((transition) => `coordinator.${transition}: targets coordinator.${state}`),
