@@ -1,4 +1,6 @@
 /** Merges a configuration with the libraries it refers to: the effective specification that a controller runs. */
+import { findOutdatedCopies, type OutdatedCopy } from "./interface/outdated-copies.ts";
+import { type CopyComparison, prepareComparison, withClosedRoutes } from "./interface/outdated-effects.ts";
 import { deepMerge, isMap, type Json, type JsonMap } from "./merge.ts";
 import { GLOBAL_TEST, ISOLATED_TESTS_ANNOTATION } from "./names.ts";
 import { type ConfigProblem, fieldPath, objectName } from "./problems.ts";
@@ -34,6 +36,8 @@ export interface IsolatedTests {
   readonly names: readonly string[];
   /** The libraries' values of the settings that those libraries define. These tests see them instead of the user's. */
   readonly defaults: JsonMap;
+  /** Present if a copy of a snippet lacks a newer setting, which these tests may use. */
+  readonly comparison?: CopyComparison | undefined;
 }
 
 export interface Assembled {
@@ -52,6 +56,7 @@ export interface Assembled {
   readonly isolatedTests: IsolatedTests;
   /** The names of the bundled libraries among the members. */
   readonly bundled?: readonly string[];
+  readonly outdatedCopies?: readonly OutdatedCopy[];
   /** Set by `resolveConfig`: snippets that were removed from `spec` because an optional resource is unavailable. */
   readonly strippedSnippets?: NonNullable<HAProxyTemplateConfigSpec["templateSnippets"]>;
 }
@@ -97,7 +102,24 @@ export function assemble(
   const { libraryRefs: _, ...own } = stripScratch(config.spec as unknown as JsonMap);
   const spec = applyRenamedSettings(own, mergeSettings(members));
   members.push({ object: objectName(config), spec, revision: String(config.metadata.generation ?? 0) });
-  return mergeMembers(members);
+  return withOutdatedCopies(mergeMembers(members), members);
+}
+
+function withOutdatedCopies(assembled: Assembled, members: readonly Member[]): Assembled {
+  const isBundled = (object: string): boolean => assembled.bundled!.includes(object);
+  const replaced = assembled.overrides
+    .filter(({ field, by, overrode }) => field === "templateSnippets" && isBundled(overrode) && !isBundled(by))
+    .map(({ name }) => name);
+  if (replaced.length === 0) return assembled;
+  const specs = members.filter(({ isolated }) => isolated).map(({ spec }) => spec);
+  const bundled = specs.reduce((merged, spec) => deepMerge(merged, spec) as JsonMap);
+  const outdatedCopies = findOutdatedCopies(assembled.spec, bundled, replaced);
+  return {
+    ...assembled,
+    spec: withClosedRoutes(assembled.spec, outdatedCopies),
+    isolatedTests: { ...assembled.isolatedTests, comparison: prepareComparison(bundled, outdatedCopies) },
+    outdatedCopies,
+  };
 }
 
 interface Member {

@@ -4,6 +4,7 @@ import { checkAnnotationReads } from "./annotation-reads.ts";
 import { checkArguments } from "./argument-checks.ts";
 import { type Assembled, assemble, hasIsolatedTests, type Held } from "./assemble.ts";
 import { checkDeclarations } from "./declarations.ts";
+import { checkInternalNames, checkOutdatedCopies } from "./interface/warnings.ts";
 import { checkOverrides } from "./overrides.ts";
 import { type ConfigProblem, objectName } from "./problems.ts";
 import { checkSettingReads } from "./setting-reads.ts";
@@ -37,6 +38,8 @@ export function assembleAndCheck(
     ...checkArguments(assembled, bundled),
     ...checkAclCollisions(assembled, libraries),
     ...checkUnreadGroups(assembled, bundled),
+    ...checkInternalNames(assembled, libraries),
+    ...checkOutdatedCopies(assembled),
   ];
   return {
     assembled,

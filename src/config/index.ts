@@ -59,3 +59,4 @@ export { readRenamedSettings, settingAt, withAliases } from "./renamed-settings.
 export { DECLARATIONS, findSettingRule, withRenamedSettings } from "./setting-rules.ts";
 export type { Json, JsonMap } from "./merge.ts";
 export { findRenamedResources } from "./renamed-resources.ts";
+export type { CopyComparison } from "./interface/outdated-effects.ts";

@@ -14,6 +14,8 @@ interface Entry {
   readonly security?: boolean;
   /** The setting turns a guard on. */
   readonly guard?: boolean;
+  /** False for a security setting of a guard that admits no more clients if it is ignored. */
+  readonly restricts?: boolean;
   /** The kinds of route that take the annotation. */
   readonly kinds?: readonly string[];
   /** False if no `haproxy-haptic.org/` annotation has the setting's name. */
@@ -55,6 +57,8 @@ interface RouteFeature {
   readonly doc: string;
   readonly kinds: readonly string[];
   readonly isGuard: boolean;
+  /** The snippets that enforce its guard, with the code that they use. Without it, any snippet may. */
+  readonly enforcedBy?: readonly string[];
   readonly settings: readonly Setting[];
 }
 

@@ -90,6 +90,12 @@ function exposeProgram(program: Program, options: RenderServiceOptions): Created
   return {
     compileTraced: () =>
       (traced ??= compileProgram({ ...uninstrumented, spec: withoutProcessors(options.spec), provenance: true })),
+    compileWith(snippets) {
+      const present = Object.entries(options.spec.templateSnippets ?? {});
+      const templateSnippets = Object.fromEntries(present.map(([name, entry]) => [name, snippets[name] ?? entry]));
+      const sources = options.sources.map((each) => ({ ...each, text: snippets[each.name]?.template ?? each.text }));
+      return compileProgram({ ...uninstrumented, spec: { ...options.spec, templateSnippets }, sources });
+    },
     problems: program.problems.map((problem) => withReplacementHint(problem, options)),
     warnings: program.warnings,
     sources: options.sources,

@@ -6,6 +6,7 @@
  * run is cached as an instance. An alias is the name of a watched resource type, as in `resources.ALIAS`. A transaction
  * is one render, done on a copy-on-write fork of the previous state.
  */
+import type { HAProxyTemplateConfigSpec } from "../config/index.ts";
 import type { AliasView, EntryChange, KubeObject, ObjectKey, StoreSnapshot } from "../stores/index.ts";
 import type { RenderPlan } from "../plan/types.ts";
 import type { ProfileRow, Provenance } from "../templating/index.ts";
@@ -205,6 +206,10 @@ export interface RenderProgram {
   readonly provenance: Provenance | undefined;
   /** The same templates with `provenance` and without post-processors. They are compiled on first use. */
   readonly compileTraced: () => Promise<RenderProgram>;
+  /** The same templates, with these snippets in place of those with their names. */
+  readonly compileWith: (
+    snippets: NonNullable<HAProxyTemplateConfigSpec["templateSnippets"]>,
+  ) => Promise<RenderProgram>;
   /** A service with an empty render state. Nothing is compiled again. */
   readonly createService: (overrides?: {
     readonly extraContext?: Readonly<Record<string, unknown>> | undefined;

@@ -49,3 +49,5 @@ export type {
   TemplateRun,
   TemplateSource,
 } from "./types.ts";
+export { parseTemplate } from "./syntax/parser.ts";
+export type { Expression, Statement } from "./syntax/tree.ts";

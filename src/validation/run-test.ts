@@ -4,6 +4,7 @@ import { compareVersions } from "../haproxy/index.ts";
 import { checkWithHaproxy, evaluate, type Subject, targetOf } from "./assertions.ts";
 import type { CheckPool } from "./check-pool.ts";
 import { DefinitionError } from "./definition-error.ts";
+import { createCopyCheck } from "./outdated-copies.ts";
 import { type Environment, Scenario } from "./scenario.ts";
 import { type Rendered, RENDERING_ERROR } from "./targets.ts";
 import type { AssertionResult, Failure, TestResult } from "./types.ts";
@@ -102,12 +103,17 @@ async function runAssertions(
     record(RENDERING, { error: rendered.error, position: rendered.settingPosition });
   const requests = rendered.hasOutput ? test.assertions.filter(({ type }) => type === "request") : [];
   const responses = requests.length === 0 ? [] : [...(await environment.send(rendered, requests))];
+  const warnings = [...scenario.warnings];
+  const blameCopy = createCopyCheck(name, test, environment);
   for (const [index, assertion] of test.assertions.entries()) {
     const check = toCheck(assertion);
     if (requests.includes(assertion)) record(check, responses.shift(), "assertions", index);
-    else if (rendered.hasOutput || check.target === RENDERING_ERROR)
-      record(check, await evaluate(assertion, subject), "assertions", index);
-    else if (expectsError)
+    else if (rendered.hasOutput || check.target === RENDERING_ERROR) {
+      const failure = await evaluate(assertion, subject);
+      const excuse = failure && check.target && (await blameCopy(assertion, subject));
+      if (excuse) warnings.push(`assertion ${index + 1} on ${check.target} is not met, because ${excuse}`);
+      record(check, excuse ? undefined : failure, "assertions", index);
+    } else if (expectsError)
       record(check, { error: "there is no output to check, because rendering failed" }, "assertions", index);
   }
   if (rendered.error === "" && scenario.differsFromDeployed)
@@ -115,7 +121,7 @@ async function runAssertions(
   return {
     events: rendered.outputs.get("events")?.text.split("\n").filter(Boolean) ?? [],
     ...(rendered.error !== "" && { renderError: rendered.error }),
-    ...(scenario.warnings.length > 0 && { warnings: scenario.warnings }),
+    ...(warnings.length > 0 && { warnings }),
     ...(environment.keepOutput === true && {
       rendered: Object.fromEntries([...rendered.outputs].map(([target, { text }]) => [target, text])),
     }),

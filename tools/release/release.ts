@@ -1,11 +1,13 @@
 /** `npm run release`: sets the version and builds the package, chart, image, SBOMs and checksums. Publishes nothing. */
 import { spawnSync } from "node:child_process";
-import { mkdirSync, readdirSync, statSync } from "node:fs";
-import { resolve } from "node:path";
+import { mkdirSync, readdirSync, statSync, writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
 import { Command } from "commander";
 import { buildArtifacts } from "./artifacts.ts";
-import { collectNames } from "./names/collect.ts";
+import { collectNames, readLibraries } from "./names/collect.ts";
 import { LIST, readReleased, recordNames } from "./names/list.ts";
+import { omitInternal } from "./names/public.ts";
+import { formatStableNames, STABLE_FILE } from "./names/stable.ts";
 import { checkRegistry } from "./registry.ts";
 import { setVersion } from "./version.ts";
 
@@ -28,8 +30,11 @@ function updateVersion(version: string): void {
   for (const file of setVersion(root, version)) process.stderr.write(`Set the version in ${file}\n`);
   // A later build with the number of a released version releases nothing.
   if (new Set(readReleased(root).values()).has(version)) return;
-  const count = recordNames(root, version, collectNames(root));
-  if (count > 0) process.stderr.write(`Added ${count} names to ${LIST}\n`);
+  const libraries = readLibraries(root);
+  const count = recordNames(root, version, omitInternal(collectNames(root, libraries), libraries));
+  if (count === 0) return;
+  writeFileSync(join(root, STABLE_FILE), formatStableNames(root, libraries));
+  process.stderr.write(`Added ${count} names to ${LIST} and ${STABLE_FILE}\n`);
 }
 
 function checkPlatforms(list: string): void {

@@ -31,6 +31,11 @@ export const GENERATORS: readonly Task[] = [
     ],
   },
   {
+    name: "interface",
+    summary: "the reference of the libraries' public names, and the list of stable ones",
+    commands: ["node tools/generate/public-interface.ts"],
+  },
+  {
     name: "steps",
     summary: "preflight's copy of the upgrade steps",
     commands: ["node tools/generate/upgrade-steps.ts"],
@@ -70,7 +75,7 @@ export const CHECKS: readonly Task[] = [
   })),
   { name: "format", summary: "oxfmt", commands: ["oxfmt --check"] },
   { name: "libraries", summary: "line width, unknown names and Lua", commands: ["node tools/lint/libraries.ts"] },
-  { name: "names", summary: "released names still exist", commands: ["node tools/release/names/run.ts"] },
+  { name: "names", summary: "released and public names still exist", commands: ["node tools/release/names/run.ts"] },
   { name: "machines", summary: "the rules for state machines", commands: ["node tools/lint/machine-lint.ts"] },
   { name: "docs", summary: "links, commands and error codes", commands: ["node tools/lint/docs.ts"] },
 ];

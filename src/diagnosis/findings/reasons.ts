@@ -153,6 +153,7 @@ const FEATURES = {
   UnknownAnnotation: warns("Correct the annotation's name, or remove it."),
   UnsupportedDirective: warns("Remove the directive from the snippet."),
   UnsupportedGuard: fails("Remove the guard, or attach it to an HTTP route."),
+  OutdatedSnippet: fails("Ask the cluster's operator to update or remove the copy of that snippet."),
   TokensNotRestricted: warns("Limit tokens by group or scope, or confirm that all may pass."),
   AmbiguousClaim: warns("Give the claim a header of its own in the Secret's extract-claims."),
   AmbiguousGroup: warns("Put each group on its own line."),

@@ -164,6 +164,15 @@ ${spec.replaceAll(/^(?=.)/gm, "  ")}`;
   await server.close(path);
 });
 
+test("a replacement of an internal snippet gets a warning", async () => {
+  const [warning, ...others] = await server.diagnose(
+    file,
+    CONFIG + snippet("annotation-policy-001-outdated-copies", "{# off #}"),
+  );
+  assert.equal([warning.severity, others], [2, []]);
+  assert.match(warning.message, "is internal to the bundled libraries");
+});
+
 test("a library is checked alone, and a configuration sees the unsaved text of its library", async () => {
   const [configPath, libraryPath] = ["config", "library"].map((name) => `${folder.path}/split/${name}.yaml`);
   const alone = library("global-top-900-own", "# {{ nmae }}");

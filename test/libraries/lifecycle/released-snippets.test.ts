@@ -1,20 +1,30 @@
 // runner: tier full
-// runner: limit 900 s
-/** A user's copy of any one snippet of the last release works with today's other snippets. */
+// runner: limit 3600 s
+/**
+ * A user's copy of any one released snippet works with today's other snippets: routes are served, and the embedded tests
+ * of all libraries pass. `HAPTIC_SNIPPETS=REGEX` selects tests by their title.
+ */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
+import { runTests } from "../../../src/cli/validate/run-tests.ts";
+import { readCatalog } from "../../../src/config/index.ts";
+import { isStable } from "../../../src/config/interface/stable-names.ts";
 import { readLibraries } from "../../../tools/release/names/collect.ts";
 import { ROOT } from "../../e2e/harness/configuration.ts";
 import { releaseSource } from "../../parts/images.ts";
-import { LAST_RELEASE } from "../../support/last-release.ts";
+import { COMPATIBLE_RELEASES, LAST_RELEASE } from "../../support/last-release.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
+import { config, failures, loadText, toYaml } from "../../unit/validation/suite.ts";
 import { startBackend, workload } from "../harness/index.ts";
 import { serve } from "../harness/proxy.ts";
 import { APIS, clientOf, outcomes, site, withEdge } from "../routes/site.ts";
 
+/** The embedded tests take ten seconds, so they get several unrelated copies at once. */
+const BATCH_SIZE = 8;
+
 const test = needing(base, testHaproxy("3.4") ? undefined : "HAProxy 3.4 is not installed");
-const released = readLibraries(await releaseSource(LAST_RELEASE.commit));
+const wanted = new RegExp(process.env["HAPTIC_SNIPPETS"] ?? "");
 const today = readLibraries(ROOT).templateSnippets;
 const libraries = ["nginx-ingress", "shared-address", "spoa-hub", "zone-aware-routing"];
 const objects = [
@@ -37,10 +47,47 @@ async function assertServes(replacement: object): Promise<void> {
   }
 }
 
-test("routes work with the released haproxyConfig", () => assertServes({ haproxyConfig: released.haproxyConfig }));
+async function assertLoads(copies: [string, string][]): Promise<void> {
+  const templateSnippets = Object.fromEntries(copies.map(([name, template]) => [name, { template }]));
+  const bundled = readCatalog().map(({ name }) => name);
+  const loaded = loadText(toYaml({ ...config(), spec: { templateSnippets } }), { bundled });
+  assert.not.match(JSON.stringify(loaded.warnings), "is internal");
+  assert.equal(Object.values(failures(await runTests(loaded))).join("\n"), "");
+}
 
-for (const [name, { template }] of Object.entries(released.templateSnippets))
-  if (template !== today[name]?.template)
-    test(`routes work with the released ${name}`, () => assertServes({ snippets: { [name]: template } }));
+/** Copies need not work together, so a failing batch is split until one copy fails alone. */
+async function findFaults(copies: [string, string][]): Promise<string[]> {
+  try {
+    await assertLoads(copies);
+    return [];
+  } catch (error) {
+    if (copies.length === 1) return [`${copies[0][0]}: ${error.actual ?? error.message}`];
+    const half = copies.length >> 1;
+    return [...(await findFaults(copies.slice(0, half))), ...(await findFaults(copies.slice(half)))];
+  }
+}
+
+const add = (title: string, run: () => Promise<void>) => wanted.test(title) && test(title, run);
+const tried = new Set(Object.entries(today).map(([name, { template }]) => name + template));
+
+for (const { version, commit } of COMPATIBLE_RELEASES.toReversed()) {
+  const { haproxyConfig, templateSnippets } = readLibraries(await releaseSource(commit));
+  const copies = Object.entries(templateSnippets)
+    .map(([name, { template }]) => [name, template])
+    .filter(([name, template]) => isStable("snippet", name) && !tried.has(name + template));
+  for (const [name, template] of copies) tried.add(name + template);
+
+  add(`routes work with the haproxyConfig of ${version}`, () => assertServes({ haproxyConfig }));
+  for (const [name, template] of copies)
+    add(`routes work with ${name} of ${version}`, () => assertServes({ snippets: { [name]: template } }));
+
+  // Neighbors in a file belong together, and one could make up for a fault of the other.
+  const count = Math.ceil(copies.length / (version === LAST_RELEASE.version ? BATCH_SIZE / 2 : BATCH_SIZE));
+  for (const batch of Map.groupBy(copies, (_, index) => index % count).values())
+    add(
+      `the embedded tests pass with these copies from ${version}: ${batch.map(([name]) => name).join(", ")}`,
+      async () => assert.equal(await findFaults(batch), []),
+    );
+}
 
 test.run();

@@ -1,31 +1,14 @@
 /** Replacements of snippets under the names of earlier releases. Most are that release's text with one edit. */
-import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
 import * as assert from "uvu/assert";
 import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
-import { readLibraries } from "../../../tools/release/names/collect.ts";
+import { snippetsOf } from "../../support/released-snippets.ts";
 import { client, site as ingressSite, native, repeat } from "../annotations/fixtures.ts";
 import { rule } from "../gateway/objects.ts";
 import { issue, startBackend, trafficSuite, workload } from "../harness/index.ts";
 import { bearer, immutable, issuer, policy, uses } from "../policies/fixtures.ts";
 import { basic, BCRYPT, clientOf, httpRoute, site, withEdge } from "./site.ts";
 
-/** The returned function copies a snippet of that commit, and replaces a part of its text. */
-function snippetsOf(commit: string) {
-  const folder = mkdtempSync(join(tmpdir(), "haptic-snippets-"));
-  const cwd = resolve(import.meta.dirname, "../../..");
-  execFileSync("git", ["archive", `--output=${folder}/all.tar`, commit, "charts/haptic/charts"], { cwd });
-  execFileSync("tar", ["-xf", "all.tar"], { cwd: folder });
-  const { templateSnippets } = readLibraries(folder);
-  rmSync(folder, { recursive: true });
-  return (name: string, from = "", to = "") => {
-    assert.ok(templateSnippets[name].template.includes(from), from);
-    return { [name]: templateSnippets[name].template.replace(from, () => to) };
-  };
-}
-const [v2, v3, v4] = ["dc5e03d0", "812e85f8", "3e200a2e"].map(snippetsOf);
+const [v2, v3, v4] = await Promise.all(["dc5e03d0", "812e85f8", "3e200a2e"].map(snippetsOf));
 
 const [OFFICE, MONITOR, OUTSIDE] = ["127.0.1.9", "127.0.1.10", "127.0.1.11"];
 const identity = await issue(["pod.internal"]);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "uvu";
 import { findAclNames } from "../../../src/config/acl-names.ts";
-import { EMPTY_CONFIG, withBundledLibraries } from "../../../src/config/bundled.ts";
+import { EMPTY_CONFIG, mergeAll, withBundledLibraries } from "../../../src/config/bundled.ts";
 import { assembleAndCheck } from "../../../src/config/check.ts";
 
 const specOf = (snippets: Record<string, string>) => ({
@@ -31,6 +31,35 @@ const SECURE = "acl secure path_beg /secure\n";
 test("a replacement of a removed snippet gets one warning with the successor", () => {
   assertOneWarning({ "route-policy-rule": "x" }, /replaces nothing.*successor route-policy-rule-500-apply/);
   assertOneWarning({ "annotation-backend-zzz-passthrough": "x" }, /successor passthrough-check-300-backend/);
+});
+
+/** The same with a bundled library that has gained these snippets since the last release. */
+function warningsWithNewSnippets(snippets: Record<string, string>): string[] {
+  const { config, libraries } = withBundledLibraries([], { ...EMPTY_CONFIG, spec: specOf(snippets) });
+  const [base, ...others] = libraries.map(({ object }) => object);
+  const added = specOf({
+    "util-new": "{% macro Fresh() %}{% end %}{% type Shape struct { Name string } %}",
+    "util-names": `${base.spec.templateSnippets["util-names"].template}{% macro Later() %}{% end %}`,
+    "access-log-target": `{% import "util-new" for Fresh %}{{ Fresh() }}`,
+  });
+  const { warnings } = assembleAndCheck(config, [mergeAll([base, { spec: added }]), ...others]);
+  return warnings.map(({ templateLine = 0, message }) => `${templateLine} ${message.split(" is internal")[0]}`);
+}
+
+test("replacing, rendering or importing an internal name gets one warning with its line", () => {
+  const inHook = (text: string) => warningsWithNewSnippets({ "global-top-500-own": text });
+  assert.deepEqual(warningsWithNewSnippets({ "util-new": "x" }), ["0 this replaces util-new, which"]);
+  assert.deepEqual(inHook(`\n{{ render "util-new" }}`), ["2 the snippet util-new"]);
+  assert.deepEqual(inHook(`{% import "util-new" for Fresh %}\n{{ Fresh() + Fresh() }}`), ["2 Fresh from util-new"]);
+  assert.deepEqual(inHook(`{% import n "util-new" %}{% var shape n.Shape %}`), ["1 Shape from util-new"]);
+  assert.deepEqual(inHook(`{% import "util-names" %}{{ IsIP("") }}{{ Later() }}`), ["1 Later from util-names"]);
+});
+
+test("a released name gets no such warning, nor does a copy that uses what its original uses", () => {
+  const released = `{% import "util-annotations" for Once %}{{ Once }}{{ render "annotation-leftover" }}`;
+  const copy = `{% import "util-new" for Fresh %}{{ Fresh() }} mine`;
+  const snippets = { "global-top-500-own": released, "annotation-leftover": "x", "access-log-target": copy };
+  assert.deepEqual(warningsWithNewSnippets(snippets), []);
 });
 
 test("an ACL with a bundled name gets one warning that names both snippets", () =>

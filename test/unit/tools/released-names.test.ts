@@ -5,9 +5,11 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync }
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { test } from "uvu";
+import { mergeAll } from "../../../src/config/index.ts";
 import { checkReleasedNames } from "../../../tools/release/names/check.ts";
 import { readLibraries } from "../../../tools/release/names/collect.ts";
 import { LIST } from "../../../tools/release/names/list.ts";
+import { STABLE_FILE } from "../../../tools/release/names/stable.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
 const libraries = JSON.stringify(readLibraries(root));
@@ -51,19 +53,36 @@ test("a successor excuses only an undocumented snippet, and must exist", () => {
   assert.match(problems, /removedSnippets.older names nothing/);
 });
 
-test("the release command records new names, and the check then fails without them", () => {
+test("renaming a new snippet or export passes the check, unless it is declared public", () => {
+  function check(snippet: string, name: string, declared = {}): string[] {
+    const added = {
+      templateSnippets: { [snippet]: { template: `{% macro ${name}() %}{% end %}` } },
+      _public: declared,
+    };
+    return checkReleasedNames(root, mergeAll([JSON.parse(libraries), added]));
+  }
+  const declared = { exports: { "util-added": { Added: "Adds" } } };
+  assert.deepEqual([check("util-added", "Added", declared), check("util-renamed", "Renamed")], [[], []]);
+  assert.match(check("util-renamed", "Added", declared)[0], /snippet util-added is declared in a public.yaml/);
+  assert.match(check("util-added", "Renamed", declared)[0], /export util-added Added is declared in a public.yaml/);
+});
+
+test("the release command records new public names, and the check then fails without them", () => {
   const copy = mkdtempSync(join(tmpdir(), "haptic-names-"));
   const run = (...args: string[]) => spawnSync(process.execPath, args, { cwd: copy, encoding: "utf8" });
   const edit = (file: string, from: string, to: string): void =>
     writeFileSync(join(copy, file), readFileSync(join(copy, file), "utf8").replaceAll(from, to));
   try {
-    for (const path of ["charts", "docs", "tools", "Dockerfile", "package.json", "package-lock.json"])
+    for (const path of ["charts", "docs", "src", "tools", "Dockerfile", "package.json", "package-lock.json"])
       cpSync(join(root, path), join(copy, path), { recursive: true });
-    for (const path of ["src", "node_modules"]) symlinkSync(join(root, path), join(copy, path));
+    symlinkSync(join(root, "node_modules"), join(copy, "node_modules"));
     const added = join(copy, "charts/haptic/charts/libraries/base/added.yaml");
-    writeFileSync(added, "templateSnippets: {added: {template: x}}");
+    const template = "{% macro Shown() %}{% end %}{% macro Hidden() %}{% end %}";
+    const templateSnippets = { added: { template }, "added-internal": { template } };
+    writeFileSync(added, JSON.stringify({ templateSnippets, _public: { exports: { added: { Shown: "Shows" } } } }));
     assert.match(run("tools/release/release.ts", "98.7.6", "--version-only").stderr, /Added \d+ names/);
     assert.ok(readFileSync(join(copy, LIST), "utf8").startsWith(readFileSync(join(root, LIST), "utf8")));
+    assert.match(readFileSync(join(copy, STABLE_FILE), "utf8"), /release: "98.7.6",[^}]*added\.Shown/);
 
     rmSync(added);
     edit("docs/reference/cli-flags.md", "--crd-name", "--config-name");
@@ -71,6 +90,8 @@ test("the release command records new names, and the check then fails without th
     const { status, stderr } = run("tools/release/names/run.ts");
     assert.equal(status, 1);
     assert.match(stderr, /snippet added was released in 98.7.6 and is gone/);
+    assert.match(stderr, /export added Shown\/0 was released/);
+    assert.doesNotMatch(stderr, /added-internal|Hidden/);
     assert.match(stderr, /flag run --crd-name was released/);
     assert.match(stderr, /metric haptic_webhook_requests_total was released/);
   } finally {

@@ -14,6 +14,8 @@ export const EXTERNAL_FIELDS: readonly string[] = [
   // Settings without a default, and options that only users' snippets pass.
   ...words("allowed anyOf clientFin enforcement offload onViolation required satisfiedBy trace_id"),
   ...words("defaultProtocol defaultServer ordered"),
+  // The controller sets it if a user's copy of a snippet is outdated.
+  "unenforcedSettings",
   // Fields of a route's native form, which rules read through NativeField and NativeACLs.
   ...words("access_edits after_host before_host filter_edits keeps_host keeps_uri offset origin_edits padding"),
   ...words("clears_cors ignores_client request_edits set_uri users"),

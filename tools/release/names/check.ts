@@ -1,10 +1,11 @@
-/** Compares today's names with the released ones. */
+/** Compares today's names with the released and the public ones. */
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { HAProxyTemplateConfigSpec } from "../../../src/config/index.ts";
 import { collectNames, readLibraries } from "./collect.ts";
 import { EXCEPTIONS } from "./exceptions.ts";
 import { readReleased } from "./list.ts";
+import { listPublicNames, withoutArity } from "./public.ts";
 
 const ACL_PREFIX = "haptic_";
 /** The settings that tell users what replaces a name of this kind. */
@@ -51,5 +52,9 @@ export function checkReleasedNames(root: string, libraries: HAProxyTemplateConfi
     .filter((name) => name.startsWith("acl ") && !name.startsWith(`acl ${ACL_PREFIX}`))
     .filter((name) => !released.has(name) || EXCEPTIONS.has(name))
     .map((name) => `${name} is new, and could merge with a user's ACL. Start its name with ${ACL_PREFIX}`);
-  return [...missing, ...wrongSuccessors, ...unprefixed];
+  const defined = new Set(current.values().map(withoutArity));
+  const undefinedPublic = listPublicNames(libraries)
+    .filter((name) => !defined.has(name))
+    .map((name) => `${name} is declared in a public.yaml and is gone. Restore it`);
+  return [...missing, ...undefinedPublic, ...wrongSuccessors, ...unprefixed];
 }

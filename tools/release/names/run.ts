@@ -4,13 +4,15 @@
  */
 import { resolve } from "node:path";
 import { checkReleasedNames } from "./check.ts";
-import { collectNames } from "./collect.ts";
+import { collectNames, readLibraries } from "./collect.ts";
 import { recordNames } from "./list.ts";
+import { omitInternal } from "./public.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
 const [version, folder] = process.argv.slice(2);
 
-if (version !== undefined && folder !== undefined) recordNames(root, version, collectNames(folder));
+if (version !== undefined && folder !== undefined)
+  recordNames(root, version, omitInternal(collectNames(folder), readLibraries(folder)));
 else {
   const problems = checkReleasedNames(root);
   for (const problem of problems) console.error(problem);

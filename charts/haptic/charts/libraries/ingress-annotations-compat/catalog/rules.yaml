@@ -13,7 +13,7 @@ templatingSettings:
       routeFeatures.*:
         fields:
           {title: "", doc: "", kinds: [], inherited: true, authenticates: false, identifiesConsumer: false,
-           skipsStreams: false, enabledBy: []}
+           skipsStreams: false, enabledBy: [], enforcedBy: []}
       annotationDialects: {open: true}
       annotationDialects.*:
         fields:
@@ -25,7 +25,7 @@ templatingSettings:
         fields:
           {status: "", note: "", doc: "", setting: "", type: "", values: "*", replace: {}, reject: "", defaults: {},
            needs: "", security: false, optional: false, lenient: false, yields: false, accepts: [], service: false,
-           defaultDoc: "",
+           defaultDoc: "", restricts: true,
            feature: "", guard: false, kinds: [], native: true, field: "", fieldValue: "*", fieldPrefix: "", section: "",
            narrows: false, coversFilters: false, enabledBy: [], alternative: "", expands: "", expressions: ""}
       annotationDialects.*.annotations.*.status: {values: [supported, different, unsupported]}

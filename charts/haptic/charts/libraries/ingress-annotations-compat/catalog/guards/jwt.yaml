@@ -29,6 +29,7 @@ templatingSettings:
         kinds: [Ingress, HTTPRoute, GRPCRoute]
         authenticates: true
         identifiesConsumer: true
+        enforcedBy: [route-guard-auth-300-jwt]
     annotationSettings:
       jwt-secret:
         feature: jwt
@@ -85,6 +86,7 @@ templatingSettings:
         type: leeway
         security: true
         needs: jwt-secret
+        restricts: false
         field: authentication.jwt.leeway
         doc: Accepts tokens this long before `nbf` and after `exp`, in case the issuer's clock differs.
         defaultDoc: "60s for `nbf`, and none for `exp`"
@@ -115,6 +117,7 @@ templatingSettings:
         values: [json, commas]
         security: true
         needs: jwt-forward-claims
+        restricts: false
         field: authentication.jwt.listFormat
         doc: How pods get a forwarded claim that is a list. Sign-in uses `commas`.
         defaultDoc: "`json`"
@@ -165,6 +168,7 @@ templatingSettings:
         type: header
         security: true
         needs: jwt-secret
+        restricts: false
         field: authentication.jwt.tokenHeader
         doc: Header with the token, instead of `Authorization`. The prefix `Bearer` is optional there.
       jwt-token-cookie:
@@ -172,6 +176,7 @@ templatingSettings:
         type: token
         security: true
         needs: jwt-secret
+        restricts: false
         field: authentication.jwt.tokenCookie
         doc: Cookie that may carry the token instead of the header.
 

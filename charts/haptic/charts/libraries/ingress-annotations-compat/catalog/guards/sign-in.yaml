@@ -10,6 +10,7 @@ templatingSettings:
         kinds: [Ingress, HTTPRoute, GRPCRoute]
         authenticates: true
         identifiesConsumer: true
+        enforcedBy: [route-guard-auth-900-sign-in, annotation-policy-191-narrow-sign-in]
     annotationSettings:
       sso-auth:
         feature: sign-in

@@ -1,0 +1,45 @@
+# Closes the routes whose guard would be lost in a user's outdated copy of a snippet. The controller compares the copies
+# with the bundled snippets, and lists each such setting with its snippet in extraContext.unenforcedSettings.
+templateSnippets:
+  util-outdated-copies:
+    template: |
+      {%%
+        var UnenforcedSettings = func(s any) []string {
+          return keys(extraContext.unenforcedSettings) | filter(name => s[name])
+        }
+
+        var DescribeOutdatedCopy = func(setting string) string {
+          const format = "the operator's copy of the snippet %s does not read it. Have that copy updated"
+          return sprintf(format, extraContext.unenforcedSettings[setting])
+        }
+      %%}
+
+  # Admission tolerates such a route, because only the operator can update the copy.
+  annotation-policy-001-outdated-copies:
+    template: |
+      {%- import "util-annotations" for Report -%}
+      {%- import "util-outdated-copies" for DescribeOutdatedCopy, UnenforcedSettings -%}
+      {%%-
+        if not extraContext.unenforcedSettings {
+          return
+        }
+        for setting in UnenforcedSettings(s) {
+          origin := merge(map[string]any{"key": setting}, a.sources[setting])
+          origin["security"] = true
+          Report(a, origin, "OutdatedSnippet", DescribeOutdatedCopy(setting), true)
+          // Bundled code that the copy calls may fail on this setting.
+          delete(s, setting)
+        }
+      -%%}
+
+  route-policy-read-001-outdated-copies:
+    requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
+    template: |
+      {%- import "util-gateway" for Problem -%}
+      {%- import "util-outdated-copies" for DescribeOutdatedCopy, UnenforcedSettings -%}
+      {%%-
+        if lost := UnenforcedSettings(policy.guards); lost {
+          field := tostring(extraContext.annotationSettings[lost[0]].field)
+          policy["unresolved"] = Problem("OutdatedSnippet", "spec." + field + ": " + DescribeOutdatedCopy(lost[0]))
+        }
+      -%%}

@@ -1,0 +1,60 @@
+/** Warns about the user's templates that use internal names of the bundled libraries, or are outdated copies. */
+import { type Assembled, hasIsolatedTests } from "../assemble.ts";
+import { type ConfigProblem, fieldPath } from "../problems.ts";
+import { type ConfigTemplate, toTemplateSources } from "../sources.ts";
+import type { HAProxyTemplateLibrary } from "../types.ts";
+import type { Link } from "./outline.ts";
+import { linkKey, SnippetGraph } from "./snippet-graph.ts";
+import { isStable } from "./stable-names.ts";
+
+const RISK = "is internal to the bundled libraries, so any release may change or remove it";
+
+export function checkInternalNames(
+  assembled: Assembled,
+  libraries: readonly HAProxyTemplateLibrary[],
+): ConfigProblem[] {
+  const bundled = new Map(
+    libraries.filter(hasIsolatedTests).flatMap(({ spec }) => Object.entries(spec.templateSnippets ?? {})),
+  );
+  if (bundled.size === 0) return [];
+  const graph = new SnippetGraph({});
+
+  function isInternal({ snippet, member }: Link): boolean {
+    const original = bundled.get(snippet)?.template;
+    if (original === undefined) return false;
+    if (member === undefined) return !isStable("snippet", snippet);
+    return !isStable("export", `${snippet}.${member}`) && graph.outline(original).declarations.has(member);
+  }
+
+  function findInternalLinks({ name, text }: ConfigTemplate): Link[] {
+    const links = graph.code(name, undefined, text).links.filter(isInternal);
+    if (links.length === 0) return [];
+    // Later versions work with copies of a released snippet, so a copy may use whatever its original uses.
+    const seen = new Set(graph.code(name, undefined, bundled.get(name)?.template ?? "").links.map(linkKey));
+    return links.filter((link) => !seen.has(linkKey(link)) && seen.add(linkKey(link)));
+  }
+
+  const own = toTemplateSources(assembled).filter(({ isBundled }) => isBundled !== true);
+  return own.flatMap((source) => {
+    const { name, text, origin } = source;
+    const warning = { kind: "ignored", object: origin.object, field: origin.field } as const;
+    const problems: ConfigProblem[] = findInternalLinks(source).map(({ snippet, member, offset }) => ({
+      ...warning,
+      message: `${member === undefined ? "the snippet" : `${member} from`} ${snippet} ${RISK}; use a public name, or copy its code`,
+      templateLine: text.slice(0, offset).split("\n").length,
+    }));
+    if (!isInternal({ snippet: name, offset: 0 })) return problems;
+    const advice = "use an extension point, or rename your snippet if it is no replacement";
+    return [{ ...warning, message: `this replaces ${name}, which ${RISK}; ${advice}` }, ...problems];
+  });
+}
+
+export function checkOutdatedCopies({ outdatedCopies = [], origins }: Assembled): ConfigProblem[] {
+  return outdatedCopies.map(({ name, lacks, closes }) => {
+    const field = fieldPath("spec", "templateSnippets", name, "template");
+    const problem = `this copy of ${name} is outdated: unlike the bundled snippet, it does not read ${lacks.join(", ")}`;
+    const effect = closes.length === 0 ? "" : `; routes with ${closes.join(" or ")} return 503`;
+    const message = `${problem}${effect}; apply your change to the current snippet, or remove the copy`;
+    return { kind: "ignored", object: origins.get(field)!.object, field, message };
+  });
+}

@@ -1,0 +1,16 @@
+/** The snippets of earlier releases, for tests of users' copies. */
+import * as assert from "uvu/assert";
+import { readLibraries } from "../../tools/release/names/collect.ts";
+import { releaseSource } from "../parts/images.ts";
+
+/** The returned function copies a snippet of that commit, and replaces a part of its text. */
+export async function snippetsOf(commit: string) {
+  const { templateSnippets } = readLibraries(await releaseSource(commit));
+  return (name: string, from = "", to = "") => {
+    assert.ok(templateSnippets[name].template.includes(from), from);
+    return { [name]: templateSnippets[name].template.replace(from, () => to) };
+  };
+}
+
+export const toSnippets = (templates: Record<string, string>) =>
+  Object.fromEntries(Object.entries(templates).map(([name, template]) => [name, { template }]));
