@@ -6,6 +6,7 @@ import { GLOBAL_TEST, ISOLATED_TESTS_ANNOTATION } from "./names.ts";
 import { type ConfigProblem, fieldPath, objectName } from "./problems.ts";
 import { applyRenamedResources } from "./renamed-resources.ts";
 import { applyRenamedSettings } from "./renamed-settings.ts";
+import { findSettingRule } from "./setting-rules.ts";
 import { distributeRequires } from "./shared-requires.ts";
 import type { HAProxyTemplateConfig, HAProxyTemplateConfigSpec, HAProxyTemplateLibrary } from "./types.ts";
 
@@ -142,13 +143,19 @@ function mergeSettings(members: readonly Member[]): JsonMap {
   );
 }
 
-function findIsolatedTests(libraries: readonly Member[]): IsolatedTests {
+function findIsolatedTests(members: readonly Member[]): IsolatedTests {
+  const libraries = members.slice(0, -1);
   const isolated = libraries.filter((library) => library.isolated === true);
   const names = isolated.flatMap(({ spec }) => entries(spec["validationTests"]).map(([name]) => name));
-  const defined = mergeSettings(isolated);
+  const [defined, all] = [mergeSettings(isolated), mergeSettings(members)];
+  const withAdditions = ([key, value]: [string, Json]): [string, Json] =>
+    findSettingRule(defined, [key]).keptInTests === true && isMap(value)
+      ? [key, { ...Object.fromEntries(entries(all[key])), ...value }]
+      : [key, value];
+  const defaults = entries(mergeSettings(libraries)).filter(([key]) => Object.hasOwn(defined, key));
   return {
     names: names.filter((name) => name !== GLOBAL_TEST),
-    defaults: Object.fromEntries(entries(mergeSettings(libraries)).filter(([key]) => Object.hasOwn(defined, key))),
+    defaults: Object.fromEntries(defaults.map(withAdditions)),
   };
 }
 
@@ -227,7 +234,7 @@ function mergeMembers(members: readonly Member[]): Assembled {
     overrides,
     problems,
     members: members.map((member) => `${member.object}@${member.revision}`),
-    isolatedTests: findIsolatedTests(members.slice(0, -1)),
+    isolatedTests: findIsolatedTests(members),
     bundled: members.filter(({ isolated }) => isolated).map(({ object }) => object),
   };
 }

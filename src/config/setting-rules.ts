@@ -7,6 +7,8 @@ import { readRenamedSettings, resolveAlias, settingAt } from "./renamed-settings
 export interface SettingRule {
   /** The map takes keys that its default lacks. */
   readonly open?: boolean;
+  /** Isolated tests see the keys that the user adds to this top-level map, because the user's snippets need them. */
+  readonly keptInTests?: boolean;
   /** All keys of the map, each with a value of the right type, or "*" for any type. */
   readonly fields?: JsonMap;
   readonly values?: readonly Json[];

@@ -52,6 +52,15 @@ test("a configuration exported with its libraries merged in gives the same valid
   assert.equal(Object.keys(failures(result)), ["own-tls"], formatSummary(result));
 });
 
+test("the bundled tests pass with a hook that prints a step of the user", async () => {
+  const template = `{% import "util-route-filters" for Filter %}{{ Filter("note") }}`;
+  const loaded = load({
+    templatingSettings: { extraContext: { routeSteps: { note: { dataOnly: true } } } },
+    templateSnippets: { "annotation-policy-999-note": { template } },
+  });
+  assert.equal(failures(await runTests(loaded, { patterns: ["haptic-annotations-coverage"] })), {});
+});
+
 test("a user's validation test fails if a template fetches a URL that httpResources does not mock", async () => {
   const loaded = load({
     templateSnippets: { "global-top-500-remote": { template: '# {{ http.Fetch("https://lists.test/a") }}\n' } },

@@ -3,7 +3,7 @@
 templatingSettings:
   extraContext:
     settingRules:
-      routeSteps: {open: true}
+      routeSteps: {open: true, keptInTests: true}
       routeSteps.*:
         fields:
           {doc: "", label: "", fields: "", choice: "", public: "", backendPattern: "", feature: "", credential: "",
