@@ -14,15 +14,20 @@ templateSnippets:
         }
       %%}
 
-  # Admission tolerates such a route, because only the operator can update the copy.
   annotation-policy-001-outdated-copies:
+    template: |
+      {%%-
+        if extraContext.unenforcedSettings {
+          _ = render "annotation-outdated-copies" inherit_context
+        }
+      -%%}
+
+  # Admission tolerates such a route, because only the operator can update the copy.
+  annotation-outdated-copies:
     template: |
       {%- import "util-annotations" for Report -%}
       {%- import "util-outdated-copies" for DescribeOutdatedCopy, UnenforcedSettings -%}
       {%%-
-        if not extraContext.unenforcedSettings {
-          return
-        }
         for setting in UnenforcedSettings(s) {
           origin := merge(map[string]any{"key": setting}, a.sources[setting])
           origin["security"] = true
