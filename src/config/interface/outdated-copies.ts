@@ -16,14 +16,22 @@ export interface OutdatedCopy {
   readonly lacks: readonly string[];
   /** The lacking settings whose routes are closed, because they would lose a guard. */
   readonly closes: readonly string[];
-  /** The lacking settings that are newer than the snippet, and that no guard needs. */
+  /** The lacking settings that are newer than the copy, and that no guard needs. */
   readonly ignores: readonly string[];
 }
 
-/** A copy is at least as new as its snippet, so its author has chosen to omit any older setting. */
-function isNewer(setting: string, snippet: string): boolean {
+function releaseOf(setting: string): number {
   const release = findRelease("route-setting", setting);
-  return release < 0 || release > findRelease("snippet", snippet);
+  return release < 0 ? Infinity : release;
+}
+
+/**
+ * The settings that were released after the snippet, or after all that the copy names. Its author could know the
+ * others, and has chosen to omit them.
+ */
+function selectNewer(lacking: readonly string[], snippet: string, named: ReadonlySet<string>): string[] {
+  const newestNamed = named.size === 0 ? Infinity : Math.max(...[...named].map(releaseOf));
+  return lacking.filter((setting) => releaseOf(setting) > Math.min(newestNamed, findRelease("snippet", snippet)));
 }
 
 const overlaps = (a: string, b: string): boolean => `${a}.`.startsWith(`${b}.`) || `${b}.`.startsWith(`${a}.`);
@@ -73,10 +81,13 @@ export function findOutdatedCopies(
     const [original, copy] = [graph.code(name, undefined, bundled.templateSnippets![name]!.template), graph.code(name)];
     const own = [copy, ...graph.reach(copy.links, isOwn)];
     const named = read(own);
-    // A replacement that reads no setting may still be a copy, from a release in which the snippet read none.
-    const mayBeCopy = copy.nodes.some(({ kind }) => kind === "name");
-    const lacking = mayBeCopy ? findLacking(original, copy, named) : [];
-    const newer = lacking.filter((setting) => isNewer(setting, name));
+    const lacking = findLacking(original, copy, named);
+    const newer = selectNewer(lacking, name, named);
+    const paths = findLackingPaths(original, own);
+    // Code that names no route setting is a copy only if the snippet had none at first.
+    const isEmpty = !copy.nodes.some(({ kind }) => kind === "name");
+    if (named.size === 0 && (isEmpty || newer.length < lacking.length))
+      return { name, lacks: paths, closes: [], ignores: [] };
     const guards = features
       .filter(({ isGuard }) => isGuard)
       .map(({ settings, enforcedBy }) => ({
@@ -89,7 +100,7 @@ export function findOutdatedCopies(
       .filter(({ lost }) => lost.length > 0);
     return {
       name,
-      lacks: [...(named.size > 0 ? lacking : newer), ...findLackingPaths(original, own)],
+      lacks: [...lacking, ...paths],
       closes: guards.flatMap(({ lost, isCopied, enforcedBy }) => (isCopied && enforces(name, enforcedBy) ? lost : [])),
       ignores: newer.filter((setting) => !guards.some(({ lost }) => lost.includes(setting))),
     };

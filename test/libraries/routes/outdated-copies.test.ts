@@ -136,10 +136,15 @@ test("a comment does not count as a read, and a current copy of a helper does no
 
 test("no route closes for a replacement that reads none of a guard's settings, or omits one that it could know", () => {
   const own = `{% import "util-route-filters" for Filter %}{{ Filter("require_headers", "x-badge") }}`;
-  assert.equal(check({ [JWT]: own }).closed, []);
+  assert.equal(check({ [JWT]: own }), { closed: [], warnings: "" });
   const { closed, warnings } = check(v5("route-jwt-check", `s["jwt-issuer"]`, `"https://idp.test"`));
   assert.equal(closed, []);
   assert.match(warnings, "not read jwt-issuer;");
+});
+
+test("a setting is also newer if it came after all that the replacement reads", () => {
+  const own = `{% if s["jwt-secret"] %}{{ render "route-jwt-check" inherit_context }}{% end %}`;
+  assert.equal(check({ [JWT]: own }).closed, ["jwt-jwks-url", "jwt-providers"]);
 });
 
 test("a copy closes routes only if it takes part in enforcing the guard", () => {
