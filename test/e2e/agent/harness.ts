@@ -147,7 +147,8 @@ export async function startPod(options: PodOptions): Promise<Pod> {
         ...(options.removalGraceMs !== undefined && { removalGraceMs: options.removalGraceMs }),
         ...(options.pacing !== undefined && { pacing: options.pacing }),
         ...(options.metricsPort !== undefined && { metricsListen: `${options.address}:${options.metricsPort}` }),
-        log: pino({ level: "debug" }, log),
+        // A step that was under way when the agent closed may still fail and log that. A real agent has exited by then.
+        log: pino({ level: "debug" }, { write: (line) => void (log.writableEnded || log.write(line)) }),
         now: options.now ?? (() => performance.timeOrigin + performance.now()),
         monotonic: options.monotonic ?? (() => performance.now()),
       });
