@@ -12,6 +12,8 @@ export interface Declaration {
   /** The offset of the expression that gives a variable its value, or its values in a loop. */
   readonly valueAt?: number | undefined;
   readonly signature?: string;
+  /** `struct` or `record`, for a type with fields. */
+  readonly keyword?: string;
   readonly fields?: readonly Declaration[];
 }
 
@@ -73,11 +75,12 @@ class OutlineReader implements Outline {
   }
 
   /** Splits the contents of the bracket at `open`, and returns the first and the end index of each part. */
-  #split(open: number, isSeparator: (token: Token) => boolean): [from: number, to: number][] {
+  #split(open: number, isSeparator: (token: Token) => boolean, allowsKeywords = false): [from: number, to: number][] {
     const parts: [number, number][] = [];
     const close = this.#find(open + 1);
     for (let from = open + 1; from < close; from++) {
-      if (this.#tokens[from]!.kind !== "name") continue;
+      const { kind } = this.#tokens[from]!;
+      if (kind !== "name" && !(allowsKeywords && kind === "keyword")) continue;
       const to = this.#find(from, isSeparator);
       parts.push([from, to]);
       from = to;
@@ -199,15 +202,16 @@ class OutlineReader implements Outline {
 
   /** Reads parameters or struct fields. In `a, b string`, both have the type. */
   #readMembers(open: number, details: Partial<Declaration>): Declaration[] {
-    const parts = this.#split(open, (token) => endsStatement(token) || token.text === ",");
+    const parts = this.#split(open, (token) => endsStatement(token) || token.text === ",", details.kind === "property");
     const types = parts.map(([from, to]) => this.#slice(from + 1, to));
     return parts.map(([from], index) => this.#create(from, { ...details, type: types.slice(index).find(Boolean) }));
   }
 
   #readType(name: number): void {
-    const isStruct = this.#word(name + 1) === "struct" && this.#word(name + 2) === "{";
+    const keyword = this.#word(name + 1);
+    const isStruct = ["struct", "record"].includes(keyword) && this.#word(name + 2) === "{";
     const fields = isStruct ? this.#readMembers(name + 2, { kind: "property" }) : [];
-    this.declarations.push(this.#create(name, { kind: "type", fields }));
+    this.declarations.push(this.#create(name, { kind: "type", keyword, fields }));
   }
 }
 

@@ -40,7 +40,7 @@ function readTrailingComment(text: string): string {
 
 /** `viewer` is the template that is being edited. */
 export function describeBinding({ template, declaration }: Binding, viewer: Template): Entry {
-  const { name, at, kind, signature, type, fields = [] } = declaration;
+  const { name, at, kind, signature, type, keyword, fields = [] } = declaration;
   const { text } = template;
   const lineStart = text.lastIndexOf("\n", at) + 1;
   const line = text.slice(Math.max(lineStart, text.lastIndexOf("{%", at)), at + MAX_DETAIL_LENGTH).split(/\n|%\}/)[0]!;
@@ -51,7 +51,7 @@ export function describeBinding({ template, declaration }: Binding, viewer: Temp
   if (signature !== undefined) detail = name + signature;
   else if (type !== undefined) detail = `${name} ${type}`;
   else if (fields.length > 0)
-    detail = `type ${name} struct {\n${fields.map((field) => `  ${field.name} ${field.type}\n`).join("")}}`;
+    detail = `type ${name} ${keyword} {\n${fields.map((field) => `  ${field.name} ${field.type}\n`).join("")}}`;
   const comment = readTrailingComment(text.slice(0, lineStart)).replaceAll(/\s+/g, " ").trim();
   const origin = template.name === viewer.name ? "" : `From ${template.name}.`;
   const info = [comment, origin].filter(Boolean).join("\n\n");

@@ -2,6 +2,7 @@
 import { commas, literal, type Code } from "../emit/code.ts";
 import type { Expression, Statement } from "../syntax/tree.ts";
 import { Calls } from "./calls.ts";
+import { isRecordType } from "./records.ts";
 import type { Symbol_, Value } from "./scope.ts";
 import { ANY, BOOL, isString, isValueType, typeKey, typeName, type Type, isNil, sameType } from "./types.ts";
 import { EXPORTS_PREFIX } from "./unit.ts";
@@ -34,7 +35,10 @@ export abstract class Assignments extends Calls {
    */
   protected bindValue(name: string, value: Value, at: number): Code {
     return this.bind(
-      this.addName(name, value.type, at, { optional: value.nullable !== undefined }),
+      this.addName(name, value.type, at, {
+        optional: value.nullable !== undefined,
+        keepsNil: value.stored !== undefined,
+      }),
       value.nullable ?? value.code,
     );
   }
@@ -82,8 +86,9 @@ export abstract class Assignments extends Calls {
     ];
   }
 
-  private temporary(js: string, { type, nullable }: Value): Value {
-    return this.variable({ name: js, kind: "var", js, type, appended: false, optional: nullable !== undefined }, false);
+  private temporary(js: string, { type, nullable, stored }: Value): Value {
+    const nil = { optional: nullable !== undefined, keepsNil: stored !== undefined };
+    return this.variable({ name: js, kind: "var", js, type, appended: false, ...nil }, false);
   }
 
   protected constants(n: Statement & { kind: "var" }, values: readonly Value[], type: Type | undefined): Code {
@@ -110,6 +115,8 @@ export abstract class Assignments extends Calls {
       const object = this.borrowed(inner.x);
       const entry = this.hostEntry(object, inner);
       if (entry !== undefined) return { code: ["[$r = ", entry.code, ", $r !== null]"], results: [entry.type, BOOL] };
+      if (isRecordType(object.type) && inner.index.kind === "string")
+        this.field(object.type.record, inner.index.text, inner.at);
       if (object.type.kind === "map" || object.type.kind === "any") {
         const [keyType, element] = object.type.kind === "map" ? [object.type.key, object.type.element] : [ANY, ANY];
         const key = this.convert(this.expression(inner.index), keyType, inner.at, "map index");
@@ -121,6 +128,7 @@ export abstract class Assignments extends Calls {
     }
     if (count === 2 && inner.kind === "selector") {
       const object = this.borrowed(inner.x);
+      if (isRecordType(object.type)) this.field(object.type.record, inner.name, inner.at);
       if (object.type.kind === "map" || object.type.kind === "any") {
         const element = object.type.kind === "map" ? object.type.element : ANY;
         return {
@@ -213,10 +221,17 @@ export abstract class Assignments extends Calls {
     const temporaries = values.map(() => this.fresh("t"));
     return [
       "{\n",
-      values.map((value, i): Code => [`const ${temporaries[i]!} = `, value.code, ";\n"]),
+      values.map((value, i): Code => [
+        `const ${temporaries[i]!} = `,
+        (value.stored && value.nullable) ?? value.code,
+        ";\n",
+      ]),
       left.map((destination, i) => {
-        const { type, constant } = values[i]!;
-        const value: Value = { code: temporaries[i]!, type, ...(constant === undefined ? {} : { constant }) };
+        const { type, constant, stored } = values[i]!;
+        const value: Value =
+          stored === undefined
+            ? { code: temporaries[i]!, type, ...(constant === undefined ? {} : { constant }) }
+            : this.temporary(temporaries[i]!, values[i]!);
         return this.store(destination, value, n.at);
       }),
       "}\n",
@@ -303,7 +318,7 @@ export abstract class Assignments extends Calls {
     )
       return undefined;
     if (symbol.type.kind !== "slice" && symbol.type.kind !== "any") return undefined;
-    const { type } = this.appendTypes(symbol.type, first.at);
+    const { type } = this.appendTypes(this.visible(symbol.type), first.at);
     const parts = this.appended(right, type);
     const items = commas(parts);
     this.warnIfInherited(symbol, left.at);
@@ -342,7 +357,9 @@ export abstract class Assignments extends Calls {
           );
         this.warnIfInherited(symbol, left.at);
         const keepsNil = symbol.optional === true && (isNil(value.type) || sameType(value.type, symbol.type));
-        const code = keepsNil ? (value.nullable ?? value.code) : this.convert(value, symbol.type, at, "assignment");
+        const code = keepsNil
+          ? (value.nullable ?? value.code)
+          : this.convert(value, this.visible(symbol.type), at, "assignment");
         return [`${symbol.js} = `, code, ";", () => (symbol.appended ? ` ${symbol.js}$o = false;\n` : "\n")];
       }
       case "unary": {
@@ -363,6 +380,8 @@ export abstract class Assignments extends Calls {
       case "index": {
         const object = this.structOf(this.borrowed(left.x), left.at);
         const { type } = object;
+        if (isRecordType(type) && left.index.kind === "string")
+          return this.store({ kind: "selector", x: left.x, name: left.index.text, at: left.at }, value, at);
         if (isString(type)) this.fail(left.at, "cannot assign to a byte of a string");
         if (type.kind !== "map" && type.kind !== "slice" && type.kind !== "array" && type.kind !== "any")
           this.fail(left.at, `cannot assign to an element of ${typeName(type)}`);
@@ -405,7 +424,9 @@ export abstract class Assignments extends Calls {
           "$.set(",
           object.code,
           `, ${literal(left.name)}, `,
-          this.convert(value, type.kind === "map" ? type.element : ANY, at, "assignment"),
+          isRecordType(type)
+            ? this.fieldValue(value, this.field(type.record, left.name, left.at), at)
+            : this.convert(value, type.kind === "map" ? type.element : ANY, at, "assignment"),
           ");\n",
         ];
       }

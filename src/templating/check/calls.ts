@@ -149,7 +149,12 @@ export abstract class Calls extends NativeCalls {
 
   private macroCall(name: string, macro: MacroInfo, x: Call): Value {
     const variadic = macro.params.at(-1)?.variadic ?? false;
-    const type: FunctionType = { kind: "func", params: macro.params.map((p) => p.type), variadic, results: [STRING] };
+    const type: FunctionType = {
+      kind: "func",
+      params: macro.params.map((p) => this.visible(p.type)),
+      variadic,
+      results: [STRING],
+    };
     const args = this.args(name, type, x);
     const inlined =
       x.args.length !== macro.params.length || x.spread || macro.inline === undefined

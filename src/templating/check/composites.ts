@@ -4,8 +4,21 @@ import { nearestName } from "../../common/spelling.ts";
 import type { Expression } from "../syntax/tree.ts";
 import { Fraction } from "./constants.ts";
 import { Operators } from "./operators.ts";
+import { isRecordType } from "./records.ts";
 import type { Symbol_, Value } from "./scope.ts";
-import { ANY, INT, isFloat, isInteger, isString, isValueType, typeName, type StructType, type Type } from "./types.ts";
+import {
+  ANY,
+  INT,
+  isFloat,
+  isInteger,
+  isNil,
+  isString,
+  isValueType,
+  typeName,
+  type RecordType,
+  type StructType,
+  type Type,
+} from "./types.ts";
 
 /**
  * Emits a property name of an object literal. A computed name is slower, so only `__proto__` and non-literal keys get
@@ -98,9 +111,18 @@ export abstract class Composites extends Operators {
 
   protected field(type: StructType, name: string, at: number): Type {
     const field = type.fields.get(name);
-    if (field !== undefined) return field;
+    if (field !== undefined) return this.visible(field);
     const near = nearestName(name, type.fields.keys());
     this.fail(at, `${type.name} has no field ${name}`, near === undefined ? undefined : `did you mean "${near}"?`);
+  }
+
+  /** Converts a value for a record's field of this type. Nil stays nil, so that untyped readers see it as absent. */
+  protected fieldValue(value: Value, type: Type, at: number): Code {
+    const convert = (given: Value): Code => this.convert(given, type, at, "field");
+    if (isNil(value.type)) return "null";
+    const mayBeNil = value.type.kind === "any" ? value.code : value.nullable;
+    if (mayBeNil === undefined || type.kind !== "basic") return convert(value);
+    return ["(($r = ", mayBeNil, ") === null ? null : ", convert({ code: "$r", type: value.type }), ")"];
   }
 
   /** Checks that a constant index is a non-negative integer, and returns it. */
@@ -133,6 +155,7 @@ export abstract class Composites extends Operators {
       return { code: [`$.array(${length}, () => (`, this.zero(element), "), [", commas(items), "])"], type };
     }
     if (type?.kind === "struct") return this.structLiteral(x, type);
+    if (type !== undefined && isRecordType(type)) return this.recordLiteral(x, type);
     if (type?.kind === "map") {
       const { key: keyType, element: elementType } = type;
       const seen = new Set<unknown>();
@@ -182,6 +205,20 @@ export abstract class Composites extends Operators {
       items[next++] = this.convert(this.expression(value, element), element, value.at, "slice literal");
     }
     return Array.from(items, (item) => item ?? this.zero(element));
+  }
+
+  /** The map has only the given fields. A key may be quoted, as a keyword must be. */
+  private recordLiteral(x: Expression & { kind: "composite" }, type: RecordType): Value {
+    const members = new Map<string, Code>();
+    for (const { key, value } of x.elements) {
+      if (key?.kind !== "name" && key?.kind !== "string")
+        this.fail(value.at, `missing field name in ${typeName(type)} literal`);
+      const name = key.kind === "name" ? key.name : key.text;
+      const field = this.field(type.record, name, key.at);
+      if (members.has(name)) this.fail(key.at, `duplicate field ${name} in ${typeName(type)} literal`);
+      members.set(name, [property(literal(name)), this.fieldValue(this.expression(value, field), field, value.at)]);
+    }
+    return this.tagged(["{", commas([...members.values()]), "}"], type);
   }
 
   private structLiteral(x: Expression & { kind: "composite" }, type: StructType): Value {

@@ -1,4 +1,5 @@
 /** Exact arithmetic for untyped constants, as in Go: big integers, and fractions of two big integers. */
+import { literal } from "../emit/code.ts";
 
 export type Constant = string | bigint | Fraction | boolean;
 
@@ -136,4 +137,24 @@ export function compareNumbers(a: bigint | Fraction, b: bigint | Fraction): numb
   const left = x.n * y.d;
   const right = y.n * x.d;
   return left < right ? -1 : left > right ? 1 : 0;
+}
+
+const MAX_SAFE = BigInt(Number.MAX_SAFE_INTEGER);
+
+/** The JavaScript source of a constant. As in the runtime, integers beyond 2^53 are BigInts. */
+export function constantCode(value: Constant): string {
+  if (typeof value === "string") return literal(value);
+  if (typeof value === "bigint") {
+    const text = value >= -MAX_SAFE && value <= MAX_SAFE ? String(value) : `${value}n`;
+    return value < 0n ? `(${text})` : text;
+  }
+  if (value instanceof Fraction) {
+    const number = value.toNumber();
+    return number < 0 ? `(${number})` : String(number);
+  }
+  return String(value);
+}
+
+export function constantText(value: Constant): string {
+  return value instanceof Fraction ? String(value.toNumber()) : String(value);
 }

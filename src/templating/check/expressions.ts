@@ -9,8 +9,9 @@ import { unsafeNames } from "../runtime/guards.ts";
 import { nearestName } from "../../common/spelling.ts";
 import type { Expression, Named, RenderExpression, Statement } from "../syntax/tree.ts";
 import { Composites } from "./composites.ts";
-import { parseFloat_, parseInteger } from "./constants.ts";
-import { constantCode, coerced } from "./operators.ts";
+import { constantCode, parseFloat_, parseInteger } from "./constants.ts";
+import { coerced } from "./operators.ts";
+import { isRecordType } from "./records.ts";
 import type { MacroInfo, Symbol_, Value } from "./scope.ts";
 import { terminates } from "./terminating.ts";
 import {
@@ -25,6 +26,7 @@ import {
   UINT8,
   type FunctionType,
   type ObjectType,
+  type RecordType,
   type Type,
   assignable,
 } from "./types.ts";
@@ -194,20 +196,20 @@ export abstract class Expressions extends Composites {
 
   /** Emits a read of a variable. With `aliases` the value may be stored, so a later append must copy the slice. */
   protected variable(symbol: Symbol_, aliases: boolean): Value {
-    if (symbol.lazy !== undefined) return { code: [`(${symbol.js} ??= `, symbol.lazy, ")"], type: symbol.type };
-    if (symbol.optional === true)
-      return { code: [`(${symbol.js} ?? `, this.zero(symbol.type), ")"], type: symbol.type, nullable: symbol.js };
-    if (!aliases) return { code: symbol.js, type: symbol.type };
-    return {
-      code: () => (symbol.appended ? `(${symbol.js}$o = false, ${symbol.js})` : symbol.js),
-      type: symbol.type,
-    };
+    const type = this.visible(symbol.type);
+    if (symbol.lazy !== undefined) return { code: [`(${symbol.js} ??= `, symbol.lazy, ")"], type };
+    if (symbol.optional === true) {
+      const code: Code = [`(${symbol.js} ?? `, this.zero(type), ")"];
+      return { code, type, nullable: symbol.js, ...(symbol.keepsNil === true && { stored: symbol.js }) };
+    }
+    if (!aliases) return { code: symbol.js, type };
+    return { code: () => (symbol.appended ? `(${symbol.js}$o = false, ${symbol.js})` : symbol.js), type };
   }
 
   private macroValue(macro: MacroInfo): Value {
     const type: FunctionType = {
       kind: "func",
-      params: macro.params.map((p) => p.type),
+      params: macro.params.map((p) => this.visible(p.type)),
       variadic: macro.params.at(-1)?.variadic ?? false,
       results: [STRING],
     };
@@ -265,6 +267,7 @@ export abstract class Expressions extends Composites {
     const object = this.structOf(this.borrowed(x.x), x.at);
     const { type } = object;
     if (type.kind === "object") return this.objectField(object, type, x.name, x.at);
+    if (isRecordType(type)) return this.recordField(object, type, x.name, x.at);
     if (type.kind === "struct") return this.member(object, x.name, this.field(type, x.name, x.at), x.at, true);
     if (object.json === true && type.kind === "map" && type.element.kind === "basic")
       return this.optional(this.member(object, x.name, ANY, x.at, true).code, type.element, x.at);
@@ -313,6 +316,15 @@ export abstract class Expressions extends Composites {
     const near = nearestName(name, type.names());
     const hint = near === undefined ? `it has ${type.names().join(", ")}` : `did you mean "${near}"?`;
     this.fail(at, `${typeName(type)} has no field ${name}`, hint);
+  }
+
+  /** Emits a read of a record's field. Untyped code may have written it, so it is converted like an `any`. */
+  private recordField(object: Value, { record }: RecordType, name: string, at: number): Value {
+    const type = this.field(record, name, at);
+    const untyped = this.member(object, name, ANY, at, true);
+    if (type.kind === "any") return untyped;
+    const value = { code: this.convert(untyped, type, at, "field"), type, stored: untyped.code };
+    return type.kind === "basic" ? { ...value, nullable: this.fieldValue(untyped, type, at) } : value;
   }
 
   /** A scalar that may be absent. It reads as the zero value, and can also be compared with nil and dereferenced. */
@@ -374,6 +386,7 @@ export abstract class Expressions extends Composites {
     const { type } = object;
     const entry = this.hostEntry(object, x);
     if (entry !== undefined) return entry;
+    if (isRecordType(type) && x.index.kind === "string") return this.recordField(object, type, x.index.text, x.at);
     if (type.kind === "map") {
       const key = this.convert(this.expression(x.index), type.key, x.at, "map index");
       if (object.json === true && type.element.kind === "basic")

@@ -7,6 +7,7 @@ import { commas, literal, type Code } from "../emit/code.ts";
 import { unsafeNames } from "../runtime/guards.ts";
 import type { Expression } from "../syntax/tree.ts";
 import { CheckFault } from "./unit.ts";
+import { eraseRecords } from "./records.ts";
 import { type Value } from "./scope.ts";
 import {
   ANY,
@@ -93,8 +94,9 @@ export abstract class NativeCalls extends Arguments {
       });
     } catch (fault) {
       // The body failed to check against the element type, so check it again with an untyped parameter. Skip that if it
-      // uses Go-style (capitalized) field names, because those would silently be nil on an untyped value.
-      let needsTypes = false;
+      // uses Go-style (capitalized) field names, because those would silently be nil on an untyped value, or
+      // if the elements are records.
+      let needsTypes = eraseRecords(element) !== element;
       visitNodes(x.body, (node) => {
         needsTypes ||= node.kind === "selector" && /^\p{Lu}/u.test(node.name);
       });

@@ -3,7 +3,8 @@
  * file.
  */
 import { literal, type Code } from "../emit/code.ts";
-import { compareNumbers, foldNumbers, Fraction, type Constant } from "./constants.ts";
+import { compareNumbers, constantCode, constantText, foldNumbers, Fraction, type Constant } from "./constants.ts";
+import { isRecordType } from "./records.ts";
 import type { Value } from "./scope.ts";
 import {
   ANY,
@@ -31,7 +32,6 @@ import {
 import { UnitContext } from "./unit.ts";
 
 const MAX_INT = 2n ** 63n - 1n;
-const MAX_SAFE = BigInt(Number.MAX_SAFE_INTEGER);
 const RANGES: ReadonlyMap<string, readonly [bigint, bigint]> = new Map([
   ["int", [-MAX_INT - 1n, MAX_INT]],
   ["int64", [-MAX_INT - 1n, MAX_INT]],
@@ -44,24 +44,6 @@ const RANGES: ReadonlyMap<string, readonly [bigint, bigint]> = new Map([
   ["uint16", [0n, 65535n]],
   ["uint8", [0n, 255n]],
 ]);
-
-/** The JavaScript source of a constant. As in the runtime, integers beyond 2^53 are BigInts. */
-export function constantCode(value: Constant): string {
-  if (typeof value === "string") return literal(value);
-  if (typeof value === "bigint") {
-    const text = value >= -MAX_SAFE && value <= MAX_SAFE ? String(value) : `${value}n`;
-    return value < 0n ? `(${text})` : text;
-  }
-  if (value instanceof Fraction) {
-    const number = value.toNumber();
-    return number < 0 ? `(${number})` : String(number);
-  }
-  return String(value);
-}
-
-export function constantText(value: Constant): string {
-  return value instanceof Fraction ? String(value.toNumber()) : String(value);
-}
 
 export abstract class Operators extends UnitContext {
   protected constantValue(value: Constant, type: Type): Value {
@@ -89,6 +71,8 @@ export abstract class Operators extends UnitContext {
     const value = to.kind === "any" || to.kind === "slice" ? this.listed(given, at) : given;
     const { type, nullable } = value;
     if (type.kind === "void") this.fail(at, "expression has no value");
+    if (to.kind === "any" && value.stored !== undefined) return value.stored;
+    if (to.kind === "any" && isRecordType(type)) return value.code;
     if (to.kind === "any" && (type.kind === "slice" || type.kind === "map"))
       return ["(", value.code, ` ?? $.typedNil(${literal(typeKey(type))}))`];
     if (to.kind === "any" && type.kind === "host" && !this.host.lookup.isBound(type)) return value.code;

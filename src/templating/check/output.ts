@@ -5,7 +5,7 @@
  */
 import { literal, type Code } from "../emit/code.ts";
 import type { Expression, RenderExpression, Statement } from "../syntax/tree.ts";
-import { constantText } from "./operators.ts";
+import { constantText } from "./constants.ts";
 import { Assignments } from "./assignments.ts";
 import { finish, type Steps } from "./unit.ts";
 import { defaultType, isBool, isFloat, isInteger, isString, typeName } from "./types.ts";

@@ -32,6 +32,8 @@ export interface Symbol_ {
   readonly imported?: boolean;
   /** Initialized from an optional field: the JavaScript variable is null when the field is absent. */
   readonly optional?: boolean;
+  /** Initialized from a record's field, so it stays nil when it is stored in an `any`. */
+  readonly keepsNil?: boolean;
   /** Computes the value on first read. */
   readonly lazy?: Code;
   /**
@@ -63,6 +65,8 @@ export class Scope {
 export interface Value {
   /** For an optional field: like `code`, but yields null instead of the zero value when the field is absent. */
   readonly nullable?: Code;
+  /** For a record's field: its value as an `any`, which is nil when the field is absent. */
+  readonly stored?: Code;
   /**
    * Set for a resource field that was selected by its JSON name. If the field is a map, a missing entry can be compared
    * with nil, as in a resource without a schema.

@@ -2,6 +2,7 @@
 import type { Code } from "../emit/code.ts";
 import type { Expression, MacroStatement, Statement } from "../syntax/tree.ts";
 import { Functions } from "./functions.ts";
+import { innermost, isRecordType } from "./records.ts";
 import { Scope, type MacroInfo, type Symbol_, type Value } from "./scope.ts";
 import { ANY, isNumber, isString, STRING, typeName, VOID, type StructType, type Type, isDuration } from "./types.ts";
 import { nearestName } from "../../common/spelling.ts";
@@ -9,6 +10,9 @@ import { CheckFault, EXPORTS_PREFIX, finish, isExported, type Steps } from "./un
 import { declaresVariable, initializationOrder, visitNodes } from "../syntax/names.ts";
 
 type TypeStatement = Statement & { kind: "type" };
+
+/** The types that a value still has after it was published as JSON. */
+const JSON_KINDS: ReadonlySet<Type["kind"]> = new Set(["any", "basic", "map", "object"]);
 
 export class Statements extends Functions {
   private turns = 0;
@@ -210,11 +214,14 @@ export class Statements extends Functions {
     return "";
   }
 
-  /** Declares a struct's name before its fields are resolved, so that they can refer to it. */
+  /** Declares the name of a struct or record before its fields are resolved, so that they can refer to it. */
   private structName(n: TypeStatement): StructType {
     const id = `${n.name}@${this.source.name.replace(/[<>]/g, "_")}:${n.at}`;
     const type: StructType = { kind: "struct", name: n.name, id, fields: new Map(), tags: new Map() };
-    this.addName(n.name, type, n.at, { kind: "type" });
+    const isRecord = n.type.kind === "struct" && n.type.isRecord === true;
+    const declared: Type = isRecord ? { kind: "map", key: STRING, element: ANY, record: type } : type;
+    this.addName(n.name, declared, n.at, { kind: "type" });
+    this.learnRecords(declared);
     return type;
   }
 
@@ -229,6 +236,10 @@ export class Statements extends Functions {
           new CheckFault(field.at, `invalid recursive type ${n.name}`, `use a pointer: ${field.name} *${n.name}`),
         );
         continue;
+      }
+      if (n.type.isRecord === true && !JSON_KINDS.has(innermost(resolved).kind)) {
+        const problem = `a record cannot hold ${typeName(resolved)}`;
+        this.report(new CheckFault(field.at, problem, "use a record, list, map, string, number or bool"));
       }
       type.fields.set(field.name, resolved);
       type.tags.set(field.name, field.tag);
@@ -258,8 +269,15 @@ export class Statements extends Functions {
     let module = this.imports.get(imported.key);
     if (module === undefined) {
       module = this.fresh("i");
-      this.imports.set(imported.key, module);
+      // A snippet of records has nothing to run.
+      const symbols = [...imported.exports.values()];
+      const hasOnlyRecords =
+        symbols.length > 0 && symbols.every(({ kind, type }) => kind === "type" && isRecordType(type));
+      if (!hasOnlyRecords) this.imports.set(imported.key, module);
     }
+    for (const [name, { kind, type }] of imported.exports)
+      if (kind === "type" && (n.names.length === 0 || n.names.some((each) => each.name === name)))
+        this.learnRecords(type);
     const bound = (symbol: Symbol_): Symbol_ => ({
       ...symbol,
       js: `${module}.${symbol.js.replace(EXPORTS_PREFIX, "")}`,

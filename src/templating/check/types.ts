@@ -13,7 +13,7 @@ export type Type =
   | { readonly kind: "basic"; readonly name: string }
   | { readonly kind: "untyped"; readonly name: "int" | "float" | "rune" | "string" | "bool" | "nil" }
   | { readonly kind: "slice"; readonly element: Type }
-  | { readonly kind: "map"; readonly key: Type; readonly element: Type }
+  | { readonly kind: "map"; readonly key: Type; readonly element: Type; readonly record?: StructType }
   | { readonly kind: "array"; readonly length: number; readonly element: Type }
   | { readonly kind: "pointer"; readonly element: Type }
   | StructType
@@ -33,6 +33,9 @@ export interface StructType {
   /** Field tags, which unmarshalJSON and unmarshalYAML read. */
   readonly tags: Map<string, string>;
 }
+
+/** A `map[string]any` whose keys are the fields of `record`. */
+export type RecordType = Type & { readonly kind: "map"; readonly record: StructType };
 
 /**
  * The type of a watched resource or a nested object, derived from its schema. Values are plain JSON, passed by
@@ -144,7 +147,7 @@ export function typeName(t: Type): string {
     case "slice":
       return `[]${typeName(t.element)}`;
     case "map":
-      return `map[${typeName(t.key)}]${typeName(t.element)}`;
+      return t.record?.name ?? `map[${typeName(t.key)}]${typeName(t.element)}`;
     case "array":
       return `[${t.length}]${typeName(t.element)}`;
     case "pointer":
@@ -245,6 +248,8 @@ export function assignable(from: Type, to: Type): "yes" | "check" | "no" {
   }
   if (isNumber(from) && isNumber(to)) return sameType(from, to) || (isInteger(from) && isInteger(to)) ? "yes" : "no";
   if (from.kind === "slice" && to.kind === "slice") return "yes";
+  if (from.kind === "map" && to.kind === "map" && from.record !== undefined && to.record !== undefined)
+    return to.record.fields.keys().every((name) => from.record!.fields.has(name)) ? "yes" : "no";
   if (from.kind === "map" && to.kind === "map")
     return sameType(from.key, to.key) || from.key.kind === "any" || to.key.kind === "any" ? "yes" : "no";
   if (from.kind === "func" && to.kind === "func") return "yes";

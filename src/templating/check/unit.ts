@@ -13,6 +13,7 @@ import type { Expression, Statement } from "../syntax/tree.ts";
 import type { TemplateFunction } from "../functions/define.ts";
 import type { Lookup } from "./lookup.ts";
 import { suggestImport } from "./missing-imports.ts";
+import { collectRecords, eraseRecords } from "./records.ts";
 import { Scope, type Symbol_ } from "./scope.ts";
 import { resolveType, typeName, type FunctionType, type Type } from "./types.ts";
 import type { TypeNode } from "../syntax/tree.ts";
@@ -97,6 +98,8 @@ export abstract class UnitContext {
   protected moduleScope: Scope | undefined;
   protected frame: FunctionFrame;
   private counter = 0;
+  /** The ids of the records that a template has declared or imported, by its name. */
+  private readonly knownRecords = new Map<string, Set<string>>();
   /** The globals that the unit uses, with their names in emitted code. */
   readonly globals = new Map<string, string>();
   /** The native functions that the unit calls. Each gets its own variable, so that V8 can inline it. */
@@ -166,7 +169,7 @@ export abstract class UnitContext {
     name: string,
     type: Type,
     at: number,
-    options: Partial<Pick<Symbol_, "kind" | "constant" | "macro" | "optional" | "lazy">> = {},
+    options: Partial<Pick<Symbol_, "kind" | "constant" | "macro" | "optional" | "keepsNil" | "lazy">> = {},
   ): Symbol_ {
     const variable = this.fresh(`v_${name.replace(/\W/gu, "$")}`);
     const js = this.scope === this.moduleScope && isExported(name) ? EXPORTS_PREFIX + variable : variable;
@@ -176,6 +179,18 @@ export abstract class UnitContext {
       this.host.report(this.location(at), `${name} redeclared in this block`, "assign with = or choose another name");
     this.scope.names.set(name, symbol);
     return symbol;
+  }
+
+  /** Makes the current template check the fields of the record that this type is or holds. */
+  protected learnRecords(type: Type): void {
+    const ids = this.knownRecords.get(this.source.name) ?? new Set();
+    collectRecords(type, ids);
+    this.knownRecords.set(this.source.name, ids);
+  }
+
+  /** The type as the current template sees it. Unknown records are `any`, so typing a value breaks no reader. */
+  protected visible(type: Type): Type {
+    return eraseRecords(type, this.knownRecords.get(this.source.name));
   }
 
   protected global(name: string): string {

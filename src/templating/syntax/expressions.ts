@@ -167,19 +167,22 @@ export class ExpressionParser {
     return { kind: "named", name: text, at };
   }
 
-  private structType(at: number): TypeNode {
+  /** A record describes JSON, so its field names may be keywords, such as `type`. */
+  protected structType(at: number, isRecord = false): TypeNode {
+    const fieldName = (): Token =>
+      isRecord && this.token?.kind === "keyword" ? this.tokens[this.position++]! : this.expectName();
     this.expect("{");
     const fields: Field[] = [];
     for (;;) {
       while (this.accept(";"));
-      if (this.accept("}")) return { kind: "struct", fields, at };
+      if (this.accept("}")) return { kind: "struct", fields, ...(isRecord && { isRecord }), at };
       if (
         this.is("*") ||
         (this.token?.kind === "name" && (this.peek()?.text === "}" || this.peek()?.kind === "semicolon"))
       )
         throw new SyntaxFault(this.token!.at, "embedded fields are not supported", "give the field a name");
-      const names = [this.expectName()];
-      while (this.accept(",")) names.push(this.expectName());
+      const names = [fieldName()];
+      while (this.accept(",")) names.push(fieldName());
       const type = this.type();
       const tag = this.token?.kind === "string" ? this.tokens[this.position++]!.text : "";
       for (const name of names) fields.push({ name: name.text, type, tag, at: name.at });

@@ -384,7 +384,10 @@ export class StatementParser extends ExpressionParser {
     const one = (): Statement => {
       const name = this.expectName();
       const alias = this.accept("=");
-      return { kind: "type", name: name.text, alias, type: this.type(), at: name.at };
+      // `record` is no keyword, so it stays available as a name.
+      const isRecord = !alias && this.token?.text === "record" && this.peek()?.text === "{";
+      const type = isRecord ? this.structType(this.expectName().at, true) : this.type();
+      return { kind: "type", name: name.text, alias, type, at: name.at };
     };
     if (!this.accept("(")) return one();
     const body: Statement[] = [];

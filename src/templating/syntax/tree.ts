@@ -12,7 +12,7 @@ export type TypeNode =
       readonly element: TypeNode;
       readonly at: number;
     }
-  | { readonly kind: "struct"; readonly fields: readonly Field[]; readonly at: number }
+  | { readonly kind: "struct"; readonly fields: readonly Field[]; readonly isRecord?: true; readonly at: number }
   | {
       readonly kind: "func";
       readonly params: readonly Param[];
