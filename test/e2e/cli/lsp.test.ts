@@ -92,6 +92,22 @@ test("a function or type without its import gets a fix that adds the import", as
   }
 });
 
+test("a misspelled field of a Gateway's listener is an error at its line, in the editor and in validate", async () => {
+  const text =
+    CONFIG +
+    snippet("gateway-route-900-a", '{%- import "util-gateway-records" -%}', "{%- _ = attachment.Listener.hostnmae -%}");
+  const errors = (await marks(file, text)).filter(([severity]) => severity === 1);
+  assert.equal(errors, [errorAt(text, "hostnmae")]);
+  const items = await server.request("completion", file, text.replace("hostnmae", "‸"));
+  assert.ok(items.some(({ label }) => label === "hostname"));
+
+  folder.write({ "misspelled/config.yaml": text });
+  const { code, out, err } = await folder.haptic(["validate", "--library", "default", "-f", "misspelled/config.yaml"]);
+  assert.is(code, 1);
+  for (const part of ["misspelled/config.yaml:9", "Listener has no field hostnmae", 'did you mean "hostname"?'])
+    assert.match(out + err, part);
+});
+
 test("UseService in a frontends-* snippet leads to a routes-* snippet and the TCP example", async () => {
   const plain =
     CONFIG +

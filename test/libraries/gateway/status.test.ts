@@ -275,4 +275,22 @@ test("a new HTTPRoute or an endpoint change re-renders as many templates among 1
   assert.equal(counts[1], counts[0]);
 });
 
+test("a snippet that imports no records reads listeners as untyped maps, in which unset fields are nil", async () => {
+  const hook = `{%%-
+    parent, _ := shared.Select("gateway-parents", "parents", attachment.Gateway.key)
+    own := attachment.Listener
+    seen := []any{own.port == "80", own.hostname, own.clientCA, own.noSuchField, attachment.Route.spec.noSuchField}
+    recordEvent(object, "Seen", toJSON(seen) + " " + join(keys(parent.listeners[0]), " "))
+  -%%}`;
+  const { events } = await withGatewayClass({ snippets: { "gateway-route-900-own": hook } })
+    .put(service("web"), edge, route("web", [rule("/", "web")]))
+    .render();
+  assert.equal(
+    events.filter((event) => event.startsWith("Seen ")),
+    [
+      'Seen HTTPRoute default/web: [true,"",null,null,null] hostname id kinds mode name namespaces parent podPort port rejected',
+    ],
+  );
+});
+
 test.run();

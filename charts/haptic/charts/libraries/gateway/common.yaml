@@ -3,37 +3,37 @@ templateSnippets:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway-managed-class" for HasManagedClass -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-label-selectors" for Selects -%}
       {%- import "util-served-classes" for ServedClass -%}
       {%%
         const Group = "gateway.networking.k8s.io"
         const SharedClassLabel = "haproxy-haptic.org/shared-address"
 
-        // The reason and message of a false condition. nil stands for no problem.
-        var Problem = func(reason string, message string) any {
-          return map[string]any{"reason": reason, "message": abbreviate(message, 1024)}
+        var Problem = func(reason string, message string) Fault {
+          return Fault{reason: reason, message: abbreviate(message, 1024)}
         }
 
         // The status writer fills in lastTransitionTime.
-        var TrueCondition = func(object any, name string, reason string, message string) any {
+        var TrueCondition = func(object KubeObject, name string, reason string, message string) any {
           return condition(name, "True", reason, message, object.metadata.generation, "")
         }
 
-        var Condition = func(object any, name string, problem any) any {
+        var Condition = func(object KubeObject, name string, problem Fault) any {
           if problem {
             return condition(name, "False", problem.reason, problem.message, object.metadata.generation, "")
           }
           return TrueCondition(object, name, name, "")
         }
 
-        var ObjectKey = func(object any) string {
+        var ObjectKey = func(object KubeObject) string {
           return object.kind + "/" + object.metadata.namespace + "/" + object.metadata.name
         }
 
         // A reference with its defaults applied.
         type Reference struct { Group, Kind, Namespace, Name string }
 
-        var ReadReference = func(from any, ref any, group string, kind string) Reference {
+        var ReadReference = func(from KubeObject, ref ObjectRef, group string, kind string) Reference {
           ownNamespace := fallback(ref.namespace, from.metadata.namespace)
           return Reference{fallback(ref.group, group), fallback(ref.kind, kind), ownNamespace, ref.name}
         }
@@ -48,8 +48,8 @@ templateSnippets:
         }
 
         // A Gateway that was served stays ours while its class does not exist.
-        var IsOurs = func(gateway any) bool {
-          name := tostring(gateway.spec.gatewayClassName)
+        var IsOurs = func(gateway GatewayObject) bool {
+          name := gateway.spec.gatewayClassName
           var class any = resources.gatewayClasses.GetSingle(name)
           if isNil(class) {
             return HasManagedClass(gateway) or name != "" and ServedClass(ObjectKey(gateway)) == name
@@ -57,7 +57,7 @@ templateSnippets:
           return class.spec.controllerName == extraContext.gatewayClass.controllerName
         }
 
-        var grants = func(grant any, from any, to Reference) bool {
+        var grants = func(grant any, from KubeObject, to Reference) bool {
           sources := toSlice(grant.spec.from) | filter(f => f.group == Group and f.kind == from.kind)
           sources = sources | filter(f => f.namespace == from.metadata.namespace)
           targets := toSlice(grant.spec.to) | filter(t => tostring(t.group) == to.Group and t.kind == to.Kind)
@@ -66,7 +66,7 @@ templateSnippets:
         }
 
         // Check this before reading the target, so that a status does not reveal what exists in another namespace.
-        var GrantProblem = func(from any, to Reference) any {
+        var GrantProblem = func(from KubeObject, to Reference) Fault {
           if to.Namespace == from.metadata.namespace {
             return nil
           }
@@ -80,7 +80,7 @@ templateSnippets:
         }
 
         // Evaluates allowedRoutes.namespaces or allowedListeners.namespaces of an object in the namespace `own`.
-        var AllowsNamespace = func(policy any, defaultFrom string, own string, other string) bool {
+        var AllowsNamespace = func(policy NamespacePolicy, defaultFrom string, own string, other string) bool {
           from := fallback(policy.from, defaultFrom)
           if from == "Selector" {
             var object any = resources.namespaces.GetSingle(other)

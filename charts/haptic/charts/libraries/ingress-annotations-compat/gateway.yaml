@@ -9,6 +9,7 @@ templatingSettings:
 templateSnippets:
   gateway-route-500-annotations:
     template: |
+      {%- import "util-gateway-records" -%}
       {%%-
         key := split(attachment.Gateway.key, "/")
         var gateway any = resources.gateways.GetSingle(key[1], key[2])
@@ -102,6 +103,7 @@ templateSnippets:
       {%- import "util-acme" for IsSolverRoute -%}
       {%- import "util-annotation-challenges" for ChallengeContext -%}
       {%- import "util-gateway-annotations" for ReadRouteAnnotations, WithPolicySettings -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-names" for AgeRank -%}
       {%- import "util-route-draft" for ReadView, WriteRuleView -%}
       {%- import "util-route-features" for HasGuardThat, UserSettings -%}

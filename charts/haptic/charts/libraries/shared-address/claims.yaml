@@ -60,9 +60,10 @@ templateSnippets:
       {%- import "util-acme" for IsChallengeRule, IsSolverRoute -%}
       {%- import "util-gateway" for Group, ObjectKey, ReadReference, ReferenceKey -%}
       {%- import "util-gateway-attach" for Attachment -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-shared-claims" -%}
       {%%
-        var LacksParent = func(route any) bool {
+        var LacksParent = func(route RouteObject) bool {
           for _, ref := range route.spec.parentRefs {
             target := ReadReference(route, ref, Group, "Gateway")
             if _, ours := shared.Select("gateway-parents", "parents", ReferenceKey(target)); ours {
@@ -79,7 +80,7 @@ templateSnippets:
         var ClaimHost = func(attachment Attachment, host string) {
           route, listener := attachment.Route, attachment.Listener
           key := ObjectKey(route)
-          for _, rule := range toSlice(route.spec.rules) | filter(each => IsChallengeRule(each)) {
+          for _, rule := range route.spec.rules | filter(each => IsChallengeRule(each)) {
             for _, match := range rule.matches {
               ClaimChallenge(key, attachment.Gateway.key, host, match.path.value)
             }
@@ -107,10 +108,11 @@ templateSnippets:
       {%- import "util-acme" for IsSolverRoute -%}
       {%- import "util-gateway" for ObjectKey -%}
       {%- import "util-gateway-conflicts" for IsValid -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-gateway-reservations" for WithoutReservedHosts -%}
       {%- import "util-shared-route-claims" for ClaimHost, LacksParent -%}
       {%%-
-        own := attachments | filter(each => each.Gateway.isShared == true)
+        own := attachments | filter(each => each.Gateway.isShared)
         if attachments and not own {
           return
         }
@@ -141,6 +143,7 @@ templateSnippets:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway" for Group, ObjectKey, ReadReference, ReferenceKey -%}
+      {%- import "util-gateway-records" -%}
       {%%-
         key := ObjectKey(route)
         for _, claim := range shared.SelectValues("route-inputs", "shared-detached/" + key) {

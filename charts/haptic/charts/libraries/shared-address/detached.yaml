@@ -7,18 +7,20 @@ templateSnippets:
   util-shared-standing:
     template: |
       {%- import "util-gateway" for AllowsNamespace, Group, ReadReference, ReferenceKey -%}
+      {%- import "util-gateway-cells" for SelectParent -%}
       {%- import "util-gateway-hostnames" for Covers -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-shared-record" for NamespaceOf -%}
       {%%
-        var allows = func(listener any, route any) bool {
+        var allows = func(listener Listener, route KubeObject) bool {
           own := NamespaceOf(listener.parent)
           isListed := AllowsNamespace(listener.namespaces, "Same", own, route.metadata.namespace)
-          return isListed and (not listener.kinds or toSlice(listener.kinds) contains route.kind)
+          return isListed and (not listener.kinds or listener.kinds contains route.kind)
         }
 
-        var standingOn = func(route any, ref any, host string, gateway string) string {
+        var standingOn = func(route RouteObject, ref ParentRef, host string, gateway string) string {
           target := ReadReference(route, ref, Group, "Gateway")
-          parent, ours := shared.Select("gateway-parents", "parents", ReferenceKey(target))
+          parent, ours := SelectParent(ReferenceKey(target))
           if not ours or target.Group != Group {
             exists := target.Kind == "Gateway" and resources.gateways.GetSingle(target.Namespace, target.Name)
             if target.Kind == "Service" or exists and ReferenceKey(target) != gateway {
@@ -26,9 +28,9 @@ templateSnippets:
             }
             return "broken"
           }
-          selected := toSlice(parent.listeners) | filter(each => fallback(ref.sectionName, each.name) == each.name)
+          selected := parent.listeners | filter(each => fallback(ref.sectionName, each.name) == each.name)
           selected = selected | filter(each => fallback(ref.port, each.port) == each.port)
-          isNamed := toStringSlice(route.spec.hostnames) contains host
+          isNamed := route.spec.hostnames contains host
           matching := selected | filter(each => each.hostname == host or isNamed and Covers(each.hostname, host))
           allowing := matching | filter(each => allows(each, route))
           switch {
@@ -43,25 +45,25 @@ templateSnippets:
         }
 
         // A route cannot escape its eviction by naming a parent that does not exist.
-        var couldReturn = func(route any, gateway string) bool {
+        var couldReturn = func(route RouteObject, gateway string) bool {
           namespace := NamespaceOf(gateway)
-          parent, ours := shared.Select("gateway-parents", "parents", gateway)
+          parent, ours := SelectParent(gateway)
           if not ours or parent.gateway.rejected.reason == "NotAllowed" {
             return toStringSlice(extraContext.sharedAddress.namespaces) contains namespace
           }
           var object any = resources.gateways.GetSingle(namespace, split(gateway, "/")[2])
-          for ref in toSlice(route.spec.parentRefs) | filter(each => each.kind == "ListenerSet") {
+          for ref in route.spec.parentRefs | filter(each => each.kind == "ListenerSet") {
             other := fallback(ref.namespace, route.metadata.namespace)
             if AllowsNamespace(object.spec.allowedListeners.namespaces, "None", namespace, other) {
               return true
             }
           }
-          return len(toSlice(parent.listeners) | filter(each => allows(each, route))) > 0
+          return len(parent.listeners | filter(each => allows(each, route))) > 0
         }
 
         // "attached", "broken", "evicted" or "moved". `gateway` served the host last.
-        var Standing = func(route any, host string, gateway string) string {
-          all := toSlice(route.spec.parentRefs) | map(ref => standingOn(route, ref, host, gateway))
+        var Standing = func(route RouteObject, host string, gateway string) string {
+          all := route.spec.parentRefs | map(ref => standingOn(route, ref, host, gateway))
           switch {
           case all contains "attached":
             return "attached"

@@ -18,11 +18,13 @@ templateSnippets:
     incremental: {source: gateways, group: routes, consumes: [gateway-parents], effects: [publishValue, recordEvent]}
     template: &listeners |
       {%- import "util-gateway" for ObjectKey -%}
+      {%- import "util-gateway-cells" for SelectParent -%}
       {%- import "util-gateway-conflicts" for IsValid -%}
       {%- import "util-gateway-hostnames" for HostEntry -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-gateway-shared-address" for HasSharedClass -%}
       {%%-
-        parent, ours := shared.Select("gateway-parents", "parents", ObjectKey(item))
+        parent, ours := SelectParent(ObjectKey(item))
         if not parent.gateway.isShared {
           if ours and parent.key == parent.gateway.key and HasSharedClass(item) {
             const advice = "Create a Gateway with another name for the shared address."
@@ -30,7 +32,7 @@ templateSnippets:
           }
           return
         }
-        for _, listener := range toSlice(parent.listeners) | filter(each => IsValid(each) or each.keepsClaim) {
+        for _, listener := range parent.listeners | filter(each => IsValid(each) or each.keepsClaim) {
           socket := tostring(extraContext.ports[toLower(listener.mode)]) + "-" + parent.gateway.key
           HostEntry(listener.hostname, socket, listener.id + ":" + listener.port + ":", "0")
           key := join_key(" ", parent.gateway.key, listener.mode, listener.hostname)

@@ -5,6 +5,7 @@ templateSnippets:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway" for ObjectKey -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-route-filters" for ReadSteps -%}
       {%%-
         if not attachment.Gateway.isShared {

@@ -4,24 +4,25 @@ templateSnippets:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway" for Problem -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-gateway-service-names" for GatewayServices -%}
       {%- import "util-gateway-service-settings" for SettingsOfService -%}
       {%- import "util-gateway-unknown-fields" -%}
       {%%
         // The unknown fields of a Gateway or ListenerSet, and those that it inherits.
-        var UnknownFieldsOfListeners = func(gateway any, owner any) []UnknownField {
+        var UnknownFieldsOfListeners = func(gateway GatewayObject, owner GatewayObject) []UnknownField {
           fields := UnknownFields(owner)
           if owner.kind != "Gateway" {
             fields = append(fields, UnknownGatewayFields(gateway)...)
           }
-          if class := resources.gatewayClasses.GetSingle(tostring(gateway.spec.gatewayClassName)); not isNil(class) {
+          if class := resources.gatewayClasses.GetSingle(gateway.spec.gatewayClassName); not isNil(class) {
             fields = append(fields, UnknownFields(class)...)
           }
           return fields
         }
 
         // The part of spec.tls.frontend that applies to a port.
-        var frontendPath = func(gateway any, port any) string {
+        var frontendPath = func(gateway GatewayObject, port int) string {
           path := "spec.tls.frontend.default."
           for i, override := range toSlice(gateway.spec.tls.frontend.perPort) {
             if override.port == port {
@@ -31,7 +32,7 @@ templateSnippets:
           return path
         }
 
-        var covers = func(field UnknownField, gateway any, listener any, position int) bool {
+        var covers = func(field UnknownField, gateway GatewayObject, listener Listener, position int) bool {
           switch {
           case regex_search(field.Path, `^spec\.(addresses\[|tls\.backend\.)`):
             return false
@@ -44,11 +45,13 @@ templateSnippets:
         }
 
         // Why the listener at this position of its owner is closed, or "".
-        var ListenerClosure = func(fields []UnknownField, gateway any, listener any, position int) string {
+        var ListenerClosure = func(
+          fields []UnknownField, gateway GatewayObject, listener Listener, position int,
+        ) string {
           return ClosingMessage(fields | filter(each => covers(each, gateway, listener, position)))
         }
 
-        var BackendTLSProblem = func(gateway any) any {
+        var BackendTLSProblem = func(gateway GatewayObject) Fault {
           fields := UnknownGatewayFields(gateway) | filter(each => hasPrefix(each.Path, "spec.tls.backend."))
           if message := ClosingMessage(fields); message != "" {
             return Problem("UnsupportedValue", message)
@@ -56,7 +59,7 @@ templateSnippets:
           return nil
         }
 
-        var hasOnlyClusterIPs = func(gateway any) bool {
+        var hasOnlyClusterIPs = func(gateway GatewayObject) bool {
           for service in GatewayServices(gateway) {
             spec := SettingsOfService(gateway, service.Address, service.Existing).Spec
             if spec["type"] != "ClusterIP" or spec["externalIPs"] {
@@ -66,7 +69,7 @@ templateSnippets:
           return extraContext.gateway.service.enabled
         }
 
-        var AddressScopeProblem = func(gateway any) any {
+        var AddressScopeProblem = func(gateway GatewayObject) Fault {
           for field in UnknownGatewayFields(gateway) | filter(each => hasPrefix(each.Path, "spec.addresses[")) {
             wantsCluster := hasSuffix(field.Path, "].routability") and field.Value == "Cluster"
             if wantsCluster and not hasOnlyClusterIPs(gateway) {

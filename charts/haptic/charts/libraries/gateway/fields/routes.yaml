@@ -3,28 +3,29 @@ templateSnippets:
   util-gateway-route-fields:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
+      {%- import "util-gateway-records" -%}
       {%%
         // Envoy's %NAME_WITH_UNDERSCORES%, %NAME(ARGUMENT)% and a few single words. Percent-encoding does not match.
         const envoyVariable = `%([A-Z]{3,}(_[A-Z\d]+)+|[A-Z][A-Z_\d]{2,}\(.*\)|HOSTNAME|PROTOCOL|DURATION)(:\d+)?%`
         const haproxySample = `%\[[a-z].*\]`
         const nginxVariable = `\$\{?(remote_addr|host|scheme|request_(id|uri)|proxy_add_x_forwarded_for|http_\w+)\b`
 
-        var headersWithVariables = func(filters any) []string {
+        var headersWithVariables = func(filters []RouteFilter) []string {
           names := []string{}
           for _, each := range filters {
-            modifier := fallback(each.requestHeaderModifier, each.responseHeaderModifier)
-            for header in append(toSlice(modifier.set), toSlice(modifier.add)...) {
-              value := tostring(header.value)
+            var modifier HeaderModifier = fallback(each.requestHeaderModifier, each.responseHeaderModifier)
+            for header in append(modifier.set, modifier.add...) {
+              value := header.value
               mayHaveOne := value contains "%" or value contains "$"
               if mayHaveOne and regex_search(value, envoyVariable + "|" + haproxySample + "|" + nginxVariable) {
-                names = append(names, tostring(header.name))
+                names = append(names, header.name)
               }
             }
           }
           return names
         }
 
-        var WarnOfRouteFields = func(route any) {
+        var WarnOfRouteFields = func(route RouteObject) {
           names := []string{}
           for _, rule := range route.spec.rules {
             names = append(names, headersWithVariables(rule.filters)...)

@@ -6,6 +6,7 @@ templateSnippets:
     requires: []
     template: |
       {% import "util-bind" for Bind %}
+      {% import "util-gateway-records" %}
       {% import "util-internal-socket" for InternalSocket %}
       {% import "util-optional-maps" for MapPath %}
       {% import "util-quic-bind" for QuicBind %}
@@ -15,7 +16,7 @@ templateSnippets:
         // The listener has changed to TLS, and its bind waits for the reload.
         const AwaitsTLS = "!{ ssl_fc } { var(txn.gateway_listener) -m sub :tls }"
 
-        var tlsOptions = func(bind any, alpn string) string {
+        var tlsOptions = func(bind PortBind, alpn string) string {
           if not bind.crtList {
             return ""
           }
@@ -36,7 +37,7 @@ templateSnippets:
       %%}
 
       {# QUIC needs no relay on a port that HTTPS shares with TLS listeners, because those are TCP only. #}
-      {% macro Binds(binds []any, alpn string, withQuic bool) %}
+      {% macro Binds(binds []PortBind, alpn string, withQuic bool) %}
           {% for bind in binds %}
           {% options := tlsOptions(bind, alpn) + " # haptic:no-guard" %}
           {# The relay cannot see its end while its buffer is full, so the kernel drops a client that never reads. #}

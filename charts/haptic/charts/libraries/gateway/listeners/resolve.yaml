@@ -1,8 +1,8 @@
 # Stage 2: each Gateway and ListenerSet resolves its own listeners, and publishes these cells:
-#   parents              itself, by its key. Routes read this
-#   served               the listeners in use, by "GATEWAY SLOT"
+#   parents              its ListenerOwner, by its key. Routes read this
+#   served               each ServedListener, by "GATEWAY SLOT"
 #   covering             the same keys for the wildcards of the TLS listeners in use
-#   sockets/GATEWAY      what the Gateway's listeners need of each port
+#   sockets/GATEWAY      a Socket for each port and mode
 #   sets/GATEWAY         the ListenerSets with a valid listener
 requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
@@ -13,12 +13,13 @@ templateSnippets:
       {%- import "util-gateway-managed-class" for DeletedClassProblem -%}
       {%- import "util-gateway-parameters" for GatewayParameters -%}
       {%- import "util-gateway-ports" for FirstService -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-served-classes" for ServedClass -%}
       {%%
         // Parameters only configure Services, so a Gateway that needs no new one is served after losing them.
         // A user's copy of the Services' snippet may add one without them, unless the Gateway is rejected.
-        var parametersRejection = func(gateway any) any {
-          problem := fallback(GatewayParameters(gateway).Problem, DeletedClassProblem(gateway))
+        var parametersRejection = func(gateway GatewayObject) Fault {
+          var problem Fault = fallback(GatewayParameters(gateway).Problem, DeletedClassProblem(gateway))
           if not problem.isLost or replacedSnippets contains "gateway-resources-200-services" {
             return problem
           }
@@ -28,7 +29,7 @@ templateSnippets:
           return problem
         }
 
-        var GatewayProblem = func(gateway any) any {
+        var GatewayProblem = func(gateway GatewayObject) Fault {
           for _, address := range gateway.spec.addresses {
             if fallback(address["type"], "IPAddress") != "IPAddress" {
               return Problem("UnsupportedAddress", "spec.addresses supports only the type IPAddress")
@@ -42,9 +43,10 @@ templateSnippets:
     template: |
       {%- import "util-gateway-conflicts" for IsValid, Slot, UsesTLS -%}
       {%- import "util-gateway-hostnames" for CoveringHostnames -%}
+      {%- import "util-gateway-records" -%}
       {%%
-        // The `id`, `mode` and `parent` of the valid listener that gets a hostname's requests, or nil.
-        var ListenerFor = func(gatewayKey string, port any, name string) any {
+        // The valid listener that gets a hostname's requests, or nil.
+        var ListenerFor = func(gatewayKey string, port any, name string) ServedListener {
           for _, hostname := range CoveringHostnames(name) {
             key := gatewayKey + " " + Slot(port, hostname)
             if listener, found := shared.Select("gateway-parents", "served", key); found {
@@ -55,7 +57,7 @@ templateSnippets:
         }
 
         // Whether the hostname of a TLS listener covers that of another, or is covered by it.
-        var Overlaps = func(gatewayKey string, listener any) bool {
+        var Overlaps = func(gatewayKey string, listener Listener) bool {
           if not IsValid(listener) or not UsesTLS(listener) {
             return false
           }
@@ -67,7 +69,7 @@ templateSnippets:
           return len(wider) > 0 or has("covering", listener.hostname)
         }
 
-        var Sockets = func(gatewayKey string) []any {
+        var Sockets = func(gatewayKey string) []Socket {
           return shared.SelectValues("gateway-parents", "sockets/" + gatewayKey)
         }
       %%}
@@ -96,43 +98,45 @@ templateSnippets:
       {%- import "util-gateway" for ObjectKey -%}
       {%- import "util-gateway-acceptance" for GatewayProblem -%}
       {%- import "util-gateway-allocation" for Allocate, GatewayOf -%}
+      {%- import "util-gateway-cells" for SelectOwner -%}
       {%- import "util-gateway-certificates" for ResolveCertificate -%}
       {%- import "util-gateway-closed" for BackendTLSProblem -%}
       {%- import "util-gateway-conflicts" for IsValid, ResolveConflicts, Slot, UsesTLS -%}
       {%- import "util-gateway-hostnames" for CoveringHostnames -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-gateway-shared-address" for SharedGatewayProblem, SharesAddress -%}
       {%- import "util-serve-certificate" for RegisterCertificate -%}
       {%%
-        var describeGateway = func(object any) map[string]any {
-          gateway := map[string]any{"key": ObjectKey(object), "rejected": GatewayProblem(object)}
+        var describeGateway = func(object GatewayObject) GatewayState {
+          gateway := GatewayState{key: ObjectKey(object), rejected: GatewayProblem(object)}
           if SharesAddress(object) {
-            gateway["isShared"], gateway["rejected"] = true, SharedGatewayProblem(object)
-            gateway["created"] = object | dig_string("9999", "metadata", "creationTimestamp")
+            gateway.isShared, gateway.rejected = true, SharedGatewayProblem(object)
+            gateway.created = object | dig_string("9999", "metadata", "creationTimestamp")
           }
           if ref := object.spec.tls.backend.clientCertificateRef; ref {
             if certificate, problem := ResolveCertificate(object, ref, "InvalidClientCertificateRef"); problem {
-              gateway["unresolved"] = problem
+              gateway.unresolved = problem
             } else {
-              gateway["clientCertificate"] = RegisterCertificate(certificate, "client")
+              gateway.clientCertificate = RegisterCertificate(certificate, "client")
             }
           }
           if problem := BackendTLSProblem(object); problem {
-            gateway["unresolved"] = problem
+            gateway.unresolved = problem
           }
           return gateway
         }
 
         // The ports and slots of these listeners that owners with a smaller rank have.
-        var takenBefore = func(gateway any, rank string, listeners []any) map[string]any {
-          taken := map[string]any{}
-          outline := map[string]any{"key": gateway.key, "isShared": gateway.isShared, "rejected": gateway.rejected}
-          for listener in listeners | filter(each => not isNil(each.mode)) {
+        var takenBefore = func(gateway GatewayState, rank string, listeners []Listener) map[string]Listener {
+          taken := map[string]Listener{}
+          outline := GatewayState{key: gateway.key, isShared: gateway.isShared, rejected: gateway.rejected}
+          for listener in listeners | filter(each => each.mode != "") {
             place, port := map[string]any{"gateway": outline, "port": listener.port}, tostring(listener.port)
-            if holder := shared.Call("gateway-holder-100-port", place); holder and holder.rank < rank {
+            if holder := Holder(shared.Call("gateway-holder-100-port", place)); holder and holder.rank < rank {
               taken[port] = holder.taken[port]
             }
             place["hostname"] = listener.hostname
-            if holder := shared.Call("gateway-holder-200-slot", place); holder and holder.rank < rank {
+            if holder := Holder(shared.Call("gateway-holder-200-slot", place)); holder and holder.rank < rank {
               taken[Slot(listener.port, listener.hostname)] = holder.listener
             }
           }
@@ -140,33 +144,33 @@ templateSnippets:
         }
 
         // All listeners with one key agree on these fields. The rank keeps a new one from replacing the value.
-        var publishSocket = func(gatewayKey string, rank string, listener any) {
-          socket := map[string]any{"port": listener.port, "podPort": listener.podPort, "mode": listener.mode}
+        var publishSocket = func(gatewayKey string, rank string, listener Listener) {
+          socket := Socket{port: listener.port, podPort: listener.podPort, mode: listener.mode}
           if IsValid(listener) {
-            socket["isServed"] = true
-            socket["clientCA"], socket["requiredCAs"] = listener.clientCA, listener.requiredCAs
-            socket["insecureFallback"] = listener.insecureFallback
+            socket.isServed = true
+            socket.clientCA, socket.requiredCAs = listener.clientCA, listener.requiredCAs
+            socket.insecureFallback = listener.insecureFallback
           }
           key := join_key(" ", listener.port, listener.mode, IsValid(listener))
           shared.PublishRanked("sockets/" + gatewayKey, key, rank, socket)
         }
 
-        var publishServed = func(gatewayKey string, listener any) {
-          served := map[string]any{"id": listener.id, "mode": listener.mode, "parent": listener.parent}
+        var publishServed = func(gatewayKey string, listener Listener) {
+          served := ServedListener{id: listener.id, mode: listener.mode, parent: listener.parent}
           shared.Publish("served", gatewayKey + " " + Slot(listener.port, listener.hostname), served)
           for hostname in CoveringHostnames(listener.hostname)[1:] | filter(each => UsesTLS(listener)) {
             shared.Publish("covering", gatewayKey + " " + Slot(listener.port, hostname), true)
           }
         }
 
-        var PublishParent = func(object any) {
-          owner, ours := shared.Select("gateway-listeners", "owners", ObjectKey(object))
+        var PublishParent = func(object KubeObject) {
+          owner, ours := SelectOwner(ObjectKey(object))
           if not ours {
             return
           }
           gatewayObject := GatewayOf(owner.gatewayKey)
-          gateway, taken := describeGateway(gatewayObject), map[string]any{}
-          listeners := []any{}
+          gateway, taken := describeGateway(gatewayObject), map[string]Listener{}
+          listeners := []Listener{}
           for _, published := range owner.listeners {
             listeners = append(listeners, Allocate(gateway, published))
           }
@@ -175,10 +179,10 @@ templateSnippets:
             taken = takenBefore(gateway, owner.rank, listeners)
           }
           ResolveConflicts(listeners, taken)
-          shared.Publish("parents", owner.key, merge(owner, map[string]any{"gateway": gateway, "listeners": listeners}))
+          shared.Publish("parents", owner.key, merge(owner, ListenerOwner{gateway: gateway, listeners: listeners}))
 
           reserves := gatewayObject.metadata.annotations["gateway.haproxy-haptic.org/listener-set-challenges"] == "true"
-          for listener in listeners | filter(each => not isNil(each.mode)) {
+          for listener in listeners | filter(each => each.mode != "") {
             publishSocket(gateway.key, owner.rank, listener)
             if IsValid(listener) {
               publishServed(gateway.key, listener)

@@ -2,21 +2,22 @@ requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
   util-gateway-managed-class:
     template: |
+      {%- import "util-gateway-records" -%}
       {%%
         // Whether the controller creates the Gateway's class, and so restores it at once after a deletion.
-        var HasManagedClass = func(gateway any) bool {
-          name, own := tostring(gateway.spec.gatewayClassName), extraContext.gatewayClass
+        var HasManagedClass = func(gateway GatewayObject) bool {
+          name, own := gateway.spec.gatewayClassName, extraContext.gatewayClass
           isShared := name == dig_string(extraContext, "", "sharedAddress", "className")
           return name != "" and (isShared or own.enabled and name == own.name)
         }
 
-        var DeletedClassProblem = func(gateway any) any {
-          name := tostring(gateway.spec.gatewayClassName)
+        var DeletedClassProblem = func(gateway GatewayObject) Fault {
+          name := gateway.spec.gatewayClassName
           if not isNil(resources.gatewayClasses.GetSingle(name)) or HasManagedClass(gateway) {
             return nil
           }
           message := "The GatewayClass " + name + " was deleted. Create it again."
-          return map[string]any{"reason": "GatewayClassDeleted", "message": message}
+          return Fault{reason: "GatewayClassDeleted", message: message}
         }
       %%}
 
@@ -25,10 +26,12 @@ templateSnippets:
     incremental: {source: gateways, group: routes, consumes: [gateway-parents], effects: [publishValue]}
     template: |
       {%- import "util-gateway" for ObjectKey -%}
+      {%- import "util-gateway-cells" for SelectParent -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-publish" for MapEntry -%}
       {%%-
         key := ObjectKey(item)
-        parent, ours := shared.Select("gateway-parents", "parents", key)
+        parent, ours := SelectParent(key)
         if ours and not parent.gateway.rejected and not parent.gateway.isShared {
           MapEntry("served-classes.map", key, tostring(item.spec.gatewayClassName), key)
         }

@@ -240,13 +240,15 @@ templateSnippets:
     incremental: {source: gateways, consumes: [gateway-parents]}
     template: |
       {%- import "util-gateway" for ObjectKey -%}
+      {%- import "util-gateway-cells" for SelectParent -%}
       {%- import "util-gateway-parameters" for GatewayParameters -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-gateway-served" for Sockets -%}
       {%- import "util-gateway-service-addresses" for RequestedAddress -%}
       {%- import "util-gateway-service-names" for GatewayService, GatewayServices -%}
       {%- import "util-gateway-services" -%}
       {%%-
-        parent, ours := shared.Select("gateway-parents", "parents", ObjectKey(item))
+        parent, ours := SelectParent(ObjectKey(item))
         hasClass := not isNil(resources.gatewayClasses.GetSingle(tostring(item.spec.gatewayClassName)))
         if hasClass and not ours or not extraContext.gateway.service.enabled {
           return
@@ -255,10 +257,10 @@ templateSnippets:
         podPorts, udp := map[int]int{}, map[int]bool{}
         for _, socket := range Sockets(ObjectKey(item)) {
           if socket.podPort {
-            podPorts[toint(socket.port)] = toint(socket.podPort)
+            podPorts[socket.port] = socket.podPort
           }
           if socket.mode == "HTTPS" and extraContext.http3.enabled {
-            udp[toint(socket.port)] = true
+            udp[socket.port] = true
           }
         }
         for _, service := range GatewayServices(item) {

@@ -5,6 +5,7 @@ templateSnippets:
     template: |
       {%- import "util-gateway" for Problem, SharedClassLabel, SharedClassName -%}
       {%- import "util-gateway-ports" for FirstService -%}
+      {%- import "util-gateway-records" -%}
       {%%
         // The class outlasts the library for a moment. Its label keeps its Gateways from getting load balancers then.
         var HasSharedClass = func(gateway resources.gateways.T) bool {
@@ -17,7 +18,7 @@ templateSnippets:
           return HasSharedClass(gateway) and isNil(FirstService(gateway))
         }
 
-        var SharedGatewayProblem = func(gateway any) any {
+        var SharedGatewayProblem = func(gateway GatewayObject) Fault {
           if toSlice(extraContext | dig("sharedAddress", "namespaces")) not contains gateway.metadata.namespace {
             const problem = "This namespace may not use the shared address. "
             return Problem("NotAllowed", problem + "List it in the Helm value sharedAddress.namespaces.")
@@ -39,11 +40,11 @@ templateSnippets:
           return nil
         }
 
-        var SharedListenerProblem = func(listener any) any {
+        var SharedListenerProblem = func(listener Listener) Fault {
           plain, secure := toint(extraContext.publicPorts.http), toint(extraContext.publicPorts.https)
           message := sprintf("The shared address has only HTTP on port %d and HTTPS on port %d", plain, secure)
           ports := map[string]int{"HTTP": plain, "HTTPS": secure}
-          if ports not contains tostring(listener.mode) {
+          if ports not contains listener.mode {
             return Problem("UnsupportedProtocol", message)
           }
           if ports[listener.mode] != listener.port {

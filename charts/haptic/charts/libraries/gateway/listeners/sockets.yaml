@@ -8,42 +8,43 @@ templateSnippets:
       {%- import "util-gateway-hostnames" for HostEntry -%}
       {%- import "util-gateway-listener-certificates" for PublishListenerCertificates -%}
       {%- import "util-gateway-postgresql" for PostgreSQLMap -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-gateway-served" for ListenerFor, Sockets -%}
       {%- import "util-publish" for MapEntry -%}
       {%%
         // The name of the socket that decrypts for a listener, or "".
-        var socketName = func(listener any) string {
-          if listener.mode != "HTTPS" and listener.mode != "Terminate" {
+        var socketName = func(mode string, podPort int) string {
+          if mode != "HTTPS" and mode != "Terminate" {
             return ""
           }
-          return "gateway-" + toLower(listener.mode) + "-" + tostring(listener.podPort)
+          return "gateway-" + toLower(mode) + "-" + podPort
         }
 
         // On a port with TLS listeners, the frontend gateway-tls reads the SNI name and relays the connections that
         // must be decrypted to an internal socket.
         var PublishBinds = func(gatewayKey string) {
           frontends := map[string]string{"HTTP": "http", "HTTPS": "http", "Terminate": "tcp", "TCP": "tcp"}
-          ports := map[string][]any{}
-          for socket in Sockets(gatewayKey) | filter(each => each.isServed == true) {
+          ports := map[string][]Socket{}
+          for socket in Sockets(gatewayKey) | filter(each => each.isServed) {
             ports[tostring(socket.podPort)] = append(ports[tostring(socket.podPort)], socket)
           }
           for port, sockets := range ports {
             relayed := len(sockets | filter(each => each.mode == "Terminate" or each.mode == "Passthrough")) > 0
             if relayed {
               hasRelay := len(sockets | reject(each => each.mode == "Passthrough")) > 0
-              shared.Publish("gateway-binds/tls", port, map[string]any{"port": port, "hasRelay": hasRelay})
+              shared.Publish("gateway-binds/tls", port, PortBind{port: port, hasRelay: hasRelay})
             }
             for socket in sockets | reject(each => each.mode == "Passthrough") {
-              bind := map[string]any{"port": port}
-              if name := socketName(socket); name != "" {
-                bind["socket"] = name
-                bind["crtList"] = name + ".list"
-                bind["hasDefault"] = ListenerFor(gatewayKey, socket.port, "").mode == socket.mode
-                bind["clientCA"] = socket.clientCA
-                bind["insecureFallback"] = socket.insecureFallback
-                bind["requiredCAs"] = socket.requiredCAs
+              bind := PortBind{port: port}
+              if name := socketName(socket.mode, socket.podPort); name != "" {
+                bind.socket = name
+                bind.crtList = name + ".list"
+                bind.hasDefault = ListenerFor(gatewayKey, socket.port, "").mode == socket.mode
+                bind.clientCA = socket.clientCA
+                bind.insecureFallback = socket.insecureFallback
+                bind.requiredCAs = socket.requiredCAs
                 if relayed {
-                  bind["relay"] = name
+                  bind.relay = name
                 }
               }
               shared.Publish("gateway-binds/" + frontends[socket.mode], port, bind)
@@ -51,8 +52,8 @@ templateSnippets:
           }
         }
 
-        var publishListener = func(gatewayKey string, listener any) {
-          name := socketName(listener)
+        var publishListener = func(gatewayKey string, listener Listener) {
+          name := socketName(listener.mode, listener.podPort)
           if name != "" {
             PublishListenerCertificates(name + ".list", gatewayKey, listener)
           }
@@ -74,7 +75,7 @@ templateSnippets:
 
         // Keeps the requests for an invalid listener from a wildcard listener of another namespace. They find no route.
         // If it lacks a protection, such as the check of client certificates, no wildcard listener gets them.
-        var publishClaim = func(gatewayKey string, listener any) {
+        var publishClaim = func(gatewayKey string, listener Listener) {
           wider := ListenerFor(gatewayKey, listener.port, listener.hostname)
           isForeign := wider and split(wider.parent, "/")[1] != split(listener.parent, "/")[1]
           lacksProtection := listener.rejected.guardsHostname or listener.rejected.reason == "NoValidCACertificate"
@@ -83,7 +84,7 @@ templateSnippets:
           }
         }
 
-        var PublishListenerEntries = func(parent any) {
+        var PublishListenerEntries = func(parent ListenerOwner) {
           for _, listener := range parent.listeners {
             if IsValid(listener) {
               publishListener(parent.gateway.key, listener)
@@ -98,9 +99,11 @@ templateSnippets:
     incremental: {source: gateways, group: routes, consumes: [gateway-parents], effects: [publishValue, registerFile]}
     template: &sockets |
       {%- import "util-gateway" for ObjectKey -%}
+      {%- import "util-gateway-cells" for SelectParent -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-gateway-sockets" for PublishBinds, PublishListenerEntries -%}
       {%%-
-        parent, ours := shared.Select("gateway-parents", "parents", ObjectKey(item))
+        parent, ours := SelectParent(ObjectKey(item))
         if not ours or parent.gateway.isShared {
           return
         }

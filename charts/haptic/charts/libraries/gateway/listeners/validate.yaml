@@ -11,6 +11,7 @@ templateSnippets:
       {%- import "util-gateway-conflicts" for IsValid, Slot -%}
       {%- import "util-gateway-listener-options" for ListenerOption -%}
       {%- import "util-gateway-ports" for ClaimPodPort -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-gateway-shared-address" for SharesAddress -%}
       {%- import "util-names" for AgeRank, IsHostname -%}
       {%%
@@ -21,45 +22,45 @@ templateSnippets:
           "TCP": {"TCPRoute"},
         }
 
-        var readKinds = func(listener map[string]any, spec any) {
-          supported := routeKinds[tostring(spec.protocol)]
+        var readKinds = func(listener Listener, spec ListenerSpec) {
+          supported := routeKinds[spec.protocol]
           if listener.mode == "Terminate" {
             supported = []string{"TLSRoute", "TCPRoute"}
           }
           kinds := []string{}
           for _, each := range spec.allowedRoutes.kinds {
-            if fallback(each.group, Group) == Group and supported contains tostring(each.kind) {
-              kinds = append(kinds, tostring(each.kind))
+            if fallback(each.group, Group) == Group and supported contains each.kind {
+              kinds = append(kinds, each.kind)
             } else {
               message := "A " + spec.protocol + " listener supports only " + join(supported, " and ")
-              listener["unresolved"] = Problem("InvalidRouteKinds", message)
+              listener.unresolved = Problem("InvalidRouteKinds", message)
             }
           }
           if not spec.allowedRoutes.kinds {
             kinds = supported
           }
-          listener["kinds"] = kinds
+          listener.kinds = kinds
         }
 
         // One valid certificate is enough to serve the listener.
-        var readCertificates = func(listener map[string]any, owner any, spec any) {
-          certificates, names := []any{}, []string{}
+        var readCertificates = func(listener Listener, owner GatewayObject, spec ListenerSpec) {
+          certificates, names := []ObjectRef{}, []string{}
           for _, ref := range spec.tls.certificateRefs {
             if certificate, problem := ResolveCertificate(owner, ref, "InvalidCertificateRef"); problem {
-              listener["unresolved"] = problem
+              listener.unresolved = problem
             } else {
               namespace := certificate.Secret.metadata.namespace
-              certificates = append(certificates, map[string]any{"namespace": namespace, "name": ref.name})
+              certificates = append(certificates, ObjectRef{namespace: namespace, name: ref.name})
               names = append(names, CertificateNames(certificate)...)
             }
           }
-          listener["certificates"], listener["certificateNames"] = certificates, names
+          listener.certificates, listener.certificateNames = certificates, names
           if not certificates {
-            listener["unusable"] = Problem("Invalid", "tls.certificateRefs names no valid certificate")
+            listener.unusable = Problem("Invalid", "tls.certificateRefs names no valid certificate")
           }
         }
 
-        var readClientValidation = func(listener map[string]any, gateway any) {
+        var readClientValidation = func(listener Listener, gateway GatewayObject) {
           validation := gateway.spec.tls.frontend["default"].validation
           for _, override := range gateway.spec.tls.frontend.perPort {
             if override.port == listener.port {
@@ -69,72 +70,70 @@ templateSnippets:
           if isNil(validation) {
             return
           } else if listener.mode != "HTTPS" {
-            listener["skipsValidation"] = true
+            listener.skipsValidation = true
             return
           }
           caFile, bundle, problem := RegisterCAs(gateway, validation.caCertificateRefs, "InvalidCACertificateKind")
-          listener["unresolved"] = fallback(problem, listener.unresolved)
-          listener["clientCA"] = caFile
-          listener["insecureFallback"] = validation.mode == "AllowInsecureFallback"
+          listener.unresolved = fallback(problem, listener.unresolved)
+          listener.clientCA = caFile
+          listener.insecureFallback = validation.mode == "AllowInsecureFallback"
           if not listener.insecureFallback {
-            listener["requiredCAs"] = CAMembers(bundle)
+            listener.requiredCAs = CAMembers(bundle)
           }
           if caFile == "" {
             message := "spec.tls.frontend of the Gateway names no valid CA certificate for this port"
-            listener["rejected"] = Problem("NoValidCACertificate", message)
+            listener.rejected = Problem("NoValidCACertificate", message)
           }
         }
 
         // Closes a listener whose options would make another implementation reject clients.
-        var checkOptions = func(listener map[string]any, options any) {
+        var checkOptions = func(listener Listener, options map[string]any) {
           for key, value := range options {
             isIstio := key == "gateway.istio.io/tls-terminate-mode"
             isMutual := isIstio and (value == "ISTIO_MUTUAL" or value == "MUTUAL" and not listener.requiredCAs)
             if isMutual or hasPrefix(key, "kgateway.dev/verify-") {
               message := "The listener is closed, because the unsupported option " + key + " demands client " +
                 "certificates. Replace it with spec.tls.frontend of the Gateway"
-              listener["rejected"] = Problem("NoValidCACertificate", message)
+              listener.rejected = Problem("NoValidCACertificate", message)
             }
           }
         }
 
         // The listener keeps its hostname, so that no wildcard listener serves it without the protection.
-        var closeListener = func(listener map[string]any, message string) {
+        var closeListener = func(listener Listener, message string) {
           problem := Problem("UnsupportedValue", "The listener is closed, because " + message)
           if message != "" and not listener.rejected {
-            listener["rejected"] = merge(problem, map[string]any{"guardsHostname": true})
+            listener.rejected = merge(problem, Fault{guardsHostname: true})
           }
         }
 
-        // The problems rejected, unresolved and unusable turn Accepted, ResolvedRefs and Programmed false.
-        // mode is HTTP, HTTPS, TCP, or for TLS listeners Terminate or Passthrough.
-        var readListener = func(gateway any, owner any, spec any) map[string]any {
-          listener := map[string]any{
-            "id": sha256(ObjectKey(owner) + "/" + tostring(spec.name))[:24],
-            "name": spec.name,
-            "parent": ObjectKey(owner),
-            "port": toint(spec.port),
-            "hostname": tostring(spec.hostname),
-            "namespaces": spec.allowedRoutes.namespaces,
+        var readListener = func(gateway GatewayObject, owner GatewayObject, spec ListenerSpec) Listener {
+          listener := Listener{
+            id: sha256(ObjectKey(owner) + "/" + spec.name)[:24],
+            name: spec.name,
+            parent: ObjectKey(owner),
+            port: fallback(spec.port, 0),
+            hostname: fallback(spec.hostname, ""),
+            namespaces: spec.allowedRoutes.namespaces,
           }
-          if routeKinds not contains tostring(spec.protocol) {
+          if routeKinds not contains spec.protocol {
             message := "Use one of the protocols " + join(keys(routeKinds), ", ")
-            listener["rejected"] = Problem("UnsupportedProtocol", message)
+            listener.rejected = Problem("UnsupportedProtocol", message)
             return listener
           }
-          listener["mode"] = spec.protocol
+          listener.mode = spec.protocol
           if spec.protocol == "TLS" and spec.tls.mode == "Passthrough" {
-            listener["mode"] = "Passthrough"
+            listener.mode = "Passthrough"
           } else if spec.protocol == "TLS" {
-            listener["mode"] = "Terminate"
+            listener.mode = "Terminate"
           }
           if not SharesAddress(gateway) {
             ClaimPodPort(gateway, listener.port)
           }
           readKinds(listener, spec)
           if options := spec.tls.options; options {
-            listener["alpn"] = ListenerOption(listener.mode, options, "alpn")
-            listener["starttls"] = ListenerOption(listener.mode, options, "starttls")
+            listener.alpn = ListenerOption(listener.mode, options, "alpn")
+            listener.starttls = ListenerOption(listener.mode, options, "starttls")
           }
           if listener.mode == "HTTPS" or listener.mode == "Terminate" {
             readCertificates(listener, owner, spec)
@@ -142,7 +141,7 @@ templateSnippets:
             checkOptions(listener, spec.tls.options)
           }
           if spec.hostname and not IsHostname(listener.hostname) {
-            listener["rejected"] = Problem("UnsupportedValue", "The hostname must be a lower-case DNS name")
+            listener.rejected = Problem("UnsupportedValue", "The hostname must be a lower-case DNS name")
           }
           if spec.tls.mode and spec.tls.mode != "Terminate" and spec.tls.mode != "Passthrough" {
             closeListener(listener, "tls.mode must be Terminate or Passthrough")
@@ -150,11 +149,11 @@ templateSnippets:
           return listener
         }
 
-        var PublishListeners = func(gateway any, owner any, rejected any) {
-          listeners := []any{}
+        var PublishListeners = func(gateway GatewayObject, owner GatewayObject, rejected Fault) {
+          listeners := []Listener{}
           if not rejected {
             unknown := UnknownFieldsOfListeners(gateway, owner)
-            for position, spec := range toSlice(owner.spec.listeners) {
+            for position, spec := range owner.spec.listeners {
               listener := readListener(gateway, owner, spec)
               if unknown {
                 closeListener(listener, ListenerClosure(unknown, gateway, listener, position))
@@ -163,10 +162,10 @@ templateSnippets:
             }
           }
           // By kind first: the Gateway's own listeners precede those of its ListenerSets.
-          contender := map[string]any{"key": ObjectKey(owner), "rank": owner.kind + " " + AgeRank(owner)}
-          details := map[string]any{"gatewayKey": ObjectKey(gateway), "rejected": rejected, "listeners": listeners}
+          contender := Contender{key: ObjectKey(owner), rank: owner.kind + " " + AgeRank(owner)}
+          details := ListenerOwner{gatewayKey: ObjectKey(gateway), rejected: rejected, listeners: listeners}
           shared.Publish("owners", contender.key, merge(contender, details))
-          for listener in listeners | filter(each => not isNil(each.mode)) {
+          for listener in listeners | filter(each => each.mode != "") {
             slot := Slot(listener.port, listener.hostname)
             shared.Publish("on-slot/" + ObjectKey(gateway) + " " + slot, contender.key, contender)
             if cell := "on-port/" + ObjectKey(gateway) + " " + listener.port; IsValid(listener) {

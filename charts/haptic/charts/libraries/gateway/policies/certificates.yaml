@@ -27,9 +27,10 @@ templateSnippets:
       {%- import "util-certificates" for Certificate, LoadCertificate -%}
       {%- import "util-gateway" -%}
       {%- import "util-ca-bundle" for RegisterCABundle -%}
+      {%- import "util-gateway-records" -%}
       {%%
         // Returns the certificate that a reference names, or a problem.
-        var ResolveCertificate = func(from any, ref any, reason string) (Certificate, any) {
+        var ResolveCertificate = func(from KubeObject, ref ObjectRef, reason string) (Certificate, Fault) {
           target := ReadReference(from, ref, "", "Secret")
           if target.Group != "" or target.Kind != "Secret" {
             message := "The certificate " + target.Name + " must be a Secret of the core group"
@@ -52,7 +53,7 @@ templateSnippets:
 
         // Registers the valid CA certificates as one file. Returns its path ("" for none), its content and the first
         // problem.
-        var RegisterCAs = func(from any, refs any, kindReason string) (string, string, any) {
+        var RegisterCAs = func(from KubeObject, refs any, kindReason string) (string, string, Fault) {
           bundle, hasRoot := "", false
           var problem any
           for _, ref := range refs {

@@ -3,6 +3,7 @@ templateSnippets:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-certificates" -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-gateway-served" for ListenerFor -%}
       {%- import "util-names" for IsHostname -%}
       {%- import "util-serve-certificate" for CertificateLine -%}
@@ -43,17 +44,17 @@ templateSnippets:
 
         // Publishes the crt-list lines of a listener.
         // A certificate is offered for those of its own names that select this listener.
-        var PublishListenerCertificates = func(list string, gatewayKey string, listener any) {
+        var PublishListenerCertificates = func(list string, gatewayKey string, listener Listener) {
           certificates := []Certificate{}
           for _, ref := range listener.certificates {
             certificates = append(certificates, LoadCertificate(ref.namespace, ref.name))
           }
           offer := func(certificate Certificate, filters string, position int) {
-            line := lineOf(certificate, filters, tostring(listener.alpn))
+            line := lineOf(certificate, filters, listener.alpn)
             shared.PublishRanked(list, strip(line), sprintf("%s %02d", split(filters, " ")[0], position), line)
           }
 
-          hostname := tostring(listener.hostname)
+          hostname := listener.hostname
           byName := map[string][]Certificate{}
           for _, certificate := range certificates {
             for _, name := range unique(CertificateNames(certificate)) {

@@ -3,27 +3,32 @@ templateSnippets:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway" -%}
+      {%- import "util-gateway-cells" for SelectParent -%}
       {%- import "util-gateway-hostnames" for Covers -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-names" for IsHostname -%}
       {%%
         // A route on one listener, for the hostnames they have in common.
         type Attachment struct {
-          Route, Gateway, Listener any
+          Route RouteObject
+          Gateway GatewayState
+          Listener Listener
           Hostnames []string
         }
 
         // The result for one parentRef. Rejected is set if there are no attachments.
         type Parent struct {
-          Ref, Rejected any
+          Ref ParentRef
+          Rejected Fault
           Attachments []Attachment
         }
 
-        var commonHostnames = func(route any, listener string) []string {
+        var commonHostnames = func(route RouteObject, listener string) []string {
           if not route.spec.hostnames {
             return []string{listener}
           }
           common := map[string]bool{}
-          for _, hostname := range toStringSlice(route.spec.hostnames) {
+          for _, hostname := range route.spec.hostnames {
             if Covers(listener, hostname) and IsHostname(hostname) {
               common[hostname] = true
             } else if Covers(hostname, listener) {
@@ -33,12 +38,12 @@ templateSnippets:
           return keys(common)
         }
 
-        var attach = func(route any, ref any, target Reference, owner any) Parent {
-          parent := Parent{Ref: merge(ref, map[string]any{"group": Group, "kind": target.Kind})}
+        var attach = func(route RouteObject, ref ParentRef, target Reference, owner ListenerOwner) Parent {
+          parent := Parent{Ref: merge(ref, ParentRef{group: Group, kind: target.Kind})}
           selected, allowed, kinds := false, false, []string{}
           // A TCPRoute for a whole Gateway is meant for its TCP listeners, if it has any.
           needsTCP := route.kind == "TCPRoute" and not ref.sectionName and not ref.port and
-            map_extract(toSlice(owner.listeners), "mode") contains "TCP"
+            (owner.listeners | map(each => each.mode)) contains "TCP"
           for _, listener := range owner.listeners {
             if ref.sectionName and ref.sectionName != listener.name or ref.port and ref.port != listener.port {
               continue
@@ -46,9 +51,9 @@ templateSnippets:
             if needsTCP and listener.mode != "TCP" {
               continue
             }
-            selected, kinds = true, append(kinds, toStringSlice(listener.kinds)...)
+            selected, kinds = true, append(kinds, listener.kinds...)
             allowsNamespace := AllowsNamespace(listener.namespaces, "Same", target.Namespace, route.metadata.namespace)
-            if toSlice(listener.kinds) contains route.kind and allowsNamespace {
+            if listener.kinds contains route.kind and allowsNamespace {
               allowed = true
               if hostnames := commonHostnames(route, listener.hostname); hostnames {
                 parent.Attachments = append(parent.Attachments, Attachment{route, owner.gateway, listener, hostnames})
@@ -61,7 +66,7 @@ templateSnippets:
             parent.Rejected = Problem("NoMatchingParent", "The parent has no listener with this sectionName and port")
           } else if not allowed {
             message := "No listener allows routes of this kind from this namespace"
-            if kinds and kinds not contains tostring(route.kind) {
+            if kinds and kinds not contains route.kind {
               message = "No listener allows the kind " + route.kind + ". Use " + join(unique(kinds), " or ")
             }
             parent.Rejected = Problem("NotAllowedByListeners", message)
@@ -72,11 +77,11 @@ templateSnippets:
         }
 
         // Parents that do not exist or belong to another controller are left out.
-        var Parents = func(route any) []Parent {
+        var Parents = func(route RouteObject) []Parent {
           parents := []Parent{}
           for _, ref := range route.spec.parentRefs {
             target := ReadReference(route, ref, Group, "Gateway")
-            owner, ours := shared.Select("gateway-parents", "parents", ReferenceKey(target))
+            owner, ours := SelectParent(ReferenceKey(target))
             if ours and target.Group == Group {
               parents = append(parents, attach(route, ref, target, owner))
             }

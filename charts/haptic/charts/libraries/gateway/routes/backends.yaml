@@ -1,6 +1,7 @@
 templateSnippets:
   util-gateway-retries:
     template: |
+      {%- import "util-gateway-records" -%}
       {%%
         // HAProxy's longest timeout, about 24 days.
         const unlimited = 2000000000
@@ -17,7 +18,7 @@ templateSnippets:
         }
 
         // Backend options for a rule's retries and the timeout of one attempt.
-        var AttemptOptions = func(rule any) map[string]any {
+        var AttemptOptions = func(rule RouteRule) map[string]any {
           options := map[string]any{}
           if rule.timeouts {
             timeout := min(milliseconds(rule.timeouts.request), milliseconds(rule.timeouts.backendRequest))
@@ -40,7 +41,7 @@ templateSnippets:
         }
 
         // Options for a second backend that limits the time of all attempts together, or nil if the rule needs none.
-        var DeadlineOptions = func(rule any) map[string]any {
+        var DeadlineOptions = func(rule RouteRule) map[string]any {
           if isNil(rule.retry) or milliseconds(rule.timeouts.request) == unlimited {
             return nil
           }
@@ -58,6 +59,7 @@ templateSnippets:
       {%- import "util-gateway-attach" for Attachment -%}
       {%- import "util-gateway-deadlines" for UseDeadline -%}
       {%- import "util-gateway-postgresql" for PostgreSQLRules -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-gateway-retries" for AttemptOptions, DeadlineOptions -%}
       {%- import "util-gateway-stale-policies" for AwaitsTLSPolicies -%}
       {%- import "util-route-filters" for Filter -%}
@@ -66,19 +68,19 @@ templateSnippets:
       {%- import "util-services" for ResolveService -%}
       {%- import "util-milliseconds" for Milliseconds -%}
       {%%
-        var IsStreamRoute = func(route any) bool {
+        var IsStreamRoute = func(route KubeObject) bool {
           return route.kind == "TLSRoute" or route.kind == "TCPRoute"
         }
 
         // gRPC clients report 503 as UNAVAILABLE. TCP frontends close the connection for internal_error.
-        var ErrorBackend = func(route any) string {
+        var ErrorBackend = func(route KubeObject) string {
           if route.kind == "GRPCRoute" {
             return "service_unavailable"
           }
           return "internal_error"
         }
 
-        var BackendProblem = func(route any, ref any) any {
+        var BackendProblem = func(route KubeObject, ref BackendRef) Fault {
           target := ReadReference(route, ref, "", "Service")
           if target.Group != "" or target.Kind != "Service" {
             return Problem("InvalidKind", "The backend " + target.Name + " must be a Service")
@@ -89,7 +91,7 @@ templateSnippets:
           if not ref.port {
             return Problem("BackendNotFound", "The reference to the Service " + target.Name + " needs a port")
           }
-          if port := ResolveService(target.Namespace, target.Name, tostring(toint(ref.port))); port.Reason != "" {
+          if port := ResolveService(target.Namespace, target.Name, tostring(ref.port)); port.Reason != "" {
             return Problem("BackendNotFound", port.Message)
           }
           return nil
@@ -117,7 +119,7 @@ templateSnippets:
           return policy
         }
 
-        var tlsFlags = func(policy any, gateway any, http2 bool) []string {
+        var tlsFlags = func(policy any, gateway GatewayState, http2 bool) []string {
           flags := []string{"ssl verify required ca-file " + policy.caFile, "sni str(" + policy.hostname + ")"}
           if gateway.clientCertificate {
             flags = append(flags, "crt " + gateway.clientCertificate)
@@ -151,7 +153,9 @@ templateSnippets:
         // gateway-route-* snippets have chosen, and changes `serverOpts`. `hop` is "" for a backend of its
         // own, and "deadline" for the relay that limits all attempts together. Checking subjectAltNames takes the
         // relay "http" and the backend "tcp", which has the pods.
-        var withSettings = func(object any, svcName string, rule any, hop string, options any) map[string]any {
+        var withSettings = func(
+          object KubeObject, svcName string, rule RouteRule, hop string, options map[string]any,
+        ) map[string]any {
           settings, serverOpts := rule.backendSettings, merge(options, nil)
           if settings {
             _ = render_glob "gateway-backend-*" inherit_context
@@ -161,7 +165,7 @@ templateSnippets:
 
         // Requests the backends for a backendRef. Returns the one that gets the request, and the one behind any relay
         // that can keep sessions, or "". An invalid TLS policy never means plain text.
-        var UseBackends = func(attachment Attachment, rule any, ref any) (string, string) {
+        var UseBackends = func(attachment Attachment, rule RouteRule, ref BackendRef) (string, string) {
           route := attachment.Route
           if BackendProblem(route, ref) {
             return ErrorBackend(route), ""
@@ -177,7 +181,7 @@ templateSnippets:
           }
           port := ResolveService(target.Namespace, target.Name, tostring(ref.port))
           protocol := toLower(port.AppProtocol)
-          isGRPC := route.kind == "GRPCRoute" or rule.isGRPCAuth == true or rule.isGRPC == true
+          isGRPC := route.kind == "GRPCRoute" or rule.isGRPCAuth or rule.isGRPC
           http2 := isGRPC or route.kind == "HTTPRoute" and IsHTTP2(ProtocolFlags(protocol))
 
           options := AttemptOptions(rule)
@@ -247,14 +251,14 @@ templateSnippets:
           return name, podBackend
         }
 
-        var UseBackend = func(attachment Attachment, rule any, ref any) string {
+        var UseBackend = func(attachment Attachment, rule RouteRule, ref BackendRef) string {
           name, _ := UseBackends(attachment, rule, ref)
           return name
         }
 
         // The step that sends an HTTPRoute's gRPC calls over HTTP/2 to a TLS backend that declares no protocol, or "".
         // Offering both protocols in ALPN would move all other requests to HTTP/2 too.
-        var GRPCStep = func(attachment Attachment, rule any, ref any) string {
+        var GRPCStep = func(attachment Attachment, rule RouteRule, ref BackendRef) string {
           route := attachment.Route
           target := ReadReference(route, ref, "", "Service")
           if route.kind != "HTTPRoute" or not isTargeted(target) or BackendProblem(route, ref) {
@@ -264,6 +268,6 @@ templateSnippets:
           if port.AppProtocol != "" or not tlsPolicy(attachment, target, port.Name) {
             return ""
           }
-          return Filter("grpc_backend", UseBackend(attachment, merge(rule, map[string]any{"isGRPC": true}), ref))
+          return Filter("grpc_backend", UseBackend(attachment, merge(rule, RouteRule{isGRPC: true}), ref))
         }
       %%}

@@ -7,11 +7,12 @@ templateSnippets:
       {%- import "util-gateway" for ObjectKey -%}
       {%- import "util-gateway-attach" for Attachment -%}
       {%- import "util-gateway-matches" for Match -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-names" for AgeRank -%}
       {%- import "util-route-filters" for ReadSteps -%}
       {%%
         // The smallest wins. On a TLS listener, a TCPRoute gets the connections that no TLSRoute takes.
-        var RouteRank = func(route any) string {
+        var RouteRank = func(route KubeObject) string {
           if route.kind == "TCPRoute" {
             return "~" + AgeRank(route)
           }
@@ -19,7 +20,7 @@ templateSnippets:
         }
 
         // Claims the matches of a route's rule for each hostname, on all listeners that serve it.
-        var ClaimMatches = func(route any, attachments []Attachment, position int, matches []*Match) {
+        var ClaimMatches = func(route KubeObject, attachments []Attachment, position int, matches []*Match) {
           claims := map[string][]string{}
           family := replace(route.kind, "TCPRoute", "TLSRoute")
           for _, match := range matches {

@@ -5,6 +5,7 @@ templateSnippets:
     template: |
       {%- import "util-gateway-attach" for Attachment -%}
       {%- import "util-gateway-backends" for ErrorBackend, GRPCStep, UseBackend, UseBackends -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-route-access" for AuthorizeStep, ExternalAuth, ExternalAuthStep -%}
       {%- import "util-route-backends" for Choice, Mirror, MirrorStep, SplitStep -%}
       {%- import "util-route-headers" for CORS, CORSStep, Header, HeaderStep -%}
@@ -14,7 +15,7 @@ templateSnippets:
         // CORS is apart, because a preflight request is answered before any guard.
         type Action struct { Backend, CORS, Steps string }
 
-        var headerSteps = func(side string, modifier any) string {
+        var headerSteps = func(side string, modifier HeaderModifier) string {
           steps := ""
           for _, name := range modifier.remove {
             steps += HeaderStep(Header{Operation: "remove", Side: side, Name: name})
@@ -69,7 +70,7 @@ templateSnippets:
             forwarded = []string{"*"}
           }
           return ExternalAuth{
-            Backend: UseBackend(attachment, map[string]any{"isGRPCAuth": true}, ref),
+            Backend: UseBackend(attachment, RouteRule{isGRPCAuth: true}, ref),
             Authority: sprint(ref.name, ".", fallback(ref.namespace, attachment.Route.metadata.namespace), ".svc"),
             Forwarded: forwarded,
             GRPC: true,
@@ -113,10 +114,10 @@ templateSnippets:
         }
 
         // Guards come first. A redirect ends the chain, so it comes last.
-        var translate = func(attachment Attachment, filters any, prefix string) Action {
+        var translate = func(attachment Attachment, filters []RouteFilter, prefix string) Action {
           action, guards, last := Action{}, "", ""
           for _, each := range filters {
-            switch tostring(each["type"]) {
+            switch each["type"] {
             case "RequestHeaderModifier":
               action.Steps += headerSteps("request", each.requestHeaderModifier)
             case "ResponseHeaderModifier":
@@ -141,7 +142,7 @@ templateSnippets:
         }
 
         // A backendRef with weight 0 keeps its sessions. One Service may appear twice, with different filters.
-        var sessionAction = func(attachment Attachment, rule any, prefix string) Action {
+        var sessionAction = func(attachment Attachment, rule RouteRule, prefix string) Action {
           action, choices, seen := translate(attachment, rule.filters, prefix), []SessionChoice{}, map[string]int{}
           action.Backend = ErrorBackend(attachment.Route)
           for _, ref := range rule.backendRefs {
@@ -161,7 +162,7 @@ templateSnippets:
         }
 
         // For the requests that matched `prefix`. An invalid backend keeps its share of them.
-        var RuleAction = func(attachment Attachment, rule any, prefix string) Action {
+        var RuleAction = func(attachment Attachment, rule RouteRule, prefix string) Action {
           if not isNil(rule.session) {
             return sessionAction(attachment, rule, prefix)
           }

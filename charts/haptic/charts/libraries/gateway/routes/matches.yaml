@@ -6,6 +6,7 @@ templateSnippets:
       {%- import "util-gateway-attach" for Attachment -%}
       {%- import "util-gateway-header-matches" for DescribeHeader -%}
       {%- import "util-gateway-hostnames" for HostEntry, HostKey -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-names" for AgeRank, IsPath, NormalizePath -%}
       {%- import "util-publish" for MapEntry -%}
       {%- import "util-route" for GuardedSpelling -%}
@@ -99,7 +100,7 @@ templateSnippets:
         }
 
         // A rule without matches matches everything.
-        var ReadMatches = func(route any, rule any) []*Match {
+        var ReadMatches = func(route KubeObject, rule RouteRule) []*Match {
           specs := toSlice(rule.matches)
           if not specs {
             specs = []any{nil}
@@ -122,7 +123,7 @@ templateSnippets:
           return matches
         }
 
-        var publishPath = func(route any, key string, value string, rank string) {
+        var publishPath = func(route KubeObject, key string, value string, rank string) {
           if route.kind == "GRPCRoute" {
             MapEntry("gateway-paths.map", "grpc|" + key, value, rank)
             rank = "~" + rank

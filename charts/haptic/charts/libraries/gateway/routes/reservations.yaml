@@ -12,6 +12,7 @@ templateSnippets:
     template: &reserve |
       {%- import "util-gateway-attach" for Parents -%}
       {%- import "util-gateway-hostnames" for IsWildcard -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-gateway-reservations" for IsListenersSolver -%}
       {%- import "util-host-reservation" for ReserveHost -%}
       {%- import "util-names" for AgeRank -%}
@@ -60,6 +61,7 @@ templateSnippets:
       {%- import "util-acme" for IsSolverRoute -%}
       {%- import "util-gateway-attach" for Attachment -%}
       {%- import "util-gateway-hostnames" for CoveringHostnames, IsWildcard -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-host-reservation" for IsReservedForOthers -%}
       {%%
         // cert-manager creates its route in the listener's namespace, whichever namespace uses the host.

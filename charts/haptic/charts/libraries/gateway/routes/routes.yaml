@@ -11,6 +11,7 @@ templateSnippets:
       {%- import "util-gateway-filters" for RuleAction -%}
       {%- import "util-gateway-hostnames" for HostEntry -%}
       {%- import "util-gateway-matches" for Match, PublishMatch, ReadMatches -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-gateway-stale-policies" for AwaitsRoutePolicies -%}
       {%- import "util-gateway-status-entries" for PatchStatusEntries -%}
       {%- import "util-gateway-route-fields" for WarnOfRouteFields -%}
@@ -25,21 +26,21 @@ templateSnippets:
         const maxEncodedLength = 200000
         const tooLarge = "its matches, filters and backends exceed 200 kB when encoded"
 
-        var isGuard = func(routeFilter any) bool {
+        var isGuard = func(routeFilter RouteFilter) bool {
           return routeFilter["type"] == "ExternalAuth"
         }
 
         // Each gateway-route-* snippet sees the route's `object`, its `attachment`, the `rule` and the scratch map
         // `options`, and changes `route`, which base/route/draft.yaml describes.
-        var draftOf = func(attachment Attachment, id string, rule any, options map[string]any) RouteDraft {
+        var draftOf = func(attachment Attachment, id string, rule RouteRule, options map[string]any) RouteDraft {
           name, invalid := PolicyReference(rule)
           initial := RouteDraft{ID: id, PolicyName: name, Invalid: invalid, IsChallenge: IsChallengeRule(rule)}
           if name != "" {
             initial.Invalid = "the HAProxyRoutePolicy " + toJSON(name) + " does not exist"
             initial.Unresolved = Problem("PolicyNotFound", initial.Invalid)
           }
-          if guards := toSlice(rule.filters) | filter(each => isGuard(each)); guards and RuleError(rule) == "" {
-            initial.FilterGuards = RuleAction(attachment, map[string]any{"filters": guards}, "").Steps
+          if guards := rule.filters | filter(each => isGuard(each)); guards and RuleError(rule) == "" {
+            initial.FilterGuards = RuleAction(attachment, RouteRule{filters: guards}, "").Steps
           }
           object, route := attachment.Route, map[string]any{}
           WriteRuleView(route, initial)
@@ -54,7 +55,7 @@ templateSnippets:
           return result
         }
 
-        var withSession = func(route any, position int, rule map[string]any) any {
+        var withSession = func(route RouteObject, position int, rule map[string]any) RouteRule {
           _ = render "gateway-rule-session" inherit_context
           return rule
         }
@@ -63,7 +64,8 @@ templateSnippets:
         // is dropped. Any other answers with an error, so that its requests do not reach a less specific rule.
         // `closure` describes an unknown field that may protect the rule, or is "".
         var publishRule = func(
-          route any, attachments []Attachment, position int, rule any, closure string, options map[string]any,
+          route RouteObject, attachments []Attachment, position int, rule RouteRule, closure string,
+          options map[string]any,
         ) (string, bool) {
           matches := ReadMatches(route, rule)
           for _, match := range matches {
@@ -97,12 +99,12 @@ templateSnippets:
             }
             configured := rule
             if draft.BackendSettings {
-              configured = merge(rule, map[string]any{"backendSettings": draft.BackendSettings})
+              configured = merge(rule, RouteRule{backendSettings: draft.BackendSettings})
             }
-            if toSlice(rule.filters) | filter(each => isGuard(each)) {
+            if rule.filters | filter(each => isGuard(each)) {
               // The draft has their steps.
-              others := toSlice(rule.filters) | reject(each => isGuard(each))
-              configured = merge(configured, map[string]any{"filters": others})
+              others := rule.filters | reject(each => isGuard(each))
+              configured = merge(configured, RouteRule{filters: others})
             }
             for _, match := range matches {
               translated := Route{ID: id, Backend: ErrorBackend(route)}
@@ -137,7 +139,9 @@ templateSnippets:
           return invalid, false
         }
 
-        var patchStatus = func(route any, parents []Parent, rejected any, unresolved any, errors, warnings []string) {
+        var patchStatus = func(
+          route RouteObject, parents []Parent, rejected, unresolved Fault, errors, warnings []string,
+        ) {
           controllerName := extraContext.gatewayClass.controllerName
           entries := []any{}
           for _, parent := range parents[:min(len(parents), maxParents)] {
@@ -146,7 +150,7 @@ templateSnippets:
             if warnings and not problem {
               conditions[0] = TrueCondition(route, "Accepted", "Accepted", abbreviate(join(warnings, "; "), 1024))
             }
-            if errors and not problem and len(errors) < len(toSlice(route.spec.rules)) {
+            if errors and not problem and len(errors) < len(route.spec.rules) {
               message := abbreviate("Dropped Rule " + join(errors, "; "), 1024)
               conditions = append(conditions, TrueCondition(route, "PartiallyInvalid", "UnsupportedValue", message))
             }
@@ -156,16 +160,16 @@ templateSnippets:
           PatchStatusEntries(route, "parents", entries)
           // Who gets a host of the shared address is decided later.
           attachments := parents | flat_map(parent => parent.Attachments)
-          if attachments and not rejected and not (attachments | reject(each => each.Gateway.isShared == true)) {
+          if attachments and not rejected and not (attachments | reject(each => each.Gateway.isShared)) {
             shared.Publish("shared-route-status", ObjectKey(route), entries)
           }
         }
 
-        var runPublishedHooks = func(route any, attachments []Attachment, isFaulty bool) {
+        var runPublishedHooks = func(route RouteObject, attachments []Attachment, isFaulty bool) {
           _ = render_glob "gateway-published-*" inherit_context
         }
 
-        var PublishRoute = func(route any) {
+        var PublishRoute = func(route RouteObject) {
           WarnOfMissingParents(route)
           parents := Parents(route)
           attachments := []Attachment{}
@@ -194,9 +198,9 @@ templateSnippets:
           ReportUnknownFields(route, unknown)
           WarnOfRouteFields(route)
 
-          rules := toSlice(fallback(route.spec.rules, []any{nil}))
+          var rules []RouteRule = fallback(route.spec.rules, []any{nil})
           errors, warnings, denials := []string{}, []string{}, []string{}
-          var rejected, unresolved any
+          var rejected, unresolved Fault
           for position, rule := range rules {
             field := "spec.rules[" + position + "]"
             if not isNil(rule.sessionPersistence) {

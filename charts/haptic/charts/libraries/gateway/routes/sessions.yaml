@@ -2,6 +2,7 @@
 templateSnippets:
   util-gateway-sessions:
     template: |
+      {%- import "util-gateway-records" -%}
       {%- import "util-route-sessions" for PodCookie, Session -%}
       {%%
         const token = "^[-!#$%&'*+.^`|~\\w]+$"
@@ -9,11 +10,11 @@ templateSnippets:
         const protocolHeaders = `host|connection|keep-alive|upgrade|te|trailer|transfer-encoding|expect|(set-)?cookie`
 
         // A rule's name keeps its sessions when the rules are reordered.
-        var ReadSession = func(route any, position int, rule any) Session {
+        var ReadSession = func(route KubeObject, position int, rule RouteRule) Session {
           settings := rule.sessionPersistence
           id := sprint(route.kind, "/", route.metadata.namespace, "/", route.metadata.name, "/")
           id += tostring(fallback(rule.name, "#" + position))
-          session := Session{Seed: tostring(route.metadata.uid) + id}
+          session := Session{Seed: route.metadata.uid + id}
           if regex_search(tostring(settings.absoluteTimeout), durationPattern) {
             timeout, _ := parseDuration(settings.absoluteTimeout)
             session.Timeout = toint(timeout.Milliseconds())
@@ -32,7 +33,7 @@ templateSnippets:
         }
 
         // Why the rule cannot have this session, or "".
-        var SessionError = func(rule any, session Session) string {
+        var SessionError = func(rule RouteRule, session Session) string {
           settings := rule.sessionPersistence
           isReserved := session.Name == PodCookie or hasPrefix(session.Name, "$")
           if session.IsHeader {

@@ -7,10 +7,11 @@ templateSnippets:
       {%- import "util-gateway" for Group, IsOurs, ReadReference -%}
       {%- import "util-gateway-attach" for Attachment -%}
       {%- import "util-gateway-conflicts" for IsValid -%}
+      {%- import "util-gateway-records" -%}
       {%%
         // Records an Event on `object` if the Gateway's class does not exist.
-        var WarnOfMissingClass = func(object any, gateway any) {
-          class := tostring(gateway.spec.gatewayClassName)
+        var WarnOfMissingClass = func(object KubeObject, gateway GatewayObject) {
+          class := gateway.spec.gatewayClassName
           if isNil(resources.gatewayClasses.GetSingle(class)) and not IsOurs(gateway) {
             const format = "GatewayClass %q of Gateway %s/%s does not exist."
             message := sprintf(format, class, gateway.metadata.namespace, gateway.metadata.name)
@@ -18,7 +19,7 @@ templateSnippets:
           }
         }
 
-        var WarnOfMissingParents = func(route any) {
+        var WarnOfMissingParents = func(route RouteObject) {
           for _, ref := range route.spec.parentRefs {
             target := ReadReference(route, ref, Group, "Gateway")
             // Reading only other Gateways keeps a change of ours from rendering all its routes again.
@@ -40,13 +41,13 @@ templateSnippets:
           listener := attachment.Listener
           subject := sprintf("Listener %s of %s", listener.name, replace(listener.parent, "Gateway/", "Gateway "))
           if not IsValid(listener) {
-            problem := listener.rejected | fallback(attachment.Gateway.rejected) | fallback(listener.unresolved)
+            problem := Fault(listener.rejected | fallback(attachment.Gateway.rejected) | fallback(listener.unresolved))
             recordEvent(attachment.Route, problem.reason, subject + " is not running: " + problem.message + ".")
             return
           }
           for _, host := range attachment.Hostnames {
             isExact := host != "" and not hasPrefix(host, "*")
-            if listener.certificates and isExact and not NamesCover(toStringSlice(listener.certificateNames), host) {
+            if listener.certificates and isExact and not NamesCover(listener.certificateNames, host) {
               secret := listener.certificates[0]
               message := sprintf("%s has no certificate for %q, so clients reject it.", subject, host)
               fix := sprintf(" Add one, or reissue Secret %s/%s with this name.", secret.namespace, secret.name)

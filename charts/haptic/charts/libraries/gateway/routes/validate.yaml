@@ -5,48 +5,49 @@ templateSnippets:
     template: |
       {%- import "util-gateway" for Problem -%}
       {%- import "util-gateway-backends" for BackendProblem -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-gateway-retries" for RetryCodes -%}
       {%- import "util-route-access" for BodySizeWarning -%}
       {%- import "util-route-filters" for IsHeaderValue, IsModifiableHeader -%}
       {%%
-        var allFilters = func(rule any) []any {
-          filters := toSlice(rule.filters)
+        var allFilters = func(rule RouteRule) []RouteFilter {
+          filters := rule.filters
           for _, ref := range rule.backendRefs {
-            filters = append(filters, toSlice(ref.filters)...)
+            filters = append(filters, ref.filters...)
           }
           return filters
         }
 
-        var isPolicyFilter = func(each any) bool {
+        var isPolicyFilter = func(each RouteFilter) bool {
           isOurs := each.extensionRef.group == "haproxy-haptic.org" and each.extensionRef.kind == "HAProxyRoutePolicy"
           return each["type"] == "ExtensionRef" and isOurs
         }
 
         // The name of the rule's HAProxyRoutePolicy, or "", and why the rule cannot use it, or "".
-        var PolicyReference = func(rule any) (string, string) {
+        var PolicyReference = func(rule RouteRule) (string, string) {
           references := allFilters(rule) | filter(each => isPolicyFilter(each))
           if not references {
             return "", ""
           }
-          if len(references) > 1 or not (toSlice(rule.filters) | filter(each => isPolicyFilter(each))) {
+          if len(references) > 1 or not (rule.filters | filter(each => isPolicyFilter(each))) {
             return "", "a rule takes one HAProxyRoutePolicy, in its own filters and not in those of a backendRef"
           }
           if not references[0].extensionRef.name {
             return "", "the reference to an HAProxyRoutePolicy needs a name"
           }
-          return tostring(references[0].extensionRef.name), ""
+          return references[0].extensionRef.name, ""
         }
 
-        var headersError = func(modifier any) string {
-          headers := append(toSlice(modifier.set), toSlice(modifier.add)...)
-          for _, name := range append(map_extract(headers, "name"), toSlice(modifier.remove)...) {
-            if not IsModifiableHeader(tostring(name)) {
+        var headersError = func(modifier HeaderModifier) string {
+          headers := append(modifier.set, modifier.add...)
+          for _, name := range append(headers | map(header => header.name), modifier.remove...) {
+            if not IsModifiableHeader(name) {
               return "the header " + toJSON(name) + " cannot be modified"
             }
           }
           for _, header := range headers {
-            if not IsHeaderValue(tostring(header.value)) {
-              return "the value of the header " + tostring(header.name) + " contains a control character"
+            if not IsHeaderValue(header.value) {
+              return "the value of the header " + header.name + " contains a control character"
             }
           }
           return ""
@@ -68,13 +69,13 @@ templateSnippets:
           return ""
         }
 
-        var filterError = func(each any) string {
+        var filterError = func(each RouteFilter) string {
           text := ""
           pathType := fallback(each.urlRewrite.path["type"], each.requestRedirect.path["type"])
           if pathType and pathType != "ReplaceFullPath" and pathType != "ReplacePrefixMatch" {
             return "the type of a new path must be ReplaceFullPath or ReplacePrefixMatch"
           }
-          switch tostring(each["type"]) {
+          switch each["type"] {
           case "RequestHeaderModifier":
             return headersError(each.requestHeaderModifier)
           case "ResponseHeaderModifier":
@@ -100,14 +101,14 @@ templateSnippets:
         }
 
         // Why a rule is unsupported, or "".
-        var RuleError = func(rule any) string {
+        var RuleError = func(rule RouteRule) string {
           for _, each := range allFilters(rule) | reject(each => isPolicyFilter(each)) {
             if message := filterError(each); message != "" {
               return message
             }
           }
           for _, ref := range rule.backendRefs {
-            if map_extract(toSlice(ref.filters), "type") contains "ExternalAuth" {
+            if map_extract(ref.filters, "type") contains "ExternalAuth" {
               return "the ExternalAuth filter is not supported on a backendRef. Move it to the rule"
             }
           }
@@ -121,8 +122,8 @@ templateSnippets:
         }
 
         // The first reference of a rule that does not resolve.
-        var ReferenceProblem = func(route any, rule any) any {
-          var problem any
+        var ReferenceProblem = func(route KubeObject, rule RouteRule) Fault {
+          var problem Fault
           for _, ref := range rule.backendRefs {
             problem = fallback(problem, BackendProblem(route, ref))
           }
@@ -139,7 +140,7 @@ templateSnippets:
         }
 
         // Why the rule is served with a lower forwardBody.maxSize than it has, or "".
-        var ForwardBodyWarning = func(rule any) string {
+        var ForwardBodyWarning = func(rule RouteRule) string {
           for _, each := range rule.filters {
             if size := each.externalAuth.forwardBody.maxSize; size and BodySizeWarning(toint(size)) != "" {
               return sprintf("forwardBody.maxSize is %d, but %s", toint(size), BodySizeWarning(toint(size)))
@@ -149,7 +150,7 @@ templateSnippets:
         }
 
         // Experimental fields that have no effect. The rule is served without them.
-        var IgnoredFields = func(rule any) []string {
+        var IgnoredFields = func(rule RouteRule) []string {
           fields := []string{}
           if rule.sessionPersistence.idleTimeout {
             fields = append(fields, "sessionPersistence.idleTimeout")

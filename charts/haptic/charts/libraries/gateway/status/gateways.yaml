@@ -4,28 +4,29 @@ templateSnippets:
     template: |
       {%- import "util-gateway" -%}
       {%- import "util-gateway-conflicts" for IsValid -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-gateway-served" for Overlaps -%}
       {%- import "util-gateway-status-entries" for LaggingConditions -%}
       {%%
-        var InvalidListeners = func(parent any) []any {
-          return toSlice(parent.listeners) | reject(listener => IsValid(listener)) | map_extract("name")
+        var InvalidListeners = func(parent ListenerOwner) []any {
+          return parent.listeners | reject(listener => IsValid(listener)) | map_extract("name")
         }
 
-        var ListenersProblem = func(parent any) any {
+        var ListenersProblem = func(parent ListenerOwner) Fault {
           if len(InvalidListeners(parent)) == len(parent.listeners) {
             return Problem("ListenersNotValid", "No listener is valid. See status.listeners.")
           }
           return nil
         }
 
-        var AcceptedCondition = func(object any, parent any, rejected any) any {
+        var AcceptedCondition = func(object KubeObject, parent ListenerOwner, rejected Fault) any {
           if invalid := InvalidListeners(parent); invalid and not rejected {
             return TrueCondition(object, "Accepted", "ListenersNotValid", "Invalid listeners: " + join(invalid, ", "))
           }
           return Condition(object, "Accepted", rejected)
         }
 
-        var listenerStatus = func(object any, gatewayKey string, listener any) any {
+        var listenerStatus = func(object KubeObject, gatewayKey string, listener Listener) any {
           unusable := listener.unusable
           if listener.rejected {
             unusable = fallback(listener.conflict, Problem("Invalid", listener.rejected.message))
@@ -45,14 +46,14 @@ templateSnippets:
           }
           return map[string]any{
             "name": listener.name,
-            "supportedKinds": toSlice(listener.kinds) | map(kind => map[string]any{"group": Group, "kind": kind}),
+            "supportedKinds": listener.kinds | map(kind => map[string]any{"group": Group, "kind": kind}),
             "attachedRoutes": shared.Count("routes", "gateway-attached/" + listener.id),
             "conditions": conditions,
           }
         }
 
         // Adds the listeners to the status of a Gateway or ListenerSet, and writes it.
-        var PatchParentStatus = func(object any, parent any, status map[string]any) {
+        var PatchParentStatus = func(object KubeObject, parent ListenerOwner, status map[string]any) {
           listeners := []any{}
           for _, listener := range parent.listeners {
             listeners = append(listeners, listenerStatus(object, parent.gateway.key, listener))
@@ -176,9 +177,10 @@ templateSnippets:
     template: |
       {%- import "util-gateway" for Problem -%}
       {%- import "util-gateway-parameters" for GatewayParameters -%}
+      {%- import "util-gateway-records" -%}
       {%%
         // A problem if an accepted Gateway is served without its parameters.
-        var LostParameters = func(gateway resources.gateways.T, parent any) any {
+        var LostParameters = func(gateway resources.gateways.T, parent ListenerOwner) Fault {
           problem := GatewayParameters(gateway).Problem
           if not problem or parent.gateway.rejected or parent.gateway.isShared {
             return nil
@@ -195,12 +197,14 @@ templateSnippets:
     template: |
       {%- import "util-gateway" -%}
       {%- import "util-gateway-addresses" for Addresses, OutdatedService, PatchStatusWithoutClass, SharedAddresses -%}
+      {%- import "util-gateway-cells" for SelectParent -%}
       {%- import "util-gateway-lost-parameters" for LostParameters -%}
       {%- import "util-gateway-ignored" for WarnOfGatewayFields -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-gateway-service-names" for GatewayServices -%}
       {%- import "util-gateway-status" -%}
       {%%-
-        own, ours := shared.Select("gateway-parents", "parents", ObjectKey(item))
+        own, ours := SelectParent(ObjectKey(item))
         if not ours {
           PatchStatusWithoutClass(item)
           return
@@ -259,10 +263,12 @@ templateSnippets:
     incremental: {source: listenerSets, consumes: [gateway-parents, routes], effects: [statusPatch, recordEvent]}
     template: |
       {%- import "util-gateway" -%}
+      {%- import "util-gateway-cells" for SelectParent -%}
       {%- import "util-gateway-ignored" for WarnOfListenerFields -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-gateway-status" -%}
       {%%-
-        if parent, ours := shared.Select("gateway-parents", "parents", ObjectKey(item)); ours {
+        if parent, ours := SelectParent(ObjectKey(item)); ours {
           WarnOfListenerFields(item, parent)
           rejected := parent.rejected
           if parent.gateway.rejected and not rejected {

@@ -5,6 +5,7 @@ templateSnippets:
     template: |
       {%- import "util-gateway-listener-options" for OptionProblem -%}
       {%- import "util-gateway-parameters" for IsReservedKey -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-gateway-served" for Sockets -%}
       {%- import "util-gateway-service-settings" for SettingsOfService -%}
       {%- import "util-gateway-unknown-fields" for ReportUnknownFields, UnknownFields -%}
@@ -12,16 +13,16 @@ templateSnippets:
         const balancerKeys = `(?i)load-?balancer|^service\.[\w.]*kubernetes\.io/|metallb|lb-?ipam|kube-vip|purelb`
         const providerKeys = `((istio|gke|azure)\.io|(google|oraclecloud|civo|tailscale)\.com)/`
 
-        var warn = func(object any, field string, advice string) {
+        var warn = func(object KubeObject, field string, advice string) {
           recordEvent(object, "UnsupportedField", abbreviate(field, 700) + " has no effect. " + advice)
         }
 
         // `parent` is the resolved form of `owner`, which is the Gateway or one of its ListenerSets.
-        var WarnOfListenerFields = func(owner any, parent any) {
+        var WarnOfListenerFields = func(owner GatewayObject, parent ListenerOwner) {
           // An address's scope has an Event of its own.
           unknown := UnknownFields(owner) | reject(each => each.Closes and hasPrefix(each.Path, "spec.addresses["))
           ReportUnknownFields(owner, unknown)
-          for i, listener := range toSlice(parent.listeners) {
+          for i, listener := range parent.listeners {
             tls, suffix := owner.spec.listeners[i].tls, " of the listener " + listener.name
             ignored := map[string][]string{}
             for key, value := range to_str_map(tls.options) {
@@ -43,7 +44,7 @@ templateSnippets:
           }
         }
 
-        var warnOfInfrastructure = func(gateway any) {
+        var warnOfInfrastructure = func(gateway GatewayObject) {
           infrastructure, service := gateway.spec.infrastructure, SettingsOfService(gateway, "", nil)
           for key, value := range gateway.metadata.annotations {
             if regex_search(key, balancerKeys + "|" + providerKeys) and service.Annotations[key] != value {
@@ -65,7 +66,7 @@ templateSnippets:
           }
         }
 
-        var WarnOfGatewayFields = func(gateway any, parent any) {
+        var WarnOfGatewayFields = func(gateway GatewayObject, parent ListenerOwner) {
           WarnOfListenerFields(gateway, parent)
           warnOfInfrastructure(gateway)
           if problem := parent.gateway.rejected; problem.reason == "UnsupportedAddress" {
@@ -76,7 +77,7 @@ templateSnippets:
           }
           isHTTPS := map[int]bool{}
           for socket in Sockets(parent.key) | filter(each => each.mode == "HTTPS") {
-            isHTTPS[toint(socket.port)] = true
+            isHTTPS[socket.port] = true
           }
           for _, override := range gateway.spec.tls.frontend.perPort {
             if override.tls.validation and not isHTTPS[toint(override.port)] {

@@ -8,6 +8,8 @@ templateSnippets:
       {%- import "util-error-page-steps" for ErrorPageSteps -%}
       {%- import "util-gateway" for ObjectKey, Problem -%}
       {%- import "util-gateway-backends" for IsStreamRoute -%}
+      {%- import "util-gateway-cells" for SelectParent -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-route-features" for ActiveGuards, AppliesTo, FeatureOf, HasGuardThat -%}
       {%- import "util-route-policy-guards" for BuildPolicyGuards, PolicyGuards -%}
       {%- import "util-route-policy-streams" for IsStreamSection, StreamCounterpart, StreamSettings -%}
@@ -16,8 +18,8 @@ templateSnippets:
         // A guard for a missing listener closes its ListenerSet, because any listener could be the renamed one.
         closeIfListenerIsMissing := func(set string) {
           for _, target := range shared.SelectValues("route-inputs", "route-policies-of/" + set) {
-            parent, _ := shared.Select("gateway-parents", "parents", set)
-            if target.section == "" or map_extract(toSlice(parent.listeners), "name") contains target.section {
+            parent, _ := SelectParent(set)
+            if target.section == "" or (parent.listeners | map(each => each.name)) contains target.section {
               continue
             }
             if policy, _ := shared.Select("route-inputs", "route-policies", target.id); MayProtect(policy) {

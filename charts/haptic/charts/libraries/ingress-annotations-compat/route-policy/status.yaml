@@ -7,6 +7,8 @@ templateSnippets:
       effects: [recordEvent, statusPatch]
     template: |
       {%- import "util-gateway" -%}
+      {%- import "util-gateway-cells" for SelectParent -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-gateway-status-entries" for PatchStatusEntries -%}
       {%- import "util-route-policy-targets" for MayProtect, TargetingPolicies -%}
       {%%-
@@ -87,7 +89,7 @@ templateSnippets:
             continue
           }
           key, listener := ref.kind + "/" + object.metadata.namespace + "/" + ref.name, tostring(ref.sectionName)
-          parent, ours := shared.Select("gateway-parents", "parents", key)
+          parent, ours := SelectParent(key)
           if not ours and ref.kind == "Gateway" and resources.gateways.GetSingle(object.metadata.namespace, ref.name) {
             continue
           }
@@ -97,7 +99,7 @@ templateSnippets:
             problem = Problem("TargetNotFound", subject + " does not exist")
           } else if not ours or parent.rejected {
             problem = Problem("TargetNotFound", subject + " does not exist, or no Gateway of HAPTIC accepts it")
-          } else if listener != "" and map_extract(toSlice(parent.listeners), "name") not contains listener {
+          } else if listener != "" and (parent.listeners | map(each => each.name)) not contains listener {
             problem = Problem("TargetNotFound", subject + " has no listener " + listener)
             if ref.kind == "ListenerSet" and MayProtect(policy) {
               effect = "All its listeners return 503"

@@ -29,10 +29,11 @@ templateSnippets:
     requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
     template: |
       {%- import "util-gateway" for ObjectKey -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-route-policy-targets" for MayProtect -%}
       {%%-
-        rules := toSlice(route.spec.rules) | map(rule => tostring(rule.name))
-        gateways := unique(attachments | map(each => tostring(each.Gateway.key)))
+        rules := route.spec.rules | map(rule => tostring(rule.name))
+        gateways := unique(attachments | map(each => each.Gateway.key))
         shared.Publish("route-policy-targets", ObjectKey(route), map[string]any{"gateways": gateways, "rules": rules})
         for target in targets | reject(each => each.section == "" or rules contains tostring(each.section)) {
           if policy, _ := shared.Select("route-inputs", "route-policies", target.id); gateways and MayProtect(policy) {
