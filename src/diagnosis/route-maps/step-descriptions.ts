@@ -25,6 +25,8 @@ export interface StepEntry extends Readonly<Partial<Record<StepTrait, boolean>>>
   readonly label?: string;
   /** Field names, separated by spaces. */
   readonly public?: string;
+  /** `FIELD:DIRECTION` pairs, separated by spaces. */
+  readonly looser?: string;
 }
 
 interface CatalogFile {
@@ -50,6 +52,8 @@ export const stepDescription = (name: string): string | undefined => findStep(na
 
 /** The step's short name on the debug web page. It defaults to the name, and is empty for an internal step. */
 export const stepLabel = (name: string): string => findStep(name)?.label ?? name.replaceAll("_", " ");
+
+export const bundledLooser = (name: string): string | undefined => findStep(name)?.looser;
 
 /** Whether a text field is safe to print. Only listed fields are, so a new step cannot leak a secret. */
 export const isPublicField = (step: string, field: string): boolean =>

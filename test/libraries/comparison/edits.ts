@@ -1,3 +1,9 @@
+import { features } from "../features/features.ts";
+import { immutable } from "../policies/fixtures.ts";
+
+// This row describes a request, and has no setting.
+export const rows = features.filter(({ name }) => name !== "dot segments");
+
 /**
  * An edit for each row of the feature table: a replacement in the JSON of its forms, which loosens it if it is a guard,
  * and the protection that `haptic diff --requests` must report. The default is `kept`.
@@ -63,3 +69,17 @@ export const edits = {
   "Connection header": ["close", "keep-alive"],
   "backend tuning": ["13s", "23s"],
 };
+
+/** The Secrets that the edits name. */
+export const secrets = [
+  immutable("more-users", { auth: "ann:{PLAIN}one\nbob:{PLAIN}two" }),
+  immutable("larger-map", { ann: "{PLAIN}one", bob: "{PLAIN}two" }),
+  immutable("more-keys", { keys: "key:acme\nsecond:other" }),
+];
+
+export function edited(row) {
+  const [pattern, replacement] = edits[row.name];
+  const edit = (value) => value && JSON.parse(JSON.stringify(value).replace(pattern, replacement));
+  const forms = Object.fromEntries(["annotations", "policy", "filter", "rule"].map((form) => [form, edit(row[form])]));
+  return { ...row, ...forms, objects: (host) => edit(row.objects?.(host)) };
+}

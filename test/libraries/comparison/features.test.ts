@@ -2,24 +2,16 @@
 // runner: limit 600 s
 import assert from "node:assert/strict";
 import { test } from "uvu";
-import { features, placementsOf } from "../features/features.ts";
+import { placementsOf } from "../features/features.ts";
 import { guards } from "../features/guards.ts";
 import { featureOptions, objectsOf, sitesOf, titleOf } from "../features/routes.ts";
-import { immutable } from "../policies/fixtures.ts";
-import { edits } from "./edits.ts";
+import { edited, edits, rows, secrets } from "./edits.ts";
 import { compare, versionOf } from "./versions.ts";
 
-// This row describes a request, and has no setting.
-const rows = features.filter(({ name }) => name !== "dot segments");
 const placements = rows.map((row) => [...placementsOf([row], "Ingress"), ...placementsOf([row], "HTTPRoute")]);
 const sites = sitesOf(placements.flat());
 
 const objectsWith = (change) => objectsOf(sites.map((site) => ({ ...site, placed: site.placed.map(change) })));
-const secrets = [
-  immutable("more-users", { auth: "ann:{PLAIN}one\nbob:{PLAIN}two" }),
-  immutable("larger-map", { ann: "{PLAIN}one", bob: "{PLAIN}two" }),
-  immutable("more-keys", { keys: "key:acme\nsecond:other" }),
-];
 const render = (objects) => versionOf([objects, secrets], featureOptions);
 
 /** A Gateway's name comes from its row, so that row stays, without its settings. */
@@ -29,13 +21,6 @@ const withoutSetting = ({ name, form, service }) => ({
   form: form.startsWith("Gateway") ? form : "none",
 });
 const isEmptyPolicy = ({ kind, spec }) => kind === "HAProxyRoutePolicy" && Object.keys(spec).length === 1;
-
-function edited(row) {
-  const [pattern, replacement] = edits[row.name];
-  const edit = (value) => value && JSON.parse(JSON.stringify(value).replace(pattern, replacement));
-  const forms = Object.fromEntries(["annotations", "policy", "filter", "rule"].map((form) => [form, edit(row[form])]));
-  return { ...row, ...forms, objects: (host) => edit(row.objects?.(host)) };
-}
 
 const objects = objectsWith((row) => row).flat(Infinity);
 const full = await render(objects);
@@ -67,7 +52,6 @@ test("removing any feature is a change, and removing a guard loses protection", 
 });
 
 test("editing any feature is a change, and a looser guard never counts as kept", async () => {
-  assert.deepEqual(Object.keys(edits).sort(), rows.map(({ name }) => name).sort());
   assertEach(await compare(full, await render(objectsWith(edited))), (name) => edits[name][2] ?? "kept");
 });
 

@@ -89,6 +89,8 @@ test("validation rejects a step with a misspelled property or type", async () =>
   for (const [own, message] of [
     [{ gaurd: true }, "unknown property gaurd"],
     [{ fields: "a:strng" }, "invalid field a:strng"],
+    [{ fields: "a", looser: "a:hihger" }, "invalid entry a:hihger in looser"],
+    [{ fields: "a", looser: "b:higher" }, "invalid entry b:higher in looser"],
   ]) {
     const extraContext = { verifyStepHandlers: true, routeSteps: { own } };
     assert.match(await withEdge({ extraContext }).render().catch(String), message);

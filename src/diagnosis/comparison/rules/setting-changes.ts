@@ -17,11 +17,17 @@ const wordsOf = ({ items }: Field): Set<string> => new Set(items.flatMap((item) 
 const hasNewItem = (before: Field, after: Field): boolean => !new Set(after.items).isSubsetOf(new Set(before.items));
 
 const harmless: Rating = () => "kept";
-const maximum: Rating = (before, after) => lostIf(Number(after.items[0] ?? 0) > Number(before.items[0] ?? 0));
+const maximum: Rating = (before, after) => {
+  const increase = Number(after.items[0] ?? 0) - Number(before.items[0] ?? 0);
+  return Number.isNaN(increase) ? "unverified" : lostIf(increase > 0);
+};
 const minimum: Rating = (before, after) => maximum(after, before);
 const admitted: Rating = (before, after) => lostIf(!wordsOf(after).isSubsetOf(wordsOf(before)));
 const required: Rating = (before, after) => admitted(after, before);
-const admittedNetworks: Rating = (before, after) => lostIf(!containsAll(before.networks ?? [], after.networks ?? []));
+const admittedNetworks: Rating = (before, after) =>
+  (before.networks ?? after.networks) === undefined
+    ? "unverified"
+    : lostIf(!containsAll(before.networks ?? [], after.networks ?? []));
 const unknown: Rating = () => "unverified";
 /** For a restriction that applies only while it has a value. */
 const optional =
@@ -29,19 +35,25 @@ const optional =
   (before, after) =>
     before.items.length === 0 ? "kept" : after.items.length === 0 ? "lost" : rate(before, after);
 
-/** By `KIND.FIELD`. Any other change to a guard is unverified. */
+/** By the direction in which a step's catalog entry says that a field gets `looser`. */
+const DIRECTIONS: ReadonlyMap<string | undefined, Rating> = new Map([
+  ["higher", maximum],
+  ["lower", minimum],
+  ["more", admitted],
+  ["fewer", required],
+  ["wider", admittedNetworks],
+  ["narrower", (before, after) => admittedNetworks(after, before)],
+  ["empty", optional(unknown)],
+  ["never", harmless],
+]);
+
+/** By `KIND.FIELD`, for settings that are no steps and for fields that no direction describes. */
 const RATINGS: readonly (readonly [RegExp, Rating])[] = [
-  [
-    /^(https_redirect|redirect|respond)\.|^basic_auth\.realm$|_limit\.(status|name)$|_auth\.signin$|\.error_page$/,
-    harmless,
-  ],
-  [/^allow\.list$|_limit\.exempt$/, admittedNetworks],
-  [/^deny\.list$/, (before, after) => admittedNetworks(after, before)],
-  [/(_limit|^body_size|^count_body)\.(limit|burst)$|jwt\.(early|late)$/, maximum],
-  [/_limit\.period$|^hsts\.max-age$/, minimum],
-  [/^(allowed_methods\.methods|require_content_type\.types|waf\.exceptions|client_ca\.ignored|any\.any of)$/, admitted],
+  [/^hsts\.max-age$/, minimum],
+  [/^(waf\.exceptions|client_ca\.ignored|any\.any of)$/, admitted],
+  [/^hsts\.directives$|^pod_tls\.checks$/, required],
+  [/^pod_tls\.CA$/, optional(unknown)],
   [/cors\.origins$/, (before, after) => (wordsOf(before).has("*") ? "kept" : admitted(before, after))],
-  [/^require_headers\.names$|jwt\.(required|scopes)$|^hsts\.directives$|^pod_tls\.checks$/, required],
   [/jwt\.emails$/, optional(admitted)],
   [/jwt\.groups$/, optional((before, after) => lostIf(hasNewItem(before, after)))],
   // This list has several sections, and an empty one admits everyone.
@@ -49,13 +61,22 @@ const RATINGS: readonly (readonly [RegExp, Rating])[] = [
     /^sign_in\.groups$/,
     optional((before, after) => (hasNewItem(before, after) && !after.items.includes("") ? "lost" : "unverified")),
   ],
-  [/jwt\.(issuer|audience|values)$|^client_certificate\.subject$|^pod_tls\.CA$/, optional(unknown)],
   [/^(basic_auth|api_key)\.list$/, (before, after) => (hasNewItem(before, after) ? "unverified" : "kept")],
   [
     /^client_(certificate|ca)\.mode$/,
     ({ items: [old] }, { items: [now] }) => lostIf(now !== "required" && old !== "optional_no_ca"),
   ],
 ];
+
+/** A change to a guard is unverified unless its direction is known. */
+function ratingOf({ kind, isGuard, looser = "" }: Setting, field: string): Rating {
+  const directions = new Map(looser.split(/\s+/).map((pair) => pair.split(":") as [string, string]));
+  return (
+    DIRECTIONS.get(directions.get(field) ?? directions.get("*")) ??
+    RATINGS.find(([pattern]) => pattern.test(`${kind}.${field}`))?.[1] ??
+    (isGuard || kind === "client_header" ? unknown : harmless)
+  );
+}
 
 /** The settings that weaken a route's guards by being there. */
 function rateAddition({ kind, fields }: Setting, former: readonly Setting[]): Protection {
@@ -74,16 +95,14 @@ function describeField(own: Field, other: Field): string {
 }
 
 function compareFields(before?: Setting, after?: Setting): Pick<SettingChange, "fields" | "protection"> {
-  const { kind, isGuard } = (before ?? after)!;
+  const setting = (before ?? after)!;
+  const { kind } = setting;
   const pairs = Object.keys({ ...before?.fields, ...after?.fields })
     .map((name) => ({ name, old: before?.fields[name] ?? shown(), now: after?.fields[name] ?? shown() }))
     .filter(({ old, now }) => JSON.stringify(old.items) !== JSON.stringify(now.items));
   if (before && after && kind !== after.kind) pairs.push({ name: "kind", old: shown(kind), now: shown(after.kind) });
-  const ratingOf = (name: string): Rating =>
-    RATINGS.find(([pattern]) => pattern.test(`${kind}.${name}`))?.[1] ??
-    (isGuard || kind === "client_header" ? unknown : harmless);
   return {
-    protection: worstOf(pairs.map(({ name, old, now }) => ({ protection: ratingOf(name)(old, now) }))),
+    protection: worstOf(pairs.map(({ name, old, now }) => ({ protection: ratingOf(setting, name)(old, now) }))),
     fields: pairs.map(({ name, old, now }) => ({
       name,
       before: describeField(old, now),

@@ -15,6 +15,8 @@ export interface Setting {
   readonly label: string;
   readonly isGuard: boolean;
   readonly fields: Readonly<Record<string, Field>>;
+  /** The property of this name in the step's catalog entry. */
+  readonly looser?: string | undefined;
 }
 
 type Values = readonly (string | undefined)[];

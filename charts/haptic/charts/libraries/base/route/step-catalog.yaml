@@ -10,7 +10,7 @@ templatingSettings:
            guard: false, check: false, limit: false, callsService: false, affectsGuards: false, skipsStreams: false,
            prepares: false, editsResponse: false, condition: false, dataOnly: false, enforcedByRules: false,
            redirects: false, alwaysAnswers: false, splitsTraffic: false, forPods: false, comparedByResult: false,
-           native: false, nativeFields: "", luaFields: "", corsHeaders: ""}
+           native: false, nativeFields: "", luaFields: "", corsHeaders: "", looser: ""}
     routeSteps:
       backend: {doc: Chooses the backend, label: "", fields: "name:backend", public: name}
       grpc_backend: {doc: Sends gRPC calls to an HTTP/2 backend, label: "", fields: "name:backend", public: name}
@@ -64,6 +64,7 @@ templatingSettings:
         fields: status:int body content_type
         public: content_type
         guard: true
+        looser: "*:never"
         alwaysAnswers: true
         comparedByResult: true
       document: {doc: Answers one path with a fixed document, fields: path body content_type, public: path content_type}
@@ -210,6 +211,7 @@ templatingSettings:
         fields: "status:int scheme host port"
         public: scheme host port
         redirects: true
+        looser: "*:never"
         alwaysAnswers: true
         native: true
         nativeFields: status scheme
@@ -240,6 +242,7 @@ templatingSettings:
         fields: status:int port
         public: port
         guard: true
+        looser: "*:never"
         skipsStreams: true
         comparedByResult: true
       service:
@@ -273,6 +276,7 @@ templatingSettings:
         label: deny list
         fields: "list:addresses"
         guard: true
+        looser: list:narrower
         comparedByResult: true
         native: true
         nativeFields: list
@@ -281,6 +285,7 @@ templatingSettings:
         label: body size limit
         fields: limit:int
         guard: true
+        looser: limit:higher
         skipsStreams: true
         forPods: true
         native: true
@@ -290,19 +295,36 @@ templatingSettings:
         label: ""
         fields: limit:int
         guard: true
+        looser: limit:higher
         skipsStreams: true
         feature: nginx
         forPods: true
         native: true
         nativeFields: limit
-      allowed_methods: {doc: Rejects other methods, fields: methods, public: methods, guard: true}
-      require_headers: {doc: Rejects requests without these headers, fields: names, public: names, guard: true}
-      require_content_type: {doc: Rejects bodies of other types, fields: types, public: types, guard: true}
+      allowed_methods:
+        doc: Rejects other methods
+        fields: methods
+        public: methods
+        guard: true
+        looser: methods:more
+      require_headers:
+        doc: Rejects requests without these headers
+        fields: names
+        public: names
+        guard: true
+        looser: names:fewer
+      require_content_type:
+        doc: Rejects bodies of other types
+        fields: types
+        public: types
+        guard: true
+        looser: types:more
       client_certificate:
         doc: Checks the client's certificate
         fields: ca mode subject error_page forward:bool
         public: mode
         guard: true
+        looser: subject:empty error_page:never
       common_name:
         doc: Sends the common name of the client's certificate in a header
         label: headers
@@ -320,6 +342,7 @@ templatingSettings:
         doc: Limits a client's concurrent requests
         fields: key exempt limit:int status:int scope
         guard: true
+        looser: limit:higher exempt:wider status:never
         prepares: true
         limit: true
       rate_limit:
@@ -327,18 +350,21 @@ templatingSettings:
         fields: name table period:int key exempt limit:int status:int scope
         public: name
         guard: true
+        looser: limit:higher exempt:wider status:never period:lower name:never
         limit: true
       shared_rate_limit:
         doc: Limits a client's request rate across all HAProxy pods
         fields: name table period:int key exempt limit:int status:int method burst:int strict:bool scope
         public: name method
         guard: true
+        looser: limit:higher exempt:wider status:never period:lower name:never burst:higher
         limit: true
       allow:
         doc: Accepts clients on an address list
         label: allow list
         fields: "list:addresses"
         guard: true
+        looser: list:wider
         check: true
         comparedByResult: true
         native: true
@@ -348,6 +374,7 @@ templatingSettings:
         fields: "list:credentials realm"
         public: realm
         guard: true
+        looser: realm:never
         check: true
         credential: authorization
         native: true
@@ -367,6 +394,7 @@ templatingSettings:
           claim groups:rest
         public: algorithm source issuer audience scopes
         guard: true
+        looser: early:higher late:higher required:fewer scopes:fewer issuer:empty audience:empty
         check: true
         credential: authorization
         native: true
@@ -379,6 +407,7 @@ templatingSettings:
           required scopes forwarded identity metadata claim groups:rest
         public: header cookie source issuer audience scopes
         guard: true
+        looser: early:higher late:higher required:fewer scopes:fewer issuer:empty audience:empty values:empty
         check: true
         credential: $header
         native: true
@@ -401,6 +430,7 @@ templatingSettings:
         fields: backend:backend method authority path signin forwarded identity relayed headers:rest
         public: backend method authority path
         guard: true
+        looser: signin:never
         check: true
         callsService: true
       strict_auth:
@@ -409,6 +439,7 @@ templatingSettings:
         fields: backend:backend method authority path signin forwarded identity relayed headers:rest
         public: backend method authority path
         guard: true
+        looser: signin:never
         check: true
         callsService: true
       body_auth:
@@ -418,6 +449,7 @@ templatingSettings:
           headers:rest
         public: backend method authority path
         guard: true
+        looser: signin:never
         prepares: true
         check: true
         callsService: true
@@ -427,6 +459,7 @@ templatingSettings:
         fields: backend:backend max_body:int authority signin forwarded identity headers:rest
         public: backend authority
         guard: true
+        looser: signin:never
         prepares: true
         check: true
         callsService: true

@@ -158,6 +158,7 @@ templateSnippets:
     template: |
       {%%-
         const field = `^\w+(:(int|bool|token|line|addresses|credentials|backend|steps|rest))?$`
+        const direction = `^[^:]+:(higher|lower|more|fewer|wider|narrower|empty|never)$`
         const advice = " See docs/reference/route-steps.md."
         properties := keys(extraContext.settingRules["routeSteps.*"].fields)
         for name, step := range extraContext.routeSteps {
@@ -167,6 +168,12 @@ templateSnippets:
           declared := regexp(`\S+`).FindAll(tostring(step.fields) + " " + tostring(step.choice), -1)
           for invalid in declared | reject(each => regex_search(each, field)) {
             fail(sprintf("extraContext.routeSteps.%s has the invalid field %s.", name, invalid) + advice)
+          }
+          names := append(declared | map(each => split(each, ":")[0]), "*")
+          for each in regexp(`\S+`).FindAll(tostring(step.looser), -1) {
+            if not regex_search(each, direction) or names not contains split(each, ":")[0] {
+              fail(sprintf("extraContext.routeSteps.%s has the invalid entry %s in looser.", name, each) + advice)
+            }
           }
         }
       -%%}
