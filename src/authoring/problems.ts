@@ -19,7 +19,9 @@ function findWord({ value }: Region, line: number, column: number | undefined): 
   const lineStart = lines.slice(0, line - 1).reduce((sum, each) => sum + each.length + 1, 0);
   const text = lines[line - 1] ?? "";
   if (column === undefined) return [lineStart + text.search(/\S|$/), lineStart + text.trimEnd().length];
-  const skipped = [...text].slice(0, column - 1).join("").length;
+  const start = [...text].slice(0, column - 1).join("").length;
+  // The compiler reports a field at its dot.
+  const skipped = /^\.\p{L}/u.test(text.slice(start)) ? start + 1 : start;
   const word = /^(?:[\p{L}\d_]+|"[^"]*"|\S)/u.exec(text.slice(skipped))?.[0] ?? "";
   return [lineStart + skipped, lineStart + skipped + word.length];
 }
