@@ -2,8 +2,9 @@
  * Starts and stops the parts of the local `haptic dev` cluster in order.
  *
  * The root machine of its process.
- * Reads: CLUSTER.STOP, POD.CHANGED (from its pods), CONTAINER.CHANGED (from the controllers' containers).
- * Emits: STEP.REACHED, CLUSTER.LIVE, CLUSTER.FAILED, CONTROLLER.ENDED.
+ * Reads: CLUSTER.STOP, POD.CHANGED (from its pods), CONTAINER.CHANGED (from the controllers' containers),
+ * POD.CONFIGURED and CONFIG.CHECKED (from the controllers' logs).
+ * Emits: STEP.REACHED, CLUSTER.WAITING, CLUSTER.LIVE, CLUSTER.TIMED_OUT, CLUSTER.FAILED, CONTROLLER.ENDED.
  *
  * Pods and controllers are started in `running`. `stopping` is nested in it, so that they stop in order before the API
  * server does.
@@ -14,14 +15,28 @@ import { devPodMachine, type PodChanged } from "./devPod.ts";
 import { devWorkloadsMachine } from "./devWorkloads.ts";
 
 export type DevStep = "prepared" | "api" | "objects";
+
+/** A part that is not ready, and why. Only one that is `starting` needs nothing but time. */
+export interface LatePart {
+  readonly name: string;
+  readonly cause: "starting" | "exiting" | "fault" | "portClosed";
+}
+
 export type DevClusterEmitted =
   | { readonly type: "STEP.REACHED"; readonly step: DevStep }
+  | { readonly type: "CLUSTER.WAITING"; readonly parts: readonly LatePart[] }
   | { readonly type: "CLUSTER.LIVE" }
-  | { readonly type: "CLUSTER.FAILED"; readonly message: string; readonly error?: unknown }
+  | { readonly type: "CLUSTER.TIMED_OUT"; readonly parts: readonly LatePart[]; readonly waitedMs: number }
+  | { readonly type: "CLUSTER.FAILED"; readonly message: string; readonly error: unknown }
   /** A controller process exited unexpectedly. It is restarted after a backoff. */
   | { readonly type: "CONTROLLER.ENDED"; readonly controller: string; readonly exitReason: string };
 
-export type DevClusterEvent = { readonly type: "CLUSTER.STOP" } | PodChanged | ContainerChanged;
+export type StartupEvent =
+  /** The pod's agent has applied or rejected a plan. */
+  | { readonly type: "POD.CONFIGURED"; readonly pod: string }
+  | { readonly type: "CONFIG.CHECKED"; readonly hasFault: boolean };
+
+export type DevClusterEvent = { readonly type: "CLUSTER.STOP" } | PodChanged | ContainerChanged | StartupEvent;
 
 export interface DevClusterInput extends Omit<DevContainerInput, "container" | "pod"> {
   readonly pods: readonly string[];
@@ -30,12 +45,18 @@ export interface DevClusterInput extends Omit<DevContainerInput, "container" | "
   readonly controllerBackoffMs: (recent: number) => number;
   /** Startup fails if the pods and controllers are not ready within this many milliseconds. */
   readonly startupTimeoutMs: number;
+  /** It fails earlier if a part has needed more than time for this many milliseconds. */
+  readonly blockedTimeoutMs: number;
 }
 
 interface DevClusterContext extends DevClusterInput {
   readonly states: Readonly<Record<string, PodChanged>>;
   /** The container phase of each controller, by name. */
   readonly phases: Readonly<Record<string, ContainerChanged["phase"]>>;
+  /** The restarts of each controller, by name. */
+  readonly restarts: Readonly<Record<string, number>>;
+  readonly configuredPods: Readonly<Record<string, true>>;
+  readonly hasConfigFault: boolean;
 }
 
 /** The event that XState sends when a child actor ends with an error. */
@@ -48,6 +69,20 @@ interface ChildFailed {
 const notProvided = (): never => {
   throw new Error("the actor is provided by the wiring");
 };
+
+/** Pods wait for the controllers, so they count only once those are ready. */
+function findLateParts(context: DevClusterContext): LatePart[] {
+  if (context.hasConfigFault) return [{ name: "the configuration", cause: "fault" }];
+  const late = (name: string, restarts = 0, isConfigured = false): LatePart => ({
+    name,
+    cause: restarts > 1 ? "exiting" : isConfigured ? "portClosed" : "starting",
+  });
+  const controllers = context.controllers.filter((name) => context.phases[name] !== "ready");
+  if (controllers.length > 0) return controllers.map((name) => late(`the ${name}`, context.restarts[name]));
+  return context.pods
+    .filter((pod) => context.states[pod]?.ready !== true)
+    .map((pod) => late(`pod ${pod}`, context.states[pod]?.restarts, context.configuredPods[pod]));
+}
 
 export const devClusterMachine = setup({
   types: {
@@ -79,17 +114,12 @@ export const devClusterMachine = setup({
       message: String(error),
       error,
     })),
-    announceTimeout: emit(({ context }) => {
-      const missing = context.pods
-        .filter((pod) => context.states[pod]?.ready !== true)
-        .map((pod) => `pod ${pod} is not ready`);
-      const late = context.controllers.filter((name) => context.phases[name] !== "ready");
-      missing.unshift(...late.map((name) => `the ${name} is ${context.phases[name] ?? "starting"}`));
-      return {
-        type: "CLUSTER.FAILED",
-        message: `no live traffic after ${context.startupTimeoutMs / 1_000} s: ${missing.join(", ")}`,
-      };
-    }),
+    announceWaiting: emit(({ context }) => ({ type: "CLUSTER.WAITING", parts: findLateParts(context) })),
+    announceTimeout: emit(({ context }, { limit }: { limit: "startupTimeoutMs" | "blockedTimeoutMs" }) => ({
+      type: "CLUSTER.TIMED_OUT",
+      parts: findLateParts(context),
+      waitedMs: context[limit],
+    })),
     announceIfControllerExited: enqueueActions(({ enqueue }, { container, phase, lastExit }: ContainerChanged) => {
       if (phase === "waiting") enqueue.emit({ type: "CONTROLLER.ENDED", controller: container, exitReason: lastExit });
     }),
@@ -119,19 +149,38 @@ export const devClusterMachine = setup({
     })),
     storeControllerPhase: assign(({ context }, params: ContainerChanged) => ({
       phases: { ...context.phases, [params.container]: params.phase },
+      restarts: { ...context.restarts, [params.container]: params.restarts },
     })),
+    markPodConfigured: assign(({ context }, params: { pod: string }) => ({
+      configuredPods: { ...context.configuredPods, [params.pod]: true as const },
+    })),
+    storeConfigFault: assign((_, params: { hasFault: boolean }) => ({ hasConfigFault: params.hasFault })),
   },
   guards: {
     arePodsAndControllersReady: ({ context }) =>
       context.controllers.every((name) => context.phases[name] === "ready") &&
       context.pods.every((pod) => context.states[pod]?.ready === true),
+    isPartBlocked: ({ context }) => findLateParts(context).some(({ cause }) => cause !== "starting"),
+    arePartsOnlyStarting: ({ context }) => findLateParts(context).every(({ cause }) => cause === "starting"),
     areControllersStopped: ({ context }) => context.controllers.every((name) => context.phases[name] === "stopped"),
     arePodsStopped: ({ context }) => context.pods.every((pod) => context.states[pod]?.stopped === true),
   },
-  delays: { startupTimeout: ({ context }) => context.startupTimeoutMs, grace: 8_000 },
+  delays: {
+    startupTimeout: ({ context }) => context.startupTimeoutMs,
+    blockedTimeout: ({ context }) => context.blockedTimeoutMs,
+    notice: 20_000,
+    grace: 8_000,
+  },
 }).createMachine({
   id: "devCluster",
-  context: ({ input }) => ({ ...input, states: {}, phases: {} }),
+  context: ({ input }) => ({
+    ...input,
+    states: {},
+    phases: {},
+    restarts: {},
+    configuredPods: {},
+    hasConfigFault: false,
+  }),
   initial: "preparing",
   states: {
     preparing: {
@@ -213,8 +262,33 @@ export const devClusterMachine = setup({
           states: {
             settling: {
               always: { guard: "arePodsAndControllersReady", target: "live", actions: "announceLive" },
-              after: { startupTimeout: { target: "stopping", actions: "announceTimeout" } },
-              on: { "CLUSTER.STOP": "stopping" },
+              after: {
+                startupTimeout: {
+                  target: "stopping",
+                  actions: { type: "announceTimeout", params: { limit: "startupTimeoutMs" } },
+                },
+              },
+              on: {
+                "CLUSTER.STOP": "stopping",
+                "POD.CONFIGURED": { actions: { type: "markPodConfigured", params: ({ event }) => event } },
+                "CONFIG.CHECKED": { actions: { type: "storeConfigFault", params: ({ event }) => event } },
+              },
+              initial: "waiting",
+              states: {
+                waiting: {
+                  always: { guard: "isPartBlocked", target: "blocked" },
+                  after: { notice: { target: "waiting", reenter: true, actions: "announceWaiting" } },
+                },
+                blocked: {
+                  always: { guard: "arePartsOnlyStarting", target: "waiting" },
+                  after: {
+                    blockedTimeout: {
+                      target: "#devCluster.up.running.stopping",
+                      actions: { type: "announceTimeout", params: { limit: "blockedTimeoutMs" } },
+                    },
+                  },
+                },
+              },
             },
             live: { on: { "CLUSTER.STOP": "stopping" } },
             stopping: {

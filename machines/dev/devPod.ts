@@ -16,6 +16,8 @@ export interface PodChanged {
   /** Every container is ready. */
   readonly ready: boolean;
   readonly stopped: boolean;
+  /** The most restarts of one container. */
+  readonly restarts: number;
 }
 
 export type ContainerStates = Readonly<Record<string, Omit<ContainerChanged, "type">>>;
@@ -64,6 +66,7 @@ export const devPodMachine = setup({
       pod: context.pod,
       ready: all(context.containers, "ready"),
       stopped: all(context.containers, "stopped"),
+      restarts: Math.max(...Object.values(context.containers).map(({ restarts }) => restarts)),
     })),
     stopContainers: enqueueActions(({ context, enqueue }) => {
       for (const name of ["haproxy", "agent"]) {

@@ -12,7 +12,6 @@ import {
   type SmokeTestResult,
   runSmokeTest,
   startDevCluster,
-  STARTUP_TIMEOUT_MS,
 } from "../devcluster/index.ts";
 import { DevClusterError, HapticError, messageOf, UsageError } from "../common/errors.ts";
 import { packagePath } from "../common/package-path.ts";
@@ -68,14 +67,15 @@ const flagSpecs = {
   },
   "startup-timeout": {
     value: "duration",
-    default: `${STARTUP_TIMEOUT_MS / 1_000}s`,
     parse: milliseconds,
-    help: "Time for the controller and the pods to become ready",
+    help: "Time for the controller and the pods to become ready; without it, 5m while a part is still starting, and 30s while one has a problem",
   },
   "no-localhost": { help: "Do not serve the first pod's HTTP and HTTPS ports on 127.0.0.1" },
   "no-webhook": { help: "Do not register the admission webhook" },
   inspect: inspectFlag,
-  once: { help: "Run a smoke test (traffic, scaling, a new host) and exit within 50 s, plus any download" },
+  once: {
+    help: "Run a smoke test (traffic, scaling, a new host) and exit within 50 s, plus any download or slow start",
+  },
   json: { help: "Print one JSON object per line" },
   keep: { help: "Keep the temporary directory with the configuration, certificates and kubeconfig" },
   "access-log": { help: "Print HAProxy's access log" },
@@ -84,6 +84,8 @@ const flagSpecs = {
 
 /** The smoke test's time limit since process start. `--once` must exit within 50 s, including the shutdown. */
 const ONCE_LIMIT_MS = 46_000;
+/** The time that the smoke test still gets after a slow start. */
+const SMOKE_TEST_MS = 30_000;
 
 function manifestFolder(wanted: string | undefined): string {
   if (wanted === undefined) return packagePath("examples/demo");
@@ -139,7 +141,7 @@ async function smokeTest(cluster: DevCluster, sink: OutputSink, stopped: Promise
   const late = new Promise<string>((done) => {
     setTimeout(
       () => done("the smoke test timed out"),
-      Math.max(0, ONCE_LIMIT_MS + cluster.session.downloadMs - age()),
+      Math.max(SMOKE_TEST_MS, ONCE_LIMIT_MS + cluster.session.downloadMs - age()),
     ).unref();
   });
   const interrupted = Promise.race([late, stopped.then(() => "stopped")]);

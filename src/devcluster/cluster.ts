@@ -1,15 +1,18 @@
 /** Starts and stops the local cluster of `haptic dev`, for the command line and for tests. */
 import { createActor, waitFor } from "xstate";
+import type { StartupEvent } from "../../machines/dev/devCluster.ts";
 import { exponentialBackoff } from "../common/backoff.ts";
 import { DevClusterError, HapticError } from "../common/errors.ts";
 import { ConsoleReporter, type OutputSink } from "./console/reporter.ts";
 import { controllerNames } from "./workloads/controller-processes.ts";
 import { addSourceLocations } from "./console/error-locations.ts";
+import { describeLateParts, startupError } from "./console/late-parts.ts";
 import { type DevOptions, DevSession } from "./session.ts";
 import { wireDevCluster } from "./wiring.ts";
 
-/** The default of `DevOptions.startupTimeoutMs`. */
-export const STARTUP_TIMEOUT_MS = 40_000;
+/** Without `DevOptions.startupTimeoutMs`: the wait for a part that is still starting, and for one that has a problem. */
+const STARTUP_TIMEOUT_MS = 300_000;
+const BLOCKED_TIMEOUT_MS = 30_000;
 /** A container's restart backoff is reset after it has run this long. */
 const SETTLED_MS = 10_000;
 
@@ -35,9 +38,6 @@ function backoffMs(recent: number): number {
  */
 const CONTROLLER_PAUSE_MS = 10_000;
 
-const readinessHint = ({ httpPort }: DevOptions): string =>
-  `a pod is ready once HAProxy accepts connections on port ${httpPort}; if your frontend binds another port, pass it with --http-port. On a slow or busy machine, raise --startup-timeout`;
-
 export function startDevCluster(
   options: DevOptions,
   sink: OutputSink,
@@ -52,6 +52,9 @@ export function startDevCluster(
     verbose,
     accessLog,
     addLocations,
+    onPodConfigured: (uid) =>
+      send({ type: "POD.CONFIGURED", pod: session.pods.find((pod) => pod.uid === uid)?.spec.name ?? "" }),
+    onConfigChecked: (hasFault) => send({ type: "CONFIG.CHECKED", hasFault }),
   });
   const session = new DevSession(options, reporter);
   const actor = createActor(wireDevCluster(session), {
@@ -62,22 +65,24 @@ export function startDevCluster(
       backoffMs,
       settledMs: SETTLED_MS,
       startupTimeoutMs: options.startupTimeoutMs ?? STARTUP_TIMEOUT_MS,
+      blockedTimeoutMs: options.startupTimeoutMs ?? BLOCKED_TIMEOUT_MS,
     },
   });
+  function send(event: StartupEvent): void {
+    if (actor.getSnapshot().status === "active") actor.send(event);
+  }
   const live = new Promise<void>((resolve, reject) => {
     actor.on("CLUSTER.LIVE", () => resolve());
     actor.on("CLUSTER.FAILED", ({ message, error }) =>
-      reject(
-        error instanceof HapticError
-          ? error
-          : new DevClusterError(message, error === undefined ? readinessHint(options) : undefined),
-      ),
+      reject(error instanceof HapticError ? error : new DevClusterError(message)),
     );
+    actor.on("CLUSTER.TIMED_OUT", ({ parts, waitedMs }) => reject(startupError(parts, waitedMs, options.httpPort)));
     actor.subscribe({
       complete: () => reject(new DevClusterError("stopped during startup")),
       error: reject,
     });
   });
+  actor.on("CLUSTER.WAITING", ({ parts }) => reporter.say(describeLateParts(parts)));
   actor.on("CONTROLLER.ENDED", ({ controller, exitReason }) => reporter.controllerEnded(controller, exitReason));
   // Avoid an unhandled rejection if the caller awaits only `ended`.
   live.catch(() => undefined);

@@ -1,5 +1,5 @@
 /** The public API of `haptic dev`, for the command line and tests: a local cluster and a load generator. */
-export { type DevCluster, startDevCluster, STARTUP_TIMEOUT_MS } from "./cluster.ts";
+export { type DevCluster, startDevCluster } from "./cluster.ts";
 export {
   startLane,
   sumOf,

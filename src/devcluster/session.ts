@@ -51,7 +51,7 @@ export interface DevOptions {
   /** `--local`: the Services whose traffic goes to programs on this machine. */
   readonly local?: readonly LocalMapping[];
   /** The time from the first process to live traffic, after which startup fails. */
-  readonly startupTimeoutMs?: number;
+  readonly startupTimeoutMs?: number | undefined;
   /** Keeps the working folder and its logs after shutdown. */
   readonly keep: boolean;
   /** Register the admission webhook. */

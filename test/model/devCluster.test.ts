@@ -92,11 +92,13 @@ function cluster(lifeBreaks = false): {
       backoffMs: () => 0,
       controllerBackoffMs: () => 5_000,
       settledMs: 60_000,
-      startupTimeoutMs: 30_000,
+      startupTimeoutMs: 300_000,
+      blockedTimeoutMs: 30_000,
     },
   });
   actor.on("*", (event) => {
-    log.push([event.type, "step" in event ? event.step : "message" in event ? event.message : ""].join(" ").trim());
+    const parts = event.parts?.map(({ name, cause }) => `${name}: ${cause}`);
+    log.push([event.type, event.step, event.message, event.waitedMs, parts].filter(Boolean).join(" "));
   });
   actor.start();
   return {
@@ -177,22 +179,66 @@ test("a stopping dev cluster cleans up after the grace period even if a process 
   assert.is(one.actor.getSnapshot().status, "done");
 });
 
-test("a dev cluster that does not start in time fails and names the components that are not ready", async () => {
+const timeouts = ({ log }: Cluster): string[] => log.filter((line) => line.startsWith("CLUSTER.TIMED_OUT"));
+function pass({ clock }: Cluster, seconds: number): void {
+  for (let second = 0; second < seconds; second++) clock.increment(1_000);
+}
+
+test("the dev cluster names the parts that are still starting, and waits for them", async () => {
   const one = await running();
   one.ready("a/agent", "a/haproxy", "b/agent");
-  one.clock.increment(30_000);
-  const failure = one.log.find((line) => line.startsWith("CLUSTER.FAILED"))!;
-  assert.match(failure, "after 30 s");
-  assert.match(failure, "the controller is starting, pod b is not ready");
-  assert.not.match(failure, "pod a");
+  pass(one, 20);
+  assert.is(one.log.at(-1), "CLUSTER.WAITING the controller: starting");
+  pass(one, 200);
+  one.ready("controller");
+  pass(one, 79);
+  assert.is(one.log.at(-1), "CLUSTER.WAITING pod b: starting");
+  one.ready("b/haproxy");
+  assert.is(one.log.at(-1), "CLUSTER.LIVE");
+});
+
+test("the dev cluster fails and stops if a part is still starting at the startup timeout", async () => {
+  const one = await running();
+  pass(one, 300);
+  assert.equal(timeouts(one), ["CLUSTER.TIMED_OUT 300000 the controller: starting"]);
   assert.is(one.log.at(-1), "end controller");
+});
+
+const restarted = { type: "CONTAINER.CHANGED", container: "controller", phase: "starting", restarts: 2 };
+const problems = {
+  "pod b: portClosed": { type: "POD.CONFIGURED", pod: "b" },
+  "pod b: exiting": { type: "POD.CHANGED", pod: "b", ready: false, restarts: 2 },
+  "the controller: exiting": restarted,
+  "the configuration: fault": { type: "CONFIG.CHECKED", hasFault: true },
+};
+for (const [problem, event] of Object.entries(problems)) {
+  test(`the dev cluster fails early on a problem that time does not solve: ${problem}`, async () => {
+    const one = await running();
+    one.ready("controller", "a/agent", "a/haproxy");
+    one.actor.send(event);
+    pass(one, 29);
+    assert.equal(timeouts(one), []);
+    pass(one, 1);
+    assert.equal(timeouts(one), [`CLUSTER.TIMED_OUT 30000 ${problem}`]);
+    assert.is(one.log.at(-1), "end controller");
+  });
+}
+
+test("the dev cluster keeps waiting after a resolved fault or a single restart", async () => {
+  const one = await running();
+  one.actor.send({ type: "CONFIG.CHECKED", hasFault: true });
+  pass(one, 29);
+  one.actor.send({ type: "CONFIG.CHECKED", hasFault: false });
+  one.actor.send({ ...restarted, restarts: 1 });
+  pass(one, 200);
+  assert.equal(timeouts(one), []);
 });
 
 test("the dev cluster's startup timeout no longer applies once it is up", async () => {
   const one = await running();
   one.ready(...everything);
-  one.clock.increment(60_000);
-  assert.not(one.log.some((line) => line.startsWith("CLUSTER.FAILED")));
+  one.clock.increment(300_000);
+  assert.equal(timeouts(one), []);
   assert.ok(one.actor.getSnapshot().matches({ up: { running: "live" } }));
 });
 
@@ -252,7 +298,8 @@ modelTests({
     backoffMs: () => 0,
     controllerBackoffMs: () => 5_000,
     settledMs: 1_000,
-    startupTimeoutMs: 30_000,
+    startupTimeoutMs: 300_000,
+    blockedTimeoutMs: 30_000,
   },
   events: [
     { type: "CLUSTER.STOP" },
@@ -273,6 +320,11 @@ modelTests({
     controllerChanged("waiting"),
     controllerChanged("stopped"),
     { type: "xstate.after.startupTimeout.devCluster.up.running.settling" },
+    { type: "POD.CONFIGURED", pod: "a" },
+    { type: "CONFIG.CHECKED", hasFault: true },
+    { type: "CONFIG.CHECKED", hasFault: false },
+    { type: "xstate.after.notice.devCluster.up.running.settling.waiting" },
+    { type: "xstate.after.blockedTimeout.devCluster.up.running.settling.blocked" },
     { type: "xstate.after.grace.devCluster.up.running.stopping" },
     done("clear"),
     failed("clear"),
@@ -299,7 +351,7 @@ modelTests({
     ),
     "a failure is reported": whenever(["failed", not("failed clear")], "emits CLUSTER.FAILED"),
     "a failure or a stop request shuts down": whenever(
-      anyOf("emits CLUSTER.FAILED", "on CLUSTER.STOP"),
+      anyOf("emits CLUSTER.FAILED", "emits CLUSTER.TIMED_OUT", "on CLUSTER.STOP"),
       anyOf("in up.running.stopping", "in clearing"),
     ),
     "every exit cleans up": exactlyWhen("finishes", ["from clearing", anyOf("done clear", "failed clear")]),

@@ -23,6 +23,9 @@ export interface ConsoleReporterOptions {
   readonly accessLog?: boolean;
   /** Adds manifest file positions to a message. */
   readonly addLocations?: (message: string) => string;
+  /** The agent of the Pod with this UID has applied or rejected a plan. */
+  readonly onPodConfigured?: (uid: string) => void;
+  readonly onConfigChecked?: (hasFault: boolean) => void;
 }
 
 const KEPT_LINES = 20;
@@ -156,6 +159,10 @@ export class ConsoleReporter implements DevListener {
     return isNew;
   }
 
+  #reportConfigFaults(): void {
+    this.#options.onConfigChecked?.([...this.#activeFaults].some(isConfiguration));
+  }
+
   #reportRollout(rollout: CompletedRollout | undefined): void {
     if (rollout === undefined) return;
     // Skip the first rollout, which the "live traffic" message already reports.
@@ -168,6 +175,7 @@ export class ConsoleReporter implements DevListener {
     const { sink, now, controllers } = this.#options;
     const { event, msg, object = "", field = "", reason = "", message = "", pod = "", plan = "", mode = "" } = entry;
     if (event?.startsWith("pod.") === true) for (const each of entry.reasons ?? []) this.reloadReasons.add(each);
+    if (event === "pod.applied" || event === "pod.apply_rejected") this.#options.onPodConfigured?.(pod.split("@")[0]!);
     if (event === "pod.applied") {
       this.#reportRollout(this.#tracker.applied({ pod, plan, mode }, now()));
     } else if (event === "config.accepted") {
@@ -180,6 +188,7 @@ export class ConsoleReporter implements DevListener {
       if (!this.#shouldReport(source, `${object} ${reason} ${message}`, true) || (isReported && REPEATED.test(message)))
         return;
       this.#activeFaults.add(`${object} ${reason}`);
+      this.#reportConfigFaults();
       const located = this.#options.addLocations?.(message) ?? message;
       sink.line(`fault: ${object}: ${reason}: ${located}`, { type: "fault", object, reason, message: located });
     } else if (event === "fault.resolved") {
@@ -190,6 +199,7 @@ export class ConsoleReporter implements DevListener {
       )
         return;
       this.#activeFaults.delete(`${object} ${reason}`);
+      this.#reportConfigFaults();
       sink.line(`resolved: ${object}: ${reason}`, { type: "mended", object, reason });
     } else if (event === "config.warning") {
       if (!this.#shouldReport(source, `warning ${object} ${field} ${message}`, true)) return;

@@ -57,6 +57,7 @@ export interface PodDeps {
 
 export class DevPod {
   readonly spec: PodSpec;
+  uid: string | undefined;
   readonly #deps: PodDeps;
   readonly #processes = new Map<ContainerName, { running: RunningProcess; startedAt: string }>();
   #readySince = "";
@@ -133,7 +134,8 @@ export class DevPod {
         ],
       },
     };
-    await this.#deps.client.create({ apiVersion: "v1", resource: "pods", namespace }, object);
+    const created = await this.#deps.client.create({ apiVersion: "v1", resource: "pods", namespace }, object);
+    this.uid = created.metadata.uid;
   }
 
   /** Writes the object's status as a kubelet would. */

@@ -1,17 +1,19 @@
 // runner: tier ci
 // runner: beside
-// runner: limit 240 s
-import { type ChildProcess, spawn } from "node:child_process";
+// runner: limit 420 s
+import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { request } from "node:http";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import type { SmokeTestResult } from "../../../src/devcluster/smoke/smoke-test.ts";
 import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
 import { testHaproxy } from "../../support/parts.ts";
+import { isFullTier } from "../../support/tier.ts";
 
 const haproxy = testHaproxy("3.4");
 const test = needing(base, haproxy === undefined ? "needs HAProxy 3.4, which could not be installed here" : undefined);
@@ -71,6 +73,18 @@ function processesOf(folder: string): string[] {
       }
     })
     .filter((line) => line.includes(folder));
+}
+
+/** The first process below `parent` whose command line contains `text`. */
+function findDescendant(parent: number, text: string): number | undefined {
+  const children = (...args: string[]): string[] =>
+    spawnSync("pgrep", ["-P", String(parent), ...args], { encoding: "utf8" }).stdout.match(/\d+/g) ?? [];
+  const [match] = children("-f", "--", text);
+  return match
+    ? Number(match)
+    : children()
+        .map((pid) => findDescendant(Number(pid), text))
+        .find(Boolean);
 }
 
 test("`haptic dev --once` serves test traffic without a failure and prints the result as JSON", async () => {
@@ -156,7 +170,45 @@ test("`haptic dev` exits with 1 if the manifests lack the requested HAProxyTempl
 test("`haptic dev` fails and names --startup-timeout if its startup exceeds that timeout", async () => {
   const running = dev("--pods=1", "--startup-timeout=100ms");
   assert.is(await running.exit, 1);
-  assert.match(running.errors(), /no live traffic after 0\.1 s: .*\n.*raise --startup-timeout/);
+  assert.match(running.errors(), /after 0\.1 s: the controller is still starting.*\n.*raise --startup-timeout/);
+  assert.not.match(running.errors(), "--http-port");
+});
+
+const inFullTier = isFullTier ? test : () => undefined;
+
+inFullTier("`haptic dev` names a controller that takes 45 s to start, and then serves traffic", async () => {
+  const running = dev("--pods=1");
+  const controller = await until(
+    "the controller runs",
+    () => findDescendant(running.child.pid, "--lease-times="),
+    60_000,
+    100,
+  );
+  process.kill(controller, "SIGSTOP");
+  await sleep(45_000).finally(() => process.kill(controller, "SIGCONT"));
+  await running.said(/the controller is still starting[^]*live traffic: demo\.localhost is served/);
+  running.child.kill("SIGINT");
+  assert.is(await running.exit, 0);
+});
+
+inFullTier("`haptic dev` does not wait five minutes for a closed port or a faulty configuration", async () => {
+  const closed = dev("--pods=1", "--http-port=8099");
+  assert.is(await closed.exit, 1);
+  assert.match(closed.errors(), /after 30 s: pod haproxy-1 has received its configuration.*\n.*port 8099.*--http-port/);
+
+  const folder = mkdtempSync(join(tmpdir(), "haptic-faulty-"));
+  const watchedResources = { services: { apiVersion: "v1", resources: "services", indexBy: ["metadata.name"] } };
+  const spec = {
+    watchedResources,
+    haproxyConfig: { template: "{{ typo }}" },
+    podSelector: { matchLabels: { app: "haproxy" } },
+  };
+  const config = { apiVersion: "haproxy-haptic.org/v1alpha1", kind: "HAProxyTemplateConfig", metadata: { name: "a" } };
+  writeFileSync(join(folder, "config.yaml"), JSON.stringify({ ...config, spec }));
+  const faulty = dev("--pods=1", `--manifests=${folder}`);
+  assert.is(await faulty.exit.finally(() => rmSync(folder, { recursive: true })), 1);
+  assert.match(faulty.errors(), "after 30 s: the configuration has a fault");
+  assert.match(faulty.output(), /fault: .*typo/);
 });
 
 test.run();
