@@ -1,39 +1,14 @@
 /** Warns about annotation hooks that read a setting which nothing sets. Such a read is always nil. */
 import { describeChoices } from "../common/spelling.ts";
-import { blankComments } from "./argument-checks.ts";
 import type { Assembled } from "./assemble.ts";
 import type { JsonMap } from "./merge.ts";
+import { findInheritedAccesses, listAssignedSettings } from "./own-annotations/accesses.ts";
 import type { ConfigProblem } from "./problems.ts";
 import { readRouteCatalog } from "./route-catalog.ts";
 import { type ConfigTemplate, toTemplateSources } from "./sources.ts";
+import { blankComments } from "./template-comments.ts";
 
 const HOOK_PREFIX = "annotation-";
-const STRING = String.raw`"(?:[^"\\\n]|\\.)*"|\x60[^\x60]*\x60`;
-/** `s.name` or `s["name"]`, also on `settings` and `a.settings`. Strings match too, so that their text is skipped. */
-const ACCESS = new RegExp(
-  String.raw`(?<![\w.])(?<variable>s|settings|a\.settings)(?:\.(?<field>\w+)|\["(?<key>[^"\n]*)"\])` +
-    String.raw`(?<assignment>\s*=(?!=))?|${STRING}`,
-  "g",
-);
-const DERIVED = /(?<=\bDerive\([^,]+,[^,]+,\s*")[^"]+/g;
-
-interface Access {
-  readonly variable: string;
-  readonly setting: string;
-  readonly isAssignment: boolean;
-  readonly offset: number;
-}
-
-const findAccesses = (code: string): Access[] =>
-  [...code.matchAll(ACCESS)].flatMap(({ groups: { variable, field, key, assignment } = {}, index }) =>
-    variable === undefined
-      ? []
-      : { variable, setting: field ?? key!, isAssignment: assignment !== undefined, offset: index },
-  );
-
-/** Whether the snippet has a variable of this name, which hides the inherited one. */
-const declares = (code: string, variable: string): boolean =>
-  new RegExp(String.raw`(?:\b(?:var|for) +|func\(|, *)${variable} +\w|\b${variable}(?:, *\w+)* *(?::=|=>)`).test(code);
 
 /** The declared settings, and those that a template assigns. */
 function listSettings({ spec }: Assembled, sources: readonly ConfigTemplate[]): string[] {
@@ -50,10 +25,7 @@ function listSettings({ spec }: Assembled, sources: readonly ConfigTemplate[]): 
       ...annotations.flatMap(({ setting, defaults = {} }) => [setting, ...Object.keys(defaults)]),
     ];
   });
-  const assigned = sources.flatMap(({ text }) => [
-    ...findAccesses(text).flatMap(({ setting, isAssignment }) => (isAssignment ? setting : [])),
-    ...(text.match(DERIVED) ?? []),
-  ]);
+  const assigned = sources.flatMap(({ text }) => listAssignedSettings(text));
   return [...new Set([...declared, ...assigned])];
 }
 
@@ -65,9 +37,8 @@ export function checkAnnotationReads(assembled: Assembled, skipped: ReadonlySet<
     return [];
   const settings = listSettings(assembled, sources);
   return hooks.flatMap(({ text, origin: { object, field } }) => {
-    const code = blankComments(text);
-    return findAccesses(code)
-      .filter(({ variable, setting }) => !settings.includes(setting) && !declares(code, variable))
+    return findInheritedAccesses(blankComments(text))
+      .filter(({ setting }) => !settings.includes(setting))
       .map(({ setting, offset }): ConfigProblem => {
         const advice = describeChoices(setting, settings, "a setting that extraContext.annotationDialects declares");
         const message = `no annotation has the setting "${setting}"; ${advice}`;

@@ -9,6 +9,7 @@ import type { JsonMap } from "./merge.ts";
 import type { ConfigProblem } from "./problems.ts";
 import { readDeclaration } from "./setting-rules.ts";
 import { type ConfigTemplate, toTemplateSources } from "./sources.ts";
+import { blankComments } from "./template-comments.ts";
 
 interface ArgumentRule {
   /** Limits the rule to snippets whose names start with this. */
@@ -33,12 +34,7 @@ interface Span {
 }
 
 const TOKEN = /"(?:[^"\\\n]|\\.)*"|`[^`]*`|'(?:[^'\\\n]|\\.)+'|[()[\]{},]/g;
-const STRING_OR_COMMENT = /"(?:[^"\\\n]|\\.)*"|`[^`]*`|(?<=^|\s)\/\/.*|\{#[^]*?#\}/g;
 const MAP_LITERAL = String.raw`map\[string\]\w+\{`;
-
-/** Replaces comments with spaces, so that all offsets stay the same. */
-export const blankComments = (text: string): string =>
-  text.replaceAll(STRING_OR_COMMENT, (found) => (/^["`]/.test(found) ? found : found.replaceAll(/./g, " ")));
 
 /** The comma-separated items from `start` to the closing bracket. */
 function splitItems(text: string, start: number): Span[] {

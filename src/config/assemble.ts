@@ -3,6 +3,7 @@ import { findOutdatedCopies, type OutdatedCopy } from "./interface/outdated-copi
 import { type CopyComparison, prepareComparison, withClosedRoutes } from "./interface/outdated-effects.ts";
 import { deepMerge, isMap, type Json, type JsonMap } from "./merge.ts";
 import { GLOBAL_TEST, ISOLATED_TESTS_ANNOTATION } from "./names.ts";
+import { type OwnSettings, separateOwnAnnotations } from "./own-annotations/separate.ts";
 import { type ConfigProblem, fieldPath, objectName } from "./problems.ts";
 import { applyRenamedResources } from "./renamed-resources.ts";
 import { applyRenamedSettings } from "./renamed-settings.ts";
@@ -58,6 +59,7 @@ export interface Assembled {
   /** The names of the bundled libraries among the members. */
   readonly bundled?: readonly string[];
   readonly outdatedCopies?: readonly OutdatedCopy[];
+  readonly ownSettings?: OwnSettings;
   /** Set by `resolveConfig`: snippets that were removed from `spec` because an optional resource is unavailable. */
   readonly strippedSnippets?: NonNullable<HAProxyTemplateConfigSpec["templateSnippets"]>;
 }
@@ -225,17 +227,24 @@ function mergeMembers(members: readonly Member[]): Assembled {
   for (const [name, { object }] of tests) origins.set(fieldPath("spec", "validationTests", name), { object });
   const { validationTests: _, ...rest } = withTestDefaults(spec as JsonMap, members.slice(0, -1));
   const named = Object.fromEntries([...tests].map(([name, { test }]) => [name, test]));
-  const effective = tests.size === 0 ? rest : { ...rest, validationTests: named };
+  const { bundled = [], own = [] } = Object.groupBy(members, ({ isolated }) => (isolated ? "bundled" : "own"));
+  const merged = tests.size === 0 ? rest : { ...rest, validationTests: named };
+  const {
+    spec: effective,
+    ownSettings,
+    warnings,
+  } = separateOwnAnnotations(merged, { bundled, own }, mergeSettings(bundled));
   return {
     state: "assembled",
     object: members.at(-1)!.object,
     spec: applyRenamedResources(effective),
     origins,
     overrides,
-    problems,
+    problems: [...problems, ...warnings],
     members: members.map((member) => `${member.object}@${member.revision}`),
     isolatedTests: findIsolatedTests(members),
-    bundled: members.filter(({ isolated }) => isolated).map(({ object }) => object),
+    bundled: bundled.map(({ object }) => object),
+    ...(ownSettings && { ownSettings }),
   };
 }
 

@@ -1,6 +1,7 @@
 /** The templates of an assembled specification, as the template engine takes them. */
 import type { Assembled, TemplateField } from "./assemble.ts";
 import type { LoadedObject } from "./files.ts";
+import { renameSettings } from "./own-annotations/accesses.ts";
 import { fieldPath, objectName, type SourcePosition } from "./problems.ts";
 import type { PostProcessor } from "./types.ts";
 
@@ -41,6 +42,7 @@ export function toTemplateSources(
   assembled: Assembled,
   files: readonly LoadedObject[] = [],
 ): readonly ConfigTemplate[] {
+  const { spec, ownSettings } = assembled;
   const onDisk = new Map(files.map((loaded) => [objectName(loaded.object), loaded]));
   const sources: ConfigTemplate[] = [];
   const add = (name: string, field: string, text: string, processors: readonly PostProcessor[] = []): void => {
@@ -51,14 +53,13 @@ export function toTemplateSources(
     const locations = loaded?.text === text ? positions(templates!, field, processors) : [];
     sources.push({
       name,
-      text,
+      text: ownSettings?.snippets.includes(name) ? renameSettings(text, ownSettings.names) : text,
       ...(assembled.bundled?.includes(origin.object) === true && { isBundled: true }),
       configuration: assembled.object,
       origin: { ...origin, field, ...(loaded !== undefined && loaded.text === text ? loaded.position : {}) },
       ...(locations.length > 0 && { processors: locations }),
     });
   };
-  const { spec } = assembled;
   if (spec.haproxyConfig !== undefined) {
     const { template, postProcessing } = spec.haproxyConfig;
     add(MAIN_TEMPLATE, "spec.haproxyConfig.template", template, postProcessing);

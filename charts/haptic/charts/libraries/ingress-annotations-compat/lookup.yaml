@@ -36,7 +36,8 @@ templateSnippets:
           }
           setting := entry | dig_string(name, "setting")
           inherited := extraContext.annotationSettings[setting]
-          if entry.setting and isNil(inherited) and not entry["type"] {
+          // The controller writes a user's setting in capitals if a bundled one has its name.
+          if entry.setting and isNil(inherited) and not entry["type"] and setting != toUpper(name) {
             // A dialect that misspells a security setting would leave its routes open.
             if meant := unknownName(extraContext.annotationSettings, setting); meant.suggestion and meant.security {
               entry = merge(entry, meant)
