@@ -9,7 +9,7 @@ const EXPRESSION_START = [
   String.raw`%(?:\([^)]*\))?(?:\{[^}]*\})?\[`,
   String.raw` (?:set-var|sc-[\w-]+)\([^)]*\) `,
   String.raw`^set-var \S+ `,
-  String.raw` (?:track-sc\d|capture|set-timeout \w+|set-priority-\w+) `,
+  String.raw` (?:track-sc\d+|capture|set-timeout \w+|set-priority-\w+) `,
   String.raw`^(?:stick [\w-]+|balance hash) `,
 ].join("|");
 const FETCH = new RegExp(

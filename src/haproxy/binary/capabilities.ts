@@ -14,6 +14,7 @@ const SINCE: Readonly<Record<string, string>> = {
   supports_runtime_jwt_keys: "3.4",
   supports_table_increment: "3.2",
   supports_line_feeds_in_formats: "3.2",
+  supports_log_profiles: "3.2",
   supports_automatic_sni: "3.3",
 };
 

@@ -117,6 +117,7 @@ const COMMON: Readonly<Record<string, GlobalDeclaration>> = {
   dataplane: { type: "map[string]any" },
   templateSnippets: { type: "[]string" },
   replacedSnippets: { type: "[]string" },
+  ownLines: { type: "func(text string) []string", effect: false },
   extraContext: { type: "map[string]any" },
   runtimeEnvironment: { type: "map[string]any" },
   http: { type: "Http" },

@@ -41,6 +41,7 @@ export class Host {
     const current = (): Run => this.current!;
     const shared = sharedMethods(() => current().shared);
     const plans = planRegistries(program, current);
+    const ownLines = options.sources.flatMap(({ isBundled, text }) => (isBundled ? [] : text.split("\n")));
     const common = {
       // Frozen, because a write would leak into other template runs and later renders.
       ...deepFreeze({
@@ -60,6 +61,7 @@ export class Host {
       }),
       fileRegistry: fileRegistry(current),
       ...httpGlobals(current),
+      ownLines: (text: string) => ownLines.filter((line) => line.includes(text)),
       timeHasPassed: (timestamp: string) => timeHasPassed(current(), timestamp),
       previousMapValue: (name: string, key: string) => current().context("mapValue", `${name}\0${key}`),
       changedWhileStale: (watch: string, alias: string, namespace: string, name: string) =>

@@ -182,6 +182,12 @@ const SETTINGS: readonly Provided[] = [
     examples: [["{{ len(replacedSnippets) }}", "0\n"]],
   },
   {
+    name: "ownLines",
+    where: "both",
+    doc: "Returns the lines that contain the text, from the sources of all templates but the bundled ones.",
+    examples: [['{{ len(ownLines("track-" + "sc")) }}', "0\n"]],
+  },
+  {
     name: "runtimeEnvironment",
     where: "both",
     doc: "Contains GOMAXPROCS, which is always 1.",

@@ -22,7 +22,8 @@ const objects = [
   site("asks", { "auth-url": "http://auth.default.svc/", "auth-headers-succeed": "X-User" }),
 ];
 const fields = { email: "req.hdr(x-auth-request-email)", claim: "req.fhdr(X-User),upper", tenant: "req.hdr(x-tenant)" };
-const extraContext = { ...signInContext, accessLog: { user: true, fields } };
+const PROXY = "127.0.9.9";
+const extraContext = { ...signInContext, accessLog: { user: true, fields }, trustedProxies: [PROXY] };
 const tokenOf = (sub: string) => ({ authorization: bearer({ exp: 4e9, sub }) });
 const token = tokenOf("ann");
 const cookie = sessionCookie("Secret default/client", "session.test", {
@@ -30,9 +31,10 @@ const cookie = sessionCookie("Secret default/client", "session.test", {
 });
 let serial = 0;
 
-async function logged(get, proxy, name: string, headers = {}) {
+async function logged(get, proxy, name: string, headers = {}, from?: string) {
   const path = `/request-${serial++}-`;
   await get(name + path, {
+    from,
     headers: { "x-auth-request-email": "bob@shop.test", "x-user": "bob", "x-tenant": "blue", ...headers },
   });
   return JSON.parse(await proxy.logLine(path));
@@ -81,6 +83,17 @@ trafficSuite(
         ["unrouted", {}, "tenant", "blue"],
       ])
         assert.is((await logged(get, proxy, name, headers))[field], expected, `${field} on ${name}`);
+    });
+
+    onBothApis(test)("a trusted proxy's identity header is logged unless a guard sets it", async (get, { proxy }) => {
+      for (const [name, headers, expected] of [
+        ["open", {}, "bob@shop.test"],
+        ["basic", basic("ann").headers, "bob@shop.test"],
+        ["session", { cookie }, "ann@shop.test"],
+        ["session", {}, ""],
+      ])
+        assert.is((await logged(get, proxy, name, headers, PROXY)).email, expected, name);
+      assert.is((await logged(get, proxy, "open", { "x-forwarded-for": PROXY })).email, "");
     });
   },
 );

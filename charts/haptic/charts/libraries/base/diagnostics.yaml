@@ -23,6 +23,7 @@ templateSnippets:
       %%}
 
   # A log format cannot read request headers, so each value is kept in a variable.
+  # Only a trusted proxy may supply X-Auth-Request-*.
   # txn.haptic_logged lists FIELD=HEADER for route-identity.lua, which clears the fields that read an identity header.
   frontend-extra-900-log-fields:
     template: |
@@ -38,6 +39,8 @@ templateSnippets:
           {% end %}
           {% if not regex_search(header, `^x.auth.request.`) %}
           http-request set-var(txn.log_{{ name }}) {{ expression }}
+          {% else if extraContext.trustedProxies %}
+          http-request set-var(txn.log_{{ name }}) {{ expression }} if { var(txn.proxy_address) -m found }
           {% end %}
       {% end %}
       {% if headers != "" %}

@@ -65,6 +65,7 @@ templateSnippets:
   frontend-request:
     template: |
       {% import "util-reason" for Reason %}
+      {% import "util-structured-data" for WithOutcomes %}
       {# Sets the variables that routing and filters read. #}
           {# HAProxy keeps only one Host. Without its position, a fetch would search all headers for the last. #}
           {# HTTP/1.0 may name the host only in the URI (RFC 9112, section 3.2.2). #}
@@ -80,7 +81,7 @@ templateSnippets:
       {{- on_own_lines(render_glob "frontend-routing-listener-port-*") }}
       {{ render "frontend-client-address" }}
           # Snippets: frontend-extra-*, before txn.path is set
-      {{ render_glob "frontend-extra-*" }}
+      {{ WithOutcomes(render_glob "frontend-extra-*") }}
           {# Routes read a host up to its last colon, and many servers up to its first. #}
           {% invalidPort := `{ req.fhdr(host,1) -m reg '^(?:\[[^]]*\])?+[^:]*:\d*\D' }` %}
           http-request deny deny_status 400 if {{ invalidPort }} {{ Reason("invalid_host") }}

@@ -111,7 +111,9 @@ templateSnippets:
   frontend-client-limit:
     template: |
       {% import "util-client-connections" for ClientCounts, ClientFrontends, ConnectionLimit %}
+      {% import "util-stick-counters" for StickCounter %}
       {%%
+        track := sprintf("tcp-request connection track-sc%d", StickCounter(4))
         frontends, counts := ClientFrontends(), ClientCounts()
         const setSum, isSumming = "tcp-request connection set-var(sess.clients)", "{ var(sess.clients) -m found }"
         isCounted := "{ src -m found }"
@@ -122,7 +124,7 @@ templateSnippets:
       %%}
           {# A single full frontend stops accepting instead, and its clients wait. #}
           # All client frontends share one connection limit. Snippets: client-frontends-*
-          tcp-request connection track-sc4 int(0) table client_connections if {{ isCounted }} # haptic:no-guard
+          {{ track }} int(0) table client_connections if {{ isCounted }} # haptic:no-guard
           {{ setSum }} int(0),table_conn_cur(client_connections) if {{ isBusy }} # haptic:no-guard
           {% for count in counts %}
           {{ setSum }} {{ count }},add(sess.clients) if {{ isSumming }} # haptic:no-guard

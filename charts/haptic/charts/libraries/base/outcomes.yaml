@@ -30,6 +30,7 @@ templateSnippets:
   # txn.haptic_body is 1 for a good response without a length, and 0 for a known stream.
   frontend-filters-998-route-outcomes:
     template: |
+      {% import "util-stick-counters" for StickCounter %}
       {%%
         const grpcFails = "{ var(txn.grpc) -m found } { res.hdr_val(grpc-status),set-var(txn.haptic_grpc) -m int gt 0 }"
         const other = "{ status 101 400 500:599 } || { var(txn.reason) -m found } || " + grpcFails
@@ -41,9 +42,9 @@ templateSnippets:
         const notesBody = "!{ res.fhdr(content-length,1) -m found } !{ int(0),set-var(txn.haptic_body) -m bool } " +
           "!{ res.fhdr(content-type,1) -m beg text/event-stream application/grpc } " +
           "!{ int(1),set-var(txn.haptic_body) -m bool }"
-        const isUncounted = "!{ sc_inc_gpc0(10) -m found } || " + notesBody
+        isUncounted := sprintf("!{ sc_inc_gpc0(%d) -m found } || %s", StickCounter(10), notesBody)
       %%}
-          http-response track-sc10 var(txn.route_id) table haptic-successes
+          http-response track-sc{{ StickCounter(10) }} var(txn.route_id) table haptic-successes
           http-after-response set-var-fmt(txn.haptic_ending) {{ key }} if {{ other }} || {{ isUncounted }}
           http-after-response set-map({{ endings }}) %[{{ ending }}] {{ next }} if { {{ ending }} -m found }
 

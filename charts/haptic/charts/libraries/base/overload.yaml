@@ -2,9 +2,9 @@
 templateSnippets:
   global-settings-201-overload:
     template: |
-      {# Counter 8 has the pod's running requests, and counter 9 the route's. outcomes.yaml uses counter 10. #}
+      {% import "util-stick-counters" for StickCounterCount %}
           # Counters 0 to 2 stay free for users' own snippets.
-          tune.stick-counters 11
+          tune.stick-counters {{ StickCounterCount() }}
 
   # fullconn only gives the metrics the limit.
   backends-111-running-requests:
@@ -16,7 +16,11 @@ templateSnippets:
   util-overload:
     template: |
       {% import "util-client-connections" for ClientCounts, ConnectionLimit %}
+      {% import "util-stick-counters" for StickCounter %}
       {%%
+        var podCounter = StickCounter(8)
+        var routeCounter = StickCounter(9)
+        var podRequests = sprintf("sc_conn_cur(%d)", podCounter)
         var maxconn = toint(extraContext.maxconn)
         var share = toint(extraContext.budgets.backendShare)
         var busyLevel = maxconn * min(20, share) / 200
@@ -24,8 +28,9 @@ templateSnippets:
 
         // The condition that the room is below `level`, and the route's requests exceed the room divided by `divisor`.
         var Exceeds = func(level int, divisor int) string {
-          const format = "{ var(txn.haptic_room) -m int lt %d } { sc_conn_cur(9),mul(%d),sub(txn.haptic_room) gt 0 }"
-          return sprintf(format + " { sc_conn_cur(9) gt %d }", level, divisor, max(2, maxconn / 1000))
+          requests := sprintf("sc_conn_cur(%d)", routeCounter)
+          const format = "{ var(txn.haptic_room) -m int lt %d } { %s,mul(%d),sub(txn.haptic_room) gt 0 } { %s gt %d }"
+          return sprintf(format, level, requests, divisor, requests, max(2, maxconn / 1000))
         }
       %%}
 
@@ -40,18 +45,19 @@ templateSnippets:
           {% end %}
           acl haptic_sums always_true
           {% isBusy := sprintf("{ act_conn gt %d }", busyLevel) %}
-          {{ rule }} track-sc8 int(0) table haptic-requests if {{ isBusy }}{{ only }} haptic_sums
+          {{ rule }} track-sc{{ podCounter }} int(0) table haptic-requests if {{ isBusy }}{{ only }} haptic_sums
       {%- end %}
 
       {# txn.haptic_room is the number of further requests that fit, or of connections if that is smaller. #}
       {% macro CountRoute(rule string, only string) %}
           {% route := "str(),concat(,txn.route_id),concat(,txn.backend_name),xxh64" %}
-          {% setRoom := sprintf("{ sc_conn_cur(8),neg,add(%d),set-var(txn.haptic_room) -m found }", maxconn) %}
+          {% setRoom := sprintf("{ %s,neg,add(%d),set-var(txn.haptic_room) -m found }", podRequests, maxconn) %}
           {% connections := sprintf("var(txn.haptic_clients),neg,add(%d)", ConnectionLimit()) %}
           {% isNearLimit := "{ var(txn.haptic_clients) -m found }" %}
-          {% hasRoom := sprintf("!{ sc_tracked(8) } || !{ sc_conn_cur(8) gt %d } !%s", busyLevel / 2, isNearLimit) %}
+          {% isQuiet := sprintf("!{ %s gt %d } !%s", podRequests, busyLevel / 2, isNearLimit) %}
+          {% hasRoom := sprintf("!{ sc_tracked(%d) } || %s", podCounter, isQuiet) %}
           # Overload: the last room is for routes with few requests.
-          {{ rule }} track-sc9 {{ route }} table haptic-requests unless {{ hasRoom }} || !{{ setRoom }}
+          {{ rule }} track-sc{{ routeCounter }} {{ route }} table haptic-requests unless {{ hasRoom }} || !{{ setRoom }}
           {{ rule }} set-var(txn.haptic_room,ifgt) {{ connections }} if {{ isNearLimit }}{{ only }}
       {%- end %}
 
@@ -70,9 +76,11 @@ templateSnippets:
   frontend-filters-015-overload:
     template: |
       {% import "util-overload" %}
+      {% import "util-stick-counters" for StickCounter %}
       {% if Reserve > 0 %}
       {{ CountRoute("http-request", " { fc_http_major 1 }") }}
-          {% isSilent := Exceeds(Reserve, 16) + " { sc_gpc0_rate(9) 0 }" %}
+          {% counter := StickCounter(9) %}
+          {% isSilent := Exceeds(Reserve, 16) + sprintf(" { sc_gpc0_rate(%d) 0 }", counter) %}
           http-request set-var(txn.reason) str(overload) if {{ Exceeds(Reserve / 2, 1) }} || {{ isSilent }}
           {% isRefused := "{ var(txn.reason) -m str overload }" %}
           {% measure := "{ req.body_len,set-var(txn.haptic_received) -m found }" %}
@@ -81,7 +89,7 @@ templateSnippets:
           acl haptic_uploads req.fhdr(transfer-encoding) -m found
           http-request reject if {{ isRefused }} { fc_http_major 1 } {{ measure }} haptic_uploads
           http-request deny deny_status 503 if {{ isRefused }}
-          http-response sc-inc-gpc0(9) if { sc_tracked(9) } { status lt 500 }
+          http-response sc-inc-gpc0({{ counter }}) if { sc_tracked({{ counter }}) } { status lt 500 }
       {% end %}
 
   # A connection of a TCP or TLS route counts as one request.

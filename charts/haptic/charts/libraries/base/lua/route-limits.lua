@@ -30,7 +30,9 @@ end
 
 function R.request.connection_limit(context, step)
   if R.is_listed(context.txn, step.exempt) then return end
-  local current = context.txn.f:sc_conn_cur(counter_of(context, step)) or R.fail("limit_not_loaded", 503)
+  local usual = counter_of(context, step)
+  local counter = context.txn:get_var("txn.haptic_counter_" .. usual) or usual
+  local current = context.txn.f:sc_conn_cur(counter) or R.fail("limit_not_loaded", 503)
   return current > step.limit and { status = step.status }
 end
 

@@ -177,8 +177,12 @@ templateSnippets:
   route-track-connections:
     template: |
       {% import "util-concurrency-limits" for ConcurrencyCounters %}
-      {% for counter in ConcurrencyCounters %}
-          {% key := "var(txn.limit_key_" + counter + ")" %}
+      {% import "util-stick-counters" for StickCounter %}
+      {% for usual in ConcurrencyCounters %}
+          {% key, counter := "var(txn.limit_key_" + usual + ")", StickCounter(usual) %}
+          {% if counter != usual %}
+          http-request set-var(txn.haptic_counter_{{ usual }}) int({{ counter }}) if { {{ key }} -m found }
+          {% end %}
           http-request track-sc{{ counter }} {{ key }},sha1 table route_connections if { {{ key }} -m found }
       {% end %}
 
