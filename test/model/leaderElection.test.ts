@@ -64,6 +64,8 @@ const takenUnready = done("claim", {
   tookMs: 1,
 });
 const stopping = { type: "CONTROLLER.STOPPING" };
+const renamed = { ...joined, settings: { ...settings, leaseName: "another" } };
+const RELEASE_ENDS = { succeeds: done("release"), fails: noAnswer("release"), "takes two seconds": 2_000 };
 
 modelTests({
   machine: leaderElectionMachine,
@@ -139,7 +141,7 @@ modelTests({
     ending: {
       events: [
         joined,
-        { ...joined, settings: { ...settings, leaseName: "another" } },
+        renamed,
         taken("7"),
         held("3", "other"),
         { type: "TERM.DEPOSED", epoch: 12 },
@@ -185,6 +187,65 @@ modelTests({
     ),
   },
   scenarios: {
+    ...Object.fromEntries(
+      Object.entries(RELEASE_ENDS).flatMap(([how, end]) => [
+        [
+          `a stopping leader ends its term, and stops when the release ${how}`,
+          [
+            joined,
+            taken("7"),
+            [stopping, "releasing", "emits TERM.ENDED reason=released", "starts release"],
+            [end, "stopped", "finishes"],
+          ],
+        ],
+        [
+          `a leader whose Lease is renamed competes for the new one when the release ${how}`,
+          [
+            joined,
+            taken("7"),
+            [joined, "electing.leading"],
+            [renamed, "releasing", "emits TERM.ENDED reason=released", "starts release"],
+            [end, "electing.following.claiming", "starts watchLease leaseName=another", "starts claim"],
+          ],
+        ],
+      ]),
+    ),
+    "a follower whose Lease is renamed releases it, and heeds a stop that arrives meanwhile": [
+      joined,
+      [joined, "electing.following.claiming"],
+      [renamed, "releasing", "starts release"],
+      [joined, "releasing"],
+      [stopping, "releasing"],
+      [done("release"), "stopped", "finishes"],
+    ],
+    "a claim that fails, gets no answer or finds nothing new is repeated": [
+      joined,
+      [noAnswer("claim"), "electing.following.waiting", "emits LEASE.UNREACHABLE"],
+      [300, "electing.following.claiming", "starts claim"],
+      [10_000, "electing.following.waiting", "emits LEASE.UNREACHABLE"],
+      600,
+      [
+        done("claim", { kind: "missing", lease: undefined, tookMs: 5 }),
+        "electing.following.waiting",
+        "emits LEASE.REACHED",
+      ],
+      [failed("watchLease"), "electing.following.waiting", "emits LEASE.UNREACHABLE"],
+    ],
+    "a leader that sees another holder renews at once, and steps down if it has lost the Lease": [
+      joined,
+      taken("7"),
+      [{ type: "LEASE.SEEN", lease: lease("7", "me", true) }, "electing.leading.held.resting"],
+      [{ type: "LEASE.SEEN", lease: lease("9", "other") }, "electing.leading.held.renewing", "starts renew"],
+      [10_000, "electing.leading.held.resting", "emits LEASE.UNREACHABLE"],
+      300,
+      [
+        done("renew", { kind: "lost", lease: lease("9", "other"), tookMs: 5 }),
+        "electing.following",
+        "emits LEASE.REACHED",
+        "emits TERM.ENDED reason=lost",
+        "emits LEASE.OBSERVED holder=other",
+      ],
+    ],
     "only a replica with a valid configuration takes over the Lease from an unready leader that offers it": [
       joined,
       held("3", "other"),
