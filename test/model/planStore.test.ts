@@ -15,6 +15,9 @@ const checked = (planId: string, passed: boolean) => ({ type: "CHECK.COMPLETED",
 const podFailed = (cause: string) => ({ type: "POD.FAILED", pod: "a", planId: "p1", cause, message: "no" });
 const pod = { id: "a", namespace: "n", name: "a", address: "a:5555", version: "" };
 const candidateOf = ({ context }) => context.renders.at(-1);
+const records = (event: string, holds: (context) => boolean) =>
+  whenever(`on ${event}`, ({ after }) => holds(after.context));
+const podIs = (holds: (pod) => boolean) => (context) => [...context.pods.values()].every(holds);
 const selects = (planId: string, isBlocking: boolean) =>
   `emits CHECK.SELECTED planId=${planId} isBlocking=${isBlocking}`;
 
@@ -104,6 +107,39 @@ modelTests({
           last.includes(`planId=${verdict ? "" : planId}`) && last.includes(`isBlocking=${!after.matches("open")}`)
         );
       },
+    ),
+    "a failed render is recorded": records("RENDER.FAILED", ({ renderFailure }) => renderFailure !== undefined),
+    "the running check is recorded": records("CHECK.STARTED", ({ checking }) => checking === "good"),
+    "a check's error is recorded": records("CHECK.ERRORED", ({ checkError }) => checkError?.planId === "good"),
+    "an expedited plan is the one to deploy": records("PLAN.EXPEDITED", ({ desired }) => desired.planId === "e1"),
+    "a scheduled deployment runs": records(
+      "DEPLOYMENT.SCHEDULED",
+      ({ deployment }) => deployment.progress === "running",
+    ),
+    "a deployment that every pod took is complete": records(
+      "DEPLOYMENT.COMPLETED",
+      ({ deployment }) => deployment.progress === "allPods",
+    ),
+    "a pod's applied plan is recorded": records(
+      "POD.APPLIED",
+      podIs(({ applied }) => applied === "good"),
+    ),
+    "a pod's served plan is recorded": records(
+      "POD.PROBED",
+      podIs(({ serving }) => serving === "good"),
+    ),
+    "a reverted pod has no known plan": records(
+      "POD.REVERTED",
+      podIs(({ applied, serving }) => applied + serving === ""),
+    ),
+    "a pod's failure is recorded": records(
+      "POD.FAILED",
+      podIs(({ error }) => error?.message === "no"),
+    ),
+    "a removed pod is forgotten": records("PODS.CHANGED", ({ pods }) => pods.size === 0),
+    "a ready pod is behind exactly while it lacks the deployed plan": whenever(
+      ({ after }) => after.context.deployment.planId === "good",
+      ({ after: { context } }) => context.behindSince.has("n/a") === (context.pods.get("n/a")?.serving !== "good"),
     ),
     "a check that could not run is no verdict": whenever("on CHECK.ERRORED", not("emits")),
   },
