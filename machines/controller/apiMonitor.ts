@@ -9,19 +9,32 @@
  */
 import { assign, fromCallback, fromPromise, setup } from "xstate";
 
-export type ApiMonitorEvent = { readonly type: "CRD.CHANGED" };
+export type ApiMonitorEvent = { readonly type: "CRD.CHANGED"; readonly deleted?: string | undefined };
+
+export interface CrdNews {
+  /** Otherwise a check does not ask again for the CRDs of the resources that were found absent. */
+  readonly hasCrdChanged: boolean;
+  /** The watched resources whose CRDs were seen being deleted. */
+  readonly deletedCrds: readonly string[];
+}
 
 const FIRST_CHECK_MS = 250;
 const POLL_MS = 30_000;
 
 export const apiMonitorMachine = setup({
-  types: { context: {} as { readonly intervalMs: number }, events: {} as ApiMonitorEvent },
+  types: { context: {} as CrdNews & { readonly intervalMs: number }, events: {} as ApiMonitorEvent },
   actors: {
     crds: fromCallback(() => {}),
-    check: fromPromise<boolean>(() => Promise.reject(new Error("the check actor is provided by the wiring"))),
+    check: fromPromise<boolean, CrdNews>(() => Promise.reject(new Error("the check actor is provided by the wiring"))),
   },
   actions: {
-    resetInterval: assign({ intervalMs: FIRST_CHECK_MS }),
+    storeCrdChange: assign(({ context: { deletedCrds }, event: { deleted } }) => ({
+      intervalMs: FIRST_CHECK_MS,
+      hasCrdChanged: true,
+      deletedCrds: deleted === undefined || deletedCrds.includes(deleted) ? deletedCrds : [...deletedCrds, deleted],
+    })),
+    // A change during the check has reset the interval, and needs the next check.
+    clearCheckedChange: assign(({ context }) => ({ hasCrdChanged: context.intervalMs === FIRST_CHECK_MS })),
     doubleInterval: assign(({ context }) => ({ intervalMs: Math.min(POLL_MS, context.intervalMs * 2) })),
     reloadConfig: () => {},
     reportFailure: (_args, _params: { message: string }) => {},
@@ -30,7 +43,7 @@ export const apiMonitorMachine = setup({
   delays: { interval: ({ context }) => context.intervalMs },
 }).createMachine({
   id: "apiMonitor",
-  context: { intervalMs: POLL_MS },
+  context: { intervalMs: POLL_MS, hasCrdChanged: false, deletedCrds: [] },
   invoke: {
     id: "crds",
     src: "crds",
@@ -39,21 +52,22 @@ export const apiMonitorMachine = setup({
   initial: "waiting",
   states: {
     waiting: {
-      on: { "CRD.CHANGED": { target: "waiting", reenter: true, actions: "resetInterval" } },
+      on: { "CRD.CHANGED": { target: "waiting", reenter: true, actions: "storeCrdChange" } },
       after: { interval: { target: "checking", actions: "doubleInterval" } },
     },
     checking: {
-      on: { "CRD.CHANGED": { actions: "resetInterval" } },
+      on: { "CRD.CHANGED": { actions: "storeCrdChange" } },
       invoke: {
         id: "check",
         src: "check",
+        input: ({ context: { hasCrdChanged, deletedCrds } }) => ({ hasCrdChanged, deletedCrds }),
         onDone: [
           {
             guard: { type: "haveApisChanged", params: ({ event }) => ({ changed: event.output }) },
             target: "waiting",
-            actions: "reloadConfig",
+            actions: ["clearCheckedChange", "reloadConfig"],
           },
-          { target: "waiting" },
+          { target: "waiting", actions: "clearCheckedChange" },
         ],
         onError: {
           target: "waiting",

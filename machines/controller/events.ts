@@ -258,6 +258,8 @@ export type WatcherEmitted =
       /** The API server rejects the watch, and will do so until permissions or the configuration are fixed. */
       readonly isRejected: boolean;
     }
+  /** A read has confirmed the watch or has failed, or one namespace of a stale watch has recovered. */
+  | { readonly type: "WATCH.PROGRESSED"; readonly watch: string; readonly alias: string }
   | { readonly type: "WATCH.RECOVERED"; readonly watch: string; readonly alias: string };
 
 export interface PodsListed {

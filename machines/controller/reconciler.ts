@@ -3,8 +3,8 @@
  * changes to the resources that it watches trigger a render.
  *
  * Runs as long as one iteration.
- * Reads: RESOURCES.CHANGED, WATCH.SYNCED, WATCH.RECOVERED, PODS.CHANGED, TERM.BEGAN, QUARANTINE.CHANGED, HTTP.CHANGED,
- * VALIDATORS.RECOVERED, DRIFT.FIRED, PLAN.RENDERED, RENDER.FAILED.
+ * Reads: RESOURCES.CHANGED, WATCH.SYNCED, WATCH.RECOVERED, WATCH.PROGRESSED, PODS.CHANGED, TERM.BEGAN,
+ * QUARANTINE.CHANGED, HTTP.CHANGED, VALIDATORS.RECOVERED, DRIFT.FIRED, PLAN.RENDERED, RENDER.FAILED.
  * Emits: RECONCILE.TRIGGERED.
  *
  * It triggers at once, because the watchers already debounce. It ignores resources that this iteration does not watch,
@@ -20,6 +20,7 @@ export const reconcilerReads = [
   "RESOURCES.CHANGED",
   "WATCH.SYNCED",
   "WATCH.RECOVERED",
+  "WATCH.PROGRESSED",
   "PODS.CHANGED",
   "TERM.BEGAN",
   "QUARANTINE.CHANGED",
@@ -95,6 +96,10 @@ export const reconcilerMachine = setup({
           actions: { type: "triggerRender", params: { reason: "resync" } },
         },
         "WATCH.RECOVERED": {
+          guard: { type: "isWatchedByActiveConfig", params: ({ event }) => ({ watch: event.watch }) },
+          actions: { type: "triggerRender", params: { reason: "resync" } },
+        },
+        "WATCH.PROGRESSED": {
           guard: { type: "isWatchedByActiveConfig", params: ({ event }) => ({ watch: event.watch }) },
           actions: { type: "triggerRender", params: { reason: "resync" } },
         },

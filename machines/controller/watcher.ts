@@ -4,8 +4,9 @@
  *
  * Runs while any configuration watches the resource; configurations share it by reference count.
  * Reads: STREAM.SYNCED, STREAM.DIRTY, STREAM.INTERRUPTED, STREAM.FAULTED, STREAM.OPENED, from its own stream actor;
- * KIND.REMOVED, KIND.SERVED, from API resolution.
- * Emits: WATCH.SYNCED, RESOURCES.CHANGED, WATCH.FAULTED, WATCH.RECOVERED.
+ * KIND.REMOVED, KIND.SERVED, from API resolution; READS.FAILED, READS.RECOVERED, FRESHNESS.CHANGED, from its
+ * `confirmation` actors.
+ * Emits: WATCH.SYNCED, RESOURCES.CHANGED, WATCH.FAULTED, WATCH.RECOVERED, WATCH.PROGRESSED.
  *
  * The first change is reported at once and opens a debounce window (`refractory`). Changes during the window are
  * reported together at its end, which opens the next window. The stream sends STREAM.DIRTY only once until `take` is
@@ -39,6 +40,10 @@ export type WatcherEvent =
   | { readonly type: "STREAM.INTERRUPTED" }
   /** The list is complete, and the API server has accepted the watch. */
   | { readonly type: "STREAM.OPENED" }
+  /** The watch is open, but a read that should confirm it has failed. */
+  | { readonly type: "READS.FAILED"; readonly message: string; readonly isRejected: false }
+  | { readonly type: "READS.RECOVERED" }
+  | { readonly type: "FRESHNESS.CHANGED" }
   | { readonly type: "KIND.REMOVED" }
   | { readonly type: "KIND.SERVED" };
 
@@ -46,7 +51,7 @@ const setHealth = (health: WatchHealth) => ({ type: "setHealth", params: { healt
 
 const announceFault = {
   type: "announceFault",
-  params: ({ event: { message, isRejected } }: { event: Extract<WatcherEvent, { type: "STREAM.FAULTED" }> }) => ({
+  params: ({ event: { message, isRejected } }: { event: Extract<WatcherEvent, { message: string }> }) => ({
     message,
     isRejected,
   }),
@@ -84,6 +89,7 @@ export const watcherMachine = setup({
       ...params,
     })),
     announceRecovery: emit(({ context }) => ({ type: "WATCH.RECOVERED", watch: context.watch, alias: context.alias })),
+    announceProgress: emit(({ context }) => ({ type: "WATCH.PROGRESSED", watch: context.watch, alias: context.alias })),
     raiseFault: raise((_, { message }: { message: string }) => ({
       type: "STREAM.FAULTED" as const,
       message,
@@ -110,6 +116,7 @@ export const watcherMachine = setup({
   type: "parallel",
   states: {
     health: {
+      on: { "FRESHNESS.CHANGED": { actions: "announceProgress" } },
       initial: "listing",
       states: {
         listing: {
@@ -125,6 +132,7 @@ export const watcherMachine = setup({
           entry: setHealth("current"),
           on: {
             "STREAM.INTERRUPTED": "reconnecting",
+            "READS.FAILED": { target: "stale.unconfirmed", actions: announceFault },
             "STREAM.FAULTED": { target: "stale", actions: announceFault },
             "KIND.REMOVED": "absent",
           },
@@ -144,6 +152,12 @@ export const watcherMachine = setup({
           initial: "failing",
           states: {
             failing: { on: { "STREAM.OPENED": "catchingUp" } },
+            unconfirmed: {
+              on: {
+                "STREAM.INTERRUPTED": "failing",
+                "READS.RECOVERED": { target: "#watcher.health.current", actions: "announceRecovery" },
+              },
+            },
             catchingUp: {
               on: { "STREAM.INTERRUPTED": "failing" },
               after: { replay: { target: "#watcher.health.current", actions: "announceRecovery" } },

@@ -118,6 +118,8 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     bus,
     registry: actors,
     clock,
+    pause: ports.pause,
+    isDiscovered: (resource, signal) => resolver.isDiscovered(resource, signal),
     onUnreadable: (...report) => faultReporter.noteUnreadable(...report),
   });
   const resolver: ApiResolver = new ApiResolver(
@@ -167,6 +169,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     source,
     {
       pool,
+      clock,
       resolver,
       namespace,
       configName,

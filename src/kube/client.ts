@@ -5,7 +5,7 @@ import type { KubeObject } from "../stores/types.ts";
 import { systemClock, type Clock } from "./clock.ts";
 import type { KubeConnection } from "./connection/connection.ts";
 import { discover, discoverGroupVersion } from "./discovery.ts";
-import { readPages } from "./list.ts";
+import { isNamespaceGone, readPages } from "./list.ts";
 import { listWatch, type WatchBackoff } from "./list-watch.ts";
 import { watchNamespaces } from "./namespaced-watch.ts";
 import { OpenApiReader } from "./openapi.ts";
@@ -84,9 +84,13 @@ class Client implements KubeClient {
     let resourceVersion = "";
     const namespaces = target.namespace === undefined ? options.namespaces : undefined;
     for (const each of namespaces?.map((namespace) => ({ ...target, namespace })) ?? [target]) {
-      for await (const page of readPages(this.#transport, each, options, signal, () => this.#count("list"))) {
-        items.push(...page.items.filter(options.filter ?? (() => true)));
-        resourceVersion = page.resourceVersion;
+      try {
+        for await (const page of readPages(this.#transport, each, options, signal, () => this.#count("list"))) {
+          items.push(...page.items.filter(options.filter ?? (() => true)));
+          resourceVersion = page.resourceVersion;
+        }
+      } catch (error) {
+        if (namespaces === undefined || !(await isNamespaceGone(this.#transport, each, error, signal))) throw error;
       }
     }
     return { items, resourceVersion };

@@ -3,19 +3,19 @@
  * resourceVersion when the stream ends, breaks or goes idle. It lists again only if that version has expired (410), or
  * if versions go backwards, which indicates a different or restored server.
  */
-import { Observable, type Subscriber, type Subscription } from "rxjs";
+import { filter, firstValueFrom, merge, mergeMap, NEVER, Observable, type Subscriber } from "rxjs";
 import { jitteredBackoff } from "../common/backoff.ts";
 import { KubeError } from "../common/errors.ts";
 import { parseJson } from "../common/json.ts";
-import type { KubeObject } from "../stores/types.ts";
+import { isOlderVersion, type KubeObject } from "../stores/index.ts";
 import { unreachable, watchError } from "./http/errors.ts";
 import { type Clock, sleep } from "./clock.ts";
 import { discoverGroupVersion } from "./discovery.ts";
 import { LineSplitter } from "./http/json-lines.ts";
-import { readPages } from "./list.ts";
+import { isNamespaceGone, readPages } from "./list.ts";
 import { objectName, resourcePath } from "./http/resource-path.ts";
 import type { KubeTransport } from "./http/transport.ts";
-import type { ResourceTarget, WatchOptions, WatchSignal } from "./types.ts";
+import type { ResourceTarget, StreamStatus, WatchOptions, WatchSignal } from "./types.ts";
 
 /**
  * An attempt that lasts `livedMs` resets the backoff. A successful response alone does not, because the server may fail
@@ -36,14 +36,10 @@ export interface ListWatchDeps {
 const DEFAULT_BACKOFF: WatchBackoff = { baseMs: 200, capMs: 30_000, livedMs: 10_000 };
 const METADATA_ONLY = "application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io,application/json";
 const DEFAULT_IDLE_LIMIT_MS = 90_000;
-/** A connection that has delivered something this recently is alive. This also bounds the rate of reconnects. */
-const ALIVE_MS = 1_000;
-/** The API does not mark the end of a resumed watch's replay, so a pause of this length ends it. */
-const REPLAY_PAUSE_MS = 15;
-/** A busy kind never pauses. */
-const MAX_REPLAY_MS = 500;
-/** How long events are emitted before yielding to the event loop. */
-const SLICE_MS = 4;
+/** How long events are emitted before yielding to the event loop. A render that starts earlier would be outdated. */
+const SLICE_MS = 20;
+/** Woken watches start within this many times `baseMs`. */
+const WAKE_SPREAD = 3;
 
 type RelistReason = Extract<WatchSignal, { type: "RELIST" }>["reason"];
 
@@ -78,24 +74,18 @@ class Relist extends Error {
   }
 }
 
+/** How an attempt ended. After `interrupted` the server may have been replaced, so the next attempt probes it. */
+type End = "closed" | "interrupted" | "relist";
+
 class ListWatchSession {
   readonly #deps: ListWatchDeps;
   readonly #target: ResourceTarget;
   #options: WatchOptions;
   readonly #subscriber: Subscriber<WatchSignal>;
   readonly #abort = new AbortController();
-  readonly #idleLimitMs: number;
-  /** The resourceVersion to resume from; undefined if a list is needed. */
-  #version: string | undefined;
+  readonly #reopens: Observable<string>;
+  #status: StreamStatus = { phase: "connecting", version: undefined };
   #reason: RelistReason = "start";
-  /** True after a failed or idle attempt. The server may have been replaced, so probe it before resuming. */
-  #needsProbe = false;
-  /** True after a FAULT. Recovery is then signaled even if no object changes. */
-  #faulted = false;
-  /** True if the last attempt ended in a relist. */
-  #relisted = false;
-  /** True if the server has accepted the last request, which was a watch. */
-  #wasOpen = false;
   #retries = 0;
   /** Replaces the kind of objects that come as metadata only. */
   #kind: string | undefined;
@@ -105,11 +95,16 @@ class ListWatchSession {
     this.#target = target;
     this.#options = options;
     this.#subscriber = subscriber;
-    this.#idleLimitMs = options.idleLimitMs ?? DEFAULT_IDLE_LIMIT_MS;
+    this.#reopens = (options.reopens ?? NEVER).pipe(filter((namespace) => namespace === this.#namespace));
   }
 
   get stopped(): boolean {
     return this.#abort.signal.aborted;
+  }
+
+  /** Set if this is one of several streams. */
+  get #namespace(): string {
+    return (this.#options.namespaces && this.#target.namespace) ?? "";
   }
 
   stop(): void {
@@ -117,25 +112,24 @@ class ListWatchSession {
   }
 
   async run(): Promise<void> {
-    this.#options.onConnection?.(false);
+    const { clock, transport } = this.#deps;
+    this.#subscriber.add(transport.recoveries.subscribe({ next: () => (this.#retries = 0), error: () => {} }));
+    this.#update({});
+    let end: End = "closed";
     while (!this.stopped) {
-      const started = this.#deps.clock.now();
-      let failure: unknown;
-      this.#wasOpen = false;
+      const started = clock.now();
       try {
-        const isResumed = this.#version !== undefined;
-        if (this.#version === undefined) await this.#list();
-        else if (this.#needsProbe) await this.#probe(this.#version);
-        let end = await this.#watch(isResumed);
-        while (end === "reconnect") end = await this.#watch(true);
-        this.#needsProbe = end === "idle";
+        if (this.#status.version === undefined) await this.#list();
+        else if (end === "interrupted") await this.#probe();
+        end = await this.#watch();
+        if (end === "closed") await this.#pause(undefined, clock.now() - started);
+        else {
+          this.#retries = 0;
+          this.#update({ phase: "connecting" });
+        }
       } catch (error) {
-        if (this.#dropUnsupportedSelector(error)) continue;
-        failure = error;
-        this.#needsProbe = true;
+        if (!this.#dropUnsupportedSelector(error)) end = await this.#recover(error, end, clock.now() - started);
       }
-      if (this.stopped) return;
-      await this.#pause(failure, this.#deps.clock.now() - started);
     }
   }
 
@@ -146,40 +140,74 @@ class ListWatchSession {
     return true;
   }
 
-  /** Emits a FAULT if the attempt failed, and waits before the next attempt. */
-  async #pause(failure: unknown, livedMs: number): Promise<void> {
-    const { baseMs, capMs, livedMs: stableMs } = this.#deps.backoff ?? DEFAULT_BACKOFF;
-    const backoffMs = jitteredBackoff(this.#deps.random, baseMs, capMs);
-    const wasStable = livedMs >= stableMs;
-    if (wasStable) this.#retries = 0;
-    const expired = failure instanceof KubeError && failure.status === 410;
-    if (expired || failure instanceof Relist) {
-      this.#version = undefined;
-      this.#reason = expired ? "expired" : (failure as Relist).reason;
+  /** Handles a failed attempt, and waits before the next one. */
+  async #recover(failure: unknown, previous: End, livedMs: number): Promise<End> {
+    if (failure instanceof Relist || (failure instanceof KubeError && failure.status === 410)) {
+      this.#reason = failure instanceof Relist ? failure.reason : "expired";
+      this.#update({ phase: this.#status.phase === "failed" ? "failed" : "connecting", version: undefined });
       // The first relist is immediate. Repeated ones back off, to avoid a busy loop.
-      const again = this.#relisted;
-      this.#relisted = true;
-      if (again && !wasStable) await this.#sleep(backoffMs(++this.#retries));
-      return;
+      if (!this.#resetIfStable(livedMs) && previous === "relist") await this.#sleep(this.#nextBackoffMs());
+      return "relist";
     }
-    this.#relisted = false;
+    const { transport } = this.#deps;
+    // Only a denial can show that a namespace is back without its Role.
+    const staysGone = this.#status.phase === "gone" && (failure as Partial<KubeError>).status !== 403;
+    if (
+      staysGone ||
+      (this.#namespace !== "" && (await isNamespaceGone(transport, this.#target, failure, this.#abort.signal)))
+    ) {
+      this.#emit({ type: "RELIST", reason: this.#reason });
+      this.#emit({ type: "SYNCED", resourceVersion: "" });
+      this.#update({ phase: "gone", version: undefined });
+      await this.#sleep(this.#nextBackoffMs());
+    } else await this.#pause(failure, livedMs);
+    return "interrupted";
+  }
+
+  /** Unless the watch has ended normally, emits a FAULT and waits. */
+  async #pause(failure: unknown, livedMs: number): Promise<void> {
+    const wasOpen = this.#status.phase === "open";
     // It is normal for a long-running watch to end or break. Reconnect at once, because events are delayed until then.
     // The next attempt reports any real fault.
-    if ((failure === undefined || isBroken(failure)) && wasStable) return;
-    const what = objectName(this.#target);
-    const error =
-      failure instanceof Error
-        ? failure
-        : new KubeError(
-            "HAPTIC_E_KUBE_UNAVAILABLE",
-            `watch ${what}: the server closed the watch after ${Math.round(livedMs)} ms`,
-          );
-    const delayMs = Math.max(backoffMs(++this.#retries), (error as Partial<KubeError>).retryAfterMs ?? 0);
+    if (this.#resetIfStable(livedMs) && (failure === undefined || isBroken(failure))) {
+      if (wasOpen) this.#update({ phase: "connecting" });
+      return;
+    }
+    const problem = `watch ${objectName(this.#target)}: the server closed the watch after ${Math.round(livedMs)} ms`;
+    const error = failure instanceof Error ? failure : new KubeError("HAPTIC_E_KUBE_UNAVAILABLE", problem);
+    const { retryAfterMs = 0 } = error as Partial<KubeError>;
+    const delayMs = Math.max(this.#nextBackoffMs(), retryAfterMs);
     // API servers that restart in turn can cut a watch twice, and removed pods get requests until it is back.
-    const retryInMs = isBroken(failure) && this.#wasOpen && this.#retries === 1 ? 0 : delayMs;
-    this.#faulted = true;
-    this.#emit({ type: "FAULT", error, retryInMs, wasOpen: this.#wasOpen });
-    await this.#sleep(retryInMs);
+    const retryInMs = isBroken(failure) && wasOpen && this.#retries === 1 ? 0 : delayMs;
+    this.#update({ phase: "failed" });
+    this.#emit({ type: "FAULT", error, retryInMs, wasOpen });
+    await Promise.all([
+      this.#sleep(retryInMs),
+      retryAfterMs > 0 && sleep(this.#deps.clock, retryAfterMs, this.#abort.signal),
+    ]);
+  }
+
+  #resetIfStable(livedMs: number): boolean {
+    const isStable = livedMs >= (this.#deps.backoff ?? DEFAULT_BACKOFF).livedMs;
+    if (isStable) this.#retries = 0;
+    return isStable;
+  }
+
+  #nextBackoffMs(): number {
+    const { baseMs, capMs } = this.#deps.backoff ?? DEFAULT_BACKOFF;
+    return jitteredBackoff(this.#deps.random, baseMs, capMs)(++this.#retries);
+  }
+
+  /** Ends early, with jitter, when the server is back after an outage or a read has found a missed change. */
+  async #sleep(ms: number): Promise<void> {
+    const { clock, random, transport, backoff = DEFAULT_BACKOFF } = this.#deps;
+    const ended = new AbortController();
+    const signal = AbortSignal.any([this.#abort.signal, ended.signal]);
+    const wakeUps = merge(transport.recoveries, this.#reopens).pipe(
+      mergeMap(() => sleep(clock, random() * WAKE_SPREAD * backoff.baseMs, signal)),
+    );
+    await firstValueFrom(merge(sleep(clock, ms, signal), wakeUps));
+    ended.abort();
   }
 
   async #list(): Promise<void> {
@@ -189,137 +217,88 @@ class ListWatchSession {
       this.#kind = served.find(({ resource }) => resource === this.#target.resource)?.kind ?? this.#kind;
     }
     let version = "";
-    const pages = readPages(this.#deps.transport, this.#target, this.#options, this.#abort.signal, () =>
-      this.#deps.counted?.("list"),
-    );
-    for await (const page of pages) {
+    for await (const page of this.#readPages(this.#options)) {
       this.#emit({ type: "PAGE", objects: page.items.map((object) => this.#withKind(object)) });
       version = page.resourceVersion;
       if (this.stopped) return;
     }
-    this.#version = version;
-    this.#faulted = false;
+    this.#update({ phase: "connecting" });
     this.#emit({ type: "SYNCED", resourceVersion: version });
+    this.#update({ version });
+  }
+
+  #readPages(options: WatchOptions): ReturnType<typeof readPages> {
+    const { transport, counted } = this.#deps;
+    return readPages(transport, this.#target, options, this.#abort.signal, () => counted?.("list"));
   }
 
   /**
-   * Lists one object to check that the server responds and has reached `version`. A restored or new server that is
+   * Lists one object to check that the server responds and has reached our version. A restored or new server that is
    * behind would let the watch wait silently.
    */
-  async #probe(version: string): Promise<void> {
-    const pages = readPages(
-      this.#deps.transport,
-      this.#target,
-      { pageSize: 1, metadataOnly: true },
-      this.#abort.signal,
-      () => this.#deps.counted?.("list"),
-    );
+  async #probe(): Promise<void> {
+    const pages = this.#readPages({ pageSize: 1, metadataOnly: true });
     const first = await pages.next();
     await pages.return();
-    if (!first.done && versionDecreased(version, first.value.resourceVersion)) throw new Relist("stale");
+    if (!first.done && isOlderVersion(first.value.resourceVersion, this.#status.version)) throw new Relist("stale");
   }
 
-  /** Watches until the stream ends, and returns why it did. */
-  async #watch(isResumed: boolean): Promise<"closed" | "idle" | "reconnect"> {
-    const { clock, random, transport } = this.#deps;
+  /** Watches until the stream ends. */
+  async #watch(): Promise<End> {
     const what = `watch ${objectName(this.#target)}`;
     const abort = new AbortController();
-    const stop = (): void => abort.abort();
-    this.#abort.signal.addEventListener("abort", stop, { once: true });
-    if (this.stopped) stop();
-    // One timer checks the age of the last chunk, which is cheaper than resetting a timer for each.
-    let lastReceivedAt = clock.now();
-    let timer: unknown;
-    const guard = (): void => {
-      const quiet = clock.now() - lastReceivedAt;
-      if (quiet < this.#idleLimitMs) timer = clock.setTimeout(guard, this.#idleLimitMs - quiet);
-      else abort.abort();
-    };
-    guard();
-    this.#wasOpen = false;
-    let isOpen = false;
-    let isReconnecting = false;
-    let reconnects: Subscription | undefined;
-    const close = (): void => {
-      reconnects?.unsubscribe();
-      if (isOpen && !this.stopped) this.#options.onConnection?.(false);
-      isOpen = false;
-      abort.abort();
-    };
-    const reconnectIfQuiet = (): void => {
-      isReconnecting = clock.now() - lastReceivedAt >= ALIVE_MS;
-      if (isReconnecting) close();
-    };
-    const open = (): void => {
-      if (abort.signal.aborted) return;
-      isOpen = true;
-      reconnects = this.#options.reconnects?.subscribe({ next: reconnectIfQuiet, error: close });
-      this.#options.onConnection?.(true);
-    };
     try {
       this.#deps.counted?.("watch");
-      const body = await transport.stream({
+      const body = await this.#deps.transport.stream({
         method: "GET",
         path: resourcePath(this.#target),
         query: {
           watch: true,
           allowWatchBookmarks: true,
-          resourceVersion: this.#version,
+          resourceVersion: this.#status.version,
           // Add jitter, so that watches opened together do not end together.
-          timeoutSeconds: Math.round(300 + random() * 300),
+          timeoutSeconds: Math.round(300 + this.#deps.random() * 300),
           labelSelector: this.#options.labelSelector,
           fieldSelector: this.#options.fieldSelector,
         },
         ...(this.#options.metadataOnly === true && { accept: METADATA_ONLY }),
-        signal: abort.signal,
+        idleLimitMs: this.#options.idleLimitMs ?? DEFAULT_IDLE_LIMIT_MS,
+        signal: AbortSignal.any([this.#abort.signal, abort.signal]),
         what,
       });
-      if (this.stopped) return "closed";
-      this.#wasOpen = true;
-      lastReceivedAt = clock.now();
-      if (isResumed) void this.#awaitReplay(abort.signal).then(open);
-      else open();
-      if (this.#faulted && this.#version !== undefined) {
-        this.#faulted = false;
-        this.#emit({ type: "BOOKMARK", resourceVersion: this.#version });
-      }
-      const lines = new LineSplitter();
-      let sliceStart = clock.now();
-      for await (const chunk of body) {
-        lastReceivedAt = clock.now();
-        for (const line of lines.push(chunk as Buffer)) {
-          this.#take(line, what);
-          if (this.stopped) return "closed";
-          if (clock.now() - sliceStart >= SLICE_MS) {
-            await yieldToEventLoop();
-            if (this.stopped) return "closed";
-            sliceStart = clock.now();
-          }
-        }
-      }
-      return isReconnecting ? "reconnect" : "closed";
+      const { phase, version = "" } = this.#status;
+      if (phase === "failed") this.#emit({ type: "BOOKMARK", resourceVersion: version });
+      this.#update({ phase: "open" });
+      const reopen = (): void => abort.abort();
+      const reopens = this.#reopens.subscribe({ next: reopen, error: reopen });
+      await this.#read(body, what).finally(() => reopens.unsubscribe());
+      return "closed";
     } catch (error) {
       // An idle timeout is not a fault: kube-apiserver sends no bookmarks while the resource is unchanged since the
       // watch began. The next attempt shows whether the connection was dead.
-      if (abort.signal.aborted && !this.stopped) return isReconnecting ? "reconnect" : "idle";
+      if (abort.signal.aborted || (error as { code?: string }).code === "UND_ERR_BODY_TIMEOUT") return "interrupted";
       throw error instanceof Relist ? error : unreachable(what, error);
     } finally {
-      close();
-      clock.clearTimeout(timer);
-      this.#abort.signal.removeEventListener("abort", stop);
+      abort.abort();
     }
   }
 
-  async #awaitReplay(signal: AbortSignal): Promise<void> {
+  async #read(body: AsyncIterable<unknown>, what: string): Promise<void> {
     const { clock } = this.#deps;
-    const deadline = clock.now() + MAX_REPLAY_MS;
-    let version: string | undefined;
-    do {
-      version = this.#version;
-      await sleep(clock, REPLAY_PAUSE_MS, signal);
-      // After a busy period, timers run before sockets are read.
-      await yieldToEventLoop();
-    } while (version !== this.#version && clock.now() < deadline);
+    const lines = new LineSplitter();
+    let workedMs = 0;
+    for await (const chunk of body) {
+      for (const line of lines.push(chunk as Buffer)) {
+        const started = clock.now();
+        this.#take(line, what);
+        workedMs += clock.now() - started;
+        if (workedMs >= SLICE_MS) {
+          await new Promise((resolve) => setImmediate(resolve));
+          workedMs = 0;
+        }
+        if (this.stopped) return;
+      }
+    }
   }
 
   #take(line: string, what: string): void {
@@ -333,10 +312,15 @@ class ListWatchSession {
     const version = event.object?.metadata?.resourceVersion;
     if (version === undefined)
       throw new KubeError("HAPTIC_E_KUBE_PROTOCOL", `${what}: an event has no resourceVersion`);
-    if (versionDecreased(this.#version, version)) throw new Relist("stale");
+    if (isOlderVersion(version, this.#status.version)) throw new Relist("stale");
     if (event.type === "BOOKMARK") this.#emit({ type: "BOOKMARK", resourceVersion: version });
     else this.#emit({ type: event.type, object: this.#withKind(event.object) });
-    this.#version = version;
+    this.#update({ version });
+  }
+
+  #update(change: Partial<StreamStatus>): void {
+    this.#status = { ...this.#status, ...change };
+    if (!this.stopped) this.#options.onStatus?.(this.#namespace, this.#status);
   }
 
   #withKind(object: KubeObject): KubeObject {
@@ -346,24 +330,9 @@ class ListWatchSession {
   #emit(signal: WatchSignal): void {
     if (!this.stopped) this.#subscriber.next(signal);
   }
-
-  #sleep(ms: number): Promise<void> {
-    return sleep(this.#deps.clock, ms, this.#abort.signal);
-  }
 }
 
 /** Whether the failure is a connection error, as opposed to a rejection by the server. */
 function isBroken(failure: unknown): boolean {
   return failure instanceof KubeError && failure.code === "HAPTIC_E_KUBE_UNREACHABLE";
-}
-
-/** Lets timers, sockets and other work of the process run. */
-function yieldToEventLoop(): Promise<void> {
-  return new Promise((resolve) => setImmediate(resolve));
-}
-
-/** Whether the resourceVersion decreased, which indicates a different or restored server. */
-function versionDecreased(from: string | undefined, to: string): boolean {
-  if (from === undefined || !/^\d+$/.test(from) || !/^\d+$/.test(to)) return false;
-  return to.length === from.length ? to < from : to.length < from.length;
 }

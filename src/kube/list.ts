@@ -1,4 +1,5 @@
 /** Paged lists. */
+import { KubeError } from "../common/errors.ts";
 import type { KubeObject } from "../stores/types.ts";
 import { objectName, resourcePath } from "./http/resource-path.ts";
 import type { KubeTransport } from "./http/transport.ts";
@@ -41,6 +42,7 @@ export async function* readPages(
         fieldSelector: options.fieldSelector,
       },
       signal,
+      ...(options.limitMs !== undefined && { limitMs: options.limitMs }),
       ...(options.metadataOnly === true && { accept: METADATA_ONLY }),
       what: `list ${objectName(target)}`,
     });
@@ -57,4 +59,20 @@ export async function* readPages(
     next = body.metadata?.continue === "" ? undefined : body.metadata?.continue;
     if (next !== undefined) await new Promise((resolve) => setImmediate(resolve));
   } while (next !== undefined);
+}
+
+/** Whether `error` is a denial in a namespace that is deleted or terminating, and so has lost its Roles. */
+export async function isNamespaceGone(
+  transport: KubeTransport,
+  { namespace }: ResourceTarget,
+  error: unknown,
+  signal: AbortSignal | undefined,
+): Promise<boolean> {
+  if (namespace === undefined || !(error instanceof KubeError) || error.status !== 403) return false;
+  const path = resourcePath({ apiVersion: "v1", resource: "namespaces" }, namespace);
+  return transport.json({ method: "GET", path, signal, what: `get namespaces ${namespace}` }).then(
+    ({ body }) => (body as KubeObject).metadata.deletionTimestamp !== undefined,
+    // A 404 without this reason may come from a proxy.
+    (failure: unknown) => failure instanceof KubeError && failure.reason === "NotFound",
+  );
 }

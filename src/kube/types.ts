@@ -27,15 +27,24 @@ export interface WatchOptions {
   readonly restoresKind?: boolean;
   /** Watch without `fieldSelector` if the server does not support it for this resource. The caller filters as well. */
   readonly fieldSelectorOptional?: boolean;
-  /** Called with false at the start and when a watch ends, and with true when one opens; once for each namespace. */
-  readonly onConnection?: (isOpen: boolean) => void;
-  /** Each value reopens the watch, unless it has received something within the last second. */
-  readonly reconnects?: Observable<void>;
+  /** Called after each change, and after the signals that caused it. Each of `namespaces` has a stream; else it is "". */
+  readonly onStatus?: (namespace: string, status: StreamStatus) => void;
+  /** Each value names a stream, as in `onStatus`, that has missed a change. It is reopened. */
+  readonly reopens?: Observable<string>;
+}
+
+export interface StreamStatus {
+  /** `gone` stands for a namespace that is deleted, or is terminating and unreadable. It is listed as empty. */
+  readonly phase: "connecting" | "open" | "failed" | "gone";
+  /** Every change up to this resourceVersion has been emitted. Undefined if a list is needed. */
+  readonly version: string | undefined;
 }
 
 export interface ListOptions extends WatchOptions {
   /** Applied page by page, so that unwanted objects are never all in memory. */
   readonly filter?: (object: KubeObject) => boolean;
+  /** A shorter timeout for each page. With it, a throttled request is not repeated. */
+  readonly limitMs?: number;
 }
 
 /** The signals of a list and watch. PAGEs between RELIST and SYNCED carry all objects; single changes follow. */

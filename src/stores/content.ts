@@ -87,3 +87,9 @@ function compareOrDefer(a: unknown, b: unknown, pending: unknown[]): boolean {
   pending.push(a, b);
   return true;
 }
+
+/** Whether resourceVersion `version` precedes `other`. False unless both are numbers. */
+export function isOlderVersion(version: string | undefined, other: string | undefined): boolean {
+  if (version === undefined || other === undefined || !/^\d+$/.test(version) || !/^\d+$/.test(other)) return false;
+  return version.length === other.length ? version < other : version.length < other.length;
+}

@@ -1,13 +1,15 @@
 /** The stores of one configuration, read together. Each belongs to an alias, a key of `spec.watchedResources`. */
+import { isClosedForm, originalOf } from "./closed-form.ts";
+import { isOlderVersion, sameContent } from "./content.ts";
 import type { ObjectStore, StoreVersion } from "./object-store.ts";
 import type {
   AliasView,
+  ChangeTracker,
   KubeObject,
   ObjectLoader,
   OverlayEntry,
   StoreChange,
   StoreSnapshot,
-  WatchGap,
 } from "./types.ts";
 
 class View implements AliasView {
@@ -62,19 +64,37 @@ export function changesBetween(from: AliasView | undefined, to: AliasView | unde
   return from!.changesSince(undefined).map((change) => ({ ...change, before: change.after, after: undefined }));
 }
 
+/** An object that differs from the revision that was last served, which is undefined if the object is new. */
+export function findChange(
+  snapshot: StoreSnapshot,
+  { alias, id }: { readonly alias: string; readonly id: string },
+): { readonly current: KubeObject; readonly served: KubeObject | undefined } | undefined {
+  const stored = snapshot.alias(alias)?.get(id);
+  const earlier = snapshot.tracker?.served.alias(alias);
+  // The objects of a newly watched kind were listed with their policies.
+  if (stored === undefined || earlier === undefined) return undefined;
+  const current = originalOf(stored);
+  const served = earlier.get(id);
+  if (served === undefined || served.metadata.uid !== current.metadata.uid) return { current, served: undefined };
+  // The quarantine goes back to revisions that were served before.
+  const isRestored = isOlderVersion(current.metadata.resourceVersion, served.metadata.resourceVersion);
+  if (isRestored || sameContent(originalOf(served), current)) return undefined;
+  return { current, served: isClosedForm(served) ? undefined : served };
+}
+
 class Snapshot implements StoreSnapshot {
   readonly revision: number;
   readonly #views: ReadonlyMap<string, View>;
-  readonly gaps: ReadonlyMap<string, WatchGap> | undefined;
+  readonly tracker: ChangeTracker | undefined;
 
-  constructor(revision: number, views: ReadonlyMap<string, View>, gaps?: ReadonlyMap<string, WatchGap>) {
+  constructor(revision: number, views: ReadonlyMap<string, View>, tracker?: ChangeTracker) {
     this.revision = revision;
     this.#views = views;
-    this.gaps = gaps;
+    this.tracker = tracker;
   }
 
-  withGaps(gaps: ReadonlyMap<string, WatchGap>): StoreSnapshot {
-    return new Snapshot(this.revision, this.#views, gaps);
+  withTracker(tracker: ChangeTracker | undefined): StoreSnapshot {
+    return new Snapshot(this.revision, this.#views, tracker);
   }
 
   aliases(): readonly string[] {
@@ -96,7 +116,7 @@ class Snapshot implements StoreSnapshot {
       const view = views.get(alias);
       if (view !== undefined) views.set(alias, view.overlay(own));
     }
-    return new Snapshot(this.revision, views, this.gaps);
+    return new Snapshot(this.revision, views, this.tracker);
   }
 }
 

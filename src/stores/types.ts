@@ -107,22 +107,38 @@ export interface AliasView {
   overlay(entries: Iterable<Omit<OverlayEntry, "alias">>): AliasView;
 }
 
-/** A period in which a watch delivers no changes. */
-export interface WatchGap {
-  /** The objects that were accepted when it began. */
-  readonly before: StoreSnapshot;
-  /** False for a reconnect that missed no policy. Undefined until `decided` resolves, which takes at most two seconds. */
-  readonly isStale: boolean | undefined;
-  readonly decided: Promise<void>;
+/** Asks whether the objects of `watch` are at least as new as the object `id` of `alias`. */
+export interface ChangeQuery {
+  readonly watch: string;
+  /** Where the objects of `watch` could be. If undefined, anywhere, and a render waits longer for the answer. */
+  readonly namespace?: string;
+  readonly alias: string;
+  readonly id: string;
+  /** Whether an open watch is enough while the API server throttles reads. */
+  readonly trustsWatch: boolean;
+}
+
+export type ChangeState = "confirmed" | "pending" | "failed";
+
+/** Tells whether the policies that could target a changed object are known. */
+export interface ChangeTracker {
+  /** Each object as it was last rendered without waiting for policies. */
+  readonly served: StoreSnapshot;
+  /** Whether a render of this snapshot has gone on without a confirmation. */
+  readonly hasWaited: boolean;
+  /** Undefined until `confirm` was called for the query. */
+  stateOf(query: ChangeQuery, snapshot: StoreSnapshot): ChangeState | undefined;
+  /** Starts the reads, and waits briefly for their results. */
+  confirm(queries: readonly ChangeQuery[], snapshot: StoreSnapshot): Promise<void>;
 }
 
 /** All aliases at one instant. Making one copies and sorts nothing. */
 export interface StoreSnapshot {
   /** Increases whenever the content of any store changes. */
   readonly revision: number;
-  /** The aliases that may lack changes. Overlays keep them. */
-  readonly gaps: ReadonlyMap<string, WatchGap> | undefined;
-  withGaps(gaps: ReadonlyMap<string, WatchGap>): StoreSnapshot;
+  /** Set in a running controller. Overlays keep it. */
+  readonly tracker: ChangeTracker | undefined;
+  withTracker(tracker: ChangeTracker | undefined): StoreSnapshot;
   aliases(): readonly string[];
   alias(name: string): AliasView | undefined;
   /** Objects that differ from `other`, each once. `other` may be older, newer or an overlay. O(difference). */

@@ -7,6 +7,9 @@ const events = [
   { type: "STREAM.FAULTED", message: "gone", isRejected: true },
   { type: "STREAM.OPENED" },
   { type: "STREAM.INTERRUPTED" },
+  { type: "READS.FAILED", message: "throttled" },
+  { type: "READS.RECOVERED" },
+  { type: "FRESHNESS.CHANGED" },
   { type: "KIND.REMOVED" },
   { type: "KIND.SERVED" },
   { type: "xstate.after.listLimit.watcher.health.listing" },
@@ -47,6 +50,7 @@ modelTests({
       ],
       ["emits WATCH.FAULTED", "in health.stale.failing"],
     ),
+    "every change of freshness asks for a render": exactlyWhen("on FRESHNESS.CHANGED", "emits WATCH.PROGRESSED"),
     "only a confirmed removal removes objects": exactlyWhen("does removeObjects", [
       "on KIND.REMOVED",
       not("from health.absent"),
@@ -77,6 +81,13 @@ modelTests({
       "STREAM.OPENED",
       [999, "health.stale.catchingUp"],
       [1, "health.current", "emits WATCH.RECOVERED", "does setHealth health=current"],
+    ],
+    "an open watch is stale while the reads that should confirm it fail": [
+      "STREAM.OPENED",
+      ["READS.FAILED", "health.stale.unconfirmed", "emits WATCH.FAULTED", "does setHealth health=stale"],
+      ["READS.RECOVERED", "health.current", "emits WATCH.RECOVERED", "does setHealth health=current"],
+      "READS.FAILED",
+      ["STREAM.INTERRUPTED", "health.stale.failing"],
     ],
     "a kind that returns is stale until it is listed again": [
       [

@@ -3,7 +3,7 @@
  * resolved to.
  */
 import { fromCallback, fromPromise } from "xstate";
-import { apiMonitorMachine } from "../../../machines/controller/apiMonitor.ts";
+import { apiMonitorMachine, type CrdNews } from "../../../machines/controller/apiMonitor.ts";
 import { onBus } from "../runtime/component.ts";
 import { component, type Feature } from "../runtime/feature.ts";
 import type { ControllerServices } from "../services.ts";
@@ -29,16 +29,18 @@ export function apiMonitorFeature({
       next: (signal) => {
         if (signal.type === "FAULT") report(signal.error);
         if (signal.type === "SYNCED" || ("object" in signal && resolver.dependsOn(signal.object.metadata.name))) {
-          resolver.noteCrdChange(signal.type === "DELETED" ? signal.object.metadata.name : undefined);
-          sendBack({ type: "CRD.CHANGED" });
+          sendBack({
+            type: "CRD.CHANGED",
+            deleted: signal.type === "DELETED" ? signal.object.metadata.name : undefined,
+          });
         }
       },
       error: report,
     });
     return () => subscription.unsubscribe();
   });
-  const check = fromPromise<boolean>(async ({ signal }) => {
-    if (await resolver.hasChanged(signal)) return true;
+  const check = fromPromise<boolean, CrdNews>(async ({ input, signal }) => {
+    if (await resolver.hasChanged(input, signal)) return true;
     // Reloading cannot replace the active configuration while the newest one is invalid or missing.
     if (faults.count("config") > 0 && (await iterations.isOutdated(signal)))
       bus.publish({ type: "ITERATION.OUTDATED" }, "apiMonitor");

@@ -1,10 +1,11 @@
 /** Resolves a configuration's API versions against the cluster, and detects when that result is out of date. */
+import type { CrdNews } from "../../../machines/controller/apiMonitor.ts";
 import { candidateVersions, fieldPath, qualifiedResource, resolveConfig } from "../../config/index.ts";
 import type { ApiCatalog, Assembled, ResolvedConfig, WatchedResource } from "../../config/index.ts";
 import { ControllerError } from "../../common/errors.ts";
 import type { KubeClient } from "../../kube/types.ts";
 import { readSchemas } from "../../templating/index.ts";
-import { type ReadUsedVersions, type ServedVersion, ServedVersions } from "./served-versions.ts";
+import { findUndiscovered, type ReadUsedVersions, type ServedVersion } from "./served-versions.ts";
 
 export interface Availability {
   /** The optional resources (`plural.group`) that are confirmed absent. */
@@ -28,16 +29,27 @@ const differ = (before: Observation, now: Observation): boolean =>
   JSON.stringify(now.resolved.resolution) !== JSON.stringify(before.resolved.resolution) ||
   now.documents.some((document, index) => document !== before.documents[index]);
 
+const NO_NEWS: CrdNews = { hasCrdChanged: false, deletedCrds: [] };
+
+const keyOf = (entry: WatchedResource): string => `${entry.resources} ${candidateVersions(entry).join()}`;
+
+function wasAbsent(entry: WatchedResource, last: Observation | undefined): boolean {
+  return [...(last?.served ?? [])].some(
+    ([alias, { apiVersion }]) =>
+      apiVersion === undefined && keyOf(last!.input.spec.watchedResources![alias]!) === keyOf(entry),
+  );
+}
+
 export class ApiResolver {
   readonly #kube: KubeClient;
   #last: Observation | undefined;
   /** What each configuration was last resolved against. */
   readonly #observations = new WeakMap<Assembled, Observation>();
-  readonly #versions: ServedVersions;
+  readonly #readUsed: ReadUsedVersions;
   readonly #onObserved: (availability: Availability) => void;
 
   constructor(kube: KubeClient, readUsed: ReadUsedVersions, onObserved: (availability: Availability) => void) {
-    this.#versions = new ServedVersions(kube, readUsed);
+    this.#readUsed = readUsed;
     this.#onObserved = onObserved;
     this.#kube = kube;
   }
@@ -67,16 +79,24 @@ export class ApiResolver {
     );
   }
 
-  noteCrdChange(deleted?: string): void {
-    this.#versions.noteCrdChange(deleted);
+  /** Whether discovery lists a resource (`plural.group`) in any of the versions that could be watched. */
+  async isDiscovered(name: string, signal: AbortSignal): Promise<boolean> {
+    const entries = Object.values(this.#last?.input.spec.watchedResources ?? {});
+    const watching = entries.filter((entry) => namesOf(entry).includes(name));
+    for (const entry of watching)
+      for (const version of candidateVersions(entry))
+        if ((await this.#kube.resources(version, signal)).some(({ resource }) => resource === entry.resources))
+          return true;
+    return watching.length === 0;
   }
 
   /** Whether served versions or schemas changed since the last resolution or check. */
-  async hasChanged(signal: AbortSignal): Promise<boolean> {
+  async hasChanged(news: CrdNews, signal: AbortSignal): Promise<boolean> {
     const before = this.#last;
     if (before === undefined) return false;
-    const now = await this.#observe(before.input, signal);
-    if (this.#last !== before) return false;
+    const now = await this.#observe(before.input, signal, news);
+    // A resolution has overtaken this check, but without the news.
+    if (this.#last !== before) return news.hasCrdChanged && this.hasChanged(news, signal);
     this.#last = now;
     this.#onObserved(availabilityOf(now));
     return differ(before, now);
@@ -93,8 +113,8 @@ export class ApiResolver {
     this.#observations.delete(input);
   }
 
-  async #observe(input: Assembled, signal: AbortSignal): Promise<Observation> {
-    const { serves, served } = await this.#discover(input, signal);
+  async #observe(input: Assembled, signal: AbortSignal, news = NO_NEWS): Promise<Observation> {
+    const { serves, served } = await this.#discover(input, news, signal);
     const { resolvedVersions } = resolveConfig(input, { serves, hasField: () => undefined }).resolution;
     const versions = [...new Set(Object.values(resolvedVersions))].sort();
     const responses = await this.#kube.openApi(versions, signal);
@@ -111,6 +131,7 @@ export class ApiResolver {
   /** A required entry with a single version needs no discovery: its watch reports a missing resource. */
   async #discover(
     { spec }: Assembled,
+    { hasCrdChanged, deletedCrds }: CrdNews,
     signal: AbortSignal,
   ): Promise<Pick<Observation, "served"> & { readonly serves: ApiCatalog["serves"] }> {
     const entries = Object.entries(spec.watchedResources ?? {}).filter(
@@ -128,7 +149,9 @@ export class ApiResolver {
       await Promise.all(
         entries.map(async ([alias, entry]) => {
           const discovered = candidateVersions(entry).find((version) => isListed(version, entry.resources));
-          return [alias, await this.#versions.find(entry, discovered, signal)] as const;
+          const isKnown = discovered !== undefined || (!hasCrdChanged && wasAbsent(entry, this.#last));
+          const lookup = { kube: this.#kube, readUsed: this.#readUsed, deletedCrds, signal };
+          return [alias, isKnown ? { apiVersion: discovered } : await findUndiscovered(entry, lookup)] as const;
         }),
       ),
     );

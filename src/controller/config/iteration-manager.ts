@@ -74,7 +74,7 @@ export class IterationManager {
     const history = {
       previous: this.#serving?.inputs,
       http: this.#serving?.http,
-      gaps: this.#serving?.gaps,
+      changes: this.#serving?.changes,
       wasRejected,
     };
     const { reply, iteration } = await validateConfig(config, this.#deps, history, signal).catch(explainFailedRead);

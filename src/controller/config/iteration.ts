@@ -20,7 +20,9 @@ import type { PlanCache } from "../reconcile/plan-cache.ts";
 import type { ResourceTyping } from "./resource-schemas.ts";
 import type { PlanChecker } from "../gate/plan-checker.ts";
 import type { WatchHealth } from "../../../machines/controller/watcher.ts";
-import { WatchGaps } from "./watch-gaps.ts";
+import type { Clock } from "../../kube/index.ts";
+import { UnconfirmedChanges } from "./unconfirmed-changes.ts";
+import type { StaleScope } from "./watch-record.ts";
 import type { Acquired, WatchPool } from "./watch-pool.ts";
 import { type DeployedStateSource, mentionsDeployedState } from "../reconcile/deployed-state.ts";
 import type { PreviousMapSource } from "../reconcile/previous-maps.ts";
@@ -50,6 +52,7 @@ export type CompileConfig = (
 
 export interface IterationDeps {
   readonly pool: WatchPool;
+  readonly clock: Clock;
   readonly resolver: ApiResolver;
   readonly namespace: string;
   /** Name of the configuration object, for messages. */
@@ -73,7 +76,7 @@ export class Iteration {
   readonly agentPort: number;
   readonly service: RenderService;
   readonly inputs: AcceptedInputs;
-  readonly gaps: WatchGaps;
+  readonly changes: UnconfirmedChanges;
   readonly http: AcceptedContent;
   readonly validators: ValidatorSet;
   /** Validates a plan with the validator sidecars, then with HAProxy. */
@@ -100,9 +103,9 @@ export class Iteration {
     );
     this.#stores = createStoreSet(stores.filter(([alias]) => alias !== PODS_ALIAS));
     this.#pods = createStoreSet(stores.filter(([alias]) => alias === PODS_ALIAS));
-    this.gaps = new WatchGaps(watches, {
+    this.changes = new UnconfirmedChanges(watches, {
       snapshot: () => this.#stores.snapshot(),
-      accept: (snapshot) => this.inputs.quarantine.apply(snapshot),
+      clock: deps.clock,
       attachesTo: (alias) => config.assembled.spec.watchedResources?.[alias]?.attachesTo ?? [],
     });
     this.validators = new ValidatorSet(config.assembled.spec.validators ?? []);
@@ -144,6 +147,21 @@ export class Iteration {
     );
   }
 
+  /** Each namespace in which an alias may lack changes. "" stands for all. */
+  staleScopes(): StaleScope[] {
+    return this.#watches.flatMap(({ watch: { value: watch }, requests }) => {
+      if (watch.health() !== "stale") return [];
+      const { interrupted } = watch.reads;
+      return requests.flatMap(({ alias, namespaces = [""] }) =>
+        (interrupted.length > 0 ? interrupted : namespaces).map((namespace) => ({
+          alias,
+          namespace,
+          isFailing: watch.isFailing(),
+        })),
+      );
+    });
+  }
+
   get driftIntervalMs(): number {
     return dataplaneTimings(this.config.assembled.spec).driftPreventionInterval;
   }
@@ -153,7 +171,7 @@ export class Iteration {
   }
 
   snapshot(): StoreSnapshot {
-    return this.gaps.snapshot();
+    return this.changes.snapshot();
   }
 
   /** Refreshes `currentConfig` and `currentFiles`, if the templates use them. */
@@ -171,6 +189,7 @@ export class Iteration {
     const previousMaps = this.#previousMaps.get();
     const outcome = this.inputs.render(signal).then((rendered) => {
       if (rendered.result === undefined) return rendered;
+      this.changes.noteRendered(this.inputs.attempted!.snapshot);
       this.http.noteRendered(rendered.result, accepted);
       this.#previousMaps.noteRendered(rendered.result.plan, previousMaps);
       return rendered;
@@ -188,7 +207,7 @@ export class Iteration {
   }
 
   release(): void {
-    this.gaps.stop();
+    this.changes.stop();
     this.http.close();
     this.validators.close();
     for (const { watch } of this.#watches) watch.release();

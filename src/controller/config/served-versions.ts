@@ -4,7 +4,7 @@
  */
 import { KubeError } from "../../common/errors.ts";
 import { candidateVersions, type Condition, qualifiedResource, type WatchedResource } from "../../config/index.ts";
-import type { KubeClient } from "../../kube/types.ts";
+import type { KubeClient, ResourceTarget } from "../../kube/types.ts";
 import type { KubeObject } from "../../stores/types.ts";
 
 export const CRDS = { apiVersion: "apiextensions.k8s.io/v1", resource: "customresourcedefinitions" };
@@ -34,75 +34,58 @@ function returnKubeError(error: unknown): KubeError {
   throw error;
 }
 
-export class ServedVersions {
-  readonly #kube: KubeClient;
-  readonly #readUsed: ReadUsedVersions;
-  /** The resources that were found absent, so that polling does not ask for their CRDs again. */
-  #absent = new Set<string>();
+export interface VersionLookup {
+  readonly kube: KubeClient;
+  readonly readUsed: ReadUsedVersions;
   /** These are known to be custom resources, so a missing CRD confirms their absence. */
-  readonly #deletedCrds = new Set<string>();
+  readonly deletedCrds: readonly string[];
+  readonly signal: AbortSignal;
+}
 
-  constructor(kube: KubeClient, readUsed: ReadUsedVersions) {
-    this.#kube = kube;
-    this.#readUsed = readUsed;
+/** For an entry of which discovery lists no version. Rejects if the answer cannot be known. */
+export async function findUndiscovered(entry: WatchedResource, lookup: VersionLookup): Promise<ServedVersion> {
+  const nameOf = (apiVersion: string): string => qualifiedResource({ apiVersion, resource: entry.resources });
+  for (const [name, versions] of Map.groupBy(candidateVersions(entry), nameOf)) {
+    const found = await findInGroup(name, entry.resources, versions, lookup);
+    if (found !== undefined) return found;
   }
+  return { apiVersion: undefined };
+}
 
-  noteCrdChange(deleted?: string): void {
-    if (deleted !== undefined) this.#deletedCrds.add(deleted);
-    this.#absent = new Set();
+async function findInGroup(
+  name: string,
+  resource: string,
+  versions: readonly string[],
+  lookup: VersionLookup,
+): Promise<ServedVersion | undefined> {
+  const { kube, readUsed, deletedCrds, signal } = lookup;
+  // An empty list confirms the absence. A 404 for the CRD could come from the same fault as the gap in discovery.
+  const crds = await kube.list(CRDS, { fieldSelector: `metadata.name=${name}` }, signal).catch(returnKubeError);
+  const isUnreadable = crds instanceof KubeError;
+  const crd = isUnreadable ? undefined : (crds.items[0] as Crd | undefined);
+  let isUnconfirmed = false;
+  for (const apiVersion of versions) {
+    const isServed = crd === undefined ? await canList({ apiVersion, resource }, lookup) : isServedBy(crd, apiVersion);
+    if (isServed) return { apiVersion, doubt: "it is installed. Check the API servers and any proxy before them" };
+    isUnconfirmed ||= isServed === undefined;
   }
+  if (!isUnreadable && crd === undefined && (!isUnconfirmed || deletedCrds.includes(name))) return undefined;
+  const used = await readUsed(signal);
+  if (isUnreadable && used === undefined && crds.status !== 403 && crds.status !== 404) throw crds;
+  if (used?.[name] === undefined) return undefined;
+  const doubt =
+    crd === undefined
+      ? `its removal cannot be confirmed. Let the controller list ${isUnreadable ? CRDS.resource : name}, or stop watching it`
+      : "its CRD exists. Serve one of the watched versions, or delete the CRD";
+  return { apiVersion: versions.find((version) => version === used[name]) ?? versions[0], doubt };
+}
 
-  /** `discovered` is the entry's first version that discovery lists. Rejects if the answer cannot be known. */
-  async find(entry: WatchedResource, discovered: string | undefined, signal: AbortSignal): Promise<ServedVersion> {
-    const absent = this.#absent;
-    const versions = candidateVersions(entry);
-    const key = `${entry.resources} ${versions.join()}`;
-    if (discovered !== undefined) absent.delete(key);
-    if (discovered !== undefined || absent.has(key)) return { apiVersion: discovered };
-    const byName = Map.groupBy(versions, (apiVersion) => qualifiedResource({ apiVersion, resource: entry.resources }));
-    for (const [name, candidates] of byName) {
-      const found = await this.#findUndiscovered(name, entry.resources, candidates, signal);
-      if (found !== undefined) return found;
-    }
-    absent.add(key);
-    return { apiVersion: undefined };
-  }
-
-  async #findUndiscovered(
-    name: string,
-    resource: string,
-    versions: readonly string[],
-    signal: AbortSignal,
-  ): Promise<ServedVersion | undefined> {
-    // An empty list confirms the absence. A 404 for the CRD could come from the same fault as the gap in discovery.
-    const crds = await this.#kube.list(CRDS, { fieldSelector: `metadata.name=${name}` }, signal).catch(returnKubeError);
-    const isUnreadable = crds instanceof KubeError;
-    const crd = isUnreadable ? undefined : (crds.items[0] as Crd | undefined);
-    let isUnconfirmed = false;
-    for (const apiVersion of versions) {
-      const isServed =
-        crd === undefined ? await this.#canList(apiVersion, resource, signal) : isServedBy(crd, apiVersion);
-      if (isServed) return { apiVersion, doubt: "it is installed. Check the API servers and any proxy before them" };
-      isUnconfirmed ||= isServed === undefined;
-    }
-    if (!isUnreadable && crd === undefined && (!isUnconfirmed || this.#deletedCrds.has(name))) return undefined;
-    const used = await this.#readUsed(signal);
-    if (isUnreadable && used === undefined && crds.status !== 403 && crds.status !== 404) throw crds;
-    if (used?.[name] === undefined) return undefined;
-    const doubt =
-      crd === undefined
-        ? `its removal cannot be confirmed. Let the controller list ${isUnreadable ? CRDS.resource : name}, or stop watching it`
-        : "its CRD exists. Serve one of the watched versions, or delete the CRD";
-    return { apiVersion: versions.find((version) => version === used[name]) ?? versions[0], doubt };
-  }
-
-  /** Built-in and aggregated resources have no CRD. Undefined if the request failed without telling. */
-  async #canList(apiVersion: string, resource: string, signal: AbortSignal): Promise<boolean | undefined> {
-    // The selector matches no object.
-    const options = { fieldSelector: "metadata.name=-", metadataOnly: true };
-    const result = await this.#kube.list({ apiVersion, resource }, options, signal).catch(returnKubeError);
-    if (!(result instanceof KubeError)) return true;
-    // Authorization comes first, and an uninstalled kind often takes its permissions with it.
-    return result.status === 404 || result.status === 403 ? false : undefined;
-  }
+/** Built-in and aggregated resources have no CRD. Undefined if the request failed without telling. */
+async function canList(target: ResourceTarget, { kube, signal }: VersionLookup): Promise<boolean | undefined> {
+  // The selector matches no object.
+  const options = { fieldSelector: "metadata.name=-", metadataOnly: true };
+  const result = await kube.list(target, options, signal).catch(returnKubeError);
+  if (!(result instanceof KubeError)) return true;
+  // Authorization comes first, and an uninstalled kind often takes its permissions with it.
+  return result.status === 404 || result.status === 403 ? false : undefined;
 }

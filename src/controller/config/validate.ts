@@ -10,13 +10,13 @@ import { type FirstRender, type FirstRenderOptions, renderFirst } from "../isola
 import { Iteration } from "./iteration.ts";
 import type { CompiledConfig, IterationDeps } from "./iteration.ts";
 import type { LoadedConfig } from "./source.ts";
-import type { WatchGaps } from "./watch-gaps.ts";
+import type { UnconfirmedChanges } from "./unconfirmed-changes.ts";
 import type { Acquired } from "./watch-pool.ts";
 import { buildWatchRequests, waitForSync } from "./watch-requests.ts";
 
 type History = Pick<FirstRenderOptions, "previous" | "wasRejected"> & {
   readonly http: AcceptedContent | undefined;
-  readonly gaps: WatchGaps | undefined;
+  readonly changes: UnconfirmedChanges | undefined;
 };
 
 export interface Validation {
@@ -73,9 +73,9 @@ export async function validateConfig(
   const iteration = new Iteration(config, service, watches, deps);
   const tryOnCluster = async (): Promise<TrialReply> => {
     // A stale watch of the active configuration keeps its objects, and does not hold back an edit.
-    const added = watches.filter(({ watch }) => history.gaps?.tracks(watch.value) !== true);
+    const added = watches.filter(({ watch }) => history.changes?.tracks(watch.value) !== true);
     await waitForSync(added, object, stepSignal);
-    iteration.gaps.start(history.gaps);
+    iteration.changes.start(history.changes);
     const check = isStartup ? checkWithPreload(iteration, deps, tests) : iteration.check;
     return renderAndCheck(iteration, check, deps, history, stepSignal);
   };

@@ -11,7 +11,7 @@ import { watcherMachine } from "../../../machines/controller/watcher.ts";
 import { type Clock, HELM_RELEASE, withoutHelmReleases } from "../../kube/index.ts";
 import type { Tally, WatcherEvent, WatchHealth } from "../../../machines/controller/watcher.ts";
 import { qualifiedResource } from "../../config/index.ts";
-import type { KubeClient, WatchOptions } from "../../kube/types.ts";
+import type { KubeClient, StreamStatus, WatchOptions } from "../../kube/types.ts";
 import { CFG_LABEL } from "../../publish/index.ts";
 import { type KubeObject, needsOnlyMetadata, objectId, ObjectStore, storeKey, streamKey } from "../../stores/index.ts";
 import type { Shared } from "../../stores/index.ts";
@@ -19,6 +19,7 @@ import type { Bus } from "../runtime/bus.ts";
 import { onBus } from "../runtime/component.ts";
 import type { ActorRegistry } from "../runtime/component.ts";
 import { ObjectReader } from "./object-reader.ts";
+import { WatchReads } from "./watch-reads.ts";
 
 export interface WatchRequest {
   /** For logs and events; not part of the watch's identity. */
@@ -45,8 +46,9 @@ export interface Watch {
   health(): WatchHealth;
   /** Whether it is stale because a request failed or timed out, and not only because a connection was dropped. */
   isFailing(): boolean;
-  /** Reopens the connection if it is quiet. The health then changes before this returns. */
-  reconnectIfQuiet(): void;
+  readonly reads: WatchReads;
+  /** Asks for a render, because a read has ended. */
+  announceProgress(): void;
   /** The last fault, until the stream recovers. */
   fault(): Error | undefined;
   /** Calls the listener on each fault and each change of health. Returns a function that unsubscribes. */
@@ -73,6 +75,10 @@ export interface WatchPoolDeps {
   readonly bus: Bus;
   readonly registry: ActorRegistry;
   readonly clock: Clock;
+  /** Resolves once the sockets have been read. */
+  readonly pause: () => Promise<void>;
+  /** Whether discovery lists any watched version of a resource (`plural.group`). */
+  readonly isDiscovered: (resource: string, signal: AbortSignal) => Promise<boolean>;
   /** Reports an object that a store cannot read. `problem` is undefined once it was read or deleted. */
   readonly onUnreadable: (store: string, stub: KubeObject, problem: string | undefined) => void;
 }
@@ -190,7 +196,7 @@ function openWatch(
   id: string,
   stream: string,
   requests: ReadonlyMap<string, WatchRequest>,
-  { kube, bus, registry, clock, onUnreadable }: WatchPoolDeps,
+  { kube, bus, registry, clock, pause, isDiscovered, onUnreadable }: WatchPoolDeps,
 ): OpenWatch {
   const [first] = requests.values();
   const { alias, apiVersion, resource, namespace, namespaces, windowMs } = first!;
@@ -201,7 +207,6 @@ function openWatch(
   const content = needsOnlyMetadata(first!) && { metadataOnly: true, restoresKind: true };
   const readers = new Map<string, ObjectReader>();
   const lateReads = new Subject<KubeObject>();
-  const reconnects = new Subject<void>();
   const createStore = (key: string, request: WatchRequest): ObjectStore => {
     if (request.onDemand !== true) return new ObjectStore(request, apiVersion);
     const reader = new ObjectReader(request, {
@@ -234,6 +239,22 @@ function openWatch(
     return tally;
   };
 
+  const options = { labelSelector, namespaces, ...content, ...serverSideSelector([...requests.values()]) };
+  const reads = new WatchReads({
+    kube,
+    clock,
+    registry,
+    alias,
+    target,
+    options,
+    isUninstalled: async (signal) =>
+      stores.every(({ size }) => size === 0) && !(await isDiscovered(qualifiedResource(target), signal)),
+    onProblem: (message) =>
+      actor.send(
+        message === undefined ? { type: "READS.RECOVERED" } : { type: "READS.FAILED", message, isRejected: false },
+      ),
+  });
+
   /** Applies a change to every store, and returns the largest number of changed objects. */
   const most = (change: (store: ObjectStore) => number): number => Math.max(0, ...stores.map(change));
 
@@ -242,14 +263,14 @@ function openWatch(
       sendBack(event);
     };
     let listed = false;
-    let closedConnections = 0;
     const reportIfOpen = (): void => {
-      if (listed && closedConnections === 0 && fault === undefined) send({ type: "STREAM.OPENED" });
+      if (listed && reads.isConnected && fault === undefined) send({ type: "STREAM.OPENED" });
     };
-    const onConnection = (isOpen: boolean): void => {
-      closedConnections += isOpen ? -1 : 1;
-      if (isOpen) reportIfOpen();
-      else send({ type: "STREAM.INTERRUPTED" });
+    const onStatus = (name: string, status: StreamStatus): void => {
+      if (reads.noteStatus(name, status) === status.phase) return;
+      if (status.phase === "connecting") send({ type: "STREAM.INTERRUPTED" });
+      else reportIfOpen();
+      if (health === "stale" && namespaces !== undefined) send({ type: "FRESHNESS.CHANGED" });
     };
     const changed = (changes: number, object?: KubeObject, note = ""): void => {
       count += changes;
@@ -257,68 +278,59 @@ function openWatch(
         named.add(`${object.kind} ${objectId(object).replace(/^\//, "")}${note}`);
       if (changes === 0 || !listed || isDirtyReported) return;
       isDirtyReported = true;
-      // Events that arrived together are reported together.
-      queueMicrotask(() => send({ type: "STREAM.DIRTY" }));
+      // Events that have already arrived are reported together.
+      void pause().then(() => send({ type: "STREAM.DIRTY" }));
     };
-    const subscription = kube
-      .listWatch(target, {
-        labelSelector,
-        namespaces,
-        onConnection,
-        reconnects,
-        ...content,
-        ...serverSideSelector([...requests.values()]),
-      })
-      .subscribe({
-        next: (signal) => {
-          if (signal.type === "FAULT") {
-            fault = signal.error;
-            isFailing ||= signal.wasOpen !== true;
-            send({ type: "STREAM.FAULTED", message: signal.error.message, isRejected: isRejection(signal.error) });
-            for (const listener of listeners) listener();
-            return;
-          }
-          if (fault !== undefined && signal.type !== "RELIST") {
-            fault = undefined;
+    const subscription = kube.listWatch(target, { ...options, onStatus, reopens: reads.reopens }).subscribe({
+      next: (signal) => {
+        if (signal.type === "FAULT") {
+          fault = signal.error;
+          isFailing ||= signal.wasOpen !== true;
+          send({ type: "STREAM.FAULTED", message: signal.error.message, isRejected: isRejection(signal.error) });
+          for (const listener of listeners) listener();
+          return;
+        }
+        if (fault !== undefined && signal.type !== "RELIST") {
+          fault = undefined;
+          reportIfOpen();
+        }
+        switch (signal.type) {
+          case "RELIST":
+            for (const store of stores) store.beginReplace();
+            break;
+          case "PAGE":
+            changed(most((store) => store.page(signal.objects)));
+            break;
+          case "SYNCED":
+            changed(most((store) => store.endReplace()));
+            if (listed) break;
+            listed = true;
+            take();
+            send({ type: "STREAM.SYNCED" });
             reportIfOpen();
-          }
-          switch (signal.type) {
-            case "RELIST":
-              for (const store of stores) store.beginReplace();
-              break;
-            case "PAGE":
-              changed(most((store) => store.page(signal.objects)));
-              break;
-            case "SYNCED":
-              changed(most((store) => store.endReplace()));
-              if (listed) break;
-              listed = true;
-              take();
-              send({ type: "STREAM.SYNCED" });
-              reportIfOpen();
-              break;
-            case "DELETED":
-              changed(
-                most((store) => Number(store.remove(signal.object))),
-                signal.object,
-                " (deleted)",
-              );
-              break;
-            case "ADDED":
-            case "MODIFIED":
-              changed(
-                most((store) => Number(store.upsert(signal.object))),
-                signal.object,
-              );
-              break;
-            case "BOOKMARK":
-              break;
-          }
-        },
-        error: (error: unknown) => {
-          throw error;
-        },
-      });
+            break;
+          case "DELETED":
+            changed(
+              most((store) => Number(store.remove(signal.object))),
+              signal.object,
+              " (deleted)",
+            );
+            break;
+          case "ADDED":
+          case "MODIFIED":
+            changed(
+              most((store) => Number(store.upsert(signal.object))),
+              signal.object,
+            );
+            break;
+          case "BOOKMARK":
+            break;
+        }
+      },
+      error: (error: unknown) => {
+        throw error;
+      },
+    });
     subscription.add(lateReads.subscribe({ next: (stub) => changed(1, stub), error: () => changed(1) }));
     return () => {
       subscription.unsubscribe();
@@ -339,6 +351,7 @@ function openWatch(
           store.beginReplace();
           store.endReplace();
         }
+        reads.confirmAll();
       },
     },
   });
@@ -374,7 +387,8 @@ function openWatch(
     },
     health: () => health,
     isFailing: () => isFailing,
-    reconnectIfQuiet: () => reconnects.next(),
+    reads,
+    announceProgress: () => actor.send({ type: "FRESHNESS.CHANGED" }),
     fault: () => fault,
     onStatus: (listener) => {
       listeners.add(listener);
@@ -382,6 +396,7 @@ function openWatch(
     },
     stop: () => {
       actor.stop();
+      reads.stop();
       for (const reader of readers.values()) reader.stop();
     },
   };

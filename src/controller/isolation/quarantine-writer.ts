@@ -26,7 +26,7 @@ export function quarantineWriterFeature(services: ControllerServices): Feature {
     const stale =
       iterations.serving &&
       recordedViews(iterations.serving)
-        .map(({ alias, revision }) => alias + revision)
+        .map(({ key, view }) => key + view.revision)
         .join();
     return `${term.epoch} ${iterations.count} ${quarantine?.revision} ${quarantine?.attemptCount} ${keySets} ${stale} ${unreadable().join()}`;
   };

@@ -91,20 +91,17 @@ async function chooseFallback(
   return failure === undefined ? catalog.input(at, snapshot)! : earlier;
 }
 
-/** Templates may have closed the objects that changed while a watch was stale, so the baseline does not clear them. */
+/** Templates may have closed the objects that waited for policies, so the baseline does not clear them. */
 async function findSuspectsAcrossGaps(failure: Failure, options: SearchOptions): Promise<Rejection[]> {
   const { catalog, snapshot, baseline } = options;
   const suspects = await findSuspects(failure, options);
-  for (const { before, isStale } of baseline?.gaps?.values() ?? []) {
-    if (suspects.length > 0 || isStale !== true) continue;
-    for (const suspect of await findSuspects(failure, { ...options, baseline: before })) {
-      // The revision from before the gap may lack a guard that has been deployed since.
-      const at = suspect.input.fallback[0]!;
-      const closed = catalog.isClosable(at) ? catalog.input(at, snapshot) : undefined;
-      suspects.push({ ...suspect, input: closed ?? suspect.input });
-    }
-  }
-  return suspects;
+  if (suspects.length > 0 || baseline?.tracker?.hasWaited !== true) return suspects;
+  return (await findSuspects(failure, { ...options, baseline: baseline.tracker.served })).map((suspect) => {
+    // The revision from before the wait may lack a guard that has been deployed since.
+    const at = suspect.input.fallback[0]!;
+    const closed = catalog.isClosable(at) ? catalog.input(at, snapshot) : undefined;
+    return Object.assign({}, suspect, { input: closed ?? suspect.input });
+  });
 }
 
 async function findSuspects(

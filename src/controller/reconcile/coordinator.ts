@@ -2,6 +2,7 @@
 import { fromPromise } from "xstate";
 import { coordinatorMachine, coordinatorReads } from "../../../machines/controller/leader/coordinator.ts";
 import type { RenderReply, RenderRequest } from "../../../machines/controller/leader/coordinator.ts";
+import { unlessAborted } from "../../common/concurrency.ts";
 import { ControllerError, ValidatorError } from "../../common/errors.ts";
 import type { RenderOutcome } from "../../render/index.ts";
 import type { Bus } from "../runtime/bus.ts";
@@ -74,9 +75,18 @@ async function restoreQuarantine(deps: CoordinatorDeps, signal: AbortSignal): Pr
   }
 }
 
-function reportDeferral({ faultReporter }: CoordinatorDeps, aliases: readonly string[]): void {
+/** A new leader deploys nothing while the pods may have newer objects than its stale watches. */
+async function findDeferral(
+  { term, pause, faultReporter }: CoordinatorDeps,
+  serving: FinishedRender["serving"],
+  signal: AbortSignal,
+): Promise<RenderReply | undefined> {
+  if (term.isCaughtUp) return undefined;
+  const aliases = await findOutdated(serving, term.previousWatches, pause);
+  signal.throwIfAborted();
   const message = `the new leader cannot watch ${aliases.join(", ")}, and the pods may have newer objects. No change is deployed until it can`;
   faultReporter.term.warnOnConfig("deferred", "DeploymentsPaused", aliases.length > 0 ? message : undefined);
+  return aliases.length > 0 ? { type: "RENDER.DEFERRED", aliases } : undefined;
 }
 
 function reportAwaited({ faultReporter }: CoordinatorDeps, objects: readonly string[]): void {
@@ -110,20 +120,22 @@ export async function renderServing(
   const { serving, count } = iterations;
   if (serving === undefined) throw new ControllerError("no configuration is active");
   if (!term.isRestored) await restoreQuarantine(deps, signal);
-  if (!term.isCaughtUp) {
-    const aliases = await findOutdated(serving, term.previousWatches, deps.pause);
-    signal.throwIfAborted();
-    reportDeferral(deps, aliases);
-    if (aliases.length > 0) return { type: "RENDER.DEFERRED", aliases };
-    term.isCaughtUp = true;
+  const deferral = await findDeferral(deps, serving, signal);
+  if (deferral !== undefined) return deferral;
+  observation.renderStarted();
+  const first = await serving.render(signal);
+  if (!term.isCaughtUp && !serving.changes.isEmpty) {
+    // The previous leader may already serve the changes that this replica has yet to confirm.
+    await unlessAborted(serving.changes.awaitReads(), signal);
+    const unconfirmed = await findDeferral(deps, serving, signal);
+    if (unconfirmed !== undefined) return unconfirmed;
   }
+  signal.throwIfAborted();
+  term.isCaughtUp = true;
   // A failed read of the stored quarantine is repeated only while renders are deferred.
   term.isRestored = true;
-  observation.renderStarted();
-  const { catchUps } = serving.gaps;
-  const first = await serving.render(signal);
-  // The first render has closed the routes whose policies arrived meanwhile.
-  const outcome = catchUps === serving.gaps.catchUps ? first : await serving.render(signal);
+  // The first render has left out the routes whose policies arrived meanwhile.
+  const outcome = serving.changes.hasConfirmed ? await serving.render(signal) : first;
   const objects = mayAwaitReads ? [...findAwaited(deps.actors, term.unreadableBefore).keys()] : [];
   if (term.seq === 0) reportAwaited(deps, objects);
   if (objects.length > 0) return { type: "RENDER.DEFERRED", aliases: [], objects };

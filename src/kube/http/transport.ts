@@ -4,6 +4,7 @@
  */
 import { promisify } from "node:util";
 import { gunzip } from "node:zlib";
+import { Subject } from "rxjs";
 import { Agent, ProxyAgent, type Dispatcher, WebSocket } from "undici";
 import { unlessAborted } from "../../common/concurrency.ts";
 import { KubeError } from "../../common/errors.ts";
@@ -36,6 +37,8 @@ export interface KubeRequest {
   readonly what: string;
   /** A shorter timeout for this request. It also disables retries after throttling. */
   readonly limitMs?: number;
+  /** A stream fails with UND_ERR_BODY_TIMEOUT after this long without data. */
+  readonly idleLimitMs?: number;
 }
 
 type Response = Dispatcher.ResponseData;
@@ -54,14 +57,20 @@ interface Session {
 const MAX_REQUEST_CONNECTIONS = 48;
 /** As in client-go. */
 const MAX_THROTTLED_RETRIES = 10;
+/** An outage is a period of this length in which every request fails. A Lease is renewed more often. */
+const MIN_OUTAGE_MS = 3_000;
 
 export class KubeTransport {
+  /** Emits at the first success after an outage. */
+  readonly recoveries = new Subject<void>();
   readonly #connection: KubeConnection;
   readonly #options: TransportOptions;
   readonly #origin: string;
   readonly #prefix: string;
   #session: Promise<Session> | undefined;
   #checkedAt = 0;
+  /** The times of the first and the last failure since a request succeeded. */
+  #failures: { readonly first: number; readonly last: number } | undefined;
   readonly #proxy: URL | undefined;
   readonly #closing = new AbortController();
 
@@ -157,6 +166,22 @@ export class KubeTransport {
   }
 
   async #send(request: KubeRequest, signal: AbortSignal, watch: boolean): Promise<Response> {
+    try {
+      const response = await this.#exchange(request, signal, watch);
+      const { first = 0, last = 0 } = this.#failures ?? {};
+      this.#failures = undefined;
+      if (last - first >= MIN_OUTAGE_MS) this.recoveries.next();
+      return response;
+    } catch (error) {
+      const now = this.#options.clock.now();
+      const isRejection =
+        error instanceof KubeError && error.status >= 400 && error.code !== "HAPTIC_E_KUBE_UNAVAILABLE";
+      if (!isRejection) this.#failures = { first: this.#failures?.first ?? now, last: now };
+      throw error;
+    }
+  }
+
+  async #exchange(request: KubeRequest, signal: AbortSignal, watch: boolean): Promise<Response> {
     let session = await unlessAborted(this.#current(false), signal);
     let response: Response;
     try {
@@ -200,6 +225,7 @@ export class KubeTransport {
       query,
       body,
       signal,
+      ...(request.idleLimitMs !== undefined && { bodyTimeout: request.idleLimitMs }),
       headers: {
         accept: request.accept ?? "application/json",
         ...(!watch && { "accept-encoding": "gzip" }),

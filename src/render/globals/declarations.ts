@@ -133,6 +133,11 @@ const COMMON: Readonly<Record<string, GlobalDeclaration>> = {
     type: "func(watch string, alias string, namespace string, name string) (any, bool)",
     effect: false,
   },
+  servedRevision: { type: "func(alias string, namespace string, name string) (any, bool)", effect: false },
+  confirmPolicies: {
+    type: "func(watch string, within string, alias string, namespace string, name string, trustsWatch bool) string",
+    effect: false,
+  },
   timeHasPassed: { type: "func(timestamp string) bool", effect: false },
   previousMapValue: { type: "func(name string, key string) string", effect: false },
   first_seen: { type: "func(parts ...any) bool", effect: false },

@@ -10,7 +10,7 @@ import { parseEvent, parseStatusPatch } from "../effects/validate.ts";
 import { callMethods } from "../graph/calls.ts";
 import { timeHasPassed } from "../graph/clock.ts";
 import type { Run } from "../graph/run.ts";
-import { changedWhileStale } from "../graph/stale-watches.ts";
+import { changedWhileStale, confirmPolicies, servedRevision } from "../graph/stale-watches.ts";
 import { lazyRecord } from "./deployed-state.ts";
 import { withHaproxyVersion } from "./haproxy-version.ts";
 import { httpGlobals } from "./http.ts";
@@ -66,6 +66,16 @@ export class Host {
       previousMapValue: (name: string, key: string) => current().context("mapValue", `${name}\0${key}`),
       changedWhileStale: (watch: string, alias: string, namespace: string, name: string) =>
         changedWhileStale(current(), watch, alias, `${namespace}/${name}`),
+      servedRevision: (alias: string, namespace: string, name: string) =>
+        servedRevision(current(), alias, `${namespace}/${name}`),
+      confirmPolicies: (
+        watch: string,
+        within: string,
+        alias: string,
+        namespace: string,
+        name: string,
+        trustsWatch: boolean,
+      ) => confirmPolicies(current(), { watch, namespace: within, alias, id: `${namespace}/${name}`, trustsWatch }),
       first_seen: (...parts: readonly unknown[]) => current().shared.firstSeen(parts),
     };
     this.#settingsFor = withHaproxyVersion(program, extraContext);

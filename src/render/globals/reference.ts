@@ -138,10 +138,22 @@ const SETTINGS: readonly Provided[] = [
   {
     name: "changedWhileStale",
     where: "both",
-    doc: "Whether an object of `alias` was created or changed since the watched resource `watch` became [stale](../concepts/lost-inputs.md). If so, the first result is the object as it was then, or nil if it is new. Call it for objects that the template reads, to keep a route closed whose policy may be unknown. It is false during admission, and for an alias that is not watched.",
+    doc: "Whether an object of `alias` was created or changed since the watched resource `watch` became [stale](../concepts/lost-inputs.md). If so, the first result is the object as it was then, or nil if it is new. Call it for objects that the template reads, to keep a route closed whose policy may be unknown. It can delay a render by two seconds and covers all namespaces, so prefer `confirmPolicies`. It is false during admission, and for an alias that is not watched.",
     examples: [
       ['{% _, changed := changedWhileStale("policies", "routes", "default", "web") %}{{ changed }}', "false\n"],
     ],
+  },
+  {
+    name: "servedRevision",
+    where: "both",
+    doc: "Whether an object of `alias` has changed since it was last rendered without [waiting for policies](../concepts/lost-inputs.md#edits-that-wait-for-policies). If so, the first result is the object as it was then, or nil if it is new. Use it only to decide whether to call `confirmPolicies`, and what to serve until that confirms: a snippet does not run again when this result changes. It is false during admission.",
+    examples: [['{% _, changed := servedRevision("routes", "default", "web") %}{{ changed }}', "false\n"]],
+  },
+  {
+    name: "confirmPolicies",
+    where: "both",
+    doc: 'Whether every object of the watched resource `watch` that was stored in the namespace `within` before the given object of `alias` changed is known. Pass "" for all namespaces. It lists them beside the watch, and returns "confirmed", "pending" while the answer is late, or "failed". The snippet runs again when that changes. With `trustsWatch`, an open watch is enough if the list is throttled. An unchanged object is confirmed without a request.',
+    examples: [['{{ confirmPolicies("policies", "default", "routes", "default", "web", false) }}', "confirmed\n"]],
   },
   {
     name: "previousMapValue",

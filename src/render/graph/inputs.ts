@@ -7,6 +7,7 @@
  */
 import { KubeError } from "../../common/errors.ts";
 import { type AliasView, deepFreeze, type KubeObject, objectId, type Reading, sameJson } from "../../stores/index.ts";
+import type { ChangeQuery } from "../../stores/types.ts";
 import { NOTHING_DEPLOYED } from "../globals/deployed-state.ts";
 import { type PreviousMaps, previousMapsOf } from "../globals/previous-maps.ts";
 import { externalKey } from "../state/dependency-index.ts";
@@ -27,6 +28,7 @@ const NO_SUBJECT = Object.freeze({});
 const READ_AHEAD_ROUND = 6;
 
 const mapAndKey = (request: unknown): [string, string] => (request as string).split("\0", 2) as [string, string];
+const queryOf = (request: unknown): ChangeQuery => JSON.parse(request as string) as ChangeQuery;
 
 export class Inputs {
   readonly context: RenderContext;
@@ -125,13 +127,15 @@ export class Inputs {
     ]);
   }
 
-  /** Two context values can be pending: a published map, and whether an interrupted watch is stale. */
+  /** Two context values can be pending: a published map, and whether the policies of a changed object are known. */
   async #loadContext(reads: readonly ExternalRead[], signal: AbortSignal): Promise<readonly unknown[]> {
-    for (const { key, request } of reads) {
-      if (key.startsWith("mapValue:")) await this.#previousMaps.load(mapAndKey(request)[0], signal);
-      else await this.context.snapshot.gaps?.get(request as string)?.decided;
-    }
-    return reads.map((read) => this.#contextValue(read));
+    const { snapshot } = this.context;
+    const isMap = ({ key }: ExternalRead): boolean => key.startsWith("mapValue:");
+    const queries = reads.filter((read) => !isMap(read)).map(({ request }) => queryOf(request));
+    if (queries.length > 0) await snapshot.tracker?.confirm(queries, snapshot);
+    for (const { request } of reads.filter(isMap)) await this.#previousMaps.load(mapAndKey(request)[0], signal);
+    // The tracker forgets the queries of a render that a newer one has overtaken.
+    return reads.map((read) => this.#contextValue(read) ?? (isMap(read) ? undefined : "pending"));
   }
 
   /** Queues up to `count` more objects: those that follow the last unloaded one that was read from each store. */
@@ -163,10 +167,9 @@ export class Inputs {
       case "file":
       case "sensitiveFile":
         return Object.hasOwn(files, request as string) ? files[request as string] : null;
-      case "staleGap": {
-        const gap = this.context.snapshot.gaps?.get(request as string);
-        if (gap === undefined || gap.isStale === false) return null;
-        return gap.isStale && gap;
+      case "changeState": {
+        const { snapshot } = this.context;
+        return snapshot.tracker === undefined ? "confirmed" : snapshot.tracker.stateOf(queryOf(request), snapshot);
       }
       case "mapValue":
         return this.#previousMaps.value(...mapAndKey(request));
@@ -184,7 +187,7 @@ export type ContextField =
   | "file"
   | "sensitiveFileNames"
   | "sensitiveFile"
-  | "staleGap"
+  | "changeState"
   | "mapValue"
   | "timeBucket";
 

@@ -55,7 +55,7 @@ test("with watchNamespaces, namespaced Roles suffice to serve Ingresses, and oth
   const templateLibraries = Object.fromEntries(catalog.map(({ valuesKey }) => [valuesKey, { tests: false }]));
   const config = { templatingSettings: { extraContext: { statusAddresses: ["192.0.2.1"] } } };
   const { all, get } = await renderChart(
-    { controller: { watchNamespaces: ["shop"], templateLibraries, config } },
+    { controller: { watchNamespaces: ["shop", "leaving"], templateLibraries, config } },
     "--namespace=default",
   );
   const clusterRole = get("ClusterRole", "default-haptic");
@@ -65,7 +65,7 @@ test("with watchNamespaces, namespaced Roles suffice to serve Ingresses, and oth
     [],
   );
 
-  for (const name of ["shop", "other"]) {
+  for (const name of ["shop", "other", "leaving"]) {
     await apply({ apiVersion: "v1", kind: "Namespace", metadata: { name } });
     await apply({
       apiVersion: "v1",
@@ -96,6 +96,16 @@ test("with watchNamespaces, namespaced Roles suffice to serve Ingresses, and oth
   await cluster.admin.delete({ apiVersion: "networking.k8s.io/v1", resource: "ingresses", namespace: "shop" }, "web");
   await cluster.until("the deleted Ingress is gone", async () => (await statusOf("shop")) === 404);
   assert.doesNotMatch(JSON.stringify(replica.faults()), /forbidden/i);
+
+  // The test's control plane has no namespace controller, so the namespace stays terminating.
+  await cluster.admin.delete({ apiVersion: "v1", resource: "namespaces" }, "leaving");
+  const roles = { apiVersion: "rbac.authorization.k8s.io/v1", resource: "roles", namespace: "leaving" };
+  await cluster.admin.delete(roles, "default-haptic-watch");
+  await replica.close();
+  await apply(ingress("shop"));
+  await cluster.startReplica("two");
+  await cluster.until("a new controller goes on without the namespace", async () => (await statusOf("shop")) === 301);
+  assert.equal(await statusOf("leaving"), 404);
 });
 
 base.run();

@@ -4,7 +4,6 @@
  * Fails each watched kind on a real kube-apiserver, under traffic. CI runs a sample. `HAPTIC_CASES=REGEX` selects tests
  * by title.
  */
-import { setTimeout as sleep } from "node:timers/promises";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { QuarantineStore } from "../../../src/controller/index.ts";
@@ -15,7 +14,7 @@ import { CONFIG } from "../harness/configuration.ts";
 import { awaitAnswers, type Expected, whileAnswering } from "./answers.ts";
 import { promtool } from "./api-faults/alerts.ts";
 import { config, gatewayCrds, Installation, watched } from "./api-faults/installation.ts";
-import { type Fault, routable } from "./api-faults/proxy.ts";
+import { type Congestion, type Fault, routable } from "./api-faults/proxy.ts";
 import * as objects from "./objects.ts";
 import { eventually } from "./system.ts";
 
@@ -25,7 +24,7 @@ const PAUSED = "HAProxyControllerDeploymentsPaused";
 const POLICIES = "haproxyroutepolicies";
 const FAULTS: readonly Fault[] = ["undiscovered", 403, 404, 500, "silent"];
 const SAMPLE =
-  /^haproxyroutepolicies (undiscovered|frozen):|^endpointslices 403:|^haproxyroutepolicies gone, |ReferenceGrant CRD/;
+  /^haproxyroutepolicies (undiscovered|frozen):|^endpointslices 403:|^haproxyroutepolicies gone, |ReferenceGrant CRD|reads are throttled|delivers late/;
 const selection = new RegExp(process.env["HAPTIC_CASES"] ?? (isFullTier ? "" : SAMPLE));
 const SERVICES = { apiVersion: "v1", resource: "services", namespace: "default" };
 
@@ -152,8 +151,6 @@ function faultCase(resource: string, fault: Fault, restarts: boolean): void {
   scenario(title, (name) =>
     whileAnswering(cluster, { [`${host}/${name}`]: [404, 503, 403] }, async () => {
       await cluster.fail(resource, fault);
-      // A connection counts as alive for a second after its last event.
-      if (fault === "frozen") await sleep(1_500);
       await cluster.apply(guard(name), route(name));
       await awaitAnswers(cluster, { [`${host}/${name}`]: { [POLICIES]: 503, httproutes: 404 }[stale] ?? 403 });
       if (stale !== "") await cluster.awaitAlerts([STALE]);
@@ -258,10 +255,72 @@ for (const kind of ["ReferenceGrant", "GatewayClass"])
 
 scenario("a new route waits for the policy that a dead connection has missed", async (name) => {
   for (const { proxy } of cluster.controllers) proxy.freezeConnections(POLICIES);
-  await sleep(1_500);
   await whileAnswering(cluster, { [`${host}/${name}`]: [404, 403] }, async () => {
     await cluster.apply(guard(name), route(name));
     await awaitAnswers(cluster, { [`${host}/${name}`]: 403 });
+  });
+});
+
+const congest = (congestion: Congestion): void =>
+  cluster.controllers.forEach(({ proxy }) => (proxy.congestion = congestion));
+const requestsOf = (verb: string): number[] =>
+  cluster.controllers.map(({ replica }) => replica!.kube.counters.requests[verb]);
+
+/** Serves `name` from the Service `web`, and returns the edit that moves it to green pods. */
+async function prepareMove(name: string): Promise<object> {
+  await cluster.apply(route(name), objects.service("ann", name), slice("green", name));
+  await awaitAnswers(cluster, { [`${host}/${name}`]: "blue" });
+  return route(name, { service: name });
+}
+
+scenario("while reads are throttled, no watch is closed, a backend moves, and a new route waits", async (name) => {
+  const moved = await prepareMove(name);
+  const watches = requestsOf("watch");
+  congest({ throttled: /policies/ });
+  await whileAnswering(cluster, { [`${host}/${name}`]: ["blue", "green"] }, async () => {
+    await cluster.apply(moved, route(`${name}-more`));
+    await awaitAnswers(cluster, { [`${host}/${name}`]: "green", [`${host}/${name}-more`]: 503 });
+    assert.equal(requestsOf("watch"), watches);
+    await cluster.recover();
+    await awaitAnswers(cluster, { [`${host}/${name}-more`]: "blue" });
+  });
+});
+
+scenario("a policy that its watch delivers late guards the first request of its route", async (name) => {
+  congest({ lagMs: { [POLICIES]: 1_000 } });
+  await whileAnswering(cluster, { [`${host}/${name}`]: [404, 503, 403] }, async () => {
+    await cluster.apply(guard(name), route(name));
+    await awaitAnswers(cluster, { [`${host}/${name}`]: 403 });
+  });
+});
+
+scenario(
+  "endpoints flow, and a route keeps its backend and says so, while the read for its edit hangs",
+  async (name) => {
+    const moved = await prepareMove(name);
+    const routes = { apiVersion: moved.apiVersion, resource: "httproutes", namespace: "ann" };
+    const saysWaiting = async () =>
+      JSON.stringify(await cluster.admin.get(routes, name)).includes("waits for policies");
+    await whileAnswering(cluster, { [`${host}/${name}`]: "blue" }, async () => {
+      await cluster.fail("backendtlspolicies", "silent");
+      await cluster.apply(moved);
+      await awaitFlow();
+      await eventually("the status shows the wait", saysWaiting);
+      await cluster.awaitAlerts([STALE]);
+    });
+    await cluster.recover();
+    await awaitAnswers(cluster, { [`${host}/${name}`]: "green" });
+    await eventually("the status is cleared", async () => !(await saysWaiting()));
+  },
+);
+
+scenario("an unused policy kind that is uninstalled holds no edit, although CRDs cannot be read", async (name) => {
+  const moved = await prepareMove(name);
+  await cluster.fail("customresourcedefinitions", 403);
+  await cluster.fail("backendtlspolicies", "gone");
+  await whileAnswering(cluster, { [`${host}/${name}`]: ["blue", "green"] }, async () => {
+    await cluster.apply(moved, route(`${name}-more`));
+    await awaitAnswers(cluster, { [`${host}/${name}`]: "green", [`${host}/${name}-more`]: "blue" });
   });
 });
 

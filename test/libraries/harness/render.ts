@@ -20,7 +20,7 @@ import {
   type RenderResult,
   type RenderService,
 } from "../../../src/render/index.ts";
-import { createStoreSet, type KubeObject, ObjectStore, type WatchGap } from "../../../src/stores/index.ts";
+import { createStoreSet, type KubeObject, ObjectStore, type ChangeTracker } from "../../../src/stores/index.ts";
 import { mockHttp } from "../../../src/validation/http-mocks.ts";
 import type { HaproxyVersion } from "../../support/parts.ts";
 import { cache, schemas } from "../../support/shared/libraries.ts";
@@ -75,8 +75,8 @@ const HAPROXY_PODS = {
 const pluralOf = (kind: string) => `${kind.toLowerCase().replace(/s$/, "se").replace(/cy$/, "cie")}s`;
 
 export class Libraries {
-  /** The watches that are interrupted, by alias. */
-  readonly gaps = new Map<string, WatchGap>();
+  /** Tells templates which changes wait for policies. */
+  tracker: ChangeTracker | undefined;
   readonly extraContext: unknown;
   readonly #stores = createStoreSet();
   readonly #watches: { resource: string; labelSelector: string; store: ObjectStore }[] = [];
@@ -182,7 +182,7 @@ export class Libraries {
   async render(subject?: { alias: string; id: string }): Promise<Rendered> {
     const { result, problems, isolated } = await this.#service.render(
       {
-        snapshot: this.#stores.snapshot().withGaps(new Map(this.gaps)),
+        snapshot: this.#stores.snapshot().withTracker(this.tracker),
         haproxyPods: this.#stores.snapshot().alias(PODS_ALIAS),
         external: this.#external,
         deployed: this.#deployed,

@@ -1,4 +1,4 @@
-/** While a kind of policy is stale, exactly its new targets answer 503. */
+/** While a kind of policy is stale, its new targets answer 503, and served requests keep their earlier rule. */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { missingHaproxy } from "../../support/parts.ts";
@@ -43,11 +43,17 @@ const libraries = withGatewayClass().put(
   route("team/guest", [rule("/guest", "web")], { parentRefs: [{ name: "edge", namespace: "default" }] }),
 );
 
-async function interrupt(alias: string): Promise<void> {
-  libraries.gaps.clear();
+/** From now on, reads of `alias` give `state`. */
+async function interrupt(alias: string, state = "failed"): Promise<void> {
+  recover();
   await libraries.render();
-  libraries.gaps.set(alias, { before: libraries.snapshot(), isStale: true, decided: Promise.resolve() });
+  asked.clear();
+  const stateOf = ({ watch, namespace }) => (asked.add(`${watch} ${namespace}`), watch === alias ? state : "confirmed");
+  libraries.tracker = { served: libraries.snapshot(), stateOf };
 }
+
+const asked = new Set<string>();
+const recover = () => (libraries.tracker = undefined);
 
 async function assertAnswers(expected: Record<string, string | number>): Promise<Rendered> {
   const rendered = await libraries.render();
@@ -71,7 +77,7 @@ const each = (requests: string[], answer: string | number) =>
 test("a watch that fails and recovers reruns no snippet", async () => {
   await interrupt("routePolicies");
   assert.is((await libraries.render()).result.stats.executed, 0);
-  libraries.gaps.clear();
+  recover();
   assert.is((await libraries.render()).result.stats.executed, 0);
 });
 
@@ -96,7 +102,6 @@ test("new routes, rules and attachments answer 503 until HAProxyRoutePolicies ar
     "a/new",
     "a/added",
     "a/recreated",
-    "a/renamed",
     "b/attached",
     "b/hosts",
     "c/same",
@@ -104,11 +109,11 @@ test("new routes, rules and attachments answer 503 until HAProxyRoutePolicies ar
     "b/guest",
     "labels/guest",
   ];
-  const served = ["a/same", "b/same", "a/grown", "a/attached", "a/hosts", `a${challenge}`];
+  const served = ["a/same", "b/same", "a/grown", "a/renamed", "a/attached", "a/hosts", `a${challenge}`];
   const rendered = await assertAnswers({ ...each(closed, 503), ...each(served, "web"), "a/edited": "other" });
   assert.equal(reasons(rendered, "HTTPRoute default/new"), ["PolicyWatchStale"]);
   assert.is(routeProblems(rendered, "grown"), "");
-  libraries.gaps.clear();
+  recover();
   await assertAnswers(each(closed, "web"));
 });
 
@@ -116,23 +121,110 @@ test("only new backends answer 503 until BackendTLSPolicies are current", async 
   await interrupt("backendTLSPolicies");
   libraries.put(site("fresh"), route("same", [rule("/same", "web"), rule("/more", "web"), rule("/other", "other")]));
   await assertAnswers({ "a/same": "web", "a/more": "web", "a/other": 503, "a/fresh": 503 });
-  libraries.gaps.clear();
+  recover();
   await assertAnswers({ "a/other": "other", "a/fresh": "web" });
 });
 
-for (const isStale of [false, true])
-  test(`a route that arrives during a reconnect ${isStale ? "is closed if that fails" : "is served if that succeeds"}`, async () => {
-    const gap = {
-      before: libraries.snapshot(),
-      isStale: undefined,
-      get decided() {
-        return Promise.resolve().then(() => void (gap.isStale = isStale));
-      },
-    };
-    libraries.gaps.set("routePolicies", gap);
-    libraries.put(site(`during-${isStale}`));
-    await assertAnswers({ [`a/during-${isStale}`]: isStale ? 503 : "web" });
-  });
+const only = (policy: string, name: string, sectionName?: string) => ({
+  apiVersion: "haproxy-haptic.org/v1alpha1",
+  kind: "HAProxyRoutePolicy",
+  metadata: { name: policy, namespace: "default" },
+  spec: {
+    targetRefs: [{ group: "gateway.networking.k8s.io", kind: "HTTPRoute", name, sectionName }],
+    sourceAddress: { allow: ["192.0.2.1"] },
+  },
+});
+const annotated = (object, annotations) => ({ ...object, metadata: { ...object.metadata, annotations } });
+const ALLOW = { "haproxy-haptic.org/allowlist-source-range": "192.0.2.1" };
+const redirect = (statusCode: number) => ({ filters: [{ type: "RequestRedirect", requestRedirect: { statusCode } }] });
+const withQuery = (value: string) => ({ path: { value }, queryParams: [{ name: "q", value: "1" }] });
+
+/** For each route: its revisions before and after an edit that moves it to another Service, and what waits meanwhile. */
+const EDITS = {
+  moved: [[rule("/moved", "web")], [rule("/moved", "other")], { "a/moved": "web" }],
+  wide: [[rule("/wide/a", "web")], [rule("/wide", "other")], { "a/wide/a": "web", "a/wide/b": 503 }],
+  narrow: [[rule("/narrow", "web")], [rule("/narrow/a", "other")], { "a/narrow/a": "web", "a/narrow/b": 404 }],
+  removed: [
+    [rule("/removed/a", "web"), rule("/removed/b", "web")],
+    [rule("/removed/b", "other")],
+    { "a/removed/a": 404, "a/removed/b": "web" },
+  ],
+  split: [
+    [rule("/split", "web")],
+    [rule("/split/v2", "other"), rule("/split", "web")],
+    { "a/split/v2": "web", "a/split": "web" },
+  ],
+  filtered: [[rule("/filtered", "web", redirect(301))], [rule("/filtered", "other")], { "a/filtered": 301 }],
+  merged: [
+    [rule("/merged", "web"), rule("/merged/old", "web", redirect(301))],
+    [rule("/merged", "other")],
+    { "a/merged/old": 301, "a/merged": "web" },
+  ],
+  query: [
+    [rule(withQuery("/query"), "web")],
+    [rule("/query/a", "other")],
+    { "a/query/a?q=1": "web", "a/query/a": 503, "a/query/b?q=1": 404 },
+  ],
+  regex: [
+    [rule({ path: { type: "RegularExpression", value: "/regex/[ab]" } }, "web")],
+    [rule({ path: { type: "RegularExpression", value: "/regex/[bc]" } }, "other")],
+    { "a/regex/a": 404, "a/regex/b": "web", "a/regex/c": 503 },
+  ],
+};
+
+test("while an edit waits, requests that both revisions match keep their earlier rule", async () => {
+  const edits = Object.entries(EDITS);
+  libraries.put(edits.map(([name, [before]]) => route(name, before)));
+  libraries.put(site("host", { hostnames: ["a.test"] }));
+  await interrupt("backendTLSPolicies");
+  libraries.put(edits.map(([name, [, after]]) => route(name, after)));
+  libraries.put(route("host", [rule("/host", "other")], { hostnames: ["a.test", "c.test"] }));
+  const expected = Object.assign({ "a/host": "web", "c/host": 503 }, ...edits.map(([, [, , answers]]) => answers));
+  const rendered = await assertAnswers(expected);
+  assert.equal(reasons(rendered, "HTTPRoute default/moved"), ["PolicyWatchStale"]);
+  assert.match(JSON.stringify([...rendered.result.effects.statusPatches.values()]), "An edit waits for policies");
+  recover();
+  await assertAnswers(each(["a/moved", "a/wide/b", "a/filtered", "a/merged/old", "a/regex/c", "c/host"], "other"));
+});
+
+test("a kept rule keeps the guards that the edit removes, and gains those that it adds", async () => {
+  const moved = (name: string, more = {}) => route(name, [rule(`/${name}`, "other", more)]);
+  const passing = { "haproxy-haptic.org/allowlist-source-range": "127.0.0.0/8" };
+  libraries.put(annotated(site("unguarded"), ALLOW), site("guarded"), site("passed"), site("targeted"));
+  libraries.put(site("named", {}, { name: "old" }), only("named", "named", "old"));
+  await interrupt("backendTLSPolicies");
+  libraries.put(moved("unguarded"), annotated(moved("guarded"), ALLOW), annotated(moved("passed"), passing));
+  libraries.put(moved("targeted"), only("targeted", "targeted"));
+  libraries.put(moved("named", { name: "new" }), only("named", "named", "new"));
+  await assertAnswers({ ...each(["a/unguarded", "a/guarded", "a/targeted", "a/named"], 403), "a/passed": "web" });
+  recover();
+  await assertAnswers({ "a/unguarded": "other", "a/guarded": 403, "a/passed": "other" });
+});
+
+test("while a read is late, a new route takes no request from another, unless it has a guard", async () => {
+  libraries.put(site("late"));
+  await interrupt("routePolicies", "pending");
+  libraries.put(route("late-new", [rule("/late/new", "other")]));
+  libraries.put(annotated(route("late-guarded", [rule("/late/guarded", "other")]), ALLOW));
+  const rendered = await assertAnswers({ "a/late/new": "web", "a/late/guarded": 503 });
+  assert.equal(reasons(rendered, "HTTPRoute default/late-new"), []);
+});
+
+test("policies are read only for what is new, and only in the namespaces where they could be", async () => {
+  await interrupt("");
+  libraries.put(
+    route("late", [rule("/late", "web", redirect(302))]),
+    serviceOf("unused", web),
+    team({ edge: "yes", a: "b" }),
+  );
+  await libraries.render();
+  assert.equal([...asked], []);
+  libraries.put(
+    route("team/visitor", [rule("/visitor", "web")], { parentRefs: [{ name: "edge", namespace: "default" }] }),
+  );
+  await libraries.render();
+  assert.equal([...asked].sort(), ["backendTLSPolicies team", "routePolicies default", "routePolicies team"]);
+});
 
 test("new GRPCRoutes, TLSRoutes and TCPRoutes wait for their policies too", async () => {
   libraries.put(edge(listener("tcp", "TCP", 5432), listener("tls", "TLS", 443, { tls: { mode: "Passthrough" } })));

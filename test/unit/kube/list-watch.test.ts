@@ -3,6 +3,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { Subject, type Subscription } from "rxjs";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
+import { SimulatedClock } from "xstate";
 import type { KubeError } from "../../../src/common/errors.ts";
 import {
   createKubeClient,
@@ -296,20 +297,70 @@ test("a watch that exceeds the idle timeout is reopened without reporting an err
   await bench.close();
 });
 
-test("a quiet watch is reopened on request, once, without a list or an error", async () => {
-  const reconnects = new Subject<void>();
-  const connections = [];
-  const { bench } = await watching({ reconnects, onConnection: (isOpen) => connections.push(isOpen) });
-  await until("the watch is closed", () => (reconnects.next(), reconnects.next(), connections.length === 3));
-  const second = await bench.server.take();
-  assert.equal([isWatch(second), second.url.searchParams.get("resourceVersion")], [true, "10"]);
+test("a watch that is behind is reopened on request, without a list or an error", async () => {
+  const reopens = new Subject<string>();
+  const states = [];
+  const { bench } = await watching({
+    reopens,
+    onStatus: (_, { phase, version }) => states.push(`${phase} ${version}`),
+  });
+  await until("the watch is open", () => states.at(-1) === "open 10");
+  reopens.next("");
+  (await probe(bench)).json(200, listOf("12", ["a"]));
+  const second = await bench.server.take(isWatch);
+  assert.is(second.url.searchParams.get("resourceVersion"), "10");
   second.open();
   second.event("MODIFIED", thing("b", "12"));
   assert.equal((await bench.until(4)).slice(3), ["MODIFIED b"]);
-  assert.equal(connections, [false, true, false], "it counts as open only after the replay");
-  await until("the watch is open", () => connections.length === 4);
-  assert.equal(connections, [false, true, false, true]);
+  assert.equal(states.slice(-3), ["connecting 10", "open 10", "open 12"]);
   await bench.close();
+});
+
+for (const [state, status, body, isEmpty] of [
+  ["is deleted", 404, { kind: "Status", reason: "NotFound" }, true],
+  ["is terminating", 200, { metadata: { deletionTimestamp: "2026-01-01T00:00:00Z" } }, true],
+  ["exists", 200, { metadata: {} }, false],
+  ["a proxy hides", 404, "not found", false],
+  ["cannot be read", 403, { kind: "Status", reason: "Forbidden" }, false],
+])
+  test(`a denied watch of a namespace that ${state} ${isEmpty ? "has no objects" : "keeps its objects"}`, async () => {
+    const { bench, watch } = await watching({ namespaces: ["n"] });
+    watch.event("ERROR", { kind: "Status", code: 403 });
+    const check = await bench.server.take();
+    assert.is(check.url.pathname, "/api/v1/namespaces/n");
+    check.json(status, body);
+    const expected = isEmpty ? ["DELETED a", "DELETED b", "BOOKMARK "] : ["FAULT HAPTIC_E_KUBE_FORBIDDEN"];
+    assert.equal((await bench.until(3 + expected.length)).slice(3), expected);
+    await bench.close();
+  });
+
+test("the first success after an outage wakes the sleeping watches, but not before their Retry-After", async () => {
+  const clock = new SimulatedClock();
+  let isDown = true;
+  const server = await scriptedServer((exchange) => {
+    const isThrottled = exchange.url.pathname.endsWith("throttled");
+    if (isDown) exchange.json(503, {}, isThrottled ? { "retry-after": "20" } : {});
+    else if (isList(exchange)) exchange.json(200, listOf("10", []));
+  });
+  const backoff = { baseMs: 30_000, capMs: 30_000, livedMs: 10_000 };
+  const client = createKubeClient(directConnection({ server: server.url }), { clock, backoff, random: () => 0.01 });
+  const seen = [];
+  const subscriptions = ["things", "throttled"].map((resource) =>
+    client.listWatch({ ...TARGET, resource }).subscribe(({ type }) => seen.push(`${resource} ${type}`)),
+  );
+  await until("both have failed", () => seen.filter((each) => each.endsWith("FAULT")).length === 2);
+  clock.increment(4_000);
+  await client.list(TARGET).catch(() => {});
+  isDown = false;
+  await client.list(TARGET);
+  clock.increment(1_000);
+  await until("one is listed", () => seen.includes("things SYNCED"));
+  assert.is(seen.filter((each) => each === "throttled RELIST").length, 1);
+  clock.increment(15_000);
+  await until("the other is listed", () => seen.includes("throttled SYNCED"));
+  for (const subscription of subscriptions) subscription.unsubscribe();
+  await client.close();
+  await server.close();
 });
 
 test("a watch that reconnects after an error signals its recovery with a bookmark, even without new events", async () => {

@@ -92,6 +92,13 @@ rules:
     resources: [endpointslices/restricted]
     verbs: [create]
   {{- end }}
+  {{- with .haptic.roles }}
+  # A namespace that is deleted takes its Role with it, and then counts as empty.
+  - apiGroups: [""]
+    resources: [namespaces]
+    resourceNames: {{ keys . | sortAlpha | toJson }}
+    verbs: [get]
+  {{- end }}
   # Objects are adopted only from a configuration that no longer exists.
   - apiGroups: [haproxy-haptic.org]
     resources: [haproxytemplateconfigs]

@@ -1,9 +1,10 @@
-/** An HTTP proxy before a kube-apiserver, which fails the reads of chosen resources. */
+/** An HTTP proxy before a kube-apiserver, which fails the reads of chosen resources, or hinders all requests. */
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { Agent, request } from "node:https";
 import type { AddressInfo } from "node:net";
 import { pipeline } from "node:stream";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Plane } from "../../../cluster/kube/plane.ts";
 
 /**
@@ -11,6 +12,16 @@ import type { Plane } from "../../../cluster/kube/plane.ts";
  * new request, and `frozen` also keeps the running watches open without their events.
  */
 export type Fault = "undiscovered" | "gone" | 403 | 404 | 500 | "silent" | "frozen";
+
+/** Faults of a busy API server. Leases are exempt, as they are in its default priority levels. */
+export interface Congestion {
+  /** New requests whose path matches get 429, while open watches work. */
+  readonly throttled?: RegExp;
+  /** Delays each new request. */
+  readonly latencyMs?: number;
+  /** Delays each line of the responses for these resources, and so their watch events. */
+  readonly lagMs?: Readonly<Record<string, number>>;
+}
 
 const PATH = /^\/(?:api|apis\/[^/]+)\/[^/?]+(?:\/(?:namespaces\/[^/]+\/)?([^/?]+))?/;
 
@@ -20,9 +31,11 @@ export const routable = (loopback: string): string => loopback.replace(/^127\./,
 async function* mapLines(
   body: AsyncIterable<string>,
   change: (line: string) => string | undefined,
+  lagMs: () => number,
 ): AsyncGenerator<string> {
   let rest = "";
   for await (const chunk of body) {
+    if (lagMs() > 0) await sleep(lagMs());
     const lines = (rest + chunk).split("\n");
     rest = lines.pop()!;
     for (const line of lines.map(change)) if (line !== undefined) yield `${line}\n`;
@@ -30,8 +43,16 @@ async function* mapLines(
   if (rest !== "") yield change(rest) ?? "";
 }
 
+function refuse(response: ServerResponse, code: number, message: string): void {
+  const status = { kind: "Status", status: "Failure", code, message };
+  response.writeHead(code, { "content-type": "application/json" }).end(JSON.stringify(status));
+}
+
 export class FaultProxy {
   url = "";
+  congestion: Congestion = {};
+  /** Namespaces in which the controller has lost its Role. New requests get 403, also after `heal`. */
+  readonly forbidden = new Set<string>();
   readonly #plane: Plane;
   readonly #agent: Agent;
   readonly #faults = new Map<string, Fault>();
@@ -39,7 +60,7 @@ export class FaultProxy {
   readonly #reads = new Map<ServerResponse, string>();
   readonly #frozen = new WeakSet<ServerResponse>();
   readonly #server = createServer({ keepAliveTimeout: 120_000 }, (incoming, response) =>
-    this.#handle(incoming, response),
+    this.#admit(incoming, response),
   );
 
   constructor(plane: Plane) {
@@ -64,7 +85,12 @@ export class FaultProxy {
     for (const [response, each] of this.#reads) if (each === resource) this.#frozen.add(response);
   }
 
+  resetConnections(): void {
+    this.#server.closeAllConnections();
+  }
+
   heal(): void {
+    this.congestion = {};
     for (const [resource, fault] of this.#faults)
       if (fault === "silent" || fault === "frozen") this.#disconnect(resource);
     this.#faults.clear();
@@ -79,6 +105,15 @@ export class FaultProxy {
     for (const [response, each] of this.#reads) if (each === resource) response.destroy();
   }
 
+  #admit(incoming: IncomingMessage, response: ServerResponse): void {
+    const { throttled, latencyMs } = incoming.url!.includes("/leases") ? {} : this.congestion;
+    const namespace = /\/namespaces\/([^/?]+)\//.exec(incoming.url!)?.[1];
+    if (throttled?.test(incoming.url!)) refuse(response.setHeader("retry-after", 1), 429, "too many requests");
+    else if (this.forbidden.has(namespace)) refuse(response, 403, `forbidden in the namespace ${namespace}`);
+    else if (latencyMs === undefined) this.#handle(incoming, response);
+    else setTimeout(() => response.destroyed || this.#handle(incoming, response), latencyMs);
+  }
+
   #handle(incoming: IncomingMessage, response: ServerResponse): void {
     const match = incoming.method === "GET" ? PATH.exec(incoming.url!) : null;
     const resource = match?.[1] ?? "";
@@ -87,10 +122,8 @@ export class FaultProxy {
     const fault = this.#faults.get(resource || incoming.url!);
     const code = fault === "gone" ? 404 : fault;
     if (code === "silent" || code === "frozen") return;
-    if (typeof code === "number") {
-      const status = { kind: "Status", status: "Failure", code, message: `${resource} failed in the proxy` };
-      response.writeHead(code, { "content-type": "application/json" }).end(JSON.stringify(status));
-    } else if (resource === "endpointslices")
+    if (typeof code === "number") refuse(response, code, `${resource} failed in the proxy`);
+    else if (resource === "endpointslices")
       this.#forward(incoming, response, (line) => line.replaceAll('["10.', '["127.'));
     else if (match !== null && resource === "") this.#forward(incoming, response, (line) => this.#hide(line));
     else
@@ -114,7 +147,9 @@ export class FaultProxy {
     upstream.on("response", (answer) => {
       const { "content-length": _, ...kept } = answer.headers;
       response.writeHead(answer.statusCode!, kept).flushHeaders();
-      pipeline(answer.statusCode === 200 ? mapLines(answer.setEncoding("utf8"), change) : answer, response, () => {});
+      const lagMs = (): number => this.congestion.lagMs?.[this.#reads.get(response)] ?? 0;
+      const body = answer.statusCode === 200 ? mapLines(answer.setEncoding("utf8"), change, lagMs) : answer;
+      pipeline(body, response, () => {});
     });
     incoming.pipe(upstream);
   }

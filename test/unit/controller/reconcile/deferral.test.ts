@@ -10,11 +10,9 @@ test("a new leader with a stale watch repeats a failed read of its predecessor's
   const counts = { reads: 0, renders: 0 };
   const serving = {
     config: { assembled: { spec: {} }, resolution: { empty: [] } },
-    gaps: { isFailing: () => true },
-    snapshot: () => ({
-      gaps: new Map([["policies", { isStale: true }]]),
-      alias: (alias) => ({ alias, list: () => [] }),
-    }),
+    changes: { isEmpty: true },
+    staleScopes: () => [{ alias: "policies", namespace: "", isFailing: true }],
+    snapshot: () => ({ alias: (alias) => ({ alias, list: () => [] }) }),
     inputs: { restore: ignore },
     render: async () => {
       counts.renders++;

@@ -16,6 +16,7 @@ export const nodes = [
   { id: "configLoader", label: "configLoader", wide: [1, 0], tall: [1, 0] },
   { id: "apiMonitor", label: "apiMonitor", wide: [0, 0], tall: [0, 9] },
   { id: "watcher", label: "watchers", wide: [1, 1], tall: [0, 1] },
+  { id: "confirmation", label: "confirmations", wide: [1, 4], tall: [1, 16] },
   { id: "discovery", label: "discovery", wide: [1, 2], tall: [1, 3] },
   { id: "leaderElection", label: "leaderElection", wide: [1, 3], tall: [1, 2] },
   { id: "controller", label: "controller", wide: [2, 0], tall: [1, 1] },
@@ -53,7 +54,12 @@ export const nodes = [
  */
 export const edges = [
   { from: "api", to: "watcher", types: ["RESOURCES.CHANGED", "WATCH.SYNCED"], source: "watcher", main: true },
-  { from: "watcher", to: "reconciler", types: ["RESOURCES.CHANGED", "WATCH.SYNCED", "WATCH.RECOVERED"], main: true },
+  {
+    from: "watcher",
+    to: "reconciler",
+    types: ["RESOURCES.CHANGED", "WATCH.SYNCED", "WATCH.RECOVERED", "WATCH.PROGRESSED"],
+    main: true,
+  },
   { from: "reconciler", to: "coordinator", types: ["RECONCILE.TRIGGERED"], main: true },
   { from: "coordinator", to: "planStore", types: ["PLAN.RENDERED", "RENDER.FAILED"], main: true },
   { from: "planStore", to: "renderGate", types: ["CHECK.SELECTED"], main: true },
@@ -130,6 +136,7 @@ export const edges = [
   { from: "configLoader", to: "retainedConfig", types: ["CONFIG.INVALID", "CONFIG.HELD"] },
   { from: "controller", to: "retainedConfig", types: ["ITERATION.REJECTED"] },
   { from: "coordinator", to: "retainedConfig", types: ["RENDER.FAILED", "RENDER.DEFERRED"] },
+  { from: "confirmation", to: "watcher", types: ["WATCH.PROGRESSED"], source: "watcher" },
   { from: "watcher", to: "retainedConfig", types: ["WATCH.FAULTED"] },
   { from: "watcher", to: "quarantineWriter", types: ["WATCH.FAULTED"] },
   { from: "planStore", to: "retainedConfig", types: ["PLAN.REJECTED"] },

@@ -58,6 +58,7 @@ const BY_PATH = /** @type {Record<string, string>} */ ({
   "watcher.health.current": "watching",
   "watcher.health.listing": "syncing",
   "watcher.health.stale": "stale",
+  "watcher.health.stale.unconfirmed": "unconfirmed",
   "watcher.stream": "",
 });
 

@@ -2,63 +2,27 @@ requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
   util-gateway-routes:
     template: |
-      {%- import "util-acme" for IsChallengeRule -%}
       {%- import "util-gateway" -%}
       {%- import "util-gateway-attach" -%}
-      {%- import "util-gateway-backends" for ErrorBackend, IsStreamRoute -%}
-      {%- import "util-gateway-claims" for ClaimMatches, RouteRank -%}
+      {%- import "util-gateway-backends" for ErrorBackend -%}
+      {%- import "util-gateway-claims" for ClaimMatches -%}
       {%- import "util-gateway-conflicts" for IsValid -%}
-      {%- import "util-gateway-filters" for RuleAction -%}
-      {%- import "util-gateway-hostnames" for HostEntry -%}
-      {%- import "util-gateway-matches" for Match, PublishMatch, ReadMatches -%}
+      {%- import "util-gateway-matches" for Match, ReadMatches -%}
       {%- import "util-gateway-records" -%}
-      {%- import "util-gateway-stale-policies" for AwaitsRoutePolicies -%}
+      {%- import "util-gateway-rules" for DraftOf, PublishTranslated, RuleID, TranslateRule, WithSession -%}
       {%- import "util-gateway-status-entries" for PatchStatusEntries -%}
       {%- import "util-gateway-route-fields" for WarnOfRouteFields -%}
       {%- import "util-gateway-unknown-fields" for AppliesToItem, ClosingMessage, ReportUnknownFields, UnknownFields -%}
       {%- import "util-gateway-unserved" for WarnOfListener, WarnOfMissingParents -%}
       {%- import "util-gateway-validate" -%}
+      {%- import "util-gateway-waits" for Wait, WaitOf -%}
       {%- import "util-gateway-reservations" for WithoutReservedHosts -%}
-      {%- import "util-route" for EncodeSharedRoute, Route -%}
-      {%- import "util-route-draft" for ReadView, RouteDraft, WriteRuleView -%}
+      {%- import "util-route" for Route -%}
+      {%- import "util-route-draft" for RouteDraft -%}
       {%%
         const maxParents = 32
-        const maxEncodedLength = 200000
+        const waiting = "An edit waits for policies. Served requests keep their earlier rule, and new ones may get 503"
         const tooLarge = "its matches, filters and backends exceed 200 kB when encoded"
-
-        var isGuard = func(routeFilter RouteFilter) bool {
-          return routeFilter["type"] == "ExternalAuth"
-        }
-
-        // Each gateway-route-* snippet sees the route's `object`, its `attachment`, the `rule` and the scratch map
-        // `options`, and changes `route`, which base/route/draft.yaml describes.
-        var draftOf = func(attachment Attachment, id string, rule RouteRule, options map[string]any) RouteDraft {
-          name, invalid := PolicyReference(rule)
-          initial := RouteDraft{ID: id, PolicyName: name, Invalid: invalid, IsChallenge: IsChallengeRule(rule)}
-          if name != "" {
-            initial.Invalid = "the HAProxyRoutePolicy " + toJSON(name) + " does not exist"
-            initial.Unresolved = Problem("PolicyNotFound", initial.Invalid)
-          }
-          if guards := rule.filters | filter(each => isGuard(each)); guards and RuleError(rule) == "" {
-            initial.FilterGuards = RuleAction(attachment, RouteRule{filters: guards}, "").Steps
-          }
-          object, route := attachment.Route, map[string]any{}
-          WriteRuleView(route, initial)
-          _ = render_glob "gateway-route-*" inherit_context
-          result := ReadView(route)
-          // A missing dependency leaves the route accepted, or DNS controllers would delete its records.
-          if result.Unresolved {
-            options["unresolved"] = result.Unresolved
-          } else if result.Closed {
-            options["closed"] = true
-          }
-          return result
-        }
-
-        var withSession = func(route RouteObject, position int, rule map[string]any) RouteRule {
-          _ = render "gateway-rule-session" inherit_context
-          return rule
-        }
 
         // Returns why the rule is invalid, or "", and whether it only lacks its policy. A rule with an invalid match
         // is dropped. Any other answers with an error, so that its requests do not reach a less specific rule.
@@ -78,59 +42,33 @@ templateSnippets:
           if invalid == "" {
             invalid = closure
           }
-          id := toLower(ObjectKey(route)) + "/" + position
+          id := RuleID(route, position)
           for _, attachment := range attachments {
             draft := RouteDraft{Closed: true}
             if not renderSubject.rejected {
-              draft = draftOf(attachment, id, rule, options)
-            }
-            // Only a policy for its own name can guard an ACME challenge.
-            if (rule.name or not draft.IsChallenge) and AwaitsRoutePolicies(attachment, rule) {
-              draft.Closed, options["awaitsPolicies"] = true, true
+              draft = DraftOf(attachment, id, rule, options)
             }
             if draft.Unresolved.reason == "PolicyNotFound" {
               missing = draft.Invalid
             } else if draft.Invalid {
               invalid = draft.Invalid
             }
-            if steps := draft.FirstSteps + draft.Steps; steps contains "sign_in," {
-              hosts, rank := attachment.Hostnames, RouteRank(route)
-              _ = render "sign-in-publish-hosts" inherit_context
-            }
-            configured := rule
-            if draft.BackendSettings {
-              configured = merge(rule, RouteRule{backendSettings: draft.BackendSettings})
-            }
-            if rule.filters | filter(each => isGuard(each)) {
-              // The draft has their steps.
-              others := rule.filters | reject(each => isGuard(each))
-              configured = merge(configured, RouteRule{filters: others})
-            }
-            for _, match := range matches {
-              translated := Route{ID: id, Backend: ErrorBackend(route)}
-              if draft.Closed or draft.Invalid {
-                translated.Backend = "service_unavailable"
-              } else if invalid == "" {
-                action := RuleAction(attachment, configured, match.Path)
-                if len(draft.FilterGuards) + len(action.Steps) + len(match.Conditions) > maxEncodedLength {
-                  invalid = tooLarge
-                } else {
-                  steps := draft.FirstSteps + action.CORS + draft.Steps + draft.FilterGuards
-                  steps += action.Steps + draft.LastSteps
-                  translated = Route{id, action.Backend, draft.Flags, steps}
-                }
-              }
-              if not IsStreamRoute(route) {
-                PublishMatch(attachment, position, match, EncodeSharedRoute(translated))
-                for path in draft.Documents {
-                  translated.Backend = "service_unavailable"
-                  PublishMatch(attachment, position, &Match{Marker: "=", Path: path}, EncodeSharedRoute(translated))
-                }
+            if wait := WaitOf(attachment, rule, draft.IsChallenge); wait.State != "confirmed" {
+              options["awaitsPolicies"] = true
+              if invalid == "" and not draft.Closed and not draft.Invalid {
+                _ = render "gateway-waiting-rule" inherit_context
                 continue
               }
-              for _, hostname := range attachment.Hostnames {
-                HostEntry(hostname, attachment.Listener.id, EncodeSharedRoute(translated), RouteRank(route))
+            }
+            for _, match := range matches {
+              translated, fits := Route{ID: id, Backend: ErrorBackend(route)}, true
+              if invalid == "" or draft.Closed or draft.Invalid {
+                translated, fits = TranslateRule(attachment, id, rule, draft, match)
               }
+              if not fits {
+                invalid = tooLarge
+              }
+              PublishTranslated(attachment, position, match, draft, translated)
             }
           }
           if invalid == "" and missing != "" {
@@ -204,7 +142,7 @@ templateSnippets:
           for position, rule := range rules {
             field := "spec.rules[" + position + "]"
             if not isNil(rule.sessionPersistence) {
-              rule = withSession(route, position, merge(rule, nil))
+              rule = WithSession(route, position, merge(rule, nil))
             }
             closure := ClosingMessage(unknown | filter(each => AppliesToItem(each, "rules", position)))
             if message, awaitsPolicy := publishRule(route, served, position, rule, closure, options); message != "" {
@@ -227,7 +165,7 @@ templateSnippets:
           }
 
           if options.awaitsPolicies {
-            warnings = append(warnings, "New rules and attachments answer 503 until policies can be watched again")
+            warnings = append(warnings, waiting)
           }
           if renderSubject.mode == "admission" and denials {
             fail(join(denials, "; "))
