@@ -76,6 +76,8 @@ function normalize(object) {
   for (const { clientConfig } of object.webhooks ?? []) clientConfig.caBundle &&= "generated";
   if (object.kind === "HAProxyTemplateConfig") {
     for (const reference of object.spec.libraryRefs ?? []) delete reference.revision;
+    // It covers the libraries' revisions.
+    object.metadata.annotations["checksum/spec"] &&= "generated";
     const store = object.spec.k8sResources?.["rate-limit-store"];
     if (store) store.template = parse(JSON.parse(store.template.slice(2, -2)));
   }
