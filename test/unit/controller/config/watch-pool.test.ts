@@ -1,3 +1,4 @@
+import { setImmediate as turn } from "node:timers/promises";
 import { Subject } from "rxjs";
 import { SimulatedClock } from "xstate";
 import { test } from "uvu";
@@ -8,7 +9,7 @@ import { WatchPool, type WatchRequest } from "../../../../src/controller/config/
 import type { KubeClient, WatchSignal } from "../../../../src/kube/types.ts";
 import type { KubeObject } from "../../../../src/stores/types.ts";
 
-function rig() {
+function rig(pause = (): Promise<void> => Promise.resolve()) {
   const streams: { readonly resource: string; readonly signals: Subject<WatchSignal> }[] = [];
   const listWatch = ({ resource }: { resource: string }): Subject<WatchSignal> => {
     const signals = new Subject<WatchSignal>();
@@ -27,6 +28,7 @@ function rig() {
     bus,
     registry: { add: () => undefined, remove: () => undefined },
     clock,
+    pause,
   });
   return { pool, streams, said };
 }
@@ -158,6 +160,21 @@ test("reordering watchedResources entries does not open a new API watch", () => 
   const [back] = pool.acquire([byColour, request("things")]);
   assert.is(there!.watch.value, back!.watch.value);
   assert.is(streams.length, 1);
+});
+
+test("events that are read in one turn of the event loop cause one render", async () => {
+  const { pool, streams, said } = rig(turn);
+  pool.acquire([request("things")]);
+  list(streams[0]!.signals);
+  for (const name of ["a", "b", "c"]) {
+    streams[0]!.signals.next({ type: "ADDED", object: thing(name, {}) });
+    await Promise.resolve();
+  }
+  await turn();
+  assert.equal(
+    said.filter(({ type }) => type === "RESOURCES.CHANGED").map(({ count }) => count),
+    [3],
+  );
 });
 
 test.run();
