@@ -31,6 +31,7 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
+      # The tests take Kubernetes, etcd and Helm from conda-forge. Go builds only small workloads and the conformance suite.
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none

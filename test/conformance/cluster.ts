@@ -36,6 +36,10 @@ export const standardChannel = () => ({
   folder: join(moduleFolder(API), "config/crd/standard"),
 });
 
+/** The standard channel's CRDs of an earlier release, such as 1.1.0. */
+export const earlierCrdFolder = (version: string): string =>
+  join(moduleFolder(`${API}@v${version}`), "config/crd/standard");
+
 export const provideSuite = async (): Promise<string> =>
   required(await provideGoProgram(SOURCE, VERSION, SOURCE, ".", ["test", "-c"]));
 

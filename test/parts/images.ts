@@ -58,16 +58,44 @@ async function imitateAwsLcBase(base: string): Promise<string> {
   return `${base}-aws-lc`;
 }
 
+const baseImages = async (): Promise<Record<string, string>> =>
+  Object.fromEntries((await localBases()).map((argument) => argument.toLowerCase().split("_image=")));
+
+/** The name of the Dockerfile's default base image for `program`. */
+const defaultBase = async (program: string): Promise<string> =>
+  new RegExp(`docker.io/\\w+/${program}:\\S+`).exec(await readFile(join(root, "Dockerfile"), "utf8"))[0];
+
+/**
+ * Writes the local base images to `folder` for `docker load`, under the names of the Dockerfile's defaults. They need no
+ * network: HAProxy's has the Debian packages that the Dockerfile installs, and npm reads only its cache.
+ */
+export async function offlineBases(folder: string): Promise<Image[]> {
+  const images = [];
+  for (const [program, base] of Object.entries(await baseImages())) {
+    const image = { name: await defaultBase(program), archive: join(folder, `${program}.tar`) };
+    const container = await buildah("from", "--pull-never", base);
+    try {
+      const install = "apt-get update -q && apt-get install -qy --no-install-recommends libcap2-bin perl-base";
+      if (program === "node") await buildah("config", "--env=npm_config_offline=true", container);
+      else await buildah("run", "--isolation=chroot", container, "--", "sh", "-c", install);
+      await buildah("commit", "--quiet", container, `docker-archive:${image.archive}:${image.name}`);
+    } finally {
+      await buildah("rm", container);
+    }
+    images.push(image);
+  }
+  return images;
+}
+
 /**
  * Gives the local base images the names of the Dockerfile's defaults, and returns flags for `buildah bud`. Both
  * architectures hold this machine's programs. To tell them apart, `node` ends with the architecture's name.
  */
 export async function imitateDefaultBases(): Promise<string[]> {
-  const dockerfile = await readFile(join(root, "Dockerfile"), "utf8");
-  const bases = Object.fromEntries((await localBases()).map((argument) => argument.toLowerCase().split("_image=")));
+  const bases = await baseImages();
   bases["haproxy-debian"] = await imitateAwsLcBase(bases["haproxy"]);
   for (const [program, base] of Object.entries(bases)) {
-    const [list] = new RegExp(`docker.io/\\w+/${program}:\\S+`).exec(dockerfile);
+    const list = await defaultBase(program);
     await buildah("manifest", "rm", list).catch(() => undefined);
     await buildah("manifest", "create", list);
     for (const architecture of ["amd64", "arm64"]) {

@@ -1,20 +1,18 @@
 /**
- * Provides Kubernetes, etcd, helm and other programs: from conda-forge through micromamba, else from PATH, else built with Go.
+ * Provides Kubernetes, etcd, helm and other programs: from conda-forge through micromamba, else from PATH.
  * Whatever the source, the programs are linked into `kubernetesFolder()`.
  */
 import { execFile } from "node:child_process";
 import { existsSync, mkdirSync, renameSync, symlinkSync } from "node:fs";
-import { delimiter, join, resolve } from "node:path";
+import { delimiter, dirname, join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { cacheFolder as cacheRoot } from "../../src/haproxy/binary/locate.ts";
 
 const run = promisify(execFile);
 
-const PREBUILT_KUBERNETES = "1.34";
-/** The versions pinned in kube/go.mod and node/tools/helm4/go.mod. */
-const SOURCE_KUBERNETES = "1.37.2";
-const SOURCE_HELM = "4.3.1";
-const GO_MINOR = 26;
+const KUBERNETES = "1.34";
+/** The oldest version that the chart supports. */
+export const OLDEST_KUBERNETES = "1.29";
 
 /** The conda-forge package of each program. Programs that are not listed come from the package kubernetes-server. */
 const CONDA_PACKAGES: Readonly<Record<string, string>> = {
@@ -32,7 +30,7 @@ const CONDA_PACKAGES: Readonly<Record<string, string>> = {
   // The first version with direct TLS.
   postgres: "postgresql=17",
   traefik: "traefik=3.7",
-  kubectl: `kubernetes-client=${PREBUILT_KUBERNETES}`,
+  kubectl: `kubernetes-client=${KUBERNETES}`,
 };
 
 export const CONTROL_PLANE = ["etcd", "kube-apiserver", "kube-controller-manager", "kubectl"];
@@ -49,22 +47,17 @@ export const kubernetesFolder = (): string => join(cacheRoot(process.env), "test
 
 export const programPath = (program: string): string => join(kubernetesFolder(), program);
 
+const condaPackage = (program: string): string => CONDA_PACKAGES[program] ?? `kubernetes-server=${KUBERNETES}`;
+
+const howToInstall = (what: string, packages: readonly string[]): string =>
+  `needs ${what} on PATH, or micromamba (https://mamba.readthedocs.io), with which the tests install ` +
+  `${[...new Set(packages)].join(", ")} from conda-forge`;
+
 /** The skip reason for a test that needs these programs, or undefined if all are there. */
 export function missingPrograms(...programs: string[]): string | undefined {
   const absent = programs.filter((program) => !existsSync(programPath(program)));
-  return absent.length === 0
-    ? undefined
-    : `needs ${absent.join(", ")} on PATH, or micromamba to install from conda-forge`;
+  return absent.length === 0 ? undefined : howToInstall(absent.join(", "), absent.map(condaPackage));
 }
-
-export async function goFault(): Promise<string | undefined> {
-  const { stdout } = await run("go", ["env", "GOVERSION"]).catch(() => ({ stdout: "none" }));
-  const minor = Number(/go1\.(\d+)/.exec(stdout)?.[1] ?? "0");
-  return minor >= GO_MINOR ? undefined : `needs Go 1.${GO_MINOR} or newer, found ${stdout.trim()}`;
-}
-
-/** Returns the path of `program`, or undefined if this source does not have it. */
-type Source = (program: string, all: readonly string[]) => Promise<string | undefined> | string | undefined;
 
 const fromPath = (program: string): string | undefined =>
   (process.env["PATH"] ?? "")
@@ -72,56 +65,42 @@ const fromPath = (program: string): string | undefined =>
     .map((folder) => resolve(folder, program))
     .find((path) => existsSync(path));
 
-const fromConda: Source = async (program) => {
+async function fromConda(program: string, spec = condaPackage(program)): Promise<string | undefined> {
   if (fromPath("micromamba") === undefined) return undefined;
-  const spec = CONDA_PACKAGES[program] ?? `kubernetes-server=${PREBUILT_KUBERNETES}`;
   // Root runs PostgreSQL as another user, who cannot read root's home directory.
   const root = program === "postgres" && process.getuid?.() === 0 ? "/var/cache/haptic" : cacheRoot(process.env);
   const prefix = join(root, `conda-${spec.replace("=", "-")}`);
   const path = join(prefix, "bin", program === "helm3" ? "helm" : program);
   if (existsSync(path)) return path;
   process.stderr.write(`installing ${spec} into ${prefix}\n`);
-  await run("micromamba", ["create", "-y", "-q", "-p", prefix, "-c", "conda-forge", spec]);
-  return path;
-};
-
-const fromGo: Source = async (program, all) => {
-  const folder = program === "helm" ? cacheFolder("helm", SOURCE_HELM) : cacheFolder("kube", SOURCE_KUBERNETES);
-  const path = join(folder, "bin", program);
-  if (existsSync(path)) return path;
-  if ((await goFault()) !== undefined) return undefined;
-  process.stderr.write(`building ${program} into ${folder}; this takes several minutes\n`);
-  const options = { env: { ...process.env, CGO_ENABLED: "0" }, maxBuffer: 1 << 26 };
-  if (program === "helm") {
-    const flags = `-s -w -X helm.sh/helm/v4/internal/version.version=v${SOURCE_HELM}`;
-    const args = ["build", "-trimpath", "-buildvcs=false", "-ldflags", flags, "-o", path, "helm.sh/helm/v4/cmd/helm"];
-    await run("go", args, { ...options, cwd: join(import.meta.dirname, "node/tools/helm4") });
-  } else {
-    await run(join(import.meta.dirname, "kube/build.sh"), [folder, ...all.filter((name) => name !== "helm")], options);
+  try {
+    await run("micromamba", ["create", "-y", "-q", "-p", prefix, "-c", "conda-forge", spec]);
+    return path;
+  } catch (error) {
+    process.stderr.write(`${String(error).slice(0, 600)}\n`);
+    return undefined;
   }
-  return path;
-};
+}
 
-/** Provides the programs that the cache lacks. `compile: false` rules out the Go build. */
-export async function providePrograms(
-  programs: readonly string[],
-  { compile = true } = {},
-): Promise<Missing | undefined> {
+/** Provides the programs that the cache lacks. */
+export async function providePrograms(programs: readonly string[]): Promise<Missing | undefined> {
   mkdirSync(kubernetesFolder(), { recursive: true });
-  const sources: Source[] = [fromConda, fromPath, ...(compile ? [fromGo] : [])];
-  for (const source of sources) {
-    try {
-      for (const program of programs.filter((name) => !existsSync(programPath(name)))) {
-        const path = await source(program, programs);
-        if (path === undefined) continue;
-        const link = `${programPath(program)}.${process.pid}`;
-        symlinkSync(path, link);
-        renameSync(link, programPath(program));
-      }
-    } catch (error) {
-      process.stderr.write(`${String(error).slice(0, 600)}\n`);
-    }
+  for (const program of programs.filter((name) => !existsSync(programPath(name)))) {
+    const path = (await fromConda(program)) ?? fromPath(program);
+    if (path === undefined) continue;
+    const link = `${programPath(program)}.${process.pid}`;
+    symlinkSync(path, link);
+    renameSync(link, programPath(program));
   }
   const reason = missingPrograms(...programs);
   return reason === undefined ? undefined : { reason };
+}
+
+/** The folder with the kubelet, kube-proxy and control plane of the oldest supported Kubernetes. */
+export async function provideOldestKubernetes(): Promise<Missing | { readonly folder: string }> {
+  const spec = `kubernetes-server=${OLDEST_KUBERNETES}`;
+  const kubelet = (await fromConda("kubelet", spec)) ?? fromPath("kubelet");
+  if (kubelet !== undefined && (await run(kubelet, ["--version"])).stdout.includes(`v${OLDEST_KUBERNETES}.`))
+    return { folder: dirname(kubelet) };
+  return { reason: howToInstall(`the server programs of Kubernetes ${OLDEST_KUBERNETES}`, [spec]) };
 }

@@ -10,12 +10,13 @@ import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
 import { programImage } from "./images.ts";
-import { cacheFolder, goFault, kubernetesFolder, type Missing, providePrograms } from "./index.ts";
+import { cacheFolder, kubernetesFolder, type Missing, providePrograms } from "./index.ts";
 
 const run = promisify(execFile);
 const here = import.meta.dirname;
 const script = join(here, "node/node.sh");
 
+const GO_MINOR = 26;
 const PAUSE = "1";
 const COREDNS = "1.12.2";
 const PROGRAMS = [
@@ -51,13 +52,16 @@ const BUILDERS: Readonly<Record<string, string>> = {
   npm: "npm",
 };
 
-function lacking(commands: Readonly<Record<string, string>>): string | undefined {
+/** Why images cannot be built here and run with these commands, given with their Debian packages, or undefined. */
+export function containerObstacle(commands: Readonly<Record<string, string>>): string | undefined {
   if (process.getuid?.() !== 0) return "needs root";
   const folders = (process.env["PATH"] ?? "").split(delimiter);
-  for (const [command, name] of Object.entries(commands))
-    if (!folders.some((folder) => existsSync(join(folder, command))))
-      return `needs ${command} (Debian package ${name})`;
-  return undefined;
+  const absent = Object.entries({ ...commands, ...BUILDERS }).filter(
+    ([command]) => !folders.some((folder) => existsSync(join(folder, command))),
+  );
+  if (absent.length === 0) return undefined;
+  const packages = new Set(absent.map(([, name]) => name));
+  return `needs ${absent.map(([command]) => command).join(", ")} (apt-get install ${[...packages].join(" ")})`;
 }
 
 function hasMemoryController(): boolean {
@@ -67,11 +71,17 @@ function hasMemoryController(): boolean {
 
 /** Why no real node can be started here, or undefined. */
 export function nodeObstacle(): string | undefined {
-  const fault = lacking({ ...COMMANDS, ...BUILDERS });
+  const fault = containerObstacle(COMMANDS);
   if (fault !== undefined) return fault;
-  if (!existsSync("/usr/lib/cni/bridge")) return "needs CNI plugins (Debian package containernetworking-plugins)";
+  if (!existsSync("/usr/lib/cni/bridge")) return "needs CNI plugins (apt-get install containernetworking-plugins)";
   if (!hasMemoryController()) return "needs the memory controller of cgroup v1 or v2";
   return existsSync(HAPROXY) ? undefined : "HAProxy 3.4 is not here";
+}
+
+async function goFault(): Promise<string | undefined> {
+  const { stdout } = await run("go", ["env", "GOVERSION"]).catch(() => ({ stdout: "none" }));
+  const minor = Number(/go1\.(\d+)/.exec(stdout)?.[1] ?? "0");
+  return minor >= GO_MINOR ? undefined : `needs Go 1.${GO_MINOR} or newer (https://go.dev/dl), found ${stdout.trim()}`;
 }
 
 /** Builds one Go program of parts/node/tools into the cache, unless it is there. */
@@ -130,6 +140,8 @@ export interface NodeOptions {
   readonly dns?: boolean;
   /** Gives each LoadBalancer Service an address that is reachable through `exec` and `spawn`. */
   readonly loadBalancer?: boolean;
+  /** The folder with the programs of an older Kubernetes. Its kube-proxy uses iptables. */
+  readonly olderKubernetes?: string;
 }
 
 /** Stops the node and deletes its folder when this process ends, even by SIGKILL. The pipe to `cat` closes then. */
@@ -148,7 +160,9 @@ export async function realNode(images: readonly string[], options: NodeOptions =
   const folder = await mkdtemp(join(tmpdir(), "haptic-node-"));
   const environment = {
     ...process.env,
-    KUBE_BIN: kubernetesFolder(),
+    PATH: [kubernetesFolder(), process.env["PATH"]].join(delimiter),
+    KUBE_BIN: options.olderKubernetes ?? kubernetesFolder(),
+    ...(options.olderKubernetes !== undefined && { PROXY_MODE: "iptables" }),
     HELM_CACHE_HOME: folder,
     HELM_CONFIG_HOME: folder,
     CLUSTER_DNS: options.dns ? "10.255.0.10" : "",

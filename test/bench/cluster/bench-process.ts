@@ -26,7 +26,7 @@ try {
 const haproxy = await locateHaproxy({ wanted: "3.4", environment: process.env, say: console.error });
 const missingHelm = await providePrograms(["helm"]);
 if (missingHelm) exitWith(`The benchmark ${missingHelm.reason}.`);
-const missingTraefik = comparesWithTraefik && (await providePrograms(["traefik"], { compile: false }));
+const missingTraefik = comparesWithTraefik && (await providePrograms(["traefik"]));
 if (missingTraefik) exitWith(`The benchmark ${missingTraefik.reason}. --no-traefik runs without it.`);
 if (isSelected("instructions") && missingValgrind()) exitWith(`The instructions row ${missingValgrind()}.`);
 if (isSelected("requests", "data-plane")) await provideNginx(console.error);

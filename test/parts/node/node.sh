@@ -48,6 +48,7 @@ set -e
 mount --make-rshared /
 mount -t tmpfs -o mode=755 tmpfs /run
 mount --bind "$1/var-lib-cni" /var/lib/cni 2>/dev/null || { mkdir -p /var/lib/cni; mount --bind "$1/var-lib-cni" /var/lib/cni; }
+mkdir -p /var/log/pods; mount --bind "$1/podlogs" /var/log/pods
 # the kubelet would set these of the whole machine: show it files that already say what it wants
 for v in vm/overcommit_memory=1 kernel/panic=10 kernel/panic_on_oops=1; do
   f=$1/etc/sysctl-$(basename "${v%=*}"); echo "${v#*=}" > "$f"; mount --bind "$f" "/proc/sys/${v%=*}"
@@ -129,7 +130,6 @@ containerRuntimeEndpoint: unix:///run/containerd/containerd.sock
 resolvConf: $dir/etc/resolv.conf
 clusterDomain: cluster.local
 ${CLUSTER_DNS:+clusterDNS: [$CLUSTER_DNS]}
-podLogsDir: $dir/podlogs
 volumePluginDir: $dir/kubelet/volumeplugins
 enforceNodeAllocatable: []
 cpuManagerPolicy: none

@@ -30,6 +30,8 @@ export const PARTS = [
   "actionlint",
   "registry",
   "pebble",
+  "docker",
+  "oldest-kubernetes",
 ] as const;
 export type Part = (typeof PARTS)[number];
 

@@ -5,10 +5,11 @@
 import { installableVersions, locateHaproxy } from "../../../src/haproxy/index.ts";
 import { provideAioquic } from "../../parts/aioquic.ts";
 import { provideCoraza } from "../../parts/coraza.ts";
+import { provideDocker } from "../../parts/docker.ts";
 import { provideKeycloak } from "../../parts/keycloak.ts";
 import { provideNginx } from "../../parts/nginx.ts";
 import { providePebble } from "../../parts/pebble.ts";
-import { CONTROL_PLANE, providePrograms } from "../../parts/programs.ts";
+import { CONTROL_PLANE, provideOldestKubernetes, providePrograms } from "../../parts/programs.ts";
 import { provideNode } from "../../parts/real-node.ts";
 import { provideRegistry } from "../../parts/registry.ts";
 import { provideSpop } from "../../parts/spop.ts";
@@ -51,20 +52,21 @@ async function selectHaproxyVersions(tier: Tier): Promise<readonly HaproxyVersio
 }
 
 export async function provideParts(needed: ReadonlySet<Part>, tier: Tier): Promise<void> {
-  const options = { compile: tier !== "fast" };
   const providers: Record<Part, () => Promise<unknown>> = {
     haproxy: async () => provideHaproxy(await selectHaproxyVersions(tier)),
-    kubernetes: () => providePrograms(CONTROL_PLANE, options),
-    kubectl: () => providePrograms(["kubectl"], options),
-    helm: () => providePrograms(["helm"], options),
-    helm3: () => providePrograms(["helm3"], { compile: false }),
-    actionlint: () => providePrograms(["actionlint"], { compile: false }),
-    nvim: () => providePrograms(["nvim"], { compile: false }),
-    argocd: () => providePrograms(["argocd"], { compile: false }),
-    "oauth2-proxy": () => providePrograms(["oauth2-proxy"], { compile: false }),
+    kubernetes: () => providePrograms(CONTROL_PLANE),
+    "oldest-kubernetes": () => provideOldestKubernetes(),
+    kubectl: () => providePrograms(["kubectl"]),
+    helm: () => providePrograms(["helm"]),
+    helm3: () => providePrograms(["helm3"]),
+    actionlint: () => providePrograms(["actionlint"]),
+    nvim: () => providePrograms(["nvim"]),
+    argocd: () => providePrograms(["argocd"]),
+    "oauth2-proxy": () => providePrograms(["oauth2-proxy"]),
     node: () => provideNode(),
-    valkey: () => providePrograms(["valkey-server", "valkey-cli"], { compile: false }),
-    postgres: () => providePrograms(["postgres"], { compile: false }),
+    docker: () => provideDocker(console.log),
+    valkey: () => providePrograms(["valkey-server", "valkey-cli"]),
+    postgres: () => providePrograms(["postgres"]),
     spop: () => provideSpop(console.log),
     coraza: () => provideCoraza(console.log),
     varnish: () => provideVarnish(console.log),
