@@ -53,7 +53,14 @@ export const stepDescription = (name: string): string | undefined => findStep(na
 /** The step's short name on the debug web page. It defaults to the name, and is empty for an internal step. */
 export const stepLabel = (name: string): string => findStep(name)?.label ?? name.replaceAll("_", " ");
 
-export const bundledLooser = (name: string): string | undefined => findStep(name)?.looser;
+/** The bundled step that a step of the user's is rated like, by the end of its name. */
+const NAMESAKES = { _limit: "shared_rate_limit", _auth: "external_auth", jwt: "extended_jwt" };
+
+/** For a step without `looser`: one from a cluster's older libraries, or a user's that predates the property. */
+export function impliedLooser(name: string): string | undefined {
+  const namesake = Object.entries(NAMESAKES).find(([suffix]) => name.endsWith(suffix))?.[1];
+  return (findStep(name) ?? findStep(namesake ?? name))?.looser;
+}
 
 /** Whether a text field is safe to print. Only listed fields are, so a new step cannot leak a secret. */
 export const isPublicField = (step: string, field: string): boolean =>

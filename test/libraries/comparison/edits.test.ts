@@ -82,4 +82,19 @@ test("a user's guard is rated by its own catalog entry", async () => {
   );
 });
 
+test("a user's limit without `looser` is rated like the bundled ones", async () => {
+  const options = {
+    extraContext: { routeSteps: { own_limit: { fields: "limit status", guard: true, enforcedByRules: true } } },
+    snippets: {
+      "annotation-policy-250-own": `{%- import "util-route-filters" for Filter -%}
+        {{- Filter("own_limit", ingress.metadata.annotations.limit, ingress.metadata.annotations.status) -}}`,
+    },
+  };
+  const base = { limit: "5", status: "429", "haproxy-haptic.org/allowed-methods": "GET" };
+  const site = (name, changes) => ingress(name, { [`${name}.test/`]: "web" }, {}, { ...base, ...changes });
+  const render = (a = {}, b = {}) => versionOf([site("a", a), site("b", b), serviceOf("web")], options);
+  const versions = [await render(), await render({ limit: "9" }, { status: "503" })];
+  assert.deepEqual(await rate(["a.test", "b.test"], ...versions), ["lost", "kept"]);
+});
+
 test.run();

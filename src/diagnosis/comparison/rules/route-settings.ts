@@ -2,7 +2,7 @@
 import { unescape } from "node:querystring";
 import { decodeStep, parseStepFields, type RouteValue, type StepField } from "../../../common/route-format.ts";
 import type { RouteData, Step } from "../../route-maps/route-data.ts";
-import { bundledLooser, type StepEntry } from "../../route-maps/step-descriptions.ts";
+import { impliedLooser, type StepEntry } from "../../route-maps/step-descriptions.ts";
 import { readNetworks, toCidr } from "./addresses.ts";
 import type { ConnectionSettings } from "./connection-settings.ts";
 import { type Field, hidden, ifSet, type Setting, shown, valueOf } from "./setting.ts";
@@ -98,8 +98,7 @@ export class RouteSettings {
       else if (entry?.choice) fields[field.name] = this.#readChoices(entry.choice, values.slice(index), nested);
       else fields[field.name] = { items: values.slice(index), isPublic: false };
     }
-    // The libraries of a cluster may be older than this property.
-    const looser = entry?.looser ?? bundledLooser(kind);
+    const looser = entry?.looser ?? impliedLooser(kind);
     if (kind === "redirect" && masked["scheme"] === "https" && masked["host"] === undefined)
       return [{ kind, label: "HTTPS redirect", isGuard: true, fields, looser }];
     // A fixed response protects only if it refuses.
