@@ -49,6 +49,7 @@ modelTests({
       [2_000, "failed", "stops catchUp", "does reportFailure"],
       ["STREAM.OPENED", "listing.waiting", "starts list"],
     ],
+    "a defect while catching up confirms nothing": [listed, [failed("catchUp"), "failed", "does reportFailure"]],
     "failed lists are repeated at doubling intervals, and not before Retry-After": [
       failed("list"),
       [500, "listing.waiting", "starts list"],
