@@ -8,6 +8,7 @@ import { checkInternalNames, checkOutdatedCopies } from "./interface/warnings.ts
 import { checkOverrides } from "./overrides.ts";
 import { type ConfigProblem, objectName } from "./problems.ts";
 import { checkSettingReads } from "./setting-reads.ts";
+import { locateSharedRequires } from "./shared-requires.ts";
 import { checkStructure } from "./structure.ts";
 import { checkTemplateWarnings } from "./template-warnings.ts";
 import type { HAProxyTemplateConfig, HAProxyTemplateLibrary } from "./types.ts";
@@ -29,7 +30,7 @@ export function assembleAndCheck(
   const bundled = new Set(libraries.filter(hasIsolatedTests).map(objectName));
   const all = [
     ...assembled.problems,
-    ...checkStructure(config, assembled),
+    ...locateSharedRequires(checkStructure(config, assembled), libraries),
     ...checkOverrides(config, libraries),
     ...checkSettingReads(assembled, bundled),
     ...checkAnnotationReads(assembled, bundled),

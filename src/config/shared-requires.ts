@@ -1,5 +1,7 @@
 /** The top-level `requires` of a library, or of one file of a bundled library. */
 import { isMap, type Json, type JsonMap } from "./merge.ts";
+import { type ConfigProblem, fieldPath, objectName } from "./problems.ts";
+import type { HAProxyTemplateLibrary } from "./types.ts";
 
 /**
  * Moves the top-level `requires` into each snippet and test, ahead of the entry's own. An entry with an empty list
@@ -20,4 +22,18 @@ export function distributeRequires({ requires: shared, ...spec }: JsonMap): Json
     ];
   });
   return { ...spec, ...Object.fromEntries(extended) };
+}
+
+/** Moves the problems with an inherited alias from each snippet and test to the library's list, where it is written. */
+export function locateSharedRequires(
+  problems: readonly ConfigProblem[],
+  libraries: readonly HAProxyTemplateLibrary[],
+): ConfigProblem[] {
+  const located = problems.map((problem) => {
+    const position = /\.requires\[(\d+)\]$/.exec(problem.field ?? "")?.[1];
+    const shared = libraries.find((library) => objectName(library) === problem.object)?.spec.requires ?? [];
+    const alias = position === undefined ? undefined : [...new Set(shared)][Number(position)];
+    return alias === undefined ? problem : { ...problem, field: fieldPath("spec", "requires", shared.indexOf(alias)) };
+  });
+  return [...new Map(located.map((problem) => [JSON.stringify(problem), problem])).values()];
 }

@@ -3,6 +3,7 @@ import * as assert from "uvu/assert";
 import {
   type Assembled,
   assemble,
+  assembleAndCheck,
   type HAProxyTemplateConfig,
   type HAProxyTemplateLibrary,
   toTemplateSources,
@@ -208,6 +209,17 @@ test("a library's requires is added to its own snippets and tests, except those 
     serves: ["gateways"],
   });
   assert.not("requires" in spec);
+});
+
+test("a misspelled alias in a library's requires is reported once, at that list", () => {
+  const snippets = { a: { template: "" }, b: { template: "", requires: ["routs"] } };
+  const shared = library("routes", { requires: ["services", "servics"], templateSnippets: snippets });
+  const watchedResources = { services: { apiVersion: "v1", resources: "services", indexBy: ["metadata.name"] } };
+  const { problems } = assembleAndCheck(config({ libraryRefs: refs("routes"), watchedResources }), [shared]);
+  assert.equal(
+    problems.filter(({ message }) => message.includes("watchedResources")).map(({ field }) => field),
+    ["spec.requires[1]", "spec.templateSnippets.b.requires[2]"],
+  );
 });
 
 test.run();
