@@ -46,7 +46,7 @@ const page = `<!-- Generated from the libraries' public.yaml by \`npm run genera
 # Public snippets and functions
 
 Your templates can rely on these names of the bundled libraries, and on their [extension points](libraries.md#extension-points)
-and [settings](libraries.md#settings). Every other snippet and export of 0.5.0 or earlier also keeps working. The rest
+and [settings](libraries.md#settings). Every other snippet and export that 0.5.0 has also keeps working. The rest
 is [internal](libraries.md#internal-names).
 
 ## Snippets

@@ -107,7 +107,7 @@ export function separateOwnAnnotations(
     const { object } = own.findLast((member) => valueAt(member.spec, ...path) !== undefined) ?? own.at(-1)!;
     const message = names.includes(name)
       ? `no hook of yours reads this annotation; to set the bundled setting of this name, add "setting: ${name}"`
-      : `HAPTIC's own code acts on this annotation, because it has the name of a bundled setting; add "setting: ${name}" if you want that, or else give it another setting and read that in your hook`;
+      : `HAPTIC's own code acts on this annotation, because it has the name of a bundled setting, and your hook also gets that setting's values from other annotations; add "setting: ${name}" if you want that, or else give it another setting and read that in your hook`;
     return [{ kind: "ignored", object, field: fieldPath("spec", ...path), message }];
   });
   if (names.length === 0) return { spec, warnings };

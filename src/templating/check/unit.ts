@@ -175,8 +175,10 @@ export abstract class UnitContext {
     const js = this.scope === this.moduleScope && isExported(name) ? EXPORTS_PREFIX + variable : variable;
     const symbol: Symbol_ = { name, kind: "var", js, type, appended: false, ...options };
     if (name === "_") return symbol;
-    if (this.scope.names.has(name))
-      this.host.report(this.location(at), `${name} redeclared in this block`, "assign with = or choose another name");
+    if (this.scope.names.has(name)) {
+      const hint = symbol.kind === "type" ? "choose another name" : "assign with = or choose another name";
+      this.host.report(this.location(at), `${name} redeclared in this block`, hint);
+    }
     this.scope.names.set(name, symbol);
     return symbol;
   }

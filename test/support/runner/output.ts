@@ -40,6 +40,8 @@ const COUNTS = ["passed", "failed", "skipped"] as const;
 const sum = (results: readonly JobResult[], key: (typeof COUNTS)[number]): number =>
   results.reduce((total, result) => total + result[key], 0);
 
+const countJobs = ({ length }: readonly JobResult[]): string => `${length} ${length === 1 ? "job" : "jobs"}`;
+
 const describeCounts = (results: readonly JobResult[]): string =>
   COUNTS.map((key) => `${sum(results, key)} ${key}`).join(", ");
 
@@ -58,8 +60,8 @@ export function printSummary(results: readonly JobResult[], reused: readonly Rec
     const commits = [...new Set(reused.map(({ commit }) => commit.slice(0, 8)))].join(", ");
     const earlier = new Set(reused.map(({ name }) => name));
     const fresh = results.filter(({ name }) => !earlier.has(name));
-    process.stdout.write(`reused from ${commits} (${reused.length} jobs): ${describeCounts(reused)}\n`);
-    process.stdout.write(`run now (${fresh.length} jobs): ${describeCounts(fresh)}\n`);
+    process.stdout.write(`reused from ${commits} (${countJobs(reused)}): ${describeCounts(reused)}\n`);
+    process.stdout.write(`run now (${countJobs(fresh)}): ${describeCounts(fresh)}\n`);
   }
   process.stdout.write(`${describeCounts(results)}\n`);
   return sum(results, "failed") === 0 && sum(results, "passed") > 0;

@@ -116,7 +116,7 @@ test("an interrupted run continues with the jobs that have not passed, and repor
   assert.match(output, /^HAPTIC_SEED=5$/m);
   assert.match(
     output,
-    /\(1 jobs\): 1 passed, 0 failed, 0 skipped\nrun now \(3 jobs\): 3 passed.*\n4 passed, 0 failed, 0 skipped\n$/,
+    /\(1 job\): 1 passed, 0 failed, 0 skipped\nrun now \(3 jobs\): 3 passed.*\n4 passed, 0 failed, 0 skipped\n$/,
   );
   assert.match(await text(start({ CI: "true" }).stderr), /CI always runs every test/);
 });
