@@ -18,6 +18,8 @@ async function readChartLimits(): Promise<{ maxconn: number; spareConnections: n
 
 const { maxconn, spareConnections } = isFullTier ? await readChartLimits() : { maxconn: 100, spareConnections: 60 };
 const [BACKENDS, BATCH, NEW_CLIENTS, CONCURRENCY] = isFullTier ? [50, 200, 200, 10] : [5, 25, 10, 2];
+/** A route without a recent response gets a sixteenth of the room, and at least two requests. */
+const ROOM = (CONCURRENCY > 2 ? 20 : 4) * CONCURRENCY;
 const MEMORY_LIMIT_MIB = 1024;
 
 const crowds: Record<string, (index: number, gatewayPort: number) => Client> = {
@@ -50,7 +52,7 @@ trafficSuite(
         const limit = await readConnectionLimit(proxy);
         // HAProxy cannot close the connections of these clients, so they leave just enough for the new ones.
         const { http2, uploads } = clientAt(0, port);
-        const clients = http2 || uploads ? limit - 4 * CONCURRENCY : Math.ceil(limit * 1.5);
+        const clients = http2 || uploads ? limit - ROOM : Math.ceil(limit * 1.5);
         try {
           await crowd.add(clients, (i) => clientAt(i, port), BATCH);
           const served = await countServed(proxy, NEW_CLIENTS, CONCURRENCY);
