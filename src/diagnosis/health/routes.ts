@@ -34,13 +34,14 @@ function checkBackend(backend: BackendHealth & ServerHealth): (Finding | undefin
 }
 
 /** For a route on which HAProxy answers with a 5xx. That may be intended, or the effect of a problem of its object. */
-export function describeFixedError({ object, answers, steps }: Row): Finding {
+export function describeFixedError({ object, answers, steps, host, path }: Row): Finding {
   const isFixed = steps.some((name) => hasStepTrait(name, "alwaysAnswers"));
   const cause = isFixed ? "The route has a fixed response" : "The route has no usable backend";
   const fix = isFixed
     ? "If this is not intended, `haptic explain` names the annotation, filter, hook or rejected change that sets it."
     : "`haptic explain` and the object's Events say why.";
-  return error("ErrorResponse", object, `${cause}: HAProxy answers every request with ${answers}.`, fix);
+  const requests = host || path ? `every request for ${host ?? ""}${path ?? ""}` : "every request";
+  return error("ErrorResponse", object, `${cause}: HAProxy answers ${requests} with ${answers}.`, fix);
 }
 
 /** The route's id, if HAProxy counts its requests. */
