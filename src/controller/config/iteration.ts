@@ -23,7 +23,7 @@ import type { WatchHealth } from "../../../machines/controller/watcher.ts";
 import type { Clock } from "../../kube/index.ts";
 import { UnconfirmedChanges } from "./unconfirmed-changes.ts";
 import type { StaleScope } from "./watch-record.ts";
-import type { Acquired, WatchPool } from "./watch-pool.ts";
+import type { Acquired, WatchPool, WatchRequest } from "./watch-pool.ts";
 import { type DeployedStateSource, mentionsDeployedState } from "../reconcile/deployed-state.ts";
 import type { PreviousMapSource } from "../reconcile/previous-maps.ts";
 
@@ -91,7 +91,14 @@ export class Iteration {
   #rendering: Promise<void> | undefined;
   #deployedState: RenderContext["deployed"];
 
-  constructor(config: EffectiveConfig, service: RenderService, watches: readonly Acquired[], deps: IterationDeps) {
+  /** `uninstalled` are the kinds of policies that the resolved configuration leaves out. */
+  constructor(
+    config: EffectiveConfig,
+    service: RenderService,
+    watches: readonly Acquired[],
+    deps: IterationDeps,
+    uninstalled: readonly WatchRequest[],
+  ) {
     this.config = config;
     this.agentPort = dataplaneOf(config.assembled.spec).port;
     this.service = service;
@@ -105,6 +112,7 @@ export class Iteration {
     this.#pods = createStoreSet(stores.filter(([alias]) => alias === PODS_ALIAS));
     this.changes = new UnconfirmedChanges(watches, {
       snapshot: () => this.#stores.snapshot(),
+      uninstalled: uninstalled.map((request) => ({ request, reads: deps.pool.readAbsent(request) })),
       clock: deps.clock,
       attachesTo: (alias) => config.assembled.spec.watchedResources?.[alias]?.attachesTo ?? [],
     });

@@ -6,11 +6,18 @@ import { type Clock, sleep } from "../../kube/index.ts";
 import { findChange, type KubeObject, originalOf } from "../../stores/index.ts";
 import type { ChangeQuery, ChangeState, ChangeTracker, StoreSnapshot } from "../../stores/types.ts";
 import { type Acquired, isUpToDate, type Watch, type WatchRequest } from "./watch-pool.ts";
-import type { ReadRequest } from "./watch-reads.ts";
+import type { ReadRequest, WatchReads } from "./watch-reads.ts";
+
+/** Where the policies of one alias are confirmed. `watch` is absent if the kind was not installed. */
+interface Source {
+  readonly request: WatchRequest;
+  readonly reads: WatchReads;
+  readonly watch?: Watch;
+}
 
 /** The read of one watch in one namespace that one revision of an object needs. */
 interface Read extends ReadRequest {
-  readonly watch: Watch;
+  readonly reads: WatchReads;
   readonly alias: string;
   state: ChangeState;
   /** The revision of the watch's store at the confirmation. Older snapshots may lack a policy. */
@@ -30,6 +37,8 @@ interface Change {
 export interface UnconfirmedChangesDeps {
   readonly snapshot: () => StoreSnapshot;
   readonly attachesTo: (alias: string) => readonly string[];
+  /** The kinds of policies that the configuration leaves out, because they were not installed. */
+  readonly uninstalled: readonly Source[];
   readonly clock: Clock;
 }
 
@@ -39,7 +48,7 @@ const GRACE_MS = 100;
 const BLOCKING_MS = 2_000;
 
 export class UnconfirmedChanges {
-  readonly #watches: ReadonlyMap<string, { readonly watch: Watch; readonly request: WatchRequest }>;
+  readonly #sources: ReadonlyMap<string, Source>;
   readonly #deps: UnconfirmedChangesDeps;
   readonly #changes = new Map<KubeObject, Change>();
   /** Until this configuration is active, the active one goes on serving changes. */
@@ -49,15 +58,14 @@ export class UnconfirmedChanges {
 
   constructor(watches: readonly Acquired[], deps: UnconfirmedChangesDeps) {
     this.#deps = deps;
-    this.#watches = new Map(
-      watches.flatMap(({ watch, requests }) =>
-        requests.map((request) => [request.alias, { watch: watch.value, request }]),
-      ),
+    const watched = watches.flatMap(({ watch: { value: watch }, requests }) =>
+      requests.map((request): Source => ({ request, watch, reads: watch.reads })),
     );
+    this.#sources = new Map([...watched, ...deps.uninstalled].map((source) => [source.request.alias, source]));
   }
 
   tracks(watch: Watch): boolean {
-    return this.#watches.values().some((each) => each.watch === watch);
+    return this.#sources.values().some((each) => each.watch === watch);
   }
 
   /** Call it once every watch is up to date, or was used by the previous configuration. */
@@ -126,7 +134,7 @@ export class UnconfirmedChanges {
 
   #forget(object: KubeObject): void {
     for (const read of this.#changes.get(object)!.reads.values()) {
-      read.watch.reads.withdraw(read);
+      read.reads.withdraw(read);
       read.isAwaited = false;
       if (read.state === "pending") read.onResult(false);
     }
@@ -135,11 +143,12 @@ export class UnconfirmedChanges {
 
   /** The namespaces that must be read for a query. */
   #namespacesOf({ watch: alias, namespace, alias: target }: ChangeQuery): readonly string[] {
-    const { watch, request } = this.#watches.get(alias) ?? {};
-    if (watch === undefined || watch.health() === "absent") return [];
-    if (namespace === undefined && isUpToDate(watch) && !this.#deps.attachesTo(alias).includes(target)) return [];
-    if (namespace === undefined || namespace === "") return request?.namespaces ?? [""];
-    return request?.namespaces?.includes(namespace) === false ? [] : [namespace];
+    const { watch, request } = this.#sources.get(alias) ?? {};
+    if (request === undefined) return [];
+    const isCurrent = watch === undefined || isUpToDate(watch);
+    if (namespace === undefined && isCurrent && !this.#deps.attachesTo(alias).includes(target)) return [];
+    if (namespace === undefined || namespace === "") return request.namespaces ?? [""];
+    return request.namespaces?.includes(namespace) === false ? [] : [namespace];
   }
 
   #stateOf(query: ChangeQuery, snapshot: StoreSnapshot): ChangeState | undefined {
@@ -156,7 +165,7 @@ export class UnconfirmedChanges {
 
   async #confirm(queries: readonly ChangeQuery[], snapshot: StoreSnapshot): Promise<void> {
     const added = queries.flatMap((query) => this.#addReads(query, snapshot));
-    for (const [watch, batch] of Map.groupBy(added, ({ watch }) => watch)) watch.reads.request(batch);
+    for (const [reads, batch] of Map.groupBy(added, (read) => read.reads)) reads.request(batch);
     const limitMs = queries.some(({ namespace }) => namespace === undefined) ? BLOCKING_MS : GRACE_MS;
     const ended = new AbortController();
     await Promise.race([
@@ -180,18 +189,18 @@ export class UnconfirmedChanges {
     });
   }
 
-  #createRead({ watch: alias, trustsWatch }: ChangeQuery, namespace: string): Read {
-    const { watch, request } = this.#watches.get(alias)!;
+  #createRead({ watch: alias, alias: target, trustsWatch }: ChangeQuery, namespace: string): Read {
+    const { watch, request, reads } = this.#sources.get(alias)!;
     const { promise: answered, resolve } = Promise.withResolvers<void>();
     const onResult = (isConfirmed: boolean): void => {
       const previous = read.state;
       read.state = isConfirmed ? "confirmed" : "failed";
-      read.revision = watch.store(request).revision;
+      read.revision = watch?.store(request).revision ?? 0;
       resolve();
-      if (read.isAwaited && read.state !== previous) watch.announceProgress();
+      if (read.isAwaited && read.state !== previous) (watch ?? this.#sources.get(target)?.watch)?.announceProgress();
     };
     const read: Read = {
-      watch,
+      reads,
       alias,
       namespace,
       trustsWatch,

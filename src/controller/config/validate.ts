@@ -1,6 +1,7 @@
 /** Validates a new configuration while the active one keeps serving. */
 import type { TrialReply } from "../../../machines/controller/controller.ts";
 import type { RejectionReason } from "../../../machines/controller/events.ts";
+import { resolveConfig } from "../../config/index.ts";
 import type { RenderPlan } from "../../plan/types.ts";
 import type { CheckPlan } from "../../render/index.ts";
 import type { TemplateProblem } from "../../templating/types.ts";
@@ -9,9 +10,9 @@ import { restoreKeySets } from "../http/stored-key-sets.ts";
 import { type FirstRender, type FirstRenderOptions, renderFirst } from "../isolation/first-render.ts";
 import { Iteration } from "./iteration.ts";
 import type { CompiledConfig, IterationDeps } from "./iteration.ts";
-import type { LoadedConfig } from "./source.ts";
+import type { EffectiveConfig, LoadedConfig } from "./source.ts";
 import type { UnconfirmedChanges } from "./unconfirmed-changes.ts";
-import type { Acquired } from "./watch-pool.ts";
+import type { Acquired, WatchRequest } from "./watch-pool.ts";
 import { buildWatchRequests, waitForSync } from "./watch-requests.ts";
 
 type History = Pick<FirstRenderOptions, "previous" | "wasRejected"> & {
@@ -34,6 +35,18 @@ const rejected = (reason: RejectionReason, message: string, dependsOnInputs: boo
 
 const describe = (problems: readonly TemplateProblem[]): string =>
   problems.length === 0 ? "the templates are invalid" : problems.map((problem) => problem.text).join("\n");
+
+/** Each in its preferred version. */
+function listUninstalledPolicies(
+  { assembled }: LoadedConfig,
+  { resolution }: EffectiveConfig,
+  namespace: string,
+): WatchRequest[] {
+  const { spec } = resolveConfig(assembled).assembled;
+  return buildWatchRequests(spec, namespace).filter(
+    ({ alias }) => resolution.unavailable.includes(alias) && spec.watchedResources?.[alias]?.attachesTo !== undefined,
+  );
+}
 
 /**
  * Resolves API versions, compiles, runs the tests, syncs the watches, renders and runs `haproxy -c`. Throws, with all
@@ -70,7 +83,13 @@ export async function validateConfig(
     rest.abort();
     return { reply: rejected("ConfigInvalid", describe(problems), false), iteration: undefined };
   }
-  const iteration = new Iteration(config, service, watches, deps);
+  const iteration = new Iteration(
+    config,
+    service,
+    watches,
+    deps,
+    listUninstalledPolicies(loaded, config, deps.namespace),
+  );
   const tryOnCluster = async (): Promise<TrialReply> => {
     // A stale watch of the active configuration keeps its objects, and does not hold back an edit.
     const added = watches.filter(({ watch }) => history.changes?.tracks(watch.value) !== true);

@@ -123,6 +123,20 @@ export class WatchPool {
     for (const watch of this.#open.values()) watch.followAbsence(absent);
   }
 
+  /** The reads of a kind that a configuration does not watch, because it is not installed. */
+  readAbsent({ alias, apiVersion, resource, namespaces, labelSelector }: WatchRequest): WatchReads {
+    const reads = new WatchReads({
+      ...this.#deps,
+      alias,
+      target: { apiVersion, resource },
+      options: { labelSelector, namespaces },
+      isUninstalled: () => Promise.resolve(true),
+      onProblem: () => undefined,
+    });
+    reads.setAbsent(true);
+    return reads;
+  }
+
   /** Acquires one watch for each group of requests with the same stream and debounce window, in request order. */
   acquire(requests: readonly WatchRequest[]): readonly Acquired[] {
     const streams = Map.groupBy(
@@ -342,6 +356,7 @@ function openWatch(
     actions: {
       setHealth: (_, params) => {
         health = params.health;
+        reads.setAbsent(health === "absent");
         isFailing = health === "stale" && (isFailing || fault === undefined);
         for (const listener of listeners) listener();
       },
@@ -351,7 +366,6 @@ function openWatch(
           store.beginReplace();
           store.endReplace();
         }
-        reads.confirmAll();
       },
     },
   });

@@ -48,6 +48,7 @@ export class WatchReads {
   readonly #scopes = new Map<string, Scope>();
   readonly #streams = new Map<string, StreamStatus>();
   readonly #progress = new BehaviorSubject<void>(undefined);
+  #isAbsent = false;
 
   constructor(deps: WatchReadsDeps) {
     this.#deps = deps;
@@ -95,9 +96,13 @@ export class WatchReads {
     }
   }
 
-  /** For a kind that is absent, and so has no policies. */
-  confirmAll(): void {
-    for (const [namespace, scope] of this.#scopes) this.#confirm(namespace, scope, [...scope.requests]);
+  /**
+   * An absent kind can be installed and get objects before the controller notices. So it is still listed, and only
+   * objects in that list hold an edit.
+   */
+  setAbsent(isAbsent: boolean): void {
+    this.#isAbsent = isAbsent;
+    if (isAbsent) for (const [namespace, scope] of this.#scopes) this.#confirm(namespace, scope, [...scope.requests]);
   }
 
   stop(): void {
@@ -125,7 +130,7 @@ export class WatchReads {
     const catchUp = fromPromise<void, { version: string | undefined }>(({ input: { version }, signal }) => {
       const hasCaughtUp = (): boolean => {
         const status = this.#streams.get(stream);
-        if (status?.phase === "gone") return version === undefined;
+        if (this.#isAbsent || status?.phase === "gone") return version === undefined;
         return this.#isConnected(stream) && !isOlderVersion(status?.version, version);
       };
       return firstValueFrom(this.#progress.pipe(filter(hasCaughtUp), takeUntil(fromEvent(signal, "abort"))));
@@ -164,7 +169,7 @@ export class WatchReads {
       const versions = items.map(({ metadata }) => metadata.resourceVersion);
       return { version: versions.reduce((a, b) => (isOlderVersion(a, b) ? b : a), versions[0]) };
     } catch (error) {
-      if (error instanceof KubeError && error.status === 404 && (await isUninstalled(signal)))
+      if (this.#isAbsent || (error instanceof KubeError && error.status === 404 && (await isUninstalled(signal))))
         return { isUninstalled: true };
       throw error;
     }

@@ -152,7 +152,7 @@ const SETTINGS: readonly Provided[] = [
   {
     name: "confirmPolicies",
     where: "both",
-    doc: 'Whether every object of the watched resource `watch` that was stored in the namespace `within` before the given object of `alias` changed is known. Pass "" for all namespaces. It lists them beside the watch, and returns "confirmed", "pending" while the answer is late, or "failed". The snippet runs again when that changes. With `trustsWatch`, an open watch is enough if the list is throttled. An unchanged object is confirmed without a request.',
+    doc: 'Checks that the controller has seen all policies that are older than the latest change of one object of `alias`. It lists the watched resource `watch` in the namespace `within`, or "" for all, and returns "confirmed", "pending" while the answer is late, or "failed". The snippet runs again when that changes. With `trustsWatch`, an open watch is enough if the list is throttled. An unchanged object, or a name that is not watched, is confirmed without a request. Compare the result with "confirmed".',
     examples: [['{{ confirmPolicies("policies", "default", "routes", "default", "web", false) }}', "confirmed\n"]],
   },
   {

@@ -324,16 +324,42 @@ scenario("an unused policy kind that is uninstalled holds no edit, although CRDs
   });
 });
 
+const tlsPolicyCrd = gatewayCrds.find((each) => each.spec.names.kind === "BackendTLSPolicy")!;
+/** The pods have no TLS, so a route with this policy answers 503. */
+const tlsPolicy = (name: string) => ({
+  apiVersion: "gateway.networking.k8s.io/v1",
+  kind: "BackendTLSPolicy",
+  metadata: { namespace: "ann", name },
+  spec: {
+    targetRefs: [{ group: "", kind: "Service", name }],
+    validation: { hostname: "pod.test", wellKnownCACertificates: "System" },
+  },
+});
+
+scenario("a policy that comes with its CRD guards the first request of its route", async (name) => {
+  const plain = `${name}-plain`;
+  await cluster.remove(tlsPolicyCrd);
+  await cluster.apply(objects.service("ann", name), slice("blue", name));
+  await cluster.restart();
+  await cluster.recover();
+  await cluster.apply(route(plain));
+  await awaitAnswers(cluster, { [`${host}/${plain}`]: "blue" });
+  await whileAnswering(cluster, { [`${host}/${name}`]: [404, 503] }, async () => {
+    await cluster.define(tlsPolicyCrd);
+    await cluster.apply(tlsPolicy(name), route(name, { service: name }), route(`${name}-more`));
+    await awaitAnswers(cluster, { [`${host}/${name}`]: 503, [`${host}/${name}-more`]: "blue" });
+  });
+});
+
 const { spec } = config;
 for (const [fault, edit] of Object.entries({
   ConfigInvalid: { templateSnippets: { "global-settings-900-typo": { template: "{{ typo }}" } } },
   ConfigHeld: { libraryRefs: [...spec.libraryRefs, { name: "missing", revision: "1" }] },
 }))
   scenario(`a newly installed policy kind applies during ${fault}`, async (name) => {
-    const crd = gatewayCrds.find((each) => each.spec.names.kind === "BackendTLSPolicy")!;
     const hasFault = () =>
       cluster.controllers.every(({ replica }) => replica!.faults().some(({ reason }) => reason === fault));
-    await cluster.remove(crd);
+    await cluster.remove(tlsPolicyCrd);
     await cluster.apply(objects.service("ann", name), slice("blue", name), route(name, { service: name }));
     await cluster.restart();
     await cluster.recover();
@@ -341,17 +367,8 @@ for (const [fault, edit] of Object.entries({
     await cluster.apply({ ...config, spec: { ...spec, ...edit } });
     try {
       await eventually("the edit is refused", hasFault);
-      await cluster.define(crd);
-      await cluster.apply({
-        apiVersion: "gateway.networking.k8s.io/v1",
-        kind: "BackendTLSPolicy",
-        metadata: { namespace: "ann", name },
-        spec: {
-          targetRefs: [{ group: "", kind: "Service", name }],
-          validation: { hostname: "pod.test", wellKnownCACertificates: "System" },
-        },
-      });
-      // The pod has no TLS.
+      await cluster.define(tlsPolicyCrd);
+      await cluster.apply(tlsPolicy(name));
       await awaitAnswers(cluster, { [`${host}/${name}`]: 503 });
       assert.ok(hasFault());
     } finally {

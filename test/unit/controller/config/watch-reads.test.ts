@@ -93,4 +93,16 @@ test("a successor is outdated only by objects of the namespace that it cannot wa
   assert.equal(await findOutdated(watching("a", "a1", "b1"), released, ignore), []);
 });
 
+test("an absent kind holds an edit only if it has got objects, until its watch has delivered them", async () => {
+  const { reads, request } = start({ gone: 404, denied: 403, busy: 429, installed: ["12"] });
+  reads.setAbsent(true);
+  const results = async (...names) => (await request(...names)).filter((each) => !each.startsWith("list")).sort();
+  assert.equal(await results("gone", "denied", "busy"), ["busy confirmed", "denied confirmed", "gone confirmed"]);
+  assert.equal(await results("empty", "installed"), ["empty confirmed"]);
+  reads.setAbsent(false);
+  assert.equal(await results(), []);
+  reads.noteStatus("", { phase: "open", version: "12" });
+  assert.equal(await results(), ["installed confirmed"]);
+});
+
 test.run();
