@@ -5,15 +5,7 @@ import type { Row, Skip } from "../report.ts";
 
 /** The Node.js hardening flags that HAPTIC runs with. The directive `open realm` turns them off for a test file. */
 const CLOSED_REALM = ["--disallow-code-generation-from-strings", "--disable-proto=throw"];
-/** A file with a process of its own may measure pauses, so it gets HAPTIC's small young generation. */
-const OWN_HEAP = ["--max-semi-space-size=4"];
-/** Fewer collections, without helper threads, take about a tenth off the CPU time of a render. */
-const SHARED_HEAP = [
-  "--min-semi-space-size=32",
-  "--max-semi-space-size=32",
-  "--initial-old-space-size=256",
-  "--single-threaded-gc",
-];
+const COMMON = ["--max-semi-space-size=4", "-C", "development"];
 
 export interface Request {
   readonly file: string;
@@ -69,7 +61,7 @@ export class TestProcess {
     this.#child = fork(new URL("child-process.ts", import.meta.url), only === undefined ? [] : [only.file], {
       stdio: ["ignore", "pipe", "pipe", "ipc"],
       detached: true,
-      execArgv: [...(openRealm ? [] : CLOSED_REALM), ...(this.#isShared ? SHARED_HEAP : OWN_HEAP), "-C", "development"],
+      execArgv: [...(openRealm ? [] : CLOSED_REALM), ...COMMON],
       env: { ...process.env, FORCE_COLOR: "0", ...env, ...only?.env },
     });
     running.add(this);
