@@ -1,5 +1,6 @@
 // runner: needs kubernetes, haproxy
-// runner: limit 3000 s
+// runner: limit 1200 s
+// runner: seeds 6
 /**
  * Ordinary trouble in the control plane of a real kube-apiserver, while teams edit their routes under traffic.
  * `HAPTIC_SCENARIOS=FIRST-LAST` selects seeds and runs them with every incident, and `HAPTIC_CASES=REGEX` selects incidents.
@@ -9,7 +10,7 @@ import * as assert from "uvu/assert";
 import { missingRealPlane } from "../../cluster/kube/real-plane.ts";
 import { generator, sampleOf } from "../../support/random.ts";
 import { needing } from "../../support/skip.ts";
-import { isFullTier } from "../../support/tier.ts";
+import { scenarioSeeds } from "../../support/tier.ts";
 import { backendTlsCrd, INCIDENTS, LEAVING, SLOW_INCIDENTS } from "./api-faults/incidents.ts";
 import { config, Installation } from "./api-faults/installation.ts";
 import { Team } from "./api-faults/team.ts";
@@ -17,10 +18,9 @@ import { Traffic } from "./api-faults/traffic.ts";
 import * as objects from "./objects.ts";
 import { eventually } from "./system.ts";
 
-const seeds = process.env["HAPTIC_SCENARIOS"] ?? (isFullTier ? "1-6" : undefined);
-const [first, last = first] = (seeds ?? "1").split("-").map(Number);
+const isLong = process.env["HAPTIC_SCENARIOS"] !== undefined;
 const selection = new RegExp(process.env["HAPTIC_CASES"] ?? "");
-const incidents = Object.entries({ ...INCIDENTS, ...(seeds !== undefined && SLOW_INCIDENTS) }).filter(([name]) =>
+const incidents = Object.entries({ ...INCIDENTS, ...(isLong && SLOW_INCIDENTS) }).filter(([name]) =>
   selection.test(name),
 );
 const TEAMS = ["ann", "bob"];
@@ -52,7 +52,7 @@ async function install(cluster: Installation, limitsNamespaces: boolean): Promis
 
 const test = needing(base, missingRealPlane());
 
-for (let seed = first; seed <= last; seed++) {
+for (const seed of scenarioSeeds()) {
   const limitsNamespaces = seed % 2 === 0;
   const variant = limitsNamespaces ? "watchNamespaces" : "the default installation";
   test(`seed ${seed} with ${variant}: no request passes a guard, and none that is served fails`, async () => {
