@@ -1,7 +1,7 @@
 /** Validates a new configuration while the active one keeps serving. */
 import type { TrialReply } from "../../../machines/controller/controller.ts";
 import type { RejectionReason } from "../../../machines/controller/events.ts";
-import { resolveConfig } from "../../config/index.ts";
+import { candidateVersions, resolveConfig } from "../../config/index.ts";
 import type { RenderPlan } from "../../plan/types.ts";
 import type { CheckPlan } from "../../render/index.ts";
 import type { TemplateProblem } from "../../templating/types.ts";
@@ -36,16 +36,17 @@ const rejected = (reason: RejectionReason, message: string, dependsOnInputs: boo
 const describe = (problems: readonly TemplateProblem[]): string =>
   problems.length === 0 ? "the templates are invalid" : problems.map((problem) => problem.text).join("\n");
 
-/** Each in its preferred version. */
 function listUninstalledPolicies(
   { assembled }: LoadedConfig,
   { resolution }: EffectiveConfig,
   namespace: string,
 ): WatchRequest[] {
   const { spec } = resolveConfig(assembled).assembled;
-  return buildWatchRequests(spec, namespace).filter(
-    ({ alias }) => resolution.unavailable.includes(alias) && spec.watchedResources?.[alias]?.attachesTo !== undefined,
-  );
+  return buildWatchRequests(spec, namespace).flatMap((request) => {
+    const entry = assembled.spec.watchedResources?.[request.alias];
+    if (entry?.attachesTo === undefined || !resolution.unavailable.includes(request.alias)) return [];
+    return { ...request, otherVersions: candidateVersions(entry).slice(1) };
+  });
 }
 
 /**

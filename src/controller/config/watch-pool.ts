@@ -25,6 +25,8 @@ export interface WatchRequest {
   /** For logs and events; not part of the watch's identity. */
   readonly alias: string;
   readonly apiVersion: string;
+  /** The further versions in which a kind that is not installed may appear. */
+  readonly otherVersions?: readonly string[];
   readonly resource: string;
   /** Absent = all namespaces, or a cluster-scoped resource. */
   readonly namespace?: string;
@@ -124,11 +126,12 @@ export class WatchPool {
   }
 
   /** The reads of a kind that a configuration does not watch, because it is not installed. */
-  readAbsent({ alias, apiVersion, resource, namespaces, labelSelector }: WatchRequest): WatchReads {
+  readAbsent({ alias, apiVersion, otherVersions, resource, namespaces, labelSelector }: WatchRequest): WatchReads {
     const reads = new WatchReads({
       ...this.#deps,
       alias,
       target: { apiVersion, resource },
+      otherVersions,
       options: { labelSelector, namespaces },
       isUninstalled: () => Promise.resolve(true),
       onProblem: () => undefined,

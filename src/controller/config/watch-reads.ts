@@ -23,6 +23,8 @@ export interface WatchReadsDeps {
   readonly registry: ActorRegistry;
   readonly alias: string;
   readonly target: ResourceTarget;
+  /** Listed in turn while the answer is 404. */
+  readonly otherVersions?: readonly string[] | undefined;
   readonly options: WatchOptions;
   /** Whether the kind had no objects, and discovery lists none of its versions. */
   readonly isUninstalled: (signal: AbortSignal) => Promise<boolean>;
@@ -155,8 +157,9 @@ export class WatchReads {
     actor.start();
   }
 
-  async #list(namespace: string, signal: AbortSignal): Promise<Listing> {
-    const { kube, target, options, isUninstalled } = this.#deps;
+  async #list(namespace: string, signal: AbortSignal, attempt = 0): Promise<Listing> {
+    const { kube, otherVersions = [], options, isUninstalled } = this.#deps;
+    const target = { ...this.#deps.target, apiVersion: otherVersions[attempt - 1] ?? this.#deps.target.apiVersion };
     const where = options.namespaces === undefined ? { ...target, ...(namespace !== "" && { namespace }) } : target;
     const namespaces = options.namespaces && [namespace];
     // The watch may have dropped a field selector that the server does not support.
@@ -169,8 +172,9 @@ export class WatchReads {
       const versions = items.map(({ metadata }) => metadata.resourceVersion);
       return { version: versions.reduce((a, b) => (isOlderVersion(a, b) ? b : a), versions[0]) };
     } catch (error) {
-      if (this.#isAbsent || (error instanceof KubeError && error.status === 404 && (await isUninstalled(signal))))
-        return { isUninstalled: true };
+      const isNotFound = error instanceof KubeError && error.status === 404;
+      if (isNotFound && attempt < otherVersions.length) return this.#list(namespace, signal, attempt + 1);
+      if (this.#isAbsent || (isNotFound && (await isUninstalled(signal)))) return { isUninstalled: true };
       throw error;
     }
   }

@@ -9,12 +9,12 @@ import { findOutdated, recordWatches } from "../../../../src/controller/config/w
 const ignore = async (): Promise<void> => {};
 
 /** `answers` has, by namespace, the versions of its policies or the status of an error. */
-function start(answers: Record<string, string[] | number>, namespaces?: string[]) {
+function start(answers: Record<string, string[] | number>, namespaces?: string[], otherVersions?: string[]) {
   const seen = [];
   const list = async (target, options) => {
     const namespace = target.namespace ?? options.namespaces?.join() ?? "everywhere";
     seen.push(`list ${namespace}`);
-    const answer = answers[namespace] ?? [];
+    const answer = answers[`${namespace} ${target.apiVersion}`] ?? answers[namespace] ?? [];
     if (typeof answer === "number") throw new KubeError("HAPTIC_E_KUBE_UNAVAILABLE", "failed", { status: answer });
     return { items: answer.map((resourceVersion) => ({ metadata: { resourceVersion } })) };
   };
@@ -24,6 +24,7 @@ function start(answers: Record<string, string[] | number>, namespaces?: string[]
     clock,
     registry: { add: ignore, remove: ignore },
     target: { apiVersion: "example.test/v1", resource: "policies" },
+    otherVersions,
     options: { namespaces },
     isUninstalled: async () => false,
     onProblem: ignore,
@@ -103,6 +104,14 @@ test("an absent kind holds an edit only if it has got objects, until its watch h
   assert.equal(await results(), []);
   reads.noteStatus("", { phase: "open", version: "12" });
   assert.equal(await results(), ["installed confirmed"]);
+});
+
+test("an absent kind holds an edit if it has got objects in any of its versions", async () => {
+  const answers = { none: 404, old: 404, "old example.test/v1alpha1": ["12"] };
+  const { reads, request } = start(answers, undefined, ["example.test/v1beta1", "example.test/v1alpha1"]);
+  reads.setAbsent(true);
+  assert.equal(await request("none"), ["list none", "list none", "list none", "none confirmed"]);
+  assert.equal(await request("old"), ["list old", "list old", "list old"]);
 });
 
 test.run();
