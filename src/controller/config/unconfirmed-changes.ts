@@ -4,7 +4,8 @@
  */
 import { type Clock, sleep } from "../../kube/index.ts";
 import { findChange, type KubeObject, originalOf } from "../../stores/index.ts";
-import type { ChangeQuery, ChangeState, ChangeTracker, StoreSnapshot } from "../../stores/types.ts";
+import type { ChangeQuery, ChangeState, StoreSnapshot } from "../../stores/types.ts";
+import { Tracker } from "./tracker.ts";
 import { type Acquired, isUpToDate, type Watch, type WatchRequest } from "./watch-pool.ts";
 import type { ReadRequest, WatchReads } from "./watch-reads.ts";
 
@@ -53,7 +54,6 @@ export class UnconfirmedChanges {
   readonly #changes = new Map<KubeObject, Change>();
   /** Until this configuration is active, the active one goes on serving changes. */
   #served: () => StoreSnapshot | undefined = () => undefined;
-  readonly #committed = new WeakSet<ChangeTracker>();
   #isStopped = false;
   #last: { readonly plain: StoreSnapshot; readonly tracked: StoreSnapshot } | undefined;
 
@@ -85,22 +85,11 @@ export class UnconfirmedChanges {
     const served = this.#served();
     if (served === undefined) return plain;
     if (this.#last?.plain !== plain || this.#last.tracked.tracker?.served !== served) {
-      const answers = new Map<string, { readonly object: KubeObject | undefined; readonly state: ChangeState }>();
-      const tracker: ChangeTracker & { hasWaited: boolean } = {
+      const tracker = new Tracker(
         served,
-        hasWaited: false,
-        stateOf: (query, snapshot) => {
-          const [key, object] = [JSON.stringify(query), findChange(snapshot, query)?.current];
-          const known = answers.get(key);
-          // The fast lane renders a committed snapshot again, and needs the same routes from it.
-          if (this.#committed.has(tracker) && known !== undefined && known.object === object) return known.state;
-          const state = this.#stateOf(query, snapshot);
-          if (state !== undefined && !this.#committed.has(tracker)) answers.set(key, { object, state });
-          tracker.hasWaited ||= state === "pending" || state === "failed";
-          return state;
-        },
-        confirm: (queries, snapshot) => this.#confirm(queries, snapshot),
-      };
+        (query, snapshot) => this.#stateOf(query, snapshot),
+        (queries, snapshot) => this.#confirm(queries, snapshot),
+      );
       this.#last = { plain, tracked: plain.withTracker(tracker) };
     }
     return this.#last.tracked;
@@ -110,7 +99,7 @@ export class UnconfirmedChanges {
   noteRendered(snapshot: StoreSnapshot): void {
     const served = this.#served();
     if (served === undefined) return;
-    if (snapshot.tracker !== undefined) this.#committed.add(snapshot.tracker);
+    if (snapshot.tracker instanceof Tracker) snapshot.tracker.commit();
     for (const [object, { alias, id, reads }] of this.#changes) {
       const rendered = snapshot.alias(alias)?.get(id);
       const isWaiting = reads.values().some((read) => stateIn(read, snapshot) !== "confirmed");
