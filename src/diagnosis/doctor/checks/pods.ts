@@ -38,18 +38,19 @@ export async function* checkLeader(release: Release): AsyncGenerator<Finding> {
   const { kube, namespace, signal } = release;
   const name = leaseNameOf(spec);
   const lease = await readLease(kube, { namespace, name }, signal);
-  const noLeader = (problem: string): Finding =>
-    error(
-      "NoLeader",
-      `Lease ${namespace}/${name}`,
-      `${problem}, so no change reaches HAProxy.`,
-      "Check that a controller pod runs and may update the Lease, and read its log.",
-    );
+  const noLeader = (
+    problem: string,
+    fix = "Check that a controller pod runs and may update the Lease, and read its log.",
+  ): Finding => error("NoLeader", `Lease ${namespace}/${name}`, `${problem}, so no change reaches HAProxy.`, fix);
   if (lease === undefined) return yield noLeader("It does not exist");
   if (lease.holder === "") return yield noLeader("No controller holds it");
   const age = Math.round((Date.now() - (lease.renewTimeMs ?? 0)) / 1_000);
   if (age > lease.durationSeconds) yield noLeader(`${lease.holder} last renewed it ${age} s ago`);
-  else if (lease.isYielding) yield noLeader(`${lease.holder} holds it without a valid configuration`);
+  else if (lease.isYielding)
+    yield noLeader(
+      `${lease.holder} holds it without a valid configuration`,
+      "The configuration is invalid, or a watched resource cannot be read. See the other findings and that pod's log.",
+    );
 }
 
 export async function* checkVersions(release: Release): AsyncGenerator<Finding> {
