@@ -4,7 +4,7 @@
  */
 export { compileProgram, createRenderService, type RenderServiceOptions } from "./service.ts";
 export type { RenderSpec, SettingOrigin } from "./compile/spec.ts";
-export { providedFamilies } from "./globals/reference.ts";
+export { providedFamilies } from "./globals/reference/families.ts";
 export { resourceTypes } from "./compile/resource-types.ts";
 export type * from "./types.ts";
 

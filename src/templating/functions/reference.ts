@@ -21,7 +21,7 @@ export interface FunctionPageFamily {
 
 const HEAD = `# Template functions
 
-Generated from \`src/templating/functions/\` and \`src/render/globals/reference.ts\`. The tests run every example; ⏎ marks a newline.
+Generated from \`src/templating/functions/\` and \`src/render/globals/reference/\`. The tests run every example; ⏎ marks a newline.
 
 - \`x | f(y)\` is \`f(x, y)\`. The parentheses are required.
 - \`...T\` accepts any number of arguments. \`f(list...)\` passes the items of a list.
