@@ -43,13 +43,16 @@ are in [\`libraries.yaml\`](../../charts/haptic/charts/libraries/libraries.yaml)
 ${tables.join("\n")}`;
 
 const crds = readdirSync(join(root, "crds"));
+/** Helm stores these files in every release, so they are compact. Helm 3 prints no separator between them. */
+const chartCrd = (name: string): string =>
+  `---\n# Generated from crds/${name} by \`npm run generate helm\`.\n${JSON.stringify(parse(read(`crds/${name}`)))}\n`;
 const outputs = new Map([
   ["docs/reference/helm-values.md", page],
   [
     "charts/haptic/charts/assets/defaults.yaml",
     `# Generated from values.yaml by \`npm run generate helm\`.\n${JSON.stringify(values)}\n`,
   ],
-  ...crds.map((name) => [`charts/haptic/crds/${name}`, read(`crds/${name}`)] as const),
+  ...crds.map((name) => [`charts/haptic/crds/${name}`, chartCrd(name)] as const),
 ]);
 for (const [path, text] of outputs) {
   if (!process.argv.includes("--check")) writeFileSync(join(root, path), text);

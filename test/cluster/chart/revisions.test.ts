@@ -10,6 +10,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test as base } from "uvu";
 import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { loadFiles, parseObjects } from "../../../src/config/index.ts";
 import { needing } from "../../support/skip.ts";
 import { HelmCluster, HELMS, missingParts } from "./helm-cluster.ts";
 import { chart } from "./render.ts";
@@ -161,5 +162,15 @@ for (const [title, program] of HELMS) {
     },
   );
 }
+
+for (const [title, program] of HELMS)
+  test(`${title}: \`helm show crds\` prints every CRD as a document of its own`, () => {
+    const crds = join(chart, "../../crds");
+    const { objects } = parseObjects(cluster.run(program, ["show", "crds", chart]), "helm show crds");
+    assert.deepEqual(
+      objects.map(({ object }) => object),
+      loadFiles([crds]).objects.map(({ object }) => object),
+    );
+  });
 
 test.run();
