@@ -19,12 +19,31 @@ modelTests({
   invariants: {
     "a validation never holds up downloads": whenever("on SOURCES.CHANGED", "starts schedule"),
     "no event interrupts a validation": whenever(["on", "from content.validating"], not("stops promote")),
+    "a new configuration is searched for sources": whenever("on ITERATION.ACCEPTED", "starts schedule"),
+    "new content is validated, and nothing else is": whenever(
+      ["from content.idle", anyOf("on SOURCES.CHANGED", "on PLAN.RENDERED", "on GRAPH.WARMED")],
+      ({ after }) => after.matches({ content: after.context.isPromotionDue() ? "validating" : "idle" }),
+    ),
+    "agents are polled only while templates use key sets": whenever("in unknownKeys.polling", ({ after }) =>
+      after.context.usesKeySets(),
+    ),
     "every failure is logged": exactlyWhen(
       anyOf("failed sources", "failed schedule", "failed promote"),
       "does logError",
     ),
   },
   scenarios: {
+    "a failed download is tried again after 5 s": [
+      [failed("schedule"), "downloads.waiting", "does logError"],
+      [4_999, "downloads.waiting"],
+      [1, "downloads.scheduling", "starts schedule"],
+    ],
+    "a failed validation is tried again after 3 s": [
+      "GRAPH.WARMED",
+      [failed("promote"), "content.resting", "does logError"],
+      [2_999, "content.resting"],
+      [1, "content.validating", "starts promote"],
+    ],
     "the leader asks the agents for unknown keys every second, however often it renders, until its term ends": [
       ["GRAPH.WARMED", "unknownKeys.off", "starts promote"],
       ["PLAN.RENDERED", "unknownKeys.polling"],

@@ -1,5 +1,5 @@
 import { rateLimitStoreMachine } from "../../machines/ratelimit/rateLimitStore.ts";
-import { done, failed, modelTests, whenever } from "./harness.ts";
+import { anyOf, done, failed, modelTests, whenever } from "./harness.ts";
 
 const [commandFailed, closed] = [{ type: "COMMAND.FAILED" }, { type: "CONNECTION.CLOSED" }];
 const primaryChanged = { type: "PRIMARY.CHANGED", primary: { host: "valkey-1", port: 6379 } };
@@ -24,7 +24,18 @@ modelTests({
     { type: "xstate.after.backoff.rateLimitStore.unavailable" },
   ],
   invariants: {
-    "a hanging store loses its connection": whenever("after probeTimeout", "does disconnect"),
+    "a hanging store loses its connection": whenever(
+      anyOf("after probeTimeout", "after connectTimeout"),
+      "does disconnect",
+    ),
+    "a store that rejects writes is bypassed": whenever(
+      anyOf("failed probe", "failed switchPrimary"),
+      "in unavailable",
+    ),
+    "a new primary ends an attempt to reach the former one": whenever(
+      ["on PRIMARY.CHANGED", anyOf("from connecting", "from probing")],
+      "does disconnect",
+    ),
     "a failed connection is reported": whenever("failed connect", "does reportUnavailable"),
     "a new connection is probed before it is used": whenever("done connect", "in probing"),
   },

@@ -16,6 +16,12 @@ modelTests({
     "it touches pods only while no valid render exists": whenever("starts restore", ({ after }) =>
       after.context.isNeeded(),
     ),
+    "every sign of trouble starts the polling": whenever(["on", "from idle"], "in waiting"),
+    "a failed attempt is repeated": whenever("failed restore", "in waiting"),
+    "a valid render ends the polling, and says so": exactlyWhen(
+      ["after poll", ({ after }) => !after.context.isNeeded()],
+      ["in idle", "emits RETAINED.CHANGED state=inactive"],
+    ),
     "every failure is reported": exactlyWhen("failed restore", "emits RETAINED.CHANGED state=unavailable"),
   },
   scenarios: {
