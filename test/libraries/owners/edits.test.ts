@@ -5,6 +5,7 @@ import { gateway, listener, rule } from "../gateway/objects.ts";
 import { handingOver, httpsListenerSet, sharedGateway, sharedParent, sharedRoute } from "../gateway/shared-objects.ts";
 import { ingress, issue, reasons } from "../harness/index.ts";
 import { podSuite } from "../lifecycle/pod.ts";
+import { uses } from "../policies/fixtures.ts";
 import {
   basics,
   guardedRoute,
@@ -24,6 +25,13 @@ const edge = sharedGateway("infra/shared", [wildcardListener()]);
 const edited = (object, spec) => ({ ...object, spec: { ...object.spec, ...spec } });
 const solver = (team) => ingress(`${team}/solver`, { [`=${SHOP}${TOKEN}`]: "old" });
 const onSet = [{ kind: "ListenerSet", name: "tls" }];
+const toHttps = { type: "RequestRedirect", requestRedirect: { scheme: "https", statusCode: 301 } };
+const redirect = (host = WILDCARD) =>
+  sharedRoute("infra/redirect", host, [{ filters: [toHttps] }], [{ ...sharedParent, sectionName: "http" }]);
+const aliased = (id = "ann/www", pattern = "^shop\\.") =>
+  ingress(id, { [`www.${id.replace("/", "-")}.test/`]: "old" }, {}, native({ "host-alias-regex": pattern }));
+const ALIAS = ["ann/old", "ann/old"];
+const REDIRECTED = [301, 301];
 
 /** Each test starts with only the Gateway, and without a record. */
 const withSite = (run) => async (pod) => {
@@ -197,6 +205,52 @@ podSuite("owners of shared hosts", SHARED, (define) => {
     await site.expect(GUARDED);
   });
 
+  test("a name in spec.tls keeps its solver against a younger wildcard route", async (site, pod) => {
+    const challenge = () => pod.outcome(SHOP, { path: TOKEN });
+    const [foreign, own] = [solver("bob"), solver("ann")];
+    await site.put(foreign, openIngress("ann/www", "www.corp.test", SHOP));
+    await site.put(redirect());
+    await site.put(openIngress("bob/late", "late.corp.test", SHOP));
+    assert.is(await challenge(), 301, "a younger Ingress gains no challenge");
+    await site.put(own);
+    assert.is(await challenge(), "ann/old", "the older solver of another namespace does not answer");
+    await site.expect(REDIRECTED);
+    await site.put(guardedRoute("cy/all", WILDCARD));
+    assert.is(await challenge(), "ann/old");
+    await site.put(guardedRoute("cy/shop"));
+    assert.is(await challenge(), "cy/new", "an exact route wins");
+  });
+
+  test("an Ingress keeps its alias against a younger wildcard route, but not against an exact one", async (site, pod) => {
+    await site.put(aliased("ann/api", "^api\\."), aliased());
+    await site.put(redirect());
+    assert.is(await site.put(aliased("bob/www", "^wiki\\.")), "runtime");
+    await site.expect(ALIAS);
+    await site.expect(ALIAS, { tls: true });
+    const hosts = ["api.corp.test", "shop.eu.corp.test", "wiki.corp.test", "other.corp.test"];
+    assert.equal(await Promise.all(hosts.map((host) => pod.outcome(host))), [...ALIAS, ...REDIRECTED]);
+    await site.put(handingOver(sharedRoute("bob/all", WILDCARD, [rule("/api", "new")])));
+    await site.expect(ALIAS);
+    await site.put(sharedRoute("cy/shop", SHOP, [rule("/", "new")]));
+    await site.expect(["cy/new", "cy/new"]);
+  });
+
+  test("an alias yields to a wildcard route with a guard, a missing policy or its own hand-over", async (site) => {
+    await site.put(aliased());
+    for (const [route, expected] of [
+      [guardedRoute("bob/all", WILDCARD), ["bob/new", 403]],
+      [sharedRoute("bob/all", WILDCARD, [rule("/", "new", uses("absent"))]), [503, 503]],
+      [handingOver(sharedRoute("ann/all", WILDCARD, [rule("/", "new")])), ["ann/new", "ann/new"]],
+    ]) {
+      await site.put(route);
+      await site.expect(expected);
+      await site.remove(route);
+      await site.expect(ALIAS);
+    }
+    await site.put(redirect(), guardedRoute("bob/all", "*.test", [{ ...sharedParent, sectionName: "http" }]));
+    await site.expect(REDIRECTED);
+  });
+
   test("a hand-over waits for HTTPS if another Ingress's wildcard provides it", async (site, pod) => {
     await site.put(openIngress("ann/www", "www.corp.test", WILDCARD), openIngress("ann/shop"));
     await site.put(handingOver(guardedRoute("ann/shop", SHOP, [{ ...sharedParent, sectionName: "http" }])));
@@ -257,6 +311,14 @@ podSuite(
       await site.put(broken);
       await site.remove(route);
       await site.expect(["bob/new", 403]);
+    });
+
+    test("a reserved wildcard has no aliases of other namespaces, and a reserved name keeps its solver", async (site, pod) => {
+      await site.put(aliased(), openIngress("ann/home", "www.corp.test", SHOP));
+      await site.put(redirect());
+      await site.expect(REDIRECTED);
+      await site.put(solver("bob"), solver("ann"));
+      assert.is(await pod.outcome(SHOP, { path: TOKEN }), "ann/old");
     });
 
     test("a new reservation needs no reload", async (site) => {

@@ -1,13 +1,11 @@
-# The cells of the group "routes" that ownership.yaml reads. OBJECT is KIND/NAMESPACE/NAME.
-#   shared-ingresses/HOST     the Ingresses with a path on the host
-#   shared-routes/HOST        the routes on the host, once for each listener
-#   shared-first-routes       by host, the oldest of those, or else a detached one
+# Besides the claims in types.yaml, the group "routes" has these cells. OBJECT is KIND/NAMESPACE/NAME.
 #   shared-attachments        a key for each route, Gateway and host
 #   shared-faults/HOST        the routes that name the host and do not work
 #   shared-hosts/OBJECT       the object's hosts
+#   shared-names              by namespace and challenged host, the age of that name in spec.tls
 #   shared-challenges/OBJECT  its ACME challenges, which claim no host
 #   shared-stopped/OBJECT     the hosts whose routes a Gateway or ListenerSet cannot serve
-#   shared-detached-routes/HOST, shared-detached-hosts/OBJECT  the claims of routes without a listener
+#   shared-detached-hosts/OBJECT  the hosts that a route claims without a listener
 templateSnippets:
   util-shared-claims:
     template: |
@@ -41,15 +39,16 @@ templateSnippets:
       {%- import "ingress-certificates" for HasTLS -%}
       {%- import "util-acme" for IsChallengePath, IsSolverIngress -%}
       {%- import "util-shared-claims" -%}
+      {%- import "util-shared-types" -%}
       {%%-
         key := IngressKey(ingress)
         if route.Match == "exact" and IsChallengePath(route.Path) {
           ClaimChallenge(key, "Ingress", route.Host, route.Path)
         } else if not IsSolverIngress(ingress) {
           shared.Publish("shared-hosts/" + key, "host " + route.Host, route.Host)
-          shared.Publish("shared-ingresses/" + route.Host, key, map[string]any{
-            "namespace": ingress.metadata.namespace, "host": route.Host, "hasTLS": HasTLS(ingress, route.Host),
-            "since": CreationTime(ingress), "handedOver": HandedOverHosts(ingress),
+          shared.Publish("shared-ingresses/" + route.Host, key, IngressClaim{
+            namespace: ingress.metadata.namespace, host: route.Host, hasTLS: HasTLS(ingress, route.Host),
+            since: CreationTime(ingress), handedOver: HandedOverHosts(ingress),
           })
         }
       -%%}
@@ -62,6 +61,7 @@ templateSnippets:
       {%- import "util-gateway-attach" for Attachment -%}
       {%- import "util-gateway-records" -%}
       {%- import "util-shared-claims" -%}
+      {%- import "util-shared-types" -%}
       {%%
         var LacksParent = func(route RouteObject) bool {
           for _, ref := range route.spec.parentRefs {
@@ -90,9 +90,9 @@ templateSnippets:
           }
           // An old route that moves to a new Gateway does not bring its age.
           since := sort_strings([]any{CreationTime(route), attachment.Gateway.created})[1]
-          claim := map[string]any{
-            "key": key, "namespace": route.metadata.namespace, "since": since, "gateway": attachment.Gateway.key,
-            "listener": listener.id, "isHandedOver": HandedOverHosts(route) contains host,
+          claim := RouteClaim{
+            key: key, namespace: route.metadata.namespace, since: since, gateway: attachment.Gateway.key,
+            listener: listener.id, isHandedOver: HandedOverHosts(route) contains host,
           }
           shared.Publish("shared-hosts/" + key, "host " + host, host)
           shared.Publish("shared-routes/" + host, key + " " + listener.id, claim)
@@ -144,15 +144,17 @@ templateSnippets:
     template: |
       {%- import "util-gateway" for Group, ObjectKey, ReadReference, ReferenceKey -%}
       {%- import "util-gateway-records" -%}
+      {%- import "util-shared-types" -%}
       {%%-
         key := ObjectKey(route)
-        for _, claim := range shared.SelectValues("route-inputs", "shared-detached/" + key) {
+        var claims []RouteClaim = shared.SelectValues("route-inputs", "shared-detached/" + key)
+        for claim in claims {
           shared.Publish("shared-detached-routes/" + claim.host, key, claim)
           shared.Publish("shared-detached-hosts/" + key, "host " + claim.host, claim.host)
           shared.PublishRanked("shared-first-routes", "host " + claim.host, "~" + key, claim)
           parents := toSlice(route.spec.parentRefs) | map(ref => ReadReference(route, ref, Group, "Gateway"))
           if claim.formerGateway {
-            for parent in append(parents | map(each => ReferenceKey(each)), tostring(claim.formerGateway)) {
+            for parent in append(parents | map(each => ReferenceKey(each)), claim.formerGateway) {
               shared.Publish("shared-stopped/" + parent, "host " + claim.host, claim.host)
             }
           }

@@ -11,6 +11,7 @@ templateSnippets:
       {%- import "util-gateway-hostnames" for Covers -%}
       {%- import "util-gateway-records" -%}
       {%- import "util-shared-record" for NamespaceOf -%}
+      {%- import "util-shared-types" -%}
       {%%
         var allows = func(listener Listener, route KubeObject) bool {
           own := NamespaceOf(listener.parent)
@@ -18,15 +19,15 @@ templateSnippets:
           return isListed and (not listener.kinds or listener.kinds contains route.kind)
         }
 
-        var standingOn = func(route RouteObject, ref ParentRef, host string, gateway string) string {
+        var stateOnParent = func(route RouteObject, ref ParentRef, host string, gateway string) string {
           target := ReadReference(route, ref, Group, "Gateway")
           parent, ours := SelectParent(ReferenceKey(target))
           if not ours or target.Group != Group {
             exists := target.Kind == "Gateway" and resources.gateways.GetSingle(target.Namespace, target.Name)
             if target.Kind == "Service" or exists and ReferenceKey(target) != gateway {
-              return "moved"
+              return Moved
             }
-            return "broken"
+            return Broken
           }
           selected := parent.listeners | filter(each => fallback(ref.sectionName, each.name) == each.name)
           selected = selected | filter(each => fallback(ref.port, each.port) == each.port)
@@ -35,17 +36,17 @@ templateSnippets:
           allowing := matching | filter(each => allows(each, route))
           switch {
           case not parent.gateway.isShared or selected and not matching and not isNamed:
-            return "moved"
+            return Moved
           case parent.rejected or parent.gateway.rejected.reason == "NotAllowed" or matching and not allowing:
-            return "evicted"
+            return Evicted
           case parent.gateway.rejected or not (allowing | filter(each => not each.rejected)):
-            return "broken"
+            return Broken
           }
-          return "attached"
+          return Attached
         }
 
         // A route cannot escape its eviction by naming a parent that does not exist.
-        var couldReturn = func(route RouteObject, gateway string) bool {
+        var isStillAllowed = func(route RouteObject, gateway string) bool {
           namespace := NamespaceOf(gateway)
           parent, ours := SelectParent(gateway)
           if not ours or parent.gateway.rejected.reason == "NotAllowed" {
@@ -61,18 +62,18 @@ templateSnippets:
           return len(parent.listeners | filter(each => allows(each, route))) > 0
         }
 
-        // "attached", "broken", "evicted" or "moved". `gateway` served the host last.
+        // The route's state on the host. `gateway` served the host last.
         var Standing = func(route RouteObject, host string, gateway string) string {
-          all := route.spec.parentRefs | map(ref => standingOn(route, ref, host, gateway))
+          states := route.spec.parentRefs | map(ref => stateOnParent(route, ref, host, gateway))
           switch {
-          case all contains "attached":
-            return "attached"
-          case all contains "evicted" or not couldReturn(route, gateway):
-            return "evicted"
-          case all contains "broken" or not all:
-            return "broken"
+          case states contains Attached:
+            return Attached
+          case states contains Evicted or not isStillAllowed(route, gateway):
+            return Evicted
+          case states contains Broken or not states:
+            return Broken
           }
-          return "moved"
+          return Moved
         }
       %%}
 
@@ -92,6 +93,7 @@ templateSnippets:
       {%- import "util-shared-claims" for HandedOverHosts -%}
       {%- import "util-shared-record" for NeedsClaim, ReadListenerHosts, ReadRecord, ServesRoutesOf -%}
       {%- import "util-shared-standing" for Standing -%}
+      {%- import "util-shared-types" -%}
       {%%-
         var route any = item
         key, namespace := ObjectKey(route), tostring(route.metadata.namespace)
@@ -108,15 +110,15 @@ templateSnippets:
           if not NeedsClaim(record, namespace) or IsSolverRoute(route) {
             continue
           }
-          standing := Standing(route, host, record.Server)
-          claim := map[string]any{
-            "key": key, "namespace": namespace, "host": host, "isHandedOver": HandedOverHosts(route) contains host,
-            "hasLeft": standing == "evicted" or standing == "moved",
+          state := Standing(route, host, record.Server)
+          claim := RouteClaim{
+            key: key, namespace: namespace, host: host, isHandedOver: HandedOverHosts(route) contains host,
+            hasLeft: state == Evicted or state == Moved,
           }
-          if standing != "attached" {
+          if state != Attached {
             if ServesRoutesOf(record, namespace) {
-              claim["formerGateway"] = record.Server
-              if standing == "broken" and extraContext.reserveHosts {
+              claim.formerGateway = record.Server
+              if state == Broken and extraContext.reserveHosts {
                 ReserveHost("broken", host, namespace, "0")
               }
             }

@@ -6,16 +6,17 @@ templateSnippets:
     incremental: {source: ingresses, consumes: [routes, shared-hosts], effects: [recordEvent]}
     template: |
       {%- import "util-shared-claims" for IngressKey -%}
+      {%- import "util-shared-types" -%}
       {%%-
         for _, host := range shared.SelectValues("routes", "shared-hosts/" + IngressKey(item)) {
-          decision, found := shared.Select("shared-hosts", "decisions", "host " + host)
-          if toSlice(decision.displaced) contains item.metadata.namespace {
+          outcome, found := OutcomeOf(host)
+          if outcome.displaced contains item.metadata.namespace {
             message := sprintf("A Gateway serves the host %q for another namespace. Use another host.", host)
             if renderMode == "admission" {
               fail(message)
             }
             recordEvent(item, "HostReserved", message)
-          } else if found and not decision.obstacle and not decision.isStopped {
+          } else if found and not outcome.obstacle and not outcome.isStopped {
             const format = "A Gateway serves the host %q, so its rules here get no requests. You can delete them."
             recordEvent(item, "HostHandedOver", sprintf(format, host))
           }
@@ -29,11 +30,12 @@ templateSnippets:
       {%- import "util-gateway" for Condition, ObjectKey, Problem -%}
       {%- import "util-gateway-status-entries" for PatchStatusEntries -%}
       {%- import "util-shared-claims" for HandedOverHosts, HandOverAnnotation -%}
+      {%- import "util-shared-types" -%}
       {%%-
         hosts, listed := shared.SelectValues("routes", "shared-hosts/" + ObjectKey(item)), HandedOverHosts(item)
         detached := shared.SelectValues("routes", "shared-detached-hosts/" + ObjectKey(item))
         for _, host := range detached {
-          if decision, _ := shared.Select("shared-hosts", "decisions", "host " + host); decision.isStopped {
+          if outcome, _ := OutcomeOf(host); outcome.isStopped {
             const format = "The host %q answers 404, because no listener accepts its routes. See this route's status."
             recordEvent(item, "HostStopped", sprintf(format, host))
             listed = listed | reject(each => each == host)
@@ -48,12 +50,12 @@ templateSnippets:
         }
         lost := []string{}
         for _, host := range hosts {
-          decision, _ := shared.Select("shared-hosts", "decisions", "host " + host)
-          key := join_key(" ", ObjectKey(item), decision.gateway, host)
+          outcome, _ := OutcomeOf(host)
+          key := join_key(" ", ObjectKey(item), outcome.gateway, host)
           // A dry run must not reveal the objects of other namespaces.
           gateway, obstacle := "another Gateway", "it is not ready. See this route's Events"
           if renderMode != "admission" {
-            gateway, obstacle = tostring(decision.gateway), tostring(decision.obstacle)
+            gateway, obstacle = outcome.gateway, outcome.obstacle
           }
           if _, isAttached := shared.Select("routes", "shared-attachments", key); not isAttached {
             const format = "The host %q belongs to %s. Attach this route to that Gateway."
@@ -62,12 +64,12 @@ templateSnippets:
             if host != "" {
               lost = append(lost, sprintf(format, host, gateway))
             }
-          } else if decision.obstacle and listed contains tostring(host) {
+          } else if outcome.obstacle and listed contains tostring(host) {
             recordEvent(item, "HandOverPending", sprintf("Ingresses keep the host %q, because %s.", host, obstacle))
-          } else if decision.obstacle and host != "" {
+          } else if outcome.obstacle and host != "" {
             const format = "Ingresses serve the host %q until their namespace lists it in a route's annotation %s."
             recordEvent(item, "HostServedByIngress", sprintf(format, host, HandOverAnnotation))
-          } else if decision.displaced and not decision.isKept and renderMode == "admission" {
+          } else if outcome.displaced and not outcome.isKept and renderMode == "admission" {
             fail(sprintf("An Ingress of another namespace has the host %q. Its owner must hand it over.", host))
           }
         }

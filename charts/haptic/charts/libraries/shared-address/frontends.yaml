@@ -49,11 +49,17 @@ templateSnippets:
       {% import "util-optional-maps" for MapPath %}
       {% import "util-shared-frontends" for FindServer %}
       {% challenge := "var(txn.host),concat(,txn.path),map_str(" + MapPath("shared-challenges") + ")" %}
+      {% wildcard := "var(txn.host),concat(|),map_end_key(" + MapPath("shared-wildcards") + ")" %}
+      {% firstAlias := "concat(0),map_str(" + MapPath("shared-aliases") + ")" %}
           acl on_https_port ssl_fc
           acl on_https_port so_name -m str offload
           acl is_challenge var(txn.path) -m beg {{ AcmeChallengePath }}
-          http-request set-var(txn.host_server) {{ challenge }} if is_challenge !on_https_port
       {{ FindServer("http-request") }}
+          # An Ingress may keep a host below a Gateway's wildcard as an alias.
+          acl haptic_wildcard_has_aliases {{ wildcard }},set-var(txn.haptic_wildcard),{{ firstAlias }} -m found
+          acl haptic_is_exact_host var(txn.host),map_str({{ MapPath("shared-hosts") }}) -m found
+          http-request lua.shared_alias if on_shared_gateway !haptic_is_exact_host haptic_wildcard_has_aliases
+          http-request set-var(txn.host_server) {{ challenge }} if is_challenge !on_https_port
           http-request set-var(txn.matcher) str(gateway) if on_shared_gateway
           http-request set-var(txn.path_match) str(BACKEND:internal_error:gateway) if on_shared_gateway
 

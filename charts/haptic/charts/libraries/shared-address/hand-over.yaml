@@ -4,7 +4,8 @@ templateSnippets:
       {%- import "util-certificates" for NamesCover -%}
       {%- import "util-ingress-certificate-cell" for CertificateCell -%}
       {%- import "util-shared-listeners" for ListenersFor -%}
-      {%- import "util-shared-record" for WildcardOf -%}
+      {%- import "util-shared-record" for NamespaceOf, WildcardOf -%}
+      {%- import "util-shared-types" -%}
       {%%
         var hasIngressCertificate = func(name string) bool {
           _, found := shared.Select("routes", CertificateCell(), name)
@@ -16,7 +17,7 @@ templateSnippets:
           for _, rule := range shared.SelectValues("routes", "gateway-claims/" + key) {
             for match in toSlice(rule.claims) | flat_map(claim => toStringSlice(claim)) {
               winner, _ := shared.Select("routes", "gateway-matches", match)
-              if namespaces not contains split(tostring(winner), "/")[1] {
+              if namespaces not contains NamespaceOf(tostring(winner)) {
                 return tostring(winner)
               }
             }
@@ -25,7 +26,7 @@ templateSnippets:
         }
 
         // What the routes of these namespaces lack to replace the Ingresses, or "".
-        var FindObstacle = func(host string, routes []any, namespaces []any, hasTLS bool) string {
+        var FindObstacle = func(host string, routes []RouteClaim, namespaces []any, hasTLS bool) string {
           for _, fault := range shared.SelectValues("routes", "shared-faults/" + host) {
             if namespaces contains fault.namespace {
               return tostring(fault.key) + " or its listener is not fully programmed. See its status"
@@ -33,7 +34,7 @@ templateSnippets:
           }
           own := routes | filter(each => namespaces contains each.namespace)
           // New routes are younger than any that waited for the host. The Gateway's owner may have an HTTP redirect.
-          trusted := append([]any{split(tostring(routes[0].gateway), "/")[1]}, namespaces...)
+          trusted := append([]any{NamespaceOf(routes[0].gateway)}, namespaces...)
           for key in toStringSlice(unique(map_extract(own, "key"))) {
             if rival := findRival(key, trusted); rival != "" {
               const advice = "Remove it, or set extraContext.reserveHosts"

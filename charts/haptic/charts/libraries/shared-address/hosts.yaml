@@ -82,10 +82,11 @@ templateSnippets:
       {%- import "util-shared-current-decision" for CurrentDecision -%}
       {%- import "util-shared-hosts" for OfferCertificates, PublishChallenges -%}
       {%- import "util-shared-record" for HostRecord, WildcardOf, WriteRecord -%}
+      {%- import "util-shared-types" -%}
       {%%-
         // A Gateway may replace the certificate of a wildcard, so the host gets a copy of the Ingresses' lines.
         keepWildcardCertificate := func(host string, wildcard string) {
-          route, _ := shared.Select("routes", "shared-first-routes", "host " + wildcard)
+          route := FirstRoute(wildcard)
           // A detached route that has lost the wildcard has no claim in the next render, so it must not count now.
           hasRoutes := route.gateway or route and CurrentDecision(wildcard).Certificates
           if _, isTaken := shared.Select("routes", "certificates.list", wildcard); hasRoutes and not isTaken {
@@ -97,7 +98,7 @@ templateSnippets:
         key := IngressKey(item)
         for _, host := range shared.SelectValues("routes", "shared-hosts/" + key) | reject(each => each == "") {
           MapEntry("shared-hosts.map", host, "Ingress", host + " 1")
-          if first, _ := shared.Select("routes", "shared-first-routes", "host " + host); not first.gateway {
+          if not FirstRoute(host).gateway {
             WriteRecord(host, HostRecord{Server: "Ingress", Namespaces: []string{item.metadata.namespace}}, "1")
           }
           keepWildcardCertificate(host, WildcardOf(host))
@@ -120,14 +121,16 @@ templateSnippets:
       runsWhenRejected: true
     template: &decide |
       {%- import "util-gateway" for ObjectKey -%}
+      {%- import "util-shared-aliases" for PublishAliases -%}
       {%- import "util-shared-current-decision" for CurrentDecision -%}
       {%- import "util-shared-hosts" for PublishChallenges, PublishGatewayHost -%}
       {%- import "util-shared-record" for NeedsClaim, WriteHandOver, WriteListenerHosts, WriteRecord -%}
+      {%- import "util-shared-types" -%}
       {%%-
         publish := func(host string) {
           d := CurrentDecision(host)
           isOnGateway := hasPrefix(d.Record.Server, "Gateway/")
-          if isOnGateway or d.Record.Evicted or shared.SelectValues("routes", "shared-routes/" + host) {
+          if isOnGateway or d.Record.Evicted or AttachedRoutes(host) {
             WriteRecord(host, d.Record, "0")
           }
           if isOnGateway and d.HasIngresses {
@@ -138,11 +141,14 @@ templateSnippets:
             PublishGatewayHost(host, "Gateway/(stopped)")
           } else if isOnGateway {
             PublishGatewayHost(host, d.Record.Server)
+            if hasPrefix(host, "*") and not d.HasIngresses {
+              PublishAliases(host, d.Record)
+            }
           }
           if d.Gateway != "" {
-            shared.Publish("decisions", "host " + host, map[string]any{
-              "gateway": d.Gateway, "obstacle": d.Obstacle, "displaced": d.Displaced, "isKept": d.IsKept,
-              "isStopped": d.IsStopped,
+            shared.Publish("decisions", "host " + host, Outcome{
+              gateway: d.Gateway, obstacle: d.Obstacle, displaced: d.Displaced, isKept: d.IsKept,
+              isStopped: d.IsStopped,
             })
           }
         }
@@ -152,7 +158,7 @@ templateSnippets:
         detached := toStringSlice(shared.SelectValues("routes", "shared-detached-hosts/" + key))
         inherited := []string{}
         for host in append(append([]string{}, attached...), detached...) {
-          if first, _ := shared.Select("routes", "shared-first-routes", "host " + host); first.key == key {
+          if FirstRoute(host).key == key {
             publish(host)
           }
           if named contains host {

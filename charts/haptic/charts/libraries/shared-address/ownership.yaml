@@ -6,6 +6,7 @@ templateSnippets:
       {%- import "util-shared-hand-over" for FindObstacle -%}
       {%- import "util-shared-listeners" for CertificateListener -%}
       {%- import "util-shared-record" -%}
+      {%- import "util-shared-types" -%}
       {%%
         type Decision struct {
           Record HostRecord
@@ -13,7 +14,7 @@ templateSnippets:
           Gateway string
           // Why the Ingresses keep a host that has routes.
           Obstacle string
-          // The namespaces that may answer ACME challenges, and those whose Ingresses lose without their consent.
+          // The namespaces that may answer ACME challenges, and those with a displaced Ingress.
           Solvers, Displaced []any
           // The `namespace` and `name` of the Gateway's Secrets for the host.
           Certificates []any
@@ -25,8 +26,9 @@ templateSnippets:
           Host string
           Previous HostRecord
           // Attached routes, oldest first; the broken routes that keep the host; and all routes.
-          Attached, Broken, Routes []any
-          Ingresses, Evicted []any
+          Attached, Broken, Routes []RouteClaim
+          // The Ingresses that could serve the host, and the evicted ones.
+          Ingresses, Evicted []IngressClaim
         }
 
         var namespacesOf = func(claims []any) []string {
@@ -35,14 +37,12 @@ templateSnippets:
 
         var readClaims = func(host string) hostClaims {
           c := hostClaims{Host: host, Previous: ReadRecord(host)}
-          detached := shared.SelectValues("routes", "shared-detached-routes/" + host)
-          c.Attached = shared.SelectValues("routes", "shared-routes/" + host) | sort_by([]string{"since", "key"})
-          c.Broken = detached | filter(each => each.formerGateway and not each.hasLeft)
-          c.Routes = append(append([]any{}, c.Attached...), detached...)
+          c.Attached = AttachedRoutes(host) | sort_by([]string{"since", "key"})
+          c.Broken = DetachedRoutes(host) | filter(each => each.formerGateway and not each.hasLeft)
+          c.Routes = append(append([]RouteClaim{}, c.Attached...), DetachedRoutes(host)...)
           // An Ingress wildcard serves the paths that a host's own Ingresses leave over.
           names := toStringSlice(unique([]string{host, WildcardOf(host)}))
-          all := names | flat_map(name => shared.SelectValues("routes", "shared-ingresses/" + name))
-          for ingress in all {
+          for ingress in names | flat_map(name => IngressClaims(name)) {
             if ingress.isWithheld and ingress.host == host or IsEvicted(ingress, host, c.Previous, c.Routes) {
               c.Evicted = append(c.Evicted, ingress)
             } else if not ingress.isWithheld {
@@ -60,12 +60,12 @@ templateSnippets:
           return c
         }
 
-        // The `namespace` and `gateway` of the first recorded namespace that has a route, or nil.
-        var findHolder = func(c hostClaims) any {
+        // A route of the first recorded namespace that has one, or nil.
+        var findOwnersRoute = func(c hostClaims) RouteClaim {
           for namespace in c.Previous.Namespaces {
             own := c.Attached | filter(each => each.namespace == namespace)
             if map_extract(own, "gateway") contains c.Previous.Server or namespacesOf(c.Broken) contains namespace {
-              return map[string]any{"namespace": namespace, "gateway": c.Previous.Server}
+              return RouteClaim{namespace: namespace, gateway: c.Previous.Server}
             } else if own {
               return own[0]
             }
@@ -73,21 +73,19 @@ templateSnippets:
           return nil
         }
 
-        // Whether the route `first` can have the host only if this Ingress hands it over.
-        var needsConsent = func(c hostClaims, ingress any, first any, isKept bool) bool {
-          group, isExact := IngressGroup(ingress, c.Host), ingress.host == c.Host
+        // Whether the route can have the host only if this Ingress hands it over.
+        var isIncumbent = func(c hostClaims, ingress IngressClaim, route RouteClaim, isKept bool) bool {
+          group, isOwn := IngressGroup(ingress, c.Host), ingress.namespace == route.namespace
+          isOwner := c.Previous.Namespaces and c.Previous.Namespaces[0] == group
           switch {
-          case c.Host == "" or c.Previous.HandedOver contains group:
-            return true
-          case c.Previous.Namespaces and c.Previous.Namespaces[0] == group:
+          case c.Host == "" or isOwner or c.Previous.HandedOver contains group:
             return true
           case isKept:
-            return ingress.namespace == first.namespace and (isExact or c.Previous.Evicted contains group)
+            return isOwn and (ingress.host == c.Host or c.Previous.Evicted contains group)
           case c.Previous.Outranked contains group:
             return false
           }
-          isOlder := tostring(ingress.since) <= tostring(first.since)
-          return c.Previous.Server == "Ingress" or isOlder or ingress.namespace == first.namespace
+          return c.Previous.Server == "Ingress" or isOwn or ingress.since <= route.since
         }
 
         var forIngresses = func(c hostClaims, d Decision) Decision {
@@ -97,7 +95,7 @@ templateSnippets:
           return d
         }
 
-        var withCertificates = func(c hostClaims, d Decision, routes []any) Decision {
+        var withCertificates = func(c hostClaims, d Decision, routes []RouteClaim) Decision {
           if d.IsStopped {
             d.Record.CertificateSource, d.Record.Secrets = c.Previous.CertificateSource, c.Previous.Secrets
             for name in d.Record.Secrets {
@@ -114,75 +112,76 @@ templateSnippets:
           return d
         }
 
-        // `givers` are the Ingresses that have handed the host over.
-        var forGateway = func(c hostClaims, d Decision, givers []any) Decision {
+        // All `incumbents` have handed the host over.
+        var forGateway = func(c hostClaims, d Decision, incumbents []IngressClaim) Decision {
           routes := c.Attached | filter(each => each.gateway == d.Gateway)
           serving := append(namespacesOf(routes), namespacesOf(c.Broken)...)
-          seniors := c.Previous.Namespaces | filter(each => serving contains each)
-          if givers and not d.IsKept {
-            consenting := namespacesOf(routes | filter(each => each.isHandedOver == true))
-            seniors = consenting | filter(each => namespacesOf(givers) contains each)
+          owners := c.Previous.Namespaces | filter(each => serving contains each)
+          if incumbents and not d.IsKept {
+            consenting := namespacesOf(routes | filter(each => each.isHandedOver))
+            owners = consenting | filter(each => namespacesOf(incumbents) contains each)
           }
-          d.Record.Server, d.Record.Namespaces = d.Gateway, append(seniors, serving...)
-          d.Record.HandedOver = givers | map(each => IngressGroup(each, c.Host))
-          d.Solvers, d.IsStopped = toSlice(append(serving, namespacesOf(givers)...)), not routes
+          d.Record.Server, d.Record.Namespaces = d.Gateway, append(owners, serving...)
+          d.Record.HandedOver = incumbents | map(each => IngressGroup(each, c.Host))
+          d.Solvers, d.IsStopped = toSlice(append(serving, namespacesOf(incumbents)...)), not routes
           return withCertificates(c, d, routes)
         }
 
         // Each Ingress needs a consent, so that a hand-over holds while they are deleted in any order.
-        var obstacleTo = func(c hostClaims, first any, givers []any, isKept bool) string {
-          routes, namespaces := c.Routes, map_extract(givers, "namespace")
+        var findObstacle = func(c hostClaims, route RouteClaim, incumbents []IngressClaim, isKept bool) string {
+          routes, namespaces := c.Routes, map_extract(incumbents, "namespace")
           if not isKept {
-            routes = c.Attached | filter(each => each.gateway == first.gateway)
+            routes = c.Attached | filter(each => each.gateway == route.gateway)
           }
-          for ingress in givers {
+          for ingress in incumbents {
             if not HasConsent(ingress, c.Host, routes) {
               return "the namespace " + ingress.namespace + " has not handed it over"
             } else if IsReleased(ingress, c.Host) {
-              namespaces = append(namespaces, first.namespace)
+              namespaces = append(namespaces, route.namespace)
             }
           }
           // A later fault must not return the host, because the Ingress with a guard may be deleted already.
-          if isKept or not givers or not c.Previous.Namespaces and HasHandOver(c.Host, first.gateway) {
+          wasHandedOver := not c.Previous.Namespaces and HasHandOver(c.Host, route.gateway)
+          if isKept or wasHandedOver or not incumbents {
             return ""
           }
-          return FindObstacle(c.Host, routes, namespaces, map_extract(givers, "hasTLS") contains true)
+          return FindObstacle(c.Host, routes, namespaces, map_extract(incumbents, "hasTLS") contains true)
         }
 
         var DecideHost = func(host string) Decision {
           c := readClaims(host)
-          holder := findHolder(c)
-          d := Decision{IsKept: holder and c.Previous.Server != "Ingress", HasIngresses: c.Ingresses or c.Evicted}
+          ownersRoute := findOwnersRoute(c)
+          d := Decision{IsKept: ownersRoute and c.Previous.Server != "Ingress", HasIngresses: c.Ingresses or c.Evicted}
           d.Record.Evicted = c.Evicted | map(each => IngressGroup(each, host))
-          if not holder and not c.Attached {
+          if not ownersRoute and not c.Attached {
             if c.Ingresses {
               return forIngresses(c, d)
             }
             d.IsStopped = d.HasIngresses
             return d
           }
-          first, givers := holder, []any{}
+          route, incumbents := ownersRoute, []IngressClaim{}
           if not d.IsKept {
-            first = c.Attached[0]
+            route = c.Attached[0]
           }
           for ingress in c.Ingresses {
-            if needsConsent(c, ingress, first, d.IsKept) {
-              givers = append(givers, ingress)
+            if isIncumbent(c, ingress, route, d.IsKept) {
+              incumbents = append(incumbents, ingress)
             } else if ingress.host != host {
               d.Record.Outranked = append(d.Record.Outranked, IngressGroup(ingress, host))
-            } else if not HasConsent(ingress, host, c.Routes | filter(each => each.gateway == first.gateway)) {
+            } else if not HasConsent(ingress, host, c.Routes | filter(each => each.gateway == route.gateway)) {
               d.Displaced = append(d.Displaced, ingress.namespace)
             }
           }
           // A namespace that deletes its last Ingress keeps the host with its route.
-          if holder and not givers {
-            first = holder
+          if ownersRoute and not incumbents {
+            route = ownersRoute
           }
-          d.Gateway, d.Obstacle = first.gateway, obstacleTo(c, first, givers, d.IsKept)
+          d.Gateway, d.Obstacle = route.gateway, findObstacle(c, route, incumbents, d.IsKept)
           if d.Obstacle != "" {
             return forIngresses(c, d)
           }
-          return forGateway(c, d, givers)
+          return forGateway(c, d, incumbents)
         }
       %%}
 
@@ -191,6 +190,7 @@ templateSnippets:
       {%- import "util-gateway-hostnames" for CoveringHostnames -%}
       {%- import "util-shared-decision" for DecideHost -%}
       {%- import "util-shared-listeners" for ListenersFor -%}
+      {%- import "util-shared-types" -%}
       {%%
         // A summary of a Decision. Namespaces has its Solvers.
         type Ownership struct {
@@ -209,12 +209,22 @@ templateSnippets:
           return Ownership{d.Record.Server, d.Solvers, d.Displaced, d.Obstacle, len(d.Record.HandedOver) > 0}
         }
 
+        // Whether an Ingress of the namespace that lists the host in spec.tls is as old as the wildcard's routes.
+        var hasOlderName = func(namespace string, host string, wildcard string) bool {
+          since, isListed := shared.Select("routes", "shared-names", join_key(" ", namespace, host))
+          return isListed and tostring(since) <= FirstRoute(wildcard).since
+        }
+
         // Rules without a host own no name, so they keep nobody from a certificate.
         var MayAnswerChallenge = func(namespace string, server string, host string) bool {
           for name in CoveringHostnames(host) | reject(each => each == "") {
             ownership := DecideOwnership(name)
-            if ownership.Server != "" and (name == host or ownership.Server != "Ingress") {
-              return ownership.Server == server or ownership.Namespaces contains namespace
+            if ownership.Server == "" or name != host and ownership.Server == "Ingress" {
+              continue
+            } else if ownership.Server == server or ownership.Namespaces contains namespace {
+              return true
+            } else if name == host or server != "Ingress" or not hasOlderName(namespace, host, name) {
+              return false
             }
           }
           return true

@@ -6,6 +6,7 @@ templateSnippets:
   util-shared-record:
     template: |
       {%- import "util-publish" for MapEntry -%}
+      {%- import "util-shared-types" -%}
       {%%
         const recordMap = "shared-hand-overs.map"
 
@@ -14,10 +15,8 @@ templateSnippets:
           Server string
           // The namespaces that serve the host. On a Gateway, the first is the owner.
           Namespaces []string
-          // The IngressGroups that can take the host back, and those whose routes were evicted since.
-          HandedOver, Evicted []string
-          // The IngressGroups of the wildcards that came after the routes.
-          Outranked []string
+          // The IngressGroups in each of these states.
+          HandedOver, Evicted, Outranked []string
           // The Gateway or ListenerSet with the host's HTTPS listener, and the Secrets in its namespace.
           CertificateSource string
           Secrets []string
@@ -28,8 +27,16 @@ templateSnippets:
         }
 
         var ReadRecord = func(host string) HostRecord {
-          f := split(previousMapValue(recordMap, host + "|owner") + ";;;;;;", ";")
-          return HostRecord{f[0], readList(f[1]), readList(f[2]), readList(f[3]), readList(f[4]), f[5], readList(f[6])}
+          rest := previousMapValue(recordMap, host + "|owner")
+          next := func() string {
+            field := split(rest, ";")[0]
+            rest = trimPrefix(rest[len(field):], ";")
+            return field
+          }
+          return HostRecord{
+            Server: next(), Namespaces: readList(next()), HandedOver: readList(next()), Evicted: readList(next()),
+            Outranked: readList(next()), CertificateSource: next(), Secrets: readList(next()),
+          }
         }
 
         var WriteRecord = func(host string, record HostRecord, rank string) {
@@ -77,33 +84,32 @@ templateSnippets:
         }
 
         // NAMESPACE, or *NAMESPACE for an Ingress that has the host through a wildcard. It survives a rename.
-        var IngressGroup = func(ingress any, host string) string {
+        var IngressGroup = func(ingress IngressClaim, host string) string {
           if ingress.host == host {
-            return tostring(ingress.namespace)
+            return ingress.namespace
           }
           return "*" + ingress.namespace
         }
 
-        var IsReleased = func(ingress any, host string) bool {
-          listed := toStringSlice(ingress.handedOver)
-          return listed contains host or listed contains tostring(ingress.host)
+        var IsReleased = func(ingress IngressClaim, host string) bool {
+          return ingress.handedOver contains host or ingress.handedOver contains ingress.host
         }
 
-        var HasConsent = func(ingress any, host string, routes []any) bool {
-          own := routes | filter(each => each.namespace == ingress.namespace and each.isHandedOver == true)
+        var HasConsent = func(ingress IngressClaim, host string, routes []RouteClaim) bool {
+          own := routes | filter(each => each.namespace == ingress.namespace and each.isHandedOver)
           return own or IsReleased(ingress, host)
         }
 
         // Whether the Ingress has handed the host over to routes that have lost it.
-        var IsEvicted = func(ingress any, host string, record HostRecord, routes []any) bool {
+        var IsEvicted = func(ingress IngressClaim, host string, record HostRecord, routes []RouteClaim) bool {
           if not routes or not HasConsent(ingress, host, routes) {
             return false
           }
           if not IsReleased(ingress, host) {
             routes = routes | filter(each => each.namespace == ingress.namespace)
           }
-          holders := routes | filter(each => not each.hasLeft and ServesRoutesOf(record, each.namespace))
+          serving := routes | filter(each => not each.hasLeft and ServesRoutesOf(record, each.namespace))
           group := IngressGroup(ingress, host)
-          return record.Evicted contains group or record.HandedOver contains group and not holders
+          return record.Evicted contains group or record.HandedOver contains group and not serving
         }
       %%}

@@ -7,6 +7,7 @@ templateSnippets:
       {%- import "util-acme" for IsSolverIngress -%}
       {%- import "util-shared-claims" for HandedOverHosts, IngressKey -%}
       {%- import "util-shared-record" for IsEvicted, NamespaceOf, ReadRecord -%}
+      {%- import "util-shared-types" -%}
       {%%-
         namespace := ingress.metadata.namespace
         if IsSolverIngress(ingress) {
@@ -14,9 +15,9 @@ templateSnippets:
             verdict["isReserved"] = false
           }
         } else if routes := shared.SelectValues("route-inputs", "shared-successors/" + host); routes {
-          claim := map[string]any{"namespace": namespace, "host": host, "handedOver": HandedOverHosts(ingress)}
+          claim := IngressClaim{namespace: namespace, host: host, handedOver: HandedOverHosts(ingress)}
           if IsEvicted(claim, host, ReadRecord(host), routes) {
-            verdict["isReserved"], claim["isWithheld"] = true, true
+            verdict["isReserved"], claim.isWithheld = true, true
             shared.Publish("shared-ingresses/" + host, IngressKey(ingress), claim)
             const format = "The host %q was handed over, and does not return after an eviction. Delete its rules here."
             recordEvent(ingress, "HostHandedOver", sprintf(format, host))
@@ -39,6 +40,21 @@ templateSnippets:
         }
       -%%}
 
+  # A name in spec.tls claims no host, but may have ACME challenges. Publishes its age for each namespace.
+  route-inputs-652-shared-tls-names:
+    requires: [ingresses, ingressClasses]
+    incremental: {source: ingresses, group: route-inputs, effects: [publishValue], runsWhenRejected: true}
+    template: |
+      {%- import "util-ingress-class" for IsOurs -%}
+      {%- import "util-shared-claims" for CreationTime -%}
+      {%%-
+        if since := CreationTime(item); item.spec.tls and IsOurs(item) {
+          for name in toSlice(item.spec.tls) | flat_map(entry => toStringSlice(entry.hosts)) {
+            shared.PublishRanked("shared-names", join_key(" ", item.metadata.namespace, name), since, since)
+          }
+        }
+      -%%}
+
   # Inherits `ingress`, `route`, its encoded `value` and its `rank`. A permitted challenge sends its path to the
   # Ingresses, where an older one of another namespace must not answer it.
   ingress-published-510-shared-challenges:
@@ -49,8 +65,15 @@ templateSnippets:
       {%%-
         if route.Match == "exact" and IsChallengePath(route.Path) and regex_search(route.Host, `^\w`) {
           record, namespace := ReadRecord(route.Host), ingress.metadata.namespace
+          name := join_key(" ", namespace, route.Host)
+          since, isListed := shared.Select("route-inputs", "shared-names", name)
+          if isListed {
+            shared.Publish("shared-names", name, since)
+          }
           if ServesRoutesOf(record, namespace) or NamespaceOf(record.CertificateSource) == namespace {
             MapEntry("path-exact.map", route.Host + route.Path, value, "!" + rank)
+          } else if isListed and record.Server == "" {
+            MapEntry("path-exact.map", route.Host + route.Path, value, "!" + since + rank)
           }
         }
       -%%}

@@ -2,6 +2,7 @@
 # for each host selects the API. So a hand-over is one map operation.
 #
 #   gateways.yaml      the class, and each Gateway's listeners and address
+#   types.yaml         the published claims, and the states of a route
 #   record.yaml        who served each host in the previous render
 #   detached.yaml      tells broken routes from evicted ones
 #   reservations.yaml  applies the record to other libraries
@@ -11,6 +12,7 @@
 #   hand-over.yaml     the conditions of a hand-over
 #   ownership.yaml     decides who serves a host
 #   hosts.yaml         turns the decisions into map entries, certificates and the next record
+#   aliases.yaml       the exceptions from a Gateway's wildcard
 #   events.yaml        reports them
 #   warnings.yaml      admission's warnings
 #   frontends.yaml     the maps and rules
