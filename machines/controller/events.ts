@@ -210,7 +210,9 @@ export type LeaderElectionEmitted =
   | { readonly type: "TERM.ENDED"; readonly epoch: number; readonly reason: EndReason }
   /** Agents repeatedly rejected this leader's requests as outdated, so another controller manages the same pods. */
   | { readonly type: "TERM.CONTESTED"; readonly epoch: number; readonly times: number }
-  | { readonly type: "TERM.UNDISPUTED" };
+  | { readonly type: "TERM.UNDISPUTED" }
+  /** The leader is stopping, and waits for its newest render to be checked and published. */
+  | { readonly type: "PUBLICATION.REQUESTED" };
 
 export interface ElectionConfigured {
   readonly type: "ELECTION.CONFIGURED";

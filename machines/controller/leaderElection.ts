@@ -4,9 +4,10 @@
  * active configuration offers its Lease for takeover.
  *
  * Runs as long as the process. A renewal re-enters `held` and does not affect the term's components.
- * Reads: ELECTION.CONFIGURED, ITERATION.ACCEPTED, ITERATION.REJECTED, TERM.DEPOSED, CONTROLLER.STOPPING; LEASE.SEEN from
- * its own watch.
- * Emits: LEASE.OBSERVED, LEASE.UNREACHABLE, LEASE.REACHED, TERM.BEGAN, TERM.ENDED, TERM.CONTESTED, TERM.UNDISPUTED.
+ * Reads: ELECTION.CONFIGURED, ITERATION.ACCEPTED, ITERATION.REJECTED, TERM.DEPOSED, PUBLICATION.WRITTEN,
+ * CONTROLLER.STOPPING; LEASE.SEEN from its own watch.
+ * Emits: LEASE.OBSERVED, LEASE.UNREACHABLE, LEASE.REACHED, TERM.BEGAN, TERM.ENDED, TERM.CONTESTED, TERM.UNDISPUTED,
+ * PUBLICATION.REQUESTED.
  *
  * A term is the time during which one replica leads. Its epoch is a number that increases with each term, and agents
  * reject requests with an older one.
@@ -17,8 +18,11 @@
  * A replica that is still loading its configuration waits for up to one `leaseDuration`, so that one with a warm render
  * cache leads. A replica without an active configuration may still lead, to report the error and configure new pods. It
  * then marks the Lease as yielding, and a replica with an active configuration takes over at once.
+ *
+ * A stopping leader keeps leading until the maps that its successor's templates will read are published, for at most
+ * `publicationLimit`.
  */
-import { assign, emit, enqueueActions, fromCallback, fromPromise, setup } from "xstate";
+import { and, assign, emit, enqueueActions, fromCallback, fromPromise, not, raise, setup } from "xstate";
 import type {
   ControllerEmitted,
   ControllerStopping,
@@ -27,6 +31,7 @@ import type {
   ElectionSettings,
   EndReason,
   LeaderElectionEmitted,
+  PublisherEmitted,
 } from "./events.ts";
 
 /** The Lease as this replica last observed it. */
@@ -72,6 +77,7 @@ export type LeaderElectionEvent =
   | ControllerStopping
   | Extract<ControllerEmitted, { type: "ITERATION.ACCEPTED" | "ITERATION.REJECTED" }>
   | Extract<DeployerEmitted, { type: "TERM.DEPOSED" }>
+  | Extract<PublisherEmitted, { type: "PUBLICATION.WRITTEN" }>
   /** `lease` is undefined if the Lease does not exist. */
   | { readonly type: "LEASE.SEEN"; readonly lease: LeaseView | undefined };
 
@@ -80,6 +86,7 @@ export const leaderElectionReads = [
   "ITERATION.ACCEPTED",
   "ITERATION.REJECTED",
   "TERM.DEPOSED",
+  "PUBLICATION.WRITTEN",
   "CONTROLLER.STOPPING",
 ] as const;
 
@@ -164,6 +171,8 @@ export const leaderElectionMachine = setup({
     markConfigChecked: assign({ isConfigChecked: true }),
     markConfigAccepted: assign({ isConfigChecked: true, isServing: true }),
     markStopping: assign({ stopping: true }),
+    requestPublication: emit({ type: "PUBLICATION.REQUESTED" }),
+    stopAfterLimit: raise({ type: "CONTROLLER.STOPPING" }, { delay: "publicationLimit" }),
     storeLease: enqueueActions(({ context, enqueue }, { lease }: { lease: LeaseView | undefined }) => {
       if (lease === undefined) return;
       if (lease.holder !== context.lease?.holder)
@@ -212,6 +221,9 @@ export const leaderElectionMachine = setup({
     isFirstAttempt: ({ context }) => !context.hasReadLease && context.attempt === 0,
     hasLeaseName: ({ context }) => context.settings.leaseName !== "",
     isStopping: ({ context }) => context.stopping,
+    hasUnpublishedRecord: (_args) => false,
+    mustAwaitPublication: and([not("isStopping"), "hasUnpublishedRecord"]),
+    isStoppingAndPublished: and(["isStopping", not("hasUnpublishedRecord")]),
     haveSettingsChanged: ({ context }, params: { settings: ElectionSettings }) =>
       JSON.stringify(params.settings) !== JSON.stringify(context.settings),
     wasLeaseAcquired: (_, params: { reply: ClaimReply }) => params.reply.kind === "taken",
@@ -238,6 +250,8 @@ export const leaderElectionMachine = setup({
      * would have displaced this leader again by then.
      */
     uncontestedPeriod: ({ context }) => 60_000 + context.contestMs(context.lostTerms + 1),
+    /** Half of the default grace period of a pod. */
+    publicationLimit: 15_000,
     releaseLimit: 2_000,
   },
 }).createMachine({
@@ -295,6 +309,7 @@ export const leaderElectionMachine = setup({
       initial: "following",
       states: {
         following: {
+          always: { guard: "isStopping", target: "#leaderElection.releasing" },
           after: { expiry: { target: ".claiming", actions: "markLeaseExpired" } },
           initial: "waiting",
           states: {
@@ -374,9 +389,17 @@ export const leaderElectionMachine = setup({
                 { type: "storeSettings", params: ({ event }) => event },
               ],
             },
-            "CONTROLLER.STOPPING": {
+            "CONTROLLER.STOPPING": [
+              { guard: "mustAwaitPublication", actions: ["markStopping", "requestPublication", "stopAfterLimit"] },
+              {
+                target: "#leaderElection.releasing",
+                actions: [{ type: "announceTermEnded", params: { reason: "released" } }, "markStopping"],
+              },
+            ],
+            "PUBLICATION.WRITTEN": {
+              guard: "isStoppingAndPublished",
               target: "#leaderElection.releasing",
-              actions: [{ type: "announceTermEnded", params: { reason: "released" } }, "markStopping"],
+              actions: { type: "announceTermEnded", params: { reason: "released" } },
             },
           },
           initial: "held",
@@ -441,6 +464,7 @@ export const leaderElectionMachine = setup({
           },
         },
         standingDown: {
+          always: { guard: "isStopping", target: "#leaderElection.releasing" },
           entry: "announceIfDeposedRepeatedly",
           after: { contestBackoff: "#leaderElection.electing.following.claiming" },
         },

@@ -47,6 +47,8 @@ export function createRootActor(services: ControllerServices, components: readon
       reportFailure,
     );
 
+  const hasUnpublishedRecord = (): boolean => services.previousMaps.differsFrom(plans.get(services.publishing.planId));
+
   const machine = onBus(
     controllerMachine.provide({
       actors: {
@@ -59,7 +61,7 @@ export function createRootActor(services: ControllerServices, components: readon
           actors,
         ),
         discovery: wireDiscovery(ports.connect, term, bus, actors),
-        leaderElection: wireLeaderElection(lease, bus, actors),
+        leaderElection: wireLeaderElection(lease, hasUnpublishedRecord, bus, actors),
         trial: fromPromise(async ({ signal }) => {
           const reply = await iterations.try(signal);
           listPods();

@@ -101,6 +101,11 @@ export class Publisher {
     this.#pods.answered(apply);
   }
 
+  /** The id of the published plan; "" if there is none. */
+  get planId(): string {
+    return this.#published;
+  }
+
   /** The accepted plan while it waits to be published, else "". */
   get waiting(): string {
     const planId = this.#deps.validation().validated?.planId ?? "";

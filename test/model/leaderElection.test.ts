@@ -67,8 +67,16 @@ const stopping = { type: "CONTROLLER.STOPPING" };
 const renamed = { ...joined, settings: { ...settings, leaseName: "another" } };
 const RELEASE_ENDS = { succeeds: done("release"), fails: noAnswer("release"), "takes two seconds": 2_000 };
 
+/** Only the leader of this epoch has an unpublished record, until it is written. */
+const UNPUBLISHED = "8";
+const written = (planId: string) => ({ type: "PUBLICATION.WRITTEN", planId });
+
 modelTests({
-  machine: leaderElectionMachine,
+  machine: leaderElectionMachine.provide({
+    guards: {
+      hasUnpublishedRecord: ({ context, event }) => context.epoch === Number(UNPUBLISHED) && event.planId !== "newest",
+    },
+  }),
   input,
   key,
   variants: {
@@ -145,6 +153,10 @@ modelTests({
         taken("7"),
         held("3", "other"),
         { type: "TERM.DEPOSED", epoch: 12 },
+        taken(UNPUBLISHED),
+        written("older"),
+        written("newest"),
+        after("renewDeadline", "electing.leading.held"),
         stopping,
         done("release"),
         noAnswer("release"),
@@ -155,7 +167,10 @@ modelTests({
     },
   },
   invariants: {
-    "a stopping replica no longer competes": whenever("on CONTROLLER.STOPPING", anyOf("in releasing", "in stopped")),
+    "a stopping replica no longer competes": whenever(
+      ({ after }) => after.context.stopping,
+      anyOf("in releasing", "in stopped", ["from electing.leading", "in electing.leading"]),
+    ),
     "a term begins only by taking the Lease": exactlyWhen("emits TERM.BEGAN", "done claim kind=taken"),
     "the end of every term is announced": exactlyWhen("emits TERM.ENDED", [
       "from electing.leading",
@@ -167,7 +182,7 @@ modelTests({
     ]),
     "a standalone replica never renews": whenever("starts renew", ({ after }) => after.context.settings.enabled),
     "shutdown releases the Lease": whenever(
-      ["on CONTROLLER.STOPPING", "from electing"],
+      ["on CONTROLLER.STOPPING", "from electing", not("emits PUBLICATION.REQUESTED")],
       ["starts release", ({ after }) => after.context.stopping],
     ),
     "after a release it stops or rejoins": whenever(["from releasing", not("on")], ({ after }) =>
@@ -187,6 +202,21 @@ modelTests({
     ),
   },
   scenarios: {
+    "a stopping leader leads until its record is published": [
+      joined,
+      taken(UNPUBLISHED),
+      [written("newest"), "electing.leading"],
+      [stopping, "electing.leading", "emits PUBLICATION.REQUESTED"],
+      [written("older"), "electing.leading"],
+      [written("newest"), "releasing", "emits TERM.ENDED reason=released", "starts release"],
+    ],
+    "a leader that cannot publish its record stops after 15 s": [
+      { ...joined, settings: { ...settings, enabled: false } },
+      taken(UNPUBLISHED),
+      stopping,
+      [14_999, "electing.leading"],
+      [1, "releasing", "emits TERM.ENDED reason=released", "starts release"],
+    ],
     ...Object.fromEntries(
       Object.entries(RELEASE_ENDS).flatMap(([how, end]) => [
         [

@@ -25,7 +25,7 @@ const input = (differs: boolean): PublisherInput => ({
   backoffMs: (attempt) => 100 * attempt,
   reasonOf: (error) => (error instanceof Error ? "Unreachable" : "Failed"),
 });
-const key = ({ attempt }: { attempt: number }) => Math.min(attempt, 2);
+const key = ({ attempt, isUrgent }) => [Math.min(attempt, 2), isUrgent];
 
 modelTests({
   machine: publisherMachine,
@@ -36,14 +36,13 @@ modelTests({
   invariants: {
     "nothing is written unless it differs": whenever("starts publish", ({ after }) => after.context.differs()),
     "every change restarts the debounce": whenever(
-      ["on", anyOf("from idle", "from waiting")],
+      ["on", not("on PUBLICATION.REQUESTED"), anyOf("from idle", "from waiting")],
       ["in waiting", "waits 1000"],
     ),
-    "writes are rate limited": whenever("done publish", [
-      "in resting",
-      "waits 10000",
-      ({ after }) => after.context.attempt === 0,
-    ]),
+    "writes are rate limited": whenever(
+      ["done publish", ({ after }) => !after.context.isUrgent],
+      ["in resting", "waits 10000", ({ after }) => after.context.attempt === 0],
+    ),
     "an unpublishable plan is reported": exactlyWhen("emits PUBLICATION.REJECTED reason=TooLarge", [
       "done publish",
       not("done publish problem=null"),
@@ -52,6 +51,14 @@ modelTests({
     "audits and retries read the objects again": whenever(anyOf("after audit", "after backoff"), "starts read"),
   },
   scenarios: {
+    "a stopping leader's publication does not wait for the interval": [
+      done("read"),
+      1_000,
+      [done("publish", report), "resting", "emits PUBLICATION.WRITTEN"],
+      [{ type: "PUBLICATION.REQUESTED" }, "waiting"],
+      [1_000, "publishing", "starts publish"],
+      [done("publish", report), "waiting", "emits PUBLICATION.WRITTEN"],
+    ],
     "a change is not written to the HAProxyCfg resource until the minimum interval between writes has passed": [
       [done("read"), "waiting"],
       [1_000, "publishing", "starts publish"],

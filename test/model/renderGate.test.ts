@@ -14,6 +14,7 @@ modelTests({
   key: ({ selected, checking, cancelled, rests }) => [selected, checking, cancelled, rests],
   events: [
     ...["p1", "servers", ""].flatMap((planId) => [blocking(planId), background(planId)]),
+    { type: "PUBLICATION.REQUESTED" },
     passed,
     failed("check"),
     { type: "xstate.after.settle.renderGate.open.settling" },
@@ -28,10 +29,14 @@ modelTests({
       "starts check",
       ({ after: { context } }) => context.checking !== "" && context.checking === context.selected,
     ),
-    "a check is blocking exactly while the gate is closed": exactlyWhen("starts check isBlocking=true", [
-      "starts check",
-      "in checkFirst",
-    ]),
+    "a check is blocking exactly while the gate is closed or the leader stops": exactlyWhen(
+      "starts check isBlocking=true",
+      ["starts check", anyOf("in checkFirst", "in open.checkingUrgently")],
+    ),
+    "an urgent check runs to its end": whenever(
+      ["from open.checkingUrgently", "on isBlocking=false"],
+      not("stops check"),
+    ),
     "every check is announced": exactlyWhen("starts check", "emits CHECK.STARTED"),
     "every verdict is announced": exactlyWhen("done check", "emits CHECK.COMPLETED passed=true"),
     "a background check runs to its end": whenever(["from open.checking", "on isBlocking=false"], not("stops check")),
@@ -45,6 +50,14 @@ modelTests({
     ),
   },
   scenarios: {
+    "a stopping leader checks its newest render without a pause": [
+      background("p1"),
+      20,
+      passed,
+      [background("p2"), "open.resting"],
+      [{ type: "PUBLICATION.REQUESTED" }, "open.checkingUrgently", ...started("p2")],
+      [passed, "open.resting", "emits CHECK.COMPLETED planId=p2"],
+    ],
     "while only servers change, the newest render is checked after four pauses, and any other change after one": [
       background("p1"),
       20,

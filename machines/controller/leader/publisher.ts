@@ -3,7 +3,8 @@
  * for users and tools to read.
  *
  * Runs during a leadership term.
- * Reads: every event that may change the published objects (`publisherReads`).
+ * Reads: every event that may change the published objects (`publishedChanges`), and PUBLICATION.REQUESTED, after
+ * which `interval` no longer applies.
  * Emits: PUBLICATION.WRITTEN, PUBLICATION.REJECTED (the plan cannot be published, and a retry would not help),
  * PUBLICATION.FAILED (will be retried), PUBLICATION.RECOVERED (the objects are up to date again after a failure).
  *
@@ -24,7 +25,7 @@ export interface PublicationReport {
   readonly problem: { readonly reason: string; readonly message: string } | null;
 }
 
-export const publisherReads = [
+const publishedChanges = [
   "PLAN.RENDERED",
   "PLAN.PASSED",
   "PLAN.REJECTED",
@@ -38,6 +39,7 @@ export const publisherReads = [
   "SERVERS.CHANGED",
   "FAULTS.CHANGED",
 ] as const;
+export const publisherReads = [...publishedChanges, "PUBLICATION.REQUESTED"] as const;
 
 export interface PublisherInput {
   /** Whether the published objects are out of date. */
@@ -51,6 +53,7 @@ export interface PublisherInput {
 
 interface PublisherContext extends PublisherInput {
   readonly attempt: number;
+  readonly isUrgent: boolean;
 }
 
 const report = ({ event }: { event: { output: PublicationReport } }) => ({ report: event.output });
@@ -59,9 +62,12 @@ const failure = ({ context, event }: { context: PublisherContext; event: { error
   message: event.error instanceof Error ? event.error.message : String(event.error),
 });
 const unprovided = (name: string) => () => Promise.reject(new Error(`the ${name} actor is provided by the wiring`));
-/** Uses the same transition for every event in `publisherReads`. */
+/** Uses the same transition for every event in `publishedChanges`. */
 const onEvery = <const T>(transition: T) =>
-  Object.fromEntries(publisherReads.map((type) => [type, transition])) as Record<(typeof publisherReads)[number], T>;
+  Object.fromEntries(publishedChanges.map((type) => [type, transition])) as Record<
+    (typeof publishedChanges)[number],
+    T
+  >;
 
 export const publisherMachine = setup({
   types: {
@@ -75,6 +81,7 @@ export const publisherMachine = setup({
     publish: fromPromise<PublicationReport>(unprovided("publish")),
   },
   actions: {
+    markUrgent: assign({ isUrgent: true }),
     resetAttempts: assign({ attempt: 0 }),
     countAttempt: assign(({ context }) => ({ attempt: context.attempt + 1 })),
     announceWritten: emit((_, { report: { planId, writes, tookMs } }: { report: PublicationReport }) => ({
@@ -96,6 +103,7 @@ export const publisherMachine = setup({
   },
   guards: {
     isPublicationOutdated: ({ context }) => context.differs(),
+    isUrgent: ({ context }) => context.isUrgent,
     didLastAttemptFail: ({ context }) => context.attempt > 0,
     isPlanUnpublishable: (_, params: { report: PublicationReport }) => params.report.problem !== null,
   },
@@ -108,8 +116,9 @@ export const publisherMachine = setup({
   },
 }).createMachine({
   id: "publisher",
-  context: ({ input }) => ({ ...input, attempt: 0 }),
+  context: ({ input }) => ({ ...input, attempt: 0, isUrgent: false }),
   initial: "reading",
+  on: { "PUBLICATION.REQUESTED": { actions: "markUrgent" } },
   states: {
     reading: {
       invoke: {
@@ -152,7 +161,7 @@ export const publisherMachine = setup({
         onError: { target: "backingOff", actions: { type: "announceFailed", params: failure } },
       },
     },
-    resting: { after: { interval: "waiting" } },
+    resting: { always: { guard: "isUrgent", target: "waiting" }, after: { interval: "waiting" } },
     backingOff: { entry: "countAttempt", after: { backoff: "reading" } },
   },
 });

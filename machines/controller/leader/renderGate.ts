@@ -6,7 +6,7 @@
  * change, the pause is up to four times as long.
  *
  * Runs during a leadership term.
- * Reads: CHECK.SELECTED.
+ * Reads: CHECK.SELECTED, PUBLICATION.REQUESTED (starts the pending check at once, at normal priority).
  * Emits: CHECK.STARTED, CHECK.COMPLETED, CHECK.ERRORED (the check could not run).
  */
 import { assign, emit, fromPromise, setup } from "xstate";
@@ -23,7 +23,7 @@ export interface CheckVerdict extends Verdict {
   readonly costMs?: number;
 }
 
-export const renderGateReads = ["CHECK.SELECTED"] as const;
+export const renderGateReads = ["CHECK.SELECTED", "PUBLICATION.REQUESTED"] as const;
 
 interface RenderGateContext {
   /** After this many cancellations in a row, a check runs to its end. */
@@ -150,6 +150,7 @@ export const renderGateMachine = setup({
           { guard: { type: "isBlocking", params: selection }, target: "checkFirst.deciding", actions: select },
           { actions: select },
         ],
+        "PUBLICATION.REQUESTED": { guard: "hasPlanToCheck", target: ".checkingUrgently" },
       },
       states: {
         idle: { always: { guard: "hasPlanToCheck", target: "settling" } },
@@ -163,6 +164,14 @@ export const renderGateMachine = setup({
               { guard: "hasPlanToCheck", target: "settling", actions: [announceError, "postponeNextCheck"] },
               { target: "idle" },
             ],
+          },
+        },
+        checkingUrgently: {
+          entry: ["takeSelection", "announceStarted"],
+          invoke: {
+            ...check(true),
+            onDone: { target: "resting", actions: complete },
+            onError: { target: "idle", actions: [announceError, "postponeNextCheck"] },
           },
         },
         resting: {

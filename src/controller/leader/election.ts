@@ -175,9 +175,15 @@ export class LeaseLock {
   }
 }
 
-export const wireLeaderElection = (lock: LeaseLock, bus: Bus, registry: ActorRegistry) =>
+export const wireLeaderElection = (
+  lock: LeaseLock,
+  hasUnpublishedRecord: () => boolean,
+  bus: Bus,
+  registry: ActorRegistry,
+) =>
   onBus(
     leaderElectionMachine.provide({
+      guards: { hasUnpublishedRecord },
       actors: {
         watchLease: fromCallback<LeaderElectionEvent, ElectionSettings>(({ input, sendBack }) =>
           lock.watch(input, (lease) => {

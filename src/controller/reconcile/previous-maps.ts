@@ -62,6 +62,14 @@ export class PreviousMapSource {
     for (const map of new Set([...this.#publishedNames, ...this.#parsed.keys()])) await maps.load(map, signal);
   }
 
+  /** Whether the last render differs from this plan in a map that templates have read. */
+  differsFrom(plan: RenderPlan | undefined): boolean {
+    const isRead = (name: string): boolean => this.#publishedNames.has(name) || this.#parsed.has(name);
+    return [...(this.#files?.values() ?? [])].some(
+      ({ kind, path, digest }) => kind === "map" && isRead(baseName(path)) && plan?.files.get(path)?.digest !== digest,
+    );
+  }
+
   /** `used` is what `get` returned when the render began. */
   noteRendered({ files }: RenderPlan, used: PreviousMaps): void {
     this.#files = files;
