@@ -11,11 +11,13 @@ import { nodeFlags, withMallocSettings } from "./node-flags.mjs";
 
 const { homedir } = os;
 const NEEDED_MAJOR = 24;
+// For `haptic diff`, 1 means that it found a change.
+const FAILURE = process.argv[2] === "diff" ? 2 : 1;
 const home = dirname(dirname(fileURLToPath(import.meta.url)));
 
 /** Major version of a Node binary, 0 when it cannot be run. */
 function majorOf(binary) {
-  const answer = spawnSync(binary, ["-p", "process.versions.node"], { encoding: "utf8", timeout: 10000 });
+  const answer = spawnSync(binary, ["-p", "process.versions.node"], { encoding: "utf8", timeout: 120000 });
   return answer.status === 0 ? parseInt(answer.stdout, 10) || 0 : 0;
 }
 
@@ -28,6 +30,14 @@ function packagedNode() {
   } catch {
     return undefined;
   }
+}
+
+/** The package's version is known, so it needs no probe. It only cannot run with another C library, as on Alpine. */
+function hasGlibc() {
+  return (
+    existsSync(process.arch === "arm64" ? "/lib/ld-linux-aarch64.so.1" : "/lib64/ld-linux-x86-64.so.2") &&
+    !existsSync("/etc/alpine-release")
+  );
 }
 
 function nodesOnPath() {
@@ -53,7 +63,7 @@ function chooseNode(seen) {
   if (own >= NEEDED_MAJOR) return process.execPath;
   seen.push(process.execPath + " (Node " + own + ")");
   const packaged = packagedNode();
-  if (packaged && majorOf(packaged) >= NEEDED_MAJOR) return packaged;
+  if (packaged && hasGlibc()) return packaged;
   seen.push("npm package node-linux-" + process.arch + " (" + (packaged ? "cannot be run" : "not installed") + ")");
   return nodesOnPath().find(function (binary) {
     const major = majorOf(binary);
@@ -64,7 +74,7 @@ function chooseNode(seen) {
 
 function fail(lines) {
   process.stderr.write(lines.join("\n") + "\n");
-  process.exit(1);
+  process.exit(FAILURE);
 }
 
 const seen = [];
@@ -138,9 +148,9 @@ child.on("exit", function (code, signal) {
     process.kill(process.pid, signal);
     // Exit with a failure even if the signal is blocked, or was set to be ignored by the parent process.
     setTimeout(function () {
-      process.exit(1);
+      process.exit(FAILURE);
     }, 200);
     return;
   }
-  process.exit(code === null ? 1 : code);
+  process.exit(code === null ? FAILURE : code);
 });
