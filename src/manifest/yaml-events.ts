@@ -10,7 +10,7 @@ const PADDING = " ".repeat(16);
 /** Copy-and-paste mistakes that the parser reports only as unexpected text, often a little later. */
 const MISTAKES: readonly (readonly [RegExp, string])[] = [
   [/^```/, "remove the Markdown code fence"],
-  [/^ *(?:[^\s:]+:|-)?\u00A0/, "replace the non-breaking space with a space"],
+  [/^[ -]*\u00A0|^[^#]*(:\u00A0|\u00A0:)/, "replace the non-breaking space with a space"],
   [/^\s*\/[/*]/, "JSON has no comments, and YAML comments start with #"],
 ];
 

@@ -97,6 +97,8 @@ for (const [name, text, expected] of [
   ["exponentially expanding YAML aliases", levels(12, (alias) => Array(9).fill(alias).join()), "limit of 32 MiB"],
   ["a code fence", "```yaml\na: 1\n```", "remove the Markdown code fence"],
   ["a non-breaking space", "a:\u00A01\nb: 2", /^f\.yaml:1: .*non-breaking space/],
+  ["a non-breaking space in a list", "tests:\n  - name:\u00A0a\n    b: 2", /^f\.yaml:2: .*non-breaking space/],
+  ["an error near a non-breaking space in a text", "a: b\u00A0c\n d: 1", /^f\.yaml:2: (?!.*non-breaking)/],
   ["a comment in JSON", '// note\n{\n"a": 1}', /^f\.yaml:1: .*JSON has no comments/],
   ["too deeply nested JSON", "[".repeat(1e5) + "]".repeat(1e5), "limit of 200 levels"],
   ["too deeply nested YAML aliases", levels(300, (alias) => alias), "limit of 200 levels"],
