@@ -20,10 +20,11 @@ import { diffJson, diffText, type VersionDiff } from "./diff/report.ts";
 import { ClusterSides } from "./diff/cluster-sides.ts";
 import type { Side } from "./diff/rendering.ts";
 import { agentSide, fileSide, modelSide, type PodSide, stateSide } from "./diff/sides.ts";
+import { loadVersions } from "./diff/versions.ts";
 import { clusterFlags, haproxyFlag, outputFlag } from "./program/flags.ts";
-import { applicationFlags, loadApplication } from "./input/application.ts";
+import { applicationFlags } from "./input/application.ts";
 import { fetchFlag, httpSources } from "./input/http.ts";
-import { load, type Loaded, loadObjects, type LoadOptions } from "../input/loading.ts";
+import { load, loadObjects, type LoadOptions } from "../input/loading.ts";
 import { modelVersions } from "../input/model/cluster-model.ts";
 import { printJson, say } from "./output/print.ts";
 import { listLibraries, withCluster } from "../input/cluster.ts";
@@ -44,6 +45,9 @@ const flagSpecs = {
   },
   haproxy: { ...haproxyFlag, help: "With --requests, the HAProxy binary or version to run" },
   "run-lua": { help: "With --requests, run Lua that is not bundled; it has your permissions on this machine" },
+  untrusted: {
+    help: "With --requests, keep NEW from the environment, other files and the network; its changed templates and snippets are not run",
+  },
   cluster: { help: "Compare with the cluster's configuration, using its resources and libraries" },
   ...clusterFlags(
     "Namespace of the cluster's configuration (default: from the file, else the current namespace); with --requests, of objects that have none",
@@ -96,17 +100,9 @@ async function sidesOf(flags: Flags, words: readonly string[]): Promise<Sides> {
     if (common.length === 0) throw new UsageError("--state and --agent require -f or --cluster");
     return { before: pod!, after: fileSide(common.join(", "), load(common, options)) };
   }
-  const [before, after] = await modelVersions(...loadVersions({ ...flags, namespace: undefined }, words), {
-    standIns: false,
-  });
+  const { old, edited } = loadVersions({ ...flags, namespace: undefined }, words);
+  const [before, after] = await modelVersions(old, edited, { standIns: false });
   return { before: modelSide(words[0]!, before), after: modelSide(words[1]!, after) };
-}
-
-function loadVersions(flags: Flags, [old, now]: readonly string[]): [Loaded, Loaded] {
-  if (old === undefined || now === undefined)
-    throw new UsageError("OLD and NEW are required", "Pass files that both sides share with -f.");
-  if (old === "-" && now === "-") throw new UsageError("OLD and NEW cannot both come from standard input");
-  return [loadApplication([...flags.file, old], flags), loadApplication([...flags.file, now], flags)];
 }
 
 function checkMode(flags: Flags): void {
@@ -117,7 +113,8 @@ function checkMode(flags: Flags): void {
   if (live && ofFiles) throw new UsageError(`--${ofFiles} cannot be combined with --${live}`, "Pass OLD and NEW.");
   if (flags.requests && findGiven("haproxy-version"))
     throw new UsageError("--requests cannot be combined with --haproxy-version", "Choose one version with --haproxy.");
-  const ofRequests = flags.output === "markdown" ? "output markdown" : findGiven("fail-on", "haproxy", "run-lua");
+  const ofRequests =
+    flags.output === "markdown" ? "output markdown" : findGiven("fail-on", "haproxy", "run-lua", "untrusted");
   if (ofRequests && !flags.requests) throw new UsageError(`--${ofRequests} requires --requests`);
 }
 
@@ -254,6 +251,6 @@ export const command = defineCommand({
     const output = flags.json ? "json" : flags.output;
     if (!flags.requests) return compare(flags, args, output === "json");
     const { diffRequests } = await import("./diff/requests.ts");
-    return diffRequests(...loadVersions(flags, args), { ...flags, output, paths: { old: args[0]!, new: args[1]! } });
+    return diffRequests(loadVersions(flags, args), { ...flags, output });
   },
 });

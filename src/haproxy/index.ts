@@ -20,7 +20,7 @@ export {
   type HaproxySource,
 } from "./binary/locate.ts";
 export { loadsLua } from "./binary/inspect.ts";
-export { haproxyEnvironment } from "./binary/environment.ts";
+export { forwardedEnvironment, haproxyEnvironment } from "./binary/environment.ts";
 export { maskMessage, maskWords } from "./messages/mask.ts";
 export { hideSecrets } from "./messages/secrets.ts";
 export { summarizeRejection } from "./messages/summary.ts";

@@ -90,7 +90,7 @@ const inNamespace = (object: KubeObject, namespace: string): KubeObject => ({
   metadata: { namespace, ...object.metadata },
 });
 
-function withObject(source: LoadedObject, object: KubeObject): LoadedObject {
+export function withObject(source: LoadedObject, object: KubeObject): LoadedObject {
   return { object, position: source.position, templates: source.templates, locate: (field) => source.locate(field) };
 }
 

@@ -63,8 +63,15 @@ function describe(subject: string, paths: readonly string[]): string[] {
   return paths.length === 0 ? [] : [`${subject}: ${paths.slice(0, MAX_NAMED).join(", ")}${rest}`];
 }
 
-const readOrEmpty = (path: string): string =>
-  statSync(path, { throwIfNoEntry: false })?.isFile() ? readFileSync(path, "latin1") : "";
+function readOrEmpty(path: string): string {
+  if (!statSync(path, { throwIfNoEntry: false })?.isFile()) return "";
+  try {
+    return readText(path);
+  } catch {
+    // A packed subchart is not text.
+    return readFileSync(path, "latin1");
+  }
+}
 
 /** A chart's templates, values and subcharts. */
 function readChart(directory: string): string {
@@ -74,16 +81,32 @@ function readChart(directory: string): string {
   return JSON.stringify(names.map((name) => [name, readOrEmpty(join(directory, name))]));
 }
 
-/** The text of the manifests and charts below `root` that `readRepository` skips, by relative path. */
-export function readSkipped(root: string, recursive: boolean): Map<string, string> {
-  if (!isDirectory(root)) return new Map();
+export interface Skipped {
+  /** The path below the root. A chart's starts with `chart `. */
+  readonly name: string;
+  readonly text: string;
+  readonly reason: "subdirectory" | "chart" | "no objects";
+}
+
+/** The charts below `root`, and the other files that are not among those `read`. */
+export function readSkipped(root: string, recursive: boolean, read: ReadonlySet<string>): Skipped[] {
+  if (!isDirectory(root)) return [];
   const listing: Listing = { files: [], subdirectories: [], charts: [], visited: new Set() };
   list(root, true, listing);
-  const files = listing.files.filter((file) => !recursive && relative(root, dirname(file)) && mayHoldManifests(file));
-  return new Map([
-    ...files.map((file) => [relative(root, file), readOrEmpty(file)] as const),
-    ...listing.charts.map((chart) => [`chart ${relative(root, chart) || "."}`, readChart(chart)] as const),
-  ]);
+  const charts = listing.charts.map((chart): Skipped => {
+    return { name: `chart ${relative(root, chart) || "."}`, text: readChart(chart), reason: "chart" };
+  });
+  const files = listing.files.flatMap((file): Skipped | [] => {
+    if (read.has(file)) return [];
+    const isOutOfReach = !recursive && relative(root, dirname(file)) !== "" && mayHoldManifests(file);
+    if (!isOutOfReach && listing.charts.some((chart) => relative(chart, dirname(file)) === "")) return [];
+    return {
+      name: relative(root, file),
+      text: readOrEmpty(file),
+      reason: isOutOfReach ? "subdirectory" : "no objects",
+    };
+  });
+  return [...files, ...charts];
 }
 
 /** The notes name what was skipped. A file that `paths` names is never skipped. */

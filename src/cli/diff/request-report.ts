@@ -24,7 +24,7 @@ const CAUSES: Readonly<Record<Unverified["cause"], string>> = {
   assumed: "it gains a listener, and the files lack this Gateway and its policies",
   bypass: "it opens another way to a guarded Service",
   ignored: "some of its annotations were not read; pass --library or your platform's --values",
-  unread: "it differs, but was not read; pass -R for a subdirectory, or the output of helm template for a chart",
+  unread: "it differs, but was not read",
   configuration: "the configuration differs outside the routes, and requests may not show the effect",
 };
 

@@ -1,21 +1,21 @@
 /** `haptic diff --requests`: shows what a change does to requests. */
-import { UsageError } from "../../common/errors.ts";
 import { type Comparison, compareVersions, type Version } from "../../diagnosis/comparison/index.ts";
 import { renderForRequests } from "../../diagnosis/deployment/index.ts";
+import { forwardedEnvironment } from "../../haproxy/index.ts";
 import { compile } from "../../input/compile.ts";
-import type { Loaded } from "../../input/loading.ts";
 import { type ClusterModel, describeModel, modelVersions } from "../../input/model/cluster-model.ts";
-import { readSkipped } from "../../manifest/index.ts";
 import { findHaproxy } from "../input/haproxy.ts";
 import { httpSources } from "../input/http.ts";
 import { printJson, say } from "../output/print.ts";
 import { progressBar, showProgress } from "../output/progress.ts";
+import { foldNotes } from "./notes.ts";
 import { identifyConfiguration } from "./rendering.ts";
 import { formatMarkdown, formatText, toOneLine } from "./request-report.ts";
+import { describeNoRoutes, explainUnserved } from "./unserved.ts";
+import type { Versions } from "./versions.ts";
 
 interface Options {
-  readonly paths: { readonly old: string; readonly new: string };
-  readonly recursive: boolean;
+  readonly untrusted: boolean;
   readonly values: readonly string[];
   readonly haproxy: string | undefined;
   readonly "run-lua": boolean;
@@ -33,7 +33,9 @@ function reportProgress(done: number, total: number): void {
     say(`sending requests: ${Math.floor((100 * done) / total)}%`);
 }
 
-async function compareFiles(old: Loaded, edited: Loaded, options: Options, notes: Set<string>): Promise<Comparison> {
+async function compareFiles(versions: Versions, options: Options, notes: Set<string>): Promise<Comparison> {
+  const { old, edited } = versions;
+  const environment = options.untrusted ? forwardedEnvironment(process.env) : undefined;
   const haproxy = await findHaproxy(options.haproxy, { needsLua: true });
   const now = Date.now();
   const models = await modelVersions(old, edited, { standIns: true, now });
@@ -44,38 +46,34 @@ async function compareFiles(old: Loaded, edited: Loaded, options: Options, notes
     const { loaded, objects, stores, warnings } = model;
     for (const note of [...warnings.map(({ text }) => text), ...describeModel(model)]) notes.add(note);
     if (loaded.resources.length >= LARGE_INPUT) say(`rendering the ${name} version`);
-    const input = { loaded, stores, haproxy, now, external, program };
+    const input = { loaded, stores, haproxy, now, external, program, confinedTo: environment };
     const { outcome, extraContext } = await renderForRequests(input, new AbortController().signal);
     const unserved = model.unserved.map((object) => ({ object, reason: "Its class or its parent is not HAPTIC's." }));
     const assumed = loaded.resources.filter((each) => !given.has(each)).map(({ object }) => object);
-    const unread = readSkipped(options.paths[name], options.recursive);
     const assumesLibraries = options.values.length === 0;
-    return { outcome, extraContext, objects, assumed, unserved, unread, assumesLibraries };
+    return { outcome, extraContext, objects, assumed, unserved, assumesLibraries };
   };
   const [before, after] = await Promise.all([render(models[0], "old"), render(models[1], "new")]);
-  return compareVersions(before, after, {
+  const comparison = await compareVersions(before, after, {
     binary: haproxy.path,
     runLua: options["run-lua"],
+    environment,
+    inputGaps: versions.listGaps(),
     onProgress: reportProgress,
   });
+  return { ...comparison, unverified: explainUnserved(comparison.unverified, [before, after]) };
 }
 
 /** Returns the exit code. */
-export async function diffRequests(old: Loaded, edited: Loaded, options: Options): Promise<number> {
-  const notes = new Set<string>();
-  const comparison = await compareFiles(old, edited, options, notes).finally(() => showProgress(""));
+export async function diffRequests(versions: Versions, options: Options): Promise<number> {
+  const allNotes = new Set<string>();
+  const comparison = await compareFiles(versions, options, allNotes).finally(() => showProgress(""));
+  const notes = foldNotes(allNotes);
   const { routes, changes, unverified, protection } = comparison;
   if (options.output === "text" || routes === 0) for (const note of notes) say(toOneLine(note));
-  if (routes === 0)
-    throw new UsageError(
-      "neither version has a route that HAPTIC serves, so nothing was compared",
-      "Pass Ingresses or Gateway API routes, with -R for subdirectories. If your platform has another class name, pass its --values.",
-    );
-  if (options.output === "json") printJson({ ok: true, ...comparison, notes: [...notes] });
-  else
-    process.stdout.write(
-      options.output === "markdown" ? formatMarkdown(comparison, [...notes]) : formatText(comparison),
-    );
+  if (routes === 0) throw describeNoRoutes(unverified);
+  if (options.output === "json") printJson({ ok: true, ...comparison, notes });
+  else process.stdout.write(options.output === "markdown" ? formatMarkdown(comparison, notes) : formatText(comparison));
   if (options["fail-on"] === "protection") return protection === "kept" ? 0 : 1;
   return changes.length > 0 || unverified.some(({ isAffected }) => isAffected) ? 1 : 0;
 }

@@ -1,7 +1,7 @@
 /** Loads an application's manifests together with the platform's configuration. */
 import { loadWithDefaults } from "../../input/default-libraries.ts";
 import { UsageError } from "../../common/errors.ts";
-import { API_VERSION, type LoadedObject, loadRepository } from "../../config/index.ts";
+import { API_VERSION, type LoadedFiles, type LoadedObject, loadRepository } from "../../config/index.ts";
 import { type Loaded, loadObjects } from "../../input/loading.ts";
 import { isGatewayApi } from "../../input/model/references.ts";
 import { findConfig, renderRelease } from "../preflight/release.ts";
@@ -19,7 +19,7 @@ export const applicationFlags = {
   "schema-dir": schemaDirFlag,
 } as const;
 
-type Flags = FlagValues<typeof applicationFlags> & { readonly namespace?: string | undefined };
+export type ApplicationFlags = FlagValues<typeof applicationFlags> & { readonly namespace?: string | undefined };
 
 /** The chart generates keys, which must be the same on both sides of a diff. */
 const releases = new Map<string, readonly LoadedObject[]>();
@@ -45,14 +45,17 @@ function loadPlatform(values: readonly string[]): readonly LoadedObject[] {
   return releases.get(key)!;
 }
 
-/** Without Helm values or a complete configuration among the files, the default libraries apply. Throws InputError. */
-export function loadApplication(paths: readonly string[], flags: Flags): Loaded {
+/**
+ * Without Helm values or a complete configuration among the files, the default libraries apply. `content` takes the
+ * place of what `paths` hold. Throws InputError.
+ */
+export function loadApplication(paths: readonly string[], flags: ApplicationFlags, content?: LoadedFiles): Loaded {
   const { library: bundled, "schema-dir": schemaDirs, values, namespace } = flags;
   if (values.length > 0 && bundled.length > 0)
     throw new UsageError("--values cannot be combined with --library", "Enable the library in the values.");
   if (values.includes("-") && paths.includes("-"))
     throw new UsageError("the manifests and --values cannot both come from standard input");
-  const files = loadRepository(paths, flags.recursive);
+  const files = content ?? loadRepository(paths, flags.recursive);
   const name = paths.join(", ");
   if (values.length === 0) return loadWithDefaults(files, name, { bundled, schemaDirs, namespace });
   const objects = [...loadPlatform(values), ...files.objects];

@@ -16,6 +16,8 @@ import type { Comparison, Unverified, Version } from "./types.ts";
 export interface ComparisonOptions extends SideOptions {
   /** Selects the rules that get requests, for a caller that expects the others to change. */
   readonly examines?: (rule: Pick<Rule, "host" | "object" | "listener">) => boolean;
+  /** The differences in what the versions' renders did not get. */
+  readonly inputGaps?: readonly Unverified[];
 }
 
 interface Trial {
@@ -160,7 +162,7 @@ class Run {
     return { cause: "unreached", subject, object, isAffected, protection: mayProtect ? "unverified" : "kept" };
   }
 
-  async compare(onProgress: ComparisonOptions["onProgress"]): Promise<Comparison> {
+  async compare({ onProgress, inputGaps = [] }: ComparisonOptions): Promise<Comparison> {
     const sides = [this.#before, this.#after];
     const work = sides
       .flatMap((side) => side.rules.all.filter((rule) => !lacksCertificate(rule)).map((rule) => ({ side, rule })))
@@ -178,7 +180,7 @@ class Run {
     const lost = new Set(changes.filter(({ protection }) => protection === "lost").map(({ route }) => route));
     const gaps = [
       ...listBypasses(this.#before.rules, this.#after.rules).filter(({ subject }) => !lost.has(subject)),
-      ...this.#gaps.listUnread(),
+      ...inputGaps,
       ...ignored,
       ...this.#gaps.shared,
       ...this.#gaps.listChangedServices(),
@@ -214,7 +216,7 @@ export async function compareVersions(
   options: ComparisonOptions,
 ): Promise<Comparison> {
   const comparison = await withSides(before, after, { ...options, guards: "stubbed" }, (old, now) =>
-    new Run(old, now, options.examines).compare(options.onProgress),
+    new Run(old, now, options.examines).compare(options),
   );
   return maskComparison(comparison, [...before.objects, ...after.objects]);
 }

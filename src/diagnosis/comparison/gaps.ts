@@ -122,11 +122,6 @@ export class Gaps {
     });
   }
 
-  listUnread(): Unverified[] {
-    const files = listDifferentKeys(this.#before.unread ?? new Map(), this.#after.unread ?? new Map());
-    return files.map((subject) => toGap({ cause: "unread", subject, isAffected: true }));
-  }
-
   /** The objects with annotations of a library that is off here, but may be on in the cluster. */
   listIgnored(rules: readonly Rule[], isNearChange: (rule: Rule) => boolean): Unverified[] {
     const byObject = Map.groupBy(rules, ({ object }) => object);

@@ -3,7 +3,7 @@ import { listRules, RuleIndex } from "./rules/rules.ts";
 import { Proxy, type ProxyOptions } from "./traffic/proxy.ts";
 import type { Version } from "./types.ts";
 
-export interface SideOptions extends Pick<ProxyOptions, "binary" | "runLua"> {
+export interface SideOptions extends Pick<ProxyOptions, "binary" | "runLua" | "environment"> {
   readonly onProgress?: (done: number, total: number) => void;
 }
 

@@ -20,8 +20,6 @@ export interface Version {
   readonly ignoredFiles?: readonly string[];
   /** The cluster may have more libraries than this render. */
   readonly assumesLibraries?: boolean;
-  /** The text of the manifests and charts that were skipped, by their paths within the version. */
-  readonly unread?: ReadonlyMap<string, string>;
 }
 
 /** `unverified`: a guard has changed, and whether it admits more than before is unknown. */
@@ -61,7 +59,7 @@ export interface Unverified {
    * - `assumed`: the host gains a listener, and the policies of its old or new Gateway are unknown.
    * - `bypass`: an open rule now leads to a Service that only some clients could reach.
    * - `ignored`: the object has annotations of a library that was not loaded.
-   * - `unread`: a file or chart differs, but was skipped.
+   * - `unread`: a file, a chart or an object such as a HelmRelease differs, but was skipped.
    * - `configuration`: HAProxy's files differ outside the routes, or a Gateway's Service does.
    */
   readonly cause: "unreached" | "closed" | "unserved" | "assumed" | "bypass" | "ignored" | "unread" | "configuration";

@@ -10,6 +10,7 @@ import { ofTemplate } from "../../input/problems.ts";
 import type { ExternalSource, RenderProgram } from "../../render/index.ts";
 import type { StoreSet } from "../../stores/index.ts";
 import type { RequestSubject } from "../../validation/index.ts";
+import { isolateFiles } from "../explain/index.ts";
 import { loadsForeignCode, toFault } from "./subject.ts";
 
 interface Options {
@@ -21,18 +22,20 @@ interface Options {
   readonly external: Record<string, ExternalSource>;
   /** The compiled templates of `loaded`. */
   readonly program?: RenderProgram | undefined;
+  /** HAProxy's check gets only these variables, and the sandbox's form of the files, in which it resolves no server. */
+  readonly confinedTo?: NodeJS.ProcessEnv | undefined;
 }
 
 /** Throws InputError or ConfigError if a controller would deploy nothing. */
 export async function renderForRequests(
-  { loaded, stores, haproxy, now, external, program }: Options,
+  { loaded, stores, haproxy, now, external, program, confinedTo }: Options,
   signal: AbortSignal,
 ): Promise<RequestSubject & { readonly quarantined: readonly QuarantinedObject[] }> {
   const { spec } = loaded;
   const service = (program ?? (await compile(loaded))).createService();
   const snapshot = stores.snapshot();
   const capabilities = capabilitiesOf(haproxy.version, haproxy.features);
-  const spawner = createSpawner();
+  const spawner = createSpawner(confinedTo && { ...confinedTo, HAPTIC_WORKER_SOCKET: "worker" });
   const checker = createChecker({ binary: haproxy.path, spawner });
   try {
     const { outcome, context, quarantined, failure } = await renderOnce(
@@ -48,7 +51,7 @@ export async function renderForRequests(
           external,
         },
         records: [],
-        check: (files) => checker.check(files, signal),
+        check: (files) => checker.check(confinedTo ? isolateFiles(files) : files, signal),
         // The check would run that code unconfined.
         needsCheck: (plan) => !loadsForeignCode(plan),
       },

@@ -2,7 +2,7 @@
 export type { Cause } from "./causes.ts";
 export { declaredHosts, declaredPorts, inheritsHosts, namesHost } from "./declared.ts";
 export { explain, type Explanation, type Subject } from "./explanation.ts";
-export { type Bind, fixRandomFetches, STUB_HEADERS } from "./isolate.ts";
+export { type Bind, fixRandomFetches, isolateFiles, STUB_HEADERS } from "./isolate.ts";
 export { findListeners, type Listener, type PortSettings } from "./listeners.ts";
 export { listWarnings, nameOf, type Warning } from "./objects.ts";
 export { parseClient, parseHeader, parseMethod, parseRequest } from "./request.ts";

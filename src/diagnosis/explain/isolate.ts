@@ -1,7 +1,7 @@
 /** Rewrites haproxy.cfg so that it routes as before, but listens and connects only on Unix sockets in its directory. */
 import { ConfigError } from "../../common/errors.ts";
-import { sectionKeyword } from "../../plan/index.ts";
-import { isLoader } from "./lua.ts";
+import { blockOf, joinBlocks, type PlanFile, sectionKeyword } from "../../plan/index.ts";
+import { isLoader, PROBE } from "./lua.ts";
 
 export interface Bind {
   readonly frontend: string;
@@ -278,4 +278,17 @@ export function isolateConfig(config: string): IsolatedConfig {
   const lines = config.split("\n").flatMap((text, index) => rewriter.rewrite(text, index + 1));
   const { binds, backends, scripts } = rewriter;
   return { text: GLOBAL + lines.join("\n") + STUB, binds, backends, scripts };
+}
+
+/** The files as the sandbox would load them, for `haproxy -c`. */
+export function isolateFiles(files: Iterable<PlanFile>): PlanFile[] {
+  return [...files].flatMap((file) => {
+    if (file.path !== "haproxy.cfg") return file;
+    const replace = (path: string, text: string): PlanFile => {
+      const block = blockOf(Buffer.from(text));
+      return { ...file, path, digest: block.digest, size: block.size, blocks: [block] };
+    };
+    const { text } = isolateConfig(Buffer.from(joinBlocks(file.blocks)).toString());
+    return [replace(file.path, text), replace(PROBE_FILE, PROBE)];
+  });
 }

@@ -80,6 +80,8 @@ export interface Instruments {
   readonly rules?: "deployed" | "traced";
   /** Edits the isolated haproxy.cfg. */
   readonly rewrite?: (config: string) => string;
+  /** Replaces the variables that HAProxy would inherit. */
+  readonly environment?: NodeJS.ProcessEnv | undefined;
 }
 
 /** Tells `Instruments.pods` the backend's name, its server and tunnel timeouts, and the route's flags. */
@@ -218,7 +220,7 @@ export async function startSandbox(
     cwd: directory,
     stdio: ["ignore", "pipe", "pipe"],
     env: {
-      ...haproxyEnvironment(process.env),
+      ...(instruments?.environment ?? haproxyEnvironment(process.env)),
       HAPTIC_WORKER_SOCKET: join(directory, "worker"),
       HAPTIC_EXPLAIN_RUN_LUA: runLua === true ? "1" : undefined,
     },

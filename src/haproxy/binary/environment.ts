@@ -11,14 +11,16 @@ export function forwardedVariables(env: NodeJS.ProcessEnv): (readonly [string, s
   );
 }
 
-/**
- * `HAPTIC_HAPROXY_ENV_NAME` becomes `NAME`. Other variables are inherited only outside a pod, where the user's shell
- * sets them.
- */
+/** `HAPTIC_HAPROXY_ENV_NAME` becomes `NAME`. A downloaded HAProxy can be a script, which needs `PATH`. */
+export function forwardedEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  return { ...Object.fromEntries(forwardedVariables(env)), PATH: "/usr/bin:/bin" };
+}
+
+/** Other variables are inherited only outside a pod, where the user's shell sets them. */
 export function haproxyEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return {
     ...(env["KUBERNETES_SERVICE_HOST"] === undefined && env),
-    ...Object.fromEntries(forwardedVariables(env)),
-    PATH: env["PATH"] ?? "/usr/bin:/bin",
+    ...forwardedEnvironment(env),
+    ...(env["PATH"] !== undefined && { PATH: env["PATH"] }),
   };
 }

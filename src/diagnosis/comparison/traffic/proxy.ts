@@ -34,6 +34,8 @@ export interface ProxySettings extends PortSettings {
 export interface ProxyOptions {
   readonly binary: string;
   readonly runLua: boolean;
+  /** Replaces the variables that HAProxy would inherit. */
+  readonly environment?: NodeJS.ProcessEnv | undefined;
   /**
    * `reported`: an outcome also lists the guards, the backend's settings and the calls of other services.
    * `stubbed`: it has only the client's and the pod's view, for a caller that compares the routes' settings itself.
@@ -91,6 +93,7 @@ export class Proxy {
     proxy.#sandbox = await startSandbox(result.plan, options.binary, options.runLua, {
       lua: (options.guards === "reported" ? reportGuards : stubGuards)(settings.routeSteps ?? {}),
       rules: "deployed",
+      environment: options.environment,
       rewrite: (config) => authorizeInLua(options.guards === "reported" ? config : fixRandomFetches(config)),
       pods: (request, response) => proxy.#respond(request, response),
     });

@@ -1,0 +1,42 @@
+/**
+ * Templates escape free text, but rely on the API server for names, addresses and other single words. Files have not
+ * passed one, so such a field could carry HAProxy directives.
+ */
+import { type LoadedObject, objectName } from "../../config/index.ts";
+import type { KubeObject } from "../../stores/index.ts";
+import { isGatewayApi } from "../model/references.ts";
+import { ofFile, type ReportedProblem } from "../problems.ts";
+
+/** Cannot end a word or start an expression in haproxy.cfg, or leave a directory. */
+const WORD = /^(?!.*\.\.)[^\s\p{Cc}"'\\#()[\],]*$/u;
+const LINE = /^[^\p{Cc}]*$/u;
+const ANY_TEXT_FIELD = /(^|\.)(annotations|options|managedFields|description|message)$/;
+const LINE_FIELD = /^spec\.rules\b.*\.(value|path|replace\w+)$/;
+/** The libraries check other kinds, such as a policy, as they check annotations. */
+const KINDS_WITH_SCHEMA = new Set(["Ingress", "IngressClass", "Service", "EndpointSlice"]);
+
+function* findInvalid(value: unknown, field: string): Generator<string> {
+  if (ANY_TEXT_FIELD.test(field)) return;
+  if (typeof value === "string" && !(LINE_FIELD.test(field) ? LINE : WORD).test(value)) yield field;
+  if (typeof value !== "object" || value === null) return;
+  for (const [key, member] of Object.entries(value)) {
+    if (!WORD.test(key)) yield field;
+    else yield* findInvalid(member, Array.isArray(value) ? `${field}[${key}]` : `${field}${field && "."}${key}`);
+  }
+}
+
+function selectChecked(object: KubeObject): object {
+  if (KINDS_WITH_SCHEMA.has(object.kind) || isGatewayApi(object)) return object;
+  const { metadata, data, stringData, binaryData } = object;
+  const keysOf = (value: unknown): string[] => Object.keys(value ?? {});
+  return { metadata, data: [data, stringData, binaryData].flatMap(keysOf), status: object["status"] };
+}
+
+export function checkFields(source: LoadedObject): ReportedProblem[] {
+  return [...findInvalid(selectChecked(source.object), "")].map((field) => {
+    const { file, line } = source.locate(field);
+    const problem =
+      "has a character that Kubernetes does not accept there, so --untrusted refuses it; correct the value";
+    return ofFile(file, `${JSON.stringify(objectName(source.object))}: ${field} ${problem}`, line);
+  });
+}

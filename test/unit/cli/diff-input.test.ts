@@ -1,0 +1,288 @@
+// runner: tier ci
+import assert from "node:assert/strict";
+import { symlinkSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "uvu";
+import { stringify } from "yaml";
+import { foldNotes } from "../../../src/cli/diff/notes.ts";
+import { loadVersions } from "../../../src/cli/diff/versions.ts";
+import { loadRepository } from "../../../src/config/index.ts";
+import { loadApplication } from "../../../src/cli/input/application.ts";
+import { describeModel, modelCluster } from "../../../src/input/model/cluster-model.ts";
+import { compareUnread } from "../../../src/input/unread/unread.ts";
+import { holdBack } from "../../../src/input/untrusted/hold-back.ts";
+import { assertNoEscapingLinks } from "../../../src/input/untrusted/links.ts";
+import { Folder } from "../../e2e/cli/harness.ts";
+
+const folder = new Folder();
+test.after(() => folder.remove());
+
+const flags = { file: [], library: [], values: [], "schema-dir": [], recursive: true, fetch: false, untrusted: true };
+const object = (apiVersion, kind, rest = {}, metadata = {}) => ({
+  apiVersion,
+  kind,
+  metadata: { name: "shop", ...metadata },
+  ...rest,
+});
+const ingress = (annotations = {}, metadata = {}, spec = { rules: [{ host: "shop.example.com" }] }) =>
+  object("networking.k8s.io/v1", "Ingress", { spec }, { annotations, ...metadata });
+const config = (spec) => object("haproxy-haptic.org/v1alpha1", "HAProxyTemplateConfig", { spec });
+
+let count = 0;
+/** Takes files by name, or the documents of one file. */
+function write(content) {
+  const name = `v${count++}`;
+  for (const [file, documents] of Object.entries(Array.isArray(content) ? { "all.yaml": content } : content))
+    folder.write({ [`${name}/${file}`]: documents.map((each) => stringify(each)).join("---\n") });
+  return join(folder.path, name);
+}
+
+const allowsSnippets = config({ templatingSettings: { extraContext: { annotations: { allowSnippets: true } } } });
+const platform = loadApplication([write([allowsSnippets])], { ...flags, library: ["haproxytech"] });
+
+function unread(before, after) {
+  const version = (root) => ({ root, loaded: { ...platform, resources: loadRepository([root], true).objects } });
+  return compareUnread(version(write(before)), version(write(after)), true);
+}
+
+const release = (values, spec = {}) =>
+  object("helm.toolkit.fluxcd.io/v2", "HelmRelease", { spec: { values, ...spec } });
+const ALLOW = { "haproxy-haptic.org/allowlist-source-range": "10.0.0.0/8" };
+const AUTH = { "nginx.ingress.kubernetes.io/auth-url": "http://login.auth.svc/check" };
+const values = (annotations, tag = "1") => ({
+  image: { tag },
+  ingress: { main: { annotations, hosts: [{ host: "shop.example.com" }] } },
+});
+const helmLabels = { labels: { "app.kubernetes.io/managed-by": "Helm", "app.kubernetes.io/instance": "shop" } };
+const rendered = ingress({}, helmLabels);
+const patches = (annotations) => [{ target: { kind: "Ingress" }, patch: stringify(ingress(annotations)) }];
+const postRenderers = (annotations) => ({ postRenderers: [{ kustomize: { patches: patches(annotations) } }] });
+const kustomization = (rest) => [{ apiVersion: "kustomize.config.k8s.io/v1beta1", kind: "Kustomization", ...rest }];
+const application = (helm) => object("argoproj.io/v1alpha1", "Application", { spec: { source: { helm } } });
+
+// Each row builds a version from its two values.
+for (const [name, build, before, after, expected] of [
+  ["a release that loses an allow list", (each) => [release(values(each))], ALLOW, {}, "HelmRelease default/shop"],
+  ["a release that loses auth-url", (each) => [release(values(each))], AUTH, {}, "HelmRelease default/shop"],
+  ["an image bump", (tag) => [release(values(ALLOW, tag))], "1", "2"],
+  ["an image bump next to a host", (tag) => [release({ host: "a.example.com", image: { tag } })], "1", "2"],
+  ["a chart's version", (version) => [release(values(ALLOW), { chart: { spec: { version } } })], "1", "2"],
+  ["a database's host", (host) => [release({ database: { host } })], "a.db.svc", "postgres"],
+  ["a disabled Ingress", (host) => [release({ ingress: { enabled: false, host } })], "a.example.com", "b.example.com"],
+  ["an enabled Ingress", (enabled) => [release({ ingress: { enabled } })], false, true, "HelmRelease default/shop"],
+  [
+    "a guard next to a host",
+    (auth) => [release({ host: "a.${DOMAIN}", auth })],
+    true,
+    false,
+    "HelmRelease default/shop",
+  ],
+  [
+    "another Gateway",
+    (name) => [release({ route: { app: { parentRefs: [{ name }] } } })],
+    "internal",
+    "public",
+    "HelmRelease default/shop",
+  ],
+  ["another class", (className) => [release({ web: { className } })], "a", "b", "HelmRelease default/shop"],
+  ["a rendered release", (each) => [release(values(each)), rendered], ALLOW, {}],
+  [
+    "a release that only one version renders",
+    (each) => [release(values(each)), ...(each === ALLOW ? [rendered] : [])],
+    ALLOW,
+    {},
+    "HelmRelease default/shop",
+  ],
+  [
+    "a release beside another's output",
+    (each) => [release(values(each), { releaseName: "other" }), rendered],
+    ALLOW,
+    {},
+    "HelmRelease default/shop",
+  ],
+  [
+    "a post-renderer that Helm did not apply",
+    (each) => [release({}, postRenderers(each)), rendered],
+    ALLOW,
+    {},
+    "HelmRelease default/shop",
+  ],
+  [
+    "a post-renderer that was applied",
+    (each) => [release({}, postRenderers(each)), ingress({}, { labels: { "helm.toolkit.fluxcd.io/name": "shop" } })],
+    ALLOW,
+    {},
+  ],
+  [
+    "an Application's values as text",
+    (each) => [application({ values: stringify(values(each)) })],
+    AUTH,
+    {},
+    "Application default/shop",
+  ],
+  ["an image bump in text", (tag) => [application({ values: stringify(values(AUTH, tag)) })], "1", "2"],
+  [
+    "a Helm parameter",
+    (value) => [application({ parameters: [{ name: "ingress.className", value }] })],
+    "a",
+    "b",
+    "Application default/shop",
+  ],
+  [
+    "values in a ConfigMap",
+    (each) => [object("v1", "ConfigMap", { data: { "values.yaml": stringify(values(each)) } })],
+    ALLOW,
+    {},
+    "ConfigMap default/shop",
+  ],
+  [
+    "an application's settings",
+    (host) => [object("v1", "ConfigMap", { data: { "app.yaml": `host: ${host}` } })],
+    "a.example.com",
+    "b.example.com",
+  ],
+  ["a file of values", (each) => ({ "a/values.yaml": [values(each)] }), ALLOW, {}, "a/values.yaml"],
+  ["an image bump in a file", (tag) => ({ "a/values.yaml": [values(ALLOW, tag)] }), "1", "2"],
+  [
+    "a JSON patch",
+    (op) => ({ "patch.yaml": [[{ op, path: "/metadata/annotations/haproxy-haptic.org~1auth-url" }]] }),
+    "test",
+    "remove",
+    "patch.yaml",
+  ],
+  [
+    "a kustomization's patch",
+    (each) => ({ "kustomization.yaml": kustomization({ patches: patches(each) }) }),
+    ALLOW,
+    {},
+    "kustomization.yaml",
+  ],
+  [
+    "a kustomization that stops listing a route",
+    (resources) => ({ "kustomization.yaml": kustomization({ resources }), "admin.yaml": [ingress(ALLOW)] }),
+    ["./admin.yaml"],
+    [],
+    "kustomization.yaml",
+  ],
+  [
+    "a kustomization's images and other resources",
+    (newTag) => ({ "kustomization.yaml": kustomization({ resources: [newTag], images: [{ newTag }] }) }),
+    "1",
+    "2",
+  ],
+  ["a base that a patch hides", (each) => [ingress(each), ingress()], ALLOW, {}, "Ingress default/shop"],
+  ["a route that is read", (each) => [ingress(each)], ALLOW, {}],
+])
+  test(`${name} is ${expected ? "unread" : "no gap"}`, () =>
+    assert.deepEqual(
+      unread(build(before), build(after)).map(({ subject }) => subject),
+      expected ? [expected] : [],
+    ));
+
+test("an unread object's entry has its file, line and field", () =>
+  assert.match(
+    unread([release(values(ALLOW))], [release(values({}))])[0].detail,
+    /all\.yaml:9: The difference is in spec\.values\.ingress\. Pass the output of helm template/,
+  ));
+
+test("a repository gets one note of each kind, and a single note keeps its words", async () => {
+  const app = (index) => [
+    [`${index}/kustomization.yaml`, kustomization({})],
+    [`${index}/all.yaml`, [object("example.com/v1", `Kind${index}`), ingress({}, {}, { typo: 1 })]],
+    [`${index}/values.yaml`, [{ a: 1 }]],
+  ];
+  const notesOf = async (...sizes) => {
+    const notes = new Set<string>();
+    for (const length of sizes) {
+      const root = write(Object.fromEntries(Array.from({ length }, (_, index) => app(index)).flat()));
+      const model = await modelCluster(loadApplication([root], flags), { standIns: false });
+      for (const note of [...model.warnings.map(({ text }) => text), ...describeModel(model)]) notes.add(note);
+    }
+    return notes;
+  };
+  const folded = foldNotes(await notesOf(12, 12));
+  assert.equal(folded.length, 5, folded.join("\n"));
+  assert.match(folded.join("\n"), /kustomizations, which are not evaluated: .* and 14 more/);
+  const single = await notesOf(1);
+  assert.deepEqual(foldNotes(single), [...single]);
+});
+
+function untrusted(before, after, loaded = platform) {
+  const files = loadRepository([write(before)], true);
+  const held = holdBack({ files, loaded }, loadRepository([write(after)], true));
+  return { objects: held.files.objects.map((each) => each.object), subjects: held.gaps.map(({ subject }) => subject) };
+}
+
+test("an untrusted version gets the trusted configuration, and a difference is a gap", () => {
+  const [old, edited] = [config({ haproxyConfig: { template: "a" } }), config({ haproxyConfig: { template: "b" } })];
+  const subjects = ["HAProxyTemplateConfig shop"];
+  assert.deepEqual(untrusted([old], [edited]), { objects: [old], subjects });
+  assert.deepEqual(untrusted([old], [ingress()]), { objects: [old, ingress()], subjects });
+  assert.deepEqual(untrusted([ingress()], [edited]), { objects: [], subjects });
+  assert.deepEqual(untrusted([old], [old]), { objects: [old], subjects: [] });
+});
+
+test("an untrusted CRD is left out, and is a gap only for a watched resource", () => {
+  const crd = (plural) =>
+    object("apiextensions.k8s.io/v1", "CustomResourceDefinition", { spec: { names: { plural } } });
+  assert.deepEqual(untrusted([ingress()], [crd("httproutes")]).subjects, ["CustomResourceDefinition shop"]);
+  assert.deepEqual(untrusted([ingress()], [crd("widgets")]), { objects: [], subjects: [] });
+});
+
+for (const key of ["haproxy-haptic.org/config-global", "haproxy.org/backend-config-snippet", "backend-config-snippet"])
+  test(`only a trusted text of ${key} stays`, () => {
+    const [a, b, none] = [ingress({ [key]: "a" }), ingress({ [key]: "b" }), ingress()];
+    assert.deepEqual(untrusted([a], [b]), { objects: [a], subjects: ["Ingress shop"] });
+    assert.deepEqual(untrusted([none], [b]), { objects: [none], subjects: ["Ingress shop"] });
+    assert.deepEqual(untrusted([a], [a]), { objects: [a], subjects: [] });
+    assert.deepEqual(untrusted([a], [none]), { objects: [none], subjects: [] });
+  });
+
+test("an untrusted name or address must be one word, while free text stays free", () => {
+  const slice = (address) => object("discovery.k8s.io/v1", "EndpointSlice", { endpoints: [{ addresses: [address] }] });
+  const route = (rule) => object("gateway.networking.k8s.io/v1", "HTTPRoute", { spec: { rules: [rule] } });
+  for (const [invalid, field] of [
+    [ingress({}, { name: "a\n  b" }), "metadata.name"],
+    [object("v1", "Secret", {}, { namespace: "../a" }), "metadata.namespace"],
+    [slice("10.0.0.1 check"), "endpoints[0].addresses[0]"],
+    [route({ matches: [{ path: { value: "/a\nb" } }] }), "spec.rules[0].matches[0].path.value"],
+  ])
+    assert.throws(
+      () => untrusted([ingress()], [invalid]),
+      ({ message }) => /all\.yaml:\d+: /.test(message) && message.includes(`${field} has a character`),
+    );
+  const valid = [
+    ingress({ note: 'a "b"\nc' }, {}, { rules: [{ host: "*.${DOMAIN}", http: { paths: [{ path: "/(a|b) c" }] } }] }),
+    slice("fd00::1"),
+    route({ matches: [{ headers: [{ name: "x-a", value: "a, (b)" }] }] }),
+    object("v1", "Secret", { stringData: { "tls.crt": "a\nb" } }),
+  ];
+  assert.deepEqual(untrusted([ingress()], valid), { objects: valid, subjects: [] });
+});
+
+test("an untrusted version's links must lead to its own visible files", () => {
+  const outside = write([ingress()]);
+  const withLink = (target, link) => {
+    const root = write({ "a/all.yaml": [], ".git/config": [], "chart/Chart.yaml": [], "chart/templates/a.yaml": [] });
+    symlinkSync(target, join(root, link));
+    return () => assertNoEscapingLinks(root);
+  };
+  assert.throws(withLink(join(outside, "all.yaml"), "b.yaml"), /b\.yaml: --untrusted refuses a symbolic link/);
+  assert.throws(withLink("../..", "a/up"), /a\/up: /);
+  assert.throws(withLink("/no/such/file", "b.yaml"), /b\.yaml: /);
+  assert.throws(withLink(".git/config", "b.yaml"), /b\.yaml: /);
+  assert.throws(withLink(outside, "chart/templates/.hidden"), /\.hidden: /);
+  assert.doesNotThrow(withLink("a/all.yaml", "b.yaml"));
+  assert.doesNotThrow(withLink(outside, ".venv"));
+  symlinkSync(outside, `${outside}-link`);
+  assert.throws(() => assertNoEscapingLinks(`${outside}-link/all.yaml`), /a path through a symbolic link/);
+});
+
+test("--untrusted refuses --fetch, and trusted files from within NEW", () => {
+  const paths = [write([ingress()]), write([ingress()])];
+  assert.throws(() => loadVersions({ ...flags, fetch: true }, paths), /cannot be combined with --fetch/);
+  assert.throws(() => loadVersions({ ...flags, file: [join(paths[1], "all.yaml")] }, paths), /is part of NEW/);
+  assert.deepEqual(loadVersions({ ...flags, file: [write([allowsSnippets])] }, paths).listGaps(), []);
+});
+
+test.run();
