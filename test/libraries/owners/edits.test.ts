@@ -224,7 +224,7 @@ podSuite("owners of shared hosts", SHARED, (define) => {
   test("an Ingress keeps its alias against a younger wildcard route, but not against an exact one", async (site, pod) => {
     await site.put(aliased("ann/api", "^api\\."), aliased());
     await site.put(redirect());
-    assert.is(await site.put(aliased("bob/www", "^wiki\\.")), "runtime");
+    assert.is(await site.put(aliased("ann/wiki", "^wiki\\.")), "runtime");
     await site.expect(ALIAS);
     await site.expect(ALIAS, { tls: true });
     const hosts = ["api.corp.test", "shop.eu.corp.test", "wiki.corp.test", "other.corp.test"];
