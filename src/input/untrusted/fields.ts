@@ -10,13 +10,17 @@ import { ofFile, type ReportedProblem } from "../problems.ts";
 /** Cannot end a word or start an expression in haproxy.cfg, or leave a directory. */
 const WORD = /^(?!.*\.\.)[^\s\p{Cc}"'\\#()[\],]*$/u;
 const LINE = /^[^\p{Cc}]*$/u;
-const ANY_TEXT_FIELD = /(^|\.)(annotations|options|managedFields|description|message)$/;
+const ANY_TEXT_FIELDS = [
+  /^metadata\.(annotations|managedFields)$/,
+  /^spec\.(description|options|infrastructure\.annotations|listeners\[\d+\]\.tls\.options)$/,
+  /^status\..*\.message$/,
+];
 const LINE_FIELD = /^spec\.rules\b.*\.(value|path|replace\w+)$/;
 /** The libraries check other kinds, such as a policy, as they check annotations. */
-const KINDS_WITH_SCHEMA = new Set(["Ingress", "IngressClass", "Service", "EndpointSlice"]);
+const FULLY_CHECKED = new Set(["ingresses", "ingressclasses", "services", "endpointslices"]);
 
 function* findInvalid(value: unknown, field: string): Generator<string> {
-  if (ANY_TEXT_FIELD.test(field)) return;
+  if (ANY_TEXT_FIELDS.some((pattern) => pattern.test(field))) return;
   if (typeof value === "string" && !(LINE_FIELD.test(field) ? LINE : WORD).test(value)) yield field;
   if (typeof value !== "object" || value === null) return;
   for (const [key, member] of Object.entries(value)) {
@@ -25,15 +29,18 @@ function* findInvalid(value: unknown, field: string): Generator<string> {
   }
 }
 
-function selectChecked(object: KubeObject): object {
-  if (KINDS_WITH_SCHEMA.has(object.kind) || isGatewayApi(object)) return object;
+function selectChecked(object: KubeObject, resource: string | undefined): object {
+  // Every object's namespace is assumed to exist.
+  if (resource === undefined) return { metadata: { namespace: object.metadata.namespace } };
+  if (FULLY_CHECKED.has(resource) || isGatewayApi(object)) return object;
   const { metadata, data, stringData, binaryData } = object;
   const keysOf = (value: unknown): string[] => Object.keys(value ?? {});
   return { metadata, data: [data, stringData, binaryData].flatMap(keysOf), status: object["status"] };
 }
 
-export function checkFields(source: LoadedObject): ReportedProblem[] {
-  return [...findInvalid(selectChecked(source.object), "")].map((field) => {
+/** `resource` is that of the watch which takes the object. */
+export function checkFields(source: LoadedObject, resource: string | undefined): ReportedProblem[] {
+  return [...findInvalid(selectChecked(source.object, resource), "")].map((field) => {
     const { file, line } = source.locate(field);
     const problem =
       "has a character that Kubernetes does not accept there, so --untrusted refuses it; correct the value";

@@ -62,10 +62,11 @@ export function holdBack(trusted: Trusted, edited: LoadedFiles): { files: Loaded
   const resources = edited.objects.filter((source) => !isConfiguration(source));
 
   const watches = allWatches(trusted.loaded.spec);
+  const resourceOf = ({ object }: LoadedObject): string | undefined =>
+    watches.find((watch) => watchesKind(watch, object, trusted.loaded.api))?.target.resource;
   const problems = resources
-    .filter(({ object }) => watches.some((watch) => watchesKind(watch, object, trusted.loaded.api)))
     .filter(({ object }) => !isDeepStrictEqual(object, findFormer(object)))
-    .flatMap(checkFields);
+    .flatMap((source) => checkFields(source, resourceOf(source)));
   if (problems.length > 0) throw new InputError(problems);
 
   const names = listSnippetNames(trusted.loaded);

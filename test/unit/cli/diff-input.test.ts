@@ -245,6 +245,9 @@ test("an untrusted name or address must be one word, while free text stays free"
     [ingress({}, { name: "a\n  b" }), "metadata.name"],
     [object("v1", "Secret", {}, { namespace: "../a" }), "metadata.namespace"],
     [slice("10.0.0.1 check"), "endpoints[0].addresses[0]"],
+    [{ ...slice("a b"), kind: "endpointslice" }, "endpoints[0].addresses[0]"],
+    [object("example.com/v1", "Widget", {}, { namespace: "a b" }), "metadata.namespace"],
+    [route({ backendRefs: [{ name: { message: "a\nb" } }] }), "spec.rules[0].backendRefs[0].name.message"],
     [route({ matches: [{ path: { value: "/a\nb" } }] }), "spec.rules[0].matches[0].path.value"],
   ])
     assert.throws(
@@ -254,6 +257,7 @@ test("an untrusted name or address must be one word, while free text stays free"
   const valid = [
     ingress({ note: 'a "b"\nc' }, {}, { rules: [{ host: "*.${DOMAIN}", http: { paths: [{ path: "/(a|b) c" }] } }] }),
     slice("fd00::1"),
+    object("example.com/v1", "Widget", { spec: { text: "a\nb" } }),
     route({ matches: [{ headers: [{ name: "x-a", value: "a, (b)" }] }] }),
     object("v1", "Secret", { stringData: { "tls.crt": "a\nb" } }),
   ];
