@@ -1,15 +1,16 @@
 // runner: needs kubernetes, haproxy
 // runner: limit 1500 s
+// runner: seeds 4
 /**
  * Fails each watched kind on a real kube-apiserver, under traffic. CI runs a sample. `HAPTIC_CASES=REGEX` selects tests
- * by title.
+ * by title. The full tier runs the cases as four jobs, which `HAPTIC_SCENARIOS` selects.
  */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { QuarantineStore } from "../../../src/controller/index.ts";
 import { missingRealPlane } from "../../cluster/kube/real-plane.ts";
 import { needing } from "../../support/skip.ts";
-import { isFullTier } from "../../support/tier.ts";
+import { isFullTier, scenarioSeeds } from "../../support/tier.ts";
 import { CONFIG } from "../harness/configuration.ts";
 import { awaitAnswers, type Expected, whileAnswering } from "./answers.ts";
 import { promtool } from "./api-faults/alerts.ts";
@@ -91,9 +92,13 @@ test("the installation serves and guards its routes, and publishes its addresses
   await awaitAnswers(cluster, steady());
 });
 
+let cases = 0;
+const jobOf = (index: number): number => Math.min(4, 1 + Math.floor(index / 32));
+
 /** Runs `work` under traffic, and then requires a full recovery. */
 function scenario(title: string, work: (name: string) => Promise<void>): void {
-  if (!selection.test(title)) return;
+  const job = jobOf(cases++);
+  if (!selection.test(title) || (isFullTier && !scenarioSeeds().includes(job))) return;
   test(title, async () => {
     await whileAnswering(cluster, steady(), async () => {
       await work(`new-${serial++}`).finally(() => cluster.recover());
