@@ -153,6 +153,7 @@ modelTests({
       "starts writeStatus",
       "sends POD.CHANGED to=parent",
     ]),
+    "a written status needs no further write": whenever("done writeStatus", "in object.written"),
     "a crashed container makes the pod unready": whenever(
       anyOf("failed agent", "failed haproxy"),
       "sends POD.CHANGED ready=false",

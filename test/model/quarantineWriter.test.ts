@@ -1,5 +1,5 @@
 import { quarantineWriterMachine } from "../../machines/controller/leader/quarantineWriter.ts";
-import { done, exactlyWhen, failed, modelTests, not, whenever } from "./harness.ts";
+import { anyOf, done, exactlyWhen, failed, modelTests, not, whenever } from "./harness.ts";
 
 const input = { hasUnsavedChanges: () => true, backoffMs: (attempt: number) => 1_000 * attempt };
 
@@ -19,6 +19,10 @@ modelTests({
   ],
   invariants: {
     "a failed write is reported": exactlyWhen("failed write", "does reportFailure"),
+    "every change is written, and nothing else is": whenever(
+      anyOf(["on", "from idle"], "after rest"),
+      ({ after }) => after.matches(after.context.hasUnsavedChanges() ? "writing" : "idle"),
+    ),
     "no render interrupts a write": whenever(["on", "from writing"], not("stops write")),
   },
   scenarios: {
