@@ -64,6 +64,7 @@ export async function startRealPlane(
       env: {
         ...process.env,
         KUBE_BIN: kubernetesFolder(),
+        KUBE_OWNER: String(process.pid),
         KUBE_PARTS: "",
         // Without its cache a watch of ConfigMaps gets 410 as soon as etcd is compacted.
         KUBE_APISERVER_ARGS: "--watch-cache-sizes=configmaps#0",
