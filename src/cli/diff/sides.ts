@@ -16,7 +16,7 @@ export function fileSide(name: string, loaded: Loaded): Side {
   return modelSide(name, { loaded, stores, warnings, unused, assumed: [], unserved: [], undecided: [] });
 }
 
-export function modelSide(name: string, model: Omit<ClusterModel, "objects">): Side {
+export function modelSide(name: string, model: Omit<ClusterModel, "objects" | "positions">): Side {
   const { loaded, stores, warnings } = model;
   return new RenderedSide(name, {
     loaded,

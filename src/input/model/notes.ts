@@ -3,7 +3,8 @@ import type { LoadedObject } from "../../config/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
 import type { Unserved } from "./classes.ts";
 import { describeListeners } from "./gateways.ts";
-import { describeObject } from "./references.ts";
+import { describeObject, keyOf } from "./references.ts";
+import type { SecretSource } from "./secret-sources.ts";
 
 const MAX_NAMED = 5;
 
@@ -22,6 +23,19 @@ export function describeAssumed(objects: readonly KubeObject[]): string[] {
     if (kind === "Secret") return `a valid certificate in the Secret${suffix}`;
     return `the ${kind}${suffix}, ${kind === "Namespace" ? "without labels" : "which the files do not contain"}`;
   });
+}
+
+/** Each line completes "assuming …". */
+export const describeAuthServices = (services: readonly KubeObject[]): string[] =>
+  services.map((service) => `that the ${describeObject(service)} exists, and checks the requests that guards send it`);
+
+/** Completes "assuming …". */
+export function describeSource({ object, metadata }: SecretSource, { data }: KubeObject): string {
+  if (object.kind === "Secret" && Object.keys(data as object).length === 0)
+    return `unknown content in the encrypted ${keyOf("Secret", metadata)}`;
+  const origin =
+    object.kind === "Secret" ? "SOPS has encrypted" : `the ${object.kind} ${object.metadata.name} provides`;
+  return `valid content in the ${keyOf("Secret", metadata)}, which ${origin}`;
 }
 
 export function describeUnserved(unserved: readonly Unserved[]): string[] {

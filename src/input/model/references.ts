@@ -58,17 +58,20 @@ function resolve(reference: unknown, kind: string, { metadata }: KubeObject): Re
   return stringsAt(reference, "name").map((name) => ({ namespace, name }));
 }
 
+/** The Services that are named at a path of the object's spec. */
+export function listServicesAt(object: KubeObject, path: string): BackendReference[] {
+  return valuesAt(object.spec, path).flatMap((backend) => {
+    const port = integerAt(backend, "port") ?? integerAt(backend, "port.number") ?? stringsAt(backend, "port.name")[0];
+    return port === undefined ? [] : resolve(backend, "Service", object).map((target) => ({ ...target, port }));
+  });
+}
+
 export function listBackends(object: KubeObject): BackendReference[] {
   const ofIngress = ["defaultBackend.service", "rules.http.paths.backend.service"];
   const ofRoute = ["backendRefs", "filters.requestMirror.backendRef", "filters.externalAuth.backendRef"];
   if (object.kind !== "Ingress" && !isGatewayApi(object)) return [];
-  return (object.kind === "Ingress" ? ofIngress : ofRoute.map((path) => `rules.${path}`))
-    .flatMap((path) => valuesAt(object.spec, path))
-    .flatMap((backend) => {
-      const port =
-        integerAt(backend, "port") ?? integerAt(backend, "port.number") ?? stringsAt(backend, "port.name")[0];
-      return port === undefined ? [] : resolve(backend, "Service", object).map((target) => ({ ...target, port }));
-    });
+  const paths = object.kind === "Ingress" ? ofIngress : ofRoute.map((path) => `rules.${path}`);
+  return paths.flatMap((path) => listServicesAt(object, path));
 }
 
 export function listParents(child: KubeObject): ParentReference[] {

@@ -105,6 +105,25 @@ test("two versions get equal stand-ins, but none for what the new one deletes", 
   assert.deepEqual([ofKind(reduced, "IngressClass"), portsOf(reduced)], [[], []]);
 });
 
+test("only a request diff assumes an auth Service, and the Secret of a source", async () => {
+  const annotations = {
+    "haproxy-haptic.org/auth-url": "http://login.auth.svc/check",
+    "haproxy.org/auth-secret": "users",
+  };
+  const source = {
+    ...service("users", { encryptedData: { auth: "a" } }),
+    apiVersion: "bitnami.com/v1alpha1",
+    kind: "SealedSecret",
+  };
+  const given = files(ingress("a", { "a.test/": "web" }, {}, annotations), source);
+  assert.doesNotMatch((await modelCluster(given, { standIns: true })).assumed.join(), /login|users/);
+  const { assumed } = await modelCluster(given, { standIns: true, guardInputs: true });
+  assert.match(
+    assumed.join(),
+    /Service auth\/login exists.*Secret default\/users, which the SealedSecret users provides/,
+  );
+});
+
 test("an object that is defined twice is reported", async () => {
   assert.match(notesOf(await model(shop, shop)), /app.json:1: Ingress default\/shop .* is defined again in app.json:2/);
 });
