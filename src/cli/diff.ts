@@ -30,6 +30,15 @@ import { printJson, say } from "./output/print.ts";
 import { listLibraries, withCluster } from "../input/cluster.ts";
 import { defineCommand, type FlagValues } from "./program/command.ts";
 
+function parseFailOn(name: string, text: string): string[] {
+  const words = text.split(",");
+  if (words.every((word) => /^(change|protection|broken)$/.test(word))) return words;
+  throw new UsageError(
+    `${name}: ${JSON.stringify(text)} is invalid`,
+    "Use change, protection, broken, or a list such as protection,broken.",
+  );
+}
+
 const flagSpecs = {
   file: {
     value: "path",
@@ -40,8 +49,9 @@ const flagSpecs = {
   requests: { help: "Show what the change does to requests, starting with lost protection" },
   "fail-on": {
     value: "what",
-    choices: ["change", "protection"],
-    help: "With --requests, exit with 1 for any change (default), or only for protection that is lost or unverified",
+    multiple: true,
+    parse: parseFailOn,
+    help: "With --requests, exit with 1 for any `change` (default), for lost or unverified `protection`, or for `broken` routes; separate several with commas",
   },
   haproxy: { ...haproxyFlag, help: "With --requests, the HAProxy binary or version to run" },
   "run-lua": { help: "With --requests, run Lua that is not bundled; it has your permissions on this machine" },

@@ -8,6 +8,7 @@ const KINDS: readonly (readonly [RegExp, string])[] = [
   [/^left out: (.+): the object has generateName but no name$/, "left out: objects with generateName but no name"],
   [/^left out: (\S+) of \S+: not watched by the configuration /, "left out: kinds that are not watched"],
   [/^left out: .+:\d+: (.+) of \S+ is defined again in /, "left out: all but the last definition of"],
+  [/^assuming unknown content in the encrypted Secret (.+)/, "assuming unknown content in the encrypted Secrets"],
   [/^(.+): unknown field, ignored$/, "ignored: unknown fields"],
 ];
 /** Each version has a note of its own. */

@@ -6,6 +6,8 @@ import type {
   SettingChange,
   Unverified,
 } from "../../diagnosis/comparison/index.ts";
+import type { Located, LocatedComparison } from "./positions.ts";
+import { inUsersWords } from "./user-words.ts";
 
 /** Marks text that comes from the manifests. */
 type Quote = (text: string) => string;
@@ -16,6 +18,8 @@ type Section = readonly [title: string, items: readonly Item[]];
 const MAX_VALUE_LENGTH = 400;
 /** A comment on GitHub has at most 65,536 characters. */
 const MAX_MARKDOWN_LENGTH = 60_000;
+const UNTOUCHED = "Unverified, but not touched by this change";
+const NOTES = "Input";
 
 const CAUSES: Readonly<Record<Unverified["cause"], string>> = {
   unreached: "no request reached this rule",
@@ -23,6 +27,7 @@ const CAUSES: Readonly<Record<Unverified["cause"], string>> = {
   unserved: "it is not served, so it was not compared",
   assumed: "it gains a listener, and the files lack this Gateway and its policies",
   bypass: "it opens another way to a guarded Service",
+  gateway: "it gains a Gateway or class, which other clients may reach",
   ignored: "some of its annotations were not read; pass --library or your platform's --values",
   unread: "it differs, but was not read",
   configuration: "the configuration differs outside the routes, and requests may not show the effect",
@@ -43,6 +48,9 @@ const asCode: Quote = (text) => {
 };
 
 const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? "" : "s"}`;
+
+const describePosition = ({ file, line }: Located<object>, quote: Quote): string =>
+  file === undefined ? "" : ` (${quote(`${file}:${line}`)})`;
 
 function describeValues(before: string | undefined, after: string | undefined, quote: Quote): string {
   if (before === after) return "changes";
@@ -67,14 +75,17 @@ function describeFields({ kind, setting, change, fields }: SettingChange, quote:
   return parts.length === 0 ? [] : [`${prefix}${quote(setting)}: ${parts.join("; ")}`];
 }
 
-function describeChange({ route, before, after, settings, requests }: RouteChange, quote: Quote): Item {
+function describeChange(change: Located<RouteChange>, quote: Quote): Item {
+  const { route, before, after, gateways, settings, requests } = inUsersWords(change);
+  const objects =
+    before && after && before !== after ? describeValues(before, after, quote) : quote(before ?? after ?? "no route");
   const status = requests.find(({ field }) => field === "status");
   const summary = new Set([
     ...(status ? [`${status.before} becomes ${status.after}`] : []),
     ...settings.map((setting) => summarizeSetting(setting, quote)),
   ]);
   const details = new Set([
-    before && after && before !== after ? describeValues(before, after, quote) : quote(before ?? after ?? "no route"),
+    objects + describePosition(change, quote) + (gateways.length > 0 ? ` on ${gateways.map(quote).join(" and ")}` : ""),
     ...settings.flatMap((setting) => describeFields(setting, quote)),
     ...requests.map(
       (each) => `${quote(each.request)}: ${quote(each.field)} ${describeValues(each.before, each.after, quote)}`,
@@ -83,23 +94,38 @@ function describeChange({ route, before, after, settings, requests }: RouteChang
   return [`${quote(route)}: ${[...summary].join("; ") || "its requests are handled differently"}`, ...details];
 }
 
-function listSections({ changes, unverified, warnings }: Comparison, quote: Quote): Section[] {
-  const changed = (wanted: Protection): Item[] =>
-    changes.filter(({ protection }) => protection === wanted).map((change) => describeChange(change, quote));
-  const unknown = (test: (each: Unverified) => boolean): Item[] =>
-    unverified
-      .filter(test)
-      .map(({ subject, cause, object, detail }) => [
-        `${quote(subject)}: ${CAUSES[cause]}`,
-        ...[object, detail].filter((text) => text !== undefined).map(quote),
-      ]);
+function describeGap(gap: Located<Unverified>, quote: Quote): Item {
+  const { subject, cause, object, detail } = gap;
+  const position = describePosition(gap, quote);
   return [
-    ["Lost protection", changed("lost")],
-    ["Unverified protection", [...changed("unverified"), ...unknown(({ protection }) => protection !== "kept")]],
-    ["Changed", changed("kept")],
+    `${quote(subject)}${object === undefined ? position : ""}: ${CAUSES[cause]}`,
+    ...(object === undefined ? [] : [quote(object) + position]),
+    ...(detail === undefined ? [] : [quote(detail)]),
+  ];
+}
+
+function listSections({ changes, unverified, warnings }: LocatedComparison, quote: Quote): Section[] {
+  const changed = (test: (each: RouteChange) => boolean): Item[] =>
+    changes.filter(test).map((change) => describeChange(change, quote));
+  const unknown = (test: (each: Unverified) => boolean): Item[] =>
+    unverified.filter(test).map((gap) => describeGap(gap, quote));
+  return [
+    ["Lost protection", changed(({ protection }) => protection === "lost")],
+    [
+      "Unverified protection",
+      [
+        ...changed(({ protection }) => protection === "unverified"),
+        ...unknown(({ protection }) => protection !== "kept"),
+      ],
+    ],
+    ["Broken", changed(({ protection, isBroken }) => protection === "kept" && isBroken)],
+    ["Changed", changed(({ protection, isBroken }) => protection === "kept" && !isBroken)],
     ["Unverified", unknown(({ protection, isAffected }) => protection === "kept" && isAffected)],
-    ["Unverified, but not touched by this change", unknown(({ isAffected }) => !isAffected)],
-    ["New warnings", warnings.map(({ object, message }) => [`${quote(object)}: ${quote(message)}`])],
+    [
+      "New warnings",
+      warnings.map((each) => [`${quote(each.object)}${describePosition(each, quote)}: ${quote(each.message)}`]),
+    ],
+    [UNTOUCHED, unknown(({ isAffected }) => !isAffected)],
   ];
 }
 
@@ -111,22 +137,27 @@ function summarize({ routes, requests, changes, unverified, unchanged }: Compari
   );
 }
 
-export function formatText(comparison: Comparison): string {
+export function formatText(comparison: LocatedComparison): string {
   const sections = listSections(comparison, asText)
     .filter(([, items]) => items.length > 0)
     .map(([title, items]) => `${title}\n${items.map((lines) => `  ${lines.join("\n    ")}\n`).join("")}\n`);
   return sections.join("") + summarize(comparison);
 }
 
-export function formatMarkdown(comparison: Comparison, notes: readonly string[]): string {
-  const sections: Section[] = [...listSections(comparison, asCode), ["Input", notes.map((note) => [asCode(note)])]];
+export function formatMarkdown(comparison: LocatedComparison, notes: readonly string[]): string {
+  const sections: Section[] = [...listSections(comparison, asCode), [NOTES, notes.map((note) => [asCode(note)])]];
   let text = `## Changes to requests\n\n${summarize(comparison)}`;
-  for (const [title, items] of sections)
-    for (const [index, lines] of items.entries()) {
-      const next = `${index === 0 ? `\n### ${title}\n\n` : ""}- ${lines.join("\n  - ")}\n`;
+  for (const [title, items] of sections.filter((section) => section[1].length > 0)) {
+    const isFolded = title === UNTOUCHED || title === NOTES;
+    const end = isFolded ? "\n</details>\n" : "";
+    text += isFolded ? `\n<details><summary>${title} (${items.length})</summary>\n\n` : `\n### ${title}\n\n`;
+    for (const lines of items) {
+      const next = `- ${lines.join("\n  - ")}\n`;
       if (text.length + next.length > MAX_MARKDOWN_LENGTH)
-        return `${text}\nThis report is cut short. \`-o text\` prints all of it.\n`;
+        return `${text}${end}\nThis report is cut short. \`-o text\` prints all of it.\n`;
       text += next;
     }
+    text += end;
+  }
   return text;
 }

@@ -1,14 +1,16 @@
 /** `haptic diff --requests`: shows what a change does to requests. */
-import { type Comparison, compareVersions, type Version } from "../../diagnosis/comparison/index.ts";
+import { compareVersions, type Version } from "../../diagnosis/comparison/index.ts";
 import { renderForRequests } from "../../diagnosis/deployment/index.ts";
 import { forwardedEnvironment } from "../../haproxy/index.ts";
 import { compile } from "../../input/compile.ts";
 import { type ClusterModel, describeModel, modelVersions } from "../../input/model/cluster-model.ts";
+import { listMistakes } from "../../input/model/mistakes.ts";
 import { findHaproxy } from "../input/haproxy.ts";
 import { httpSources } from "../input/http.ts";
 import { printJson, say } from "../output/print.ts";
 import { progressBar, showProgress } from "../output/progress.ts";
 import { foldNotes } from "./notes.ts";
+import { type LocatedComparison, locateEntries } from "./positions.ts";
 import { identifyConfiguration } from "./rendering.ts";
 import { formatMarkdown, formatText, toOneLine } from "./request-report.ts";
 import { describeNoRoutes, explainUnserved } from "./unserved.ts";
@@ -19,7 +21,7 @@ interface Options {
   readonly values: readonly string[];
   readonly haproxy: string | undefined;
   readonly "run-lua": boolean;
-  readonly "fail-on": string | undefined;
+  readonly "fail-on": readonly (readonly string[])[];
   readonly fetch: boolean;
   readonly output: string;
 }
@@ -33,12 +35,12 @@ function reportProgress(done: number, total: number): void {
     say(`sending requests: ${Math.floor((100 * done) / total)}%`);
 }
 
-async function compareFiles(versions: Versions, options: Options, notes: Set<string>): Promise<Comparison> {
+async function compareFiles(versions: Versions, options: Options, notes: Set<string>): Promise<LocatedComparison> {
   const { old, edited } = versions;
   const environment = options.untrusted ? forwardedEnvironment(process.env) : undefined;
   const haproxy = await findHaproxy(options.haproxy, { needsLua: true });
   const now = Date.now();
-  const models = await modelVersions(old, edited, { standIns: true, now });
+  const models = await modelVersions(old, edited, { standIns: true, guardInputs: true, now });
   const external = httpSources(options.fetch, (note) => notes.add(note));
   const program = identifyConfiguration(old) === identifyConfiguration(edited) ? await compile(edited) : undefined;
   const given = new Set([...old.resources, ...edited.resources]);
@@ -51,7 +53,7 @@ async function compareFiles(versions: Versions, options: Options, notes: Set<str
     const unserved = model.unserved.map((object) => ({ object, reason: "Its class or its parent is not HAPTIC's." }));
     const assumed = loaded.resources.filter((each) => !given.has(each)).map(({ object }) => object);
     const assumesLibraries = options.values.length === 0;
-    return { outcome, extraContext, objects, assumed, unserved, assumesLibraries };
+    return { outcome, extraContext, objects, assumed, unserved, assumesLibraries, warnings: listMistakes(objects) };
   };
   const [before, after] = await Promise.all([render(models[0], "old"), render(models[1], "new")]);
   const comparison = await compareVersions(before, after, {
@@ -61,7 +63,8 @@ async function compareFiles(versions: Versions, options: Options, notes: Set<str
     inputGaps: versions.listGaps(),
     onProgress: reportProgress,
   });
-  return { ...comparison, unverified: explainUnserved(comparison.unverified, [before, after]) };
+  const unverified = explainUnserved(comparison.unverified, [before, after]);
+  return locateEntries({ ...comparison, unverified }, models[0].positions, models[1].positions);
 }
 
 /** Returns the exit code. */
@@ -74,6 +77,11 @@ export async function diffRequests(versions: Versions, options: Options): Promis
   if (routes === 0) throw describeNoRoutes(unverified);
   if (options.output === "json") printJson({ ok: true, ...comparison, notes });
   else process.stdout.write(options.output === "markdown" ? formatMarkdown(comparison, notes) : formatText(comparison));
-  if (options["fail-on"] === "protection") return protection === "kept" ? 0 : 1;
-  return changes.length > 0 || unverified.some(({ isAffected }) => isAffected) ? 1 : 0;
+  const failures: Record<string, boolean> = {
+    change: changes.length > 0 || unverified.some(({ isAffected }) => isAffected),
+    protection: protection !== "kept",
+    broken: changes.some(({ isBroken }) => isBroken),
+  };
+  const wanted = options["fail-on"].flat();
+  return (wanted.length > 0 ? wanted : ["change"]).some((each) => failures[each]) ? 1 : 0;
 }

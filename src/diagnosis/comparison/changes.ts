@@ -1,8 +1,12 @@
 /** Collects the differences between the rules that get the same requests, as one change for each route. */
-import { coversHost, coversPath, isGuarded, keyOfListener, type Rule, type RuleIndex } from "./rules/rules.ts";
+import { nameOf } from "../explain/index.ts";
+import type { ExposureChanges } from "./exposure/changes.ts";
+import { gatewayOf, isGuarded, keyOfListener, type Rule, type RuleIndex } from "./rules/rules.ts";
 import { compareSettings, PROTECTIONS, worstOf } from "./rules/setting-changes.ts";
+import { type Setting, valueOf } from "./rules/setting.ts";
+import type { Side } from "./sides.ts";
 import type { RequestDifference } from "./traffic/differences.ts";
-import type { Listener } from "./traffic/probe.ts";
+import type { Listener, Probe } from "./traffic/probe.ts";
 import type { Protection, RouteChange, SettingChange } from "./types.ts";
 
 /** The rules that get a request which was made for `source`. */
@@ -15,8 +19,10 @@ export interface Pair {
 interface Draft extends Pick<RouteChange, "route" | "host" | "before" | "after"> {
   readonly matcher: string;
   readonly listeners: Map<string, Listener>;
+  readonly gateways: Set<string>;
   readonly settings: Map<string, SettingChange>;
   readonly requests: Map<string, RequestDifference>;
+  isBroken: boolean;
 }
 
 const rankOf = ({ protection }: { readonly protection: Protection }): number => PROTECTIONS.indexOf(protection);
@@ -35,16 +41,31 @@ const wasRefused = (status = "", rule: Rule | undefined): boolean =>
     ? /^40[13]$/.test(status)
     : status.startsWith("4") || (status === "no response" && isGuarded(rule));
 
+/** Examples cannot show that an expression or a condition still matches all that the former rule did. */
+function mayEscapeGuards(before: Rule, after: Rule): boolean {
+  if (before.conditions.length > 0 || before.match === "regex" || after.match === "regex") return isGuarded(before);
+  const selectsClients = ({ kind, isGuard }: Setting): boolean => isGuard && !/^(hsts|https_redirect)$/.test(kind);
+  return after.conditions.length > 0 && before.settings.some(selectsClients);
+}
+
+const lacksPods = ({ settings }: Rule): boolean =>
+  settings.some((each) => each.kind === "pods" && valueOf(each, "pod port") === "");
+
 export class Changes {
   readonly #before: RuleIndex;
   readonly #after: RuleIndex;
+  readonly #exposure: ExposureChanges;
+  readonly #unserved: ReadonlySet<string>;
   readonly #drafts = new Map<string, Draft>();
   readonly #exposed = new Set<string>();
   readonly #compared = new Set<string>();
 
-  constructor(before: RuleIndex, after: RuleIndex) {
-    this.#before = before;
-    this.#after = after;
+  constructor(before: Side, after: Side, exposure: ExposureChanges) {
+    this.#before = before.rules;
+    this.#after = after.rules;
+    this.#exposure = exposure;
+    const served = new Set(after.rules.all.map(({ object }) => object));
+    this.#unserved = new Set(after.version.objects.map(nameOf)).difference(served);
   }
 
   #draftOf({ source, before, after }: Pair): Draft {
@@ -52,46 +73,21 @@ export class Changes {
     const isGone = before !== undefined && !this.#after.byKey.has(before.key);
     const { matcher, route, host } = (isGone ? before : (after ?? before)) ?? source;
     const key = JSON.stringify([matcher, before?.object, after?.object]);
-    const lists = { listeners: new Map(), settings: new Map(), requests: new Map() };
+    const lists = { listeners: new Map(), gateways: new Set<string>(), settings: new Map(), requests: new Map() };
     const draft = this.#drafts.get(key) ?? {
       matcher,
       route,
       host,
       before: before?.object,
       after: after?.object,
+      isBroken: false,
       ...lists,
     };
     this.#drafts.set(key, draft);
     draft.listeners.set(keyOfListener(source.listener), source.listener);
+    for (const gateway of [before, after].map((rule) => rule && gatewayOf(rule)))
+      if (gateway) draft.gateways.add(gateway);
     return draft;
-  }
-
-  /** The rules that a new one continues: those for its requests on other listeners, or its object's former ones. */
-  #findPredecessors(rule: Rule): Rule[] {
-    const elsewhere = this.#before.all.filter(
-      (old) =>
-        !old.isImplicit && old.host === rule.host && keyOfListener(old.listener) !== keyOfListener(rule.listener),
-    );
-    const isBelow = (inner: Rule, outer: Rule): boolean =>
-      coversHost(outer.host, inner.host) && coversPath(outer, inner.path);
-    const siblings = this.#after.byHost
-      .get(rule.host)!
-      .filter((each) => keyOfListener(each.listener) === keyOfListener(rule.listener));
-    const closest = (inner: Rule, rules: readonly Rule[]): Rule | undefined =>
-      rules.find(({ matcher }) => matcher === inner.matcher) ??
-      rules.filter((outer) => isBelow(inner, outer)).sort((a, b) => b.path.length - a.path.length)[0];
-    const former = closest(rule, elsewhere)?.matcher;
-    const moved = elsewhere.filter((old) => old.matcher === former || closest(old, siblings) === rule);
-    const renamed = this.#before.all.filter(
-      (old) =>
-        old.object === rule.object &&
-        !this.#after.byKey.has(old.key) &&
-        (old.path === rule.path || old.backend === rule.backend),
-    );
-    // A listener that only redirects says nothing about the guards of the application.
-    const found = (moved.length > 0 ? moved : renamed).filter((old) => !old.alwaysAnswers || isGuarded(old));
-    const sameScheme = found.filter(({ listener }) => listener.scheme === rule.listener.scheme);
-    return sameScheme.length > 0 ? sameScheme : found;
   }
 
   #compareRules(before: Rule | undefined, after: Rule | undefined): SettingChange[] {
@@ -99,7 +95,7 @@ export class Changes {
     const isNew = !this.#before.byKey.has(after.key);
     const isSafe = after.alwaysAnswers || after.isClosed || after.isImplicit;
     const wasServedHere = before?.host === after.host && !before.isImplicit && !before.alwaysAnswers;
-    const inherited = (isNew && !isSafe && !wasServedHere ? this.#findPredecessors(after) : [])
+    const inherited = (isNew && !isSafe && !wasServedHere ? this.#exposure.listPredecessors(after) : [])
       .flatMap((old) => compareSettings(allSettings(old), allSettings(after)))
       .filter(
         ({ protection, setting }) =>
@@ -110,9 +106,7 @@ export class Changes {
     const changes = [...compareSettings(allSettings(before), allSettings(after)), ...inherited];
     const isGone = !this.#after.byKey.has(before.key);
     if (isGone && isNew) {
-      // Examples cannot show that an expression still matches all that it did.
-      const hasExpression = [before, after].some(({ match, conditions }) => match === "regex" || conditions.length > 0);
-      const protection = hasExpression && isGuarded(before) ? "unverified" : "kept";
+      const protection = mayEscapeGuards(before, after) ? "unverified" : "kept";
       changes.push({
         ...changeOfRoute("changed"),
         protection,
@@ -131,12 +125,23 @@ export class Changes {
       this.#draftOf(pair).settings.set(JSON.stringify(change), change);
   }
 
-  /** Keeps the first example for each field, and the first that exposes a pod. */
-  addRequest(pair: Pair, difference: RequestDifference): void {
+  /** Whether a request that a pod answered now fails, although its route was not deleted or given a fixed response. */
+  #breaks({ before, after }: Pair, { field, before: old, after: now = "" }: RequestDifference): boolean {
+    if (field !== "status" || old !== "200" || before === undefined) return false;
+    if (after === undefined || after.isImplicit) return this.#unserved.has(before.object);
+    if (after.isClosed) return true;
+    return !after.alwaysAnswers && (now.startsWith("5") || (now === "no response" && lacksPods(after)));
+  }
+
+  /** Keeps the first example for each field, and the first that exposes a pod or fails. */
+  addRequest(pair: Pair, probe: Probe, difference: RequestDifference): void {
     const isExposed = difference.isExposed && wasRefused(difference.before, pair.before);
     if (isExposed) this.#exposed.add(pair.source.key);
-    const { requests } = this.#draftOf(pair);
-    const key = `${difference.field} ${isExposed}`;
+    const isBroken = !probe.withoutPods && this.#breaks(pair, difference);
+    const draft = this.#draftOf(pair);
+    draft.isBroken ||= isBroken;
+    const { requests } = draft;
+    const key = `${difference.field} ${isExposed} ${isBroken}`;
     if (!requests.has(key)) requests.set(key, { ...difference, isExposed });
   }
 
@@ -150,11 +155,13 @@ export class Changes {
 
   list(): RouteChange[] {
     const changes = this.#drafts.values().map((draft): RouteChange => {
-      const { route, host, before, after } = draft;
+      const { route, host, before, after, isBroken } = draft;
       const settings = [...draft.settings.values()].sort((a, b) => rankOf(a) - rankOf(b));
       const requests = [...draft.requests.values()].sort((a, b) => Number(b.isExposed) - Number(a.isExposed));
       const protection = requests[0]?.isExposed ? "lost" : worstOf(settings);
-      return { route, host, protection, before, after, listeners: [...draft.listeners.values()], settings, requests };
+      const listeners = [...draft.listeners.values()];
+      const gateways = [...draft.gateways];
+      return { route, host, protection, isBroken, before, after, listeners, gateways, settings, requests };
     });
     return [...changes].sort((a, b) => rankOf(a) - rankOf(b) || a.route.localeCompare(b.route, "en"));
   }

@@ -1,7 +1,7 @@
 /** Sends requests for every rule of two versions to both, and compares the outcomes and the rules that gave them. */
 import { isDeepStrictEqual } from "node:util";
-import { listBypasses } from "./bypasses.ts";
 import { Changes, type Pair } from "./changes.ts";
+import { ExposureChanges } from "./exposure/changes.ts";
 import { Gaps } from "./gaps.ts";
 import { maskComparison } from "./masking.ts";
 import { behaviorProbes, plainProbe, routingProbes } from "./rules/probes.ts";
@@ -65,6 +65,7 @@ function listChangedRules(own: RuleIndex, other: RuleIndex): Rule[] {
 class Run {
   readonly #before: Side;
   readonly #after: Side;
+  readonly #exposure: ExposureChanges;
   readonly #changes: Changes;
   readonly #gaps: Gaps;
   readonly #changed: ReadonlySet<Rule>;
@@ -76,7 +77,8 @@ class Run {
     this.#examines = examines;
     this.#before = before;
     this.#after = after;
-    this.#changes = new Changes(before.rules, after.rules);
+    this.#exposure = new ExposureChanges(before, after);
+    this.#changes = new Changes(before, after, this.#exposure);
     this.#gaps = new Gaps(before.version, after.version);
     this.#changed = new Set([
       ...listChangedRules(before.rules, after.rules),
@@ -124,7 +126,7 @@ class Run {
     // A wildcard Ingress that was handed over has no rule, but still serves the other paths of the hosts that stay.
     const isStillServed = !pair.after && before !== undefined && before.id === trial.after["route_id"];
     if (!probe.guardOnly && !isStillServed) this.#changes.addSettings(pair);
-    for (const difference of trial.differences) this.#changes.addRequest(pair, difference);
+    for (const difference of trial.differences) this.#changes.addRequest(pair, probe, difference);
     return pair;
   }
 
@@ -179,12 +181,11 @@ class Run {
     const partlyRead = new Set(ignored.map(({ subject }) => subject));
     const lost = new Set(changes.filter(({ protection }) => protection === "lost").map(({ route }) => route));
     const gaps = [
-      ...listBypasses(this.#before.rules, this.#after.rules).filter(({ subject }) => !lost.has(subject)),
+      ...this.#exposure.listOpenings().filter(({ cause, subject }) => cause !== "bypass" || !lost.has(subject)),
       ...inputGaps,
       ...ignored,
       ...this.#gaps.shared,
       ...this.#gaps.listChangedServices(),
-      ...this.#gaps.listAssumedMoves(this.#before.rules, this.#after.rules),
       ...(changes.length === 0 ? this.#gaps.listUnexplained() : []),
       ...sides.flatMap(({ version, rules }) =>
         this.#gaps.listInactive(version, rules.all, (rule) => this.#changed.has(rule)),

@@ -1,17 +1,15 @@
 /** Finds the parts of two versions about which neither requests nor the routes' settings say anything. */
+import { matchesGlob } from "node:path/posix";
 import { isDeepStrictEqual } from "node:util";
-import type { PlanFile, RenderPlan } from "../../plan/index.ts";
+import { listParents, keyOf } from "../../input/model/references.ts";
+import { baseName, type PlanFile, type RenderPlan } from "../../plan/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
 import { listWarnings, nameOf, type Warning } from "../explain/objects.ts";
+import { bundledRouteMaps } from "../route-maps/step-descriptions.ts";
 import { readFile } from "./rules/connection-settings.ts";
-import { keyOfListener, type Rule, type RuleIndex } from "./rules/rules.ts";
+import type { Rule } from "./rules/rules.ts";
 import type { Unverified, Version } from "./types.ts";
 
-/** The files that follow from the rules, their settings and their pods. */
-const ROUTE_MAP_FAMILIES = "address|annotation|candidate|expression|haptic|path|served|shared|ssl";
-const ROUTE_FILE = new RegExp(
-  String.raw`\.lua$|/((${ROUTE_MAP_FAMILIES})-[-\w]+|gateway-(hosts|paths|wildcards)|host|hsts)\.map$`,
-);
 const ROUTING_KIND = /^Ingress$|Route$|Policy$/;
 /** A route can inherit guards from these. */
 const PARENT_NAME = /^(\w*Policy|Gateway|ListenerSet) /;
@@ -63,15 +61,21 @@ export class Gaps {
     this.#before = before;
     this.#after = after;
     for (const version of [before, after])
-      this.#warnings.set(version, listWarnings(version.outcome, new Set(version.objects.map(nameOf).sort())));
+      this.#warnings.set(version, [
+        ...listWarnings(version.outcome, new Set(version.objects.map(nameOf).sort())),
+        ...(version.warnings ?? []),
+      ]);
     const index = ({ objects }: Version): Map<string, unknown> =>
       new Map(objects.map((each) => [nameOf(each), [each.metadata.annotations ?? {}, each.spec]]));
     this.#changedObjects = new Set(listDifferentKeys(index(before), index(after)));
 
     const isSameConfiguration = planOf(before).origins?.configuration.id === planOf(after).origins?.configuration.id;
+    const routeMaps = (after.extraContext.routeMaps ?? bundledRouteMaps()).split(/\s+/);
+    const followsRoutes = (path: string): boolean =>
+      path.endsWith(".lua") || routeMaps.some((name) => matchesGlob(baseName(path), `${name}.map`));
     const files = [
       ...(isSameConfiguration || !this.#hasOtherSections ? [] : ["haproxy.cfg"]),
-      ...this.#listChangedFiles(({ kind, path }) => /^(map|general)$/.test(kind) && !ROUTE_FILE.test(path)),
+      ...this.#listChangedFiles(({ kind, path }) => /^(map|general)$/.test(kind) && !followsRoutes(path)),
       ...(isSameConfiguration ? [] : this.#listChangedFiles(({ path }) => path.endsWith(".lua"))),
     ];
     const subjects = [...files, ...listDifferentKeys(indexRawLines(before), indexRawLines(after))];
@@ -111,17 +115,6 @@ export class Gaps {
       .map((subject) => toGap({ cause: "configuration", subject, isAffected: true }));
   }
 
-  listAssumedMoves(before: RuleIndex, after: RuleIndex): Unverified[] {
-    const assumed = new Set([this.#before, this.#after].flatMap((version) => version.assumed ?? []).map(nameOf));
-    return after.all.flatMap(({ host, listener, alwaysAnswers }) => {
-      const former = (before.byHost.get(host) ?? []).map((rule) => rule.listener);
-      if (alwaysAnswers || former.length === 0 || former.map(keyOfListener).includes(keyOfListener(listener)))
-        return [];
-      const object = [listener, ...former].map(({ gateway }) => `Gateway ${gateway}`).find((name) => assumed.has(name));
-      return object === undefined ? [] : toGap({ cause: "assumed", subject: host || "*", object, isAffected: true });
-    });
-  }
-
   /** The objects with annotations of a library that is off here, but may be on in the cluster. */
   listIgnored(rules: readonly Rule[], isNearChange: (rule: Rule) => boolean): Unverified[] {
     const byObject = Map.groupBy(rules, ({ object }) => object);
@@ -136,7 +129,23 @@ export class Gaps {
 
   get newWarnings(): Warning[] {
     const known = new Set(this.#warnings.get(this.#before)!.map((each) => JSON.stringify(each)));
-    return this.#warnings.get(this.#after)!.filter((each) => !known.has(JSON.stringify(each)));
+    // Only a cluster gives a new Gateway its address.
+    return this.#warnings
+      .get(this.#after)!
+      .filter((each) => each.reason !== "AddressNotAssigned" && !known.has(JSON.stringify(each)));
+  }
+
+  /** Whether only a conflict between listeners kept the old version from serving a route, whose guards are the same. */
+  #isRepaired(route: KubeObject): boolean {
+    const parents = new Set(listParents(route).map((parent) => keyOf(parent.kind, parent)));
+    const countConflicts = (version: Version): number =>
+      this.#warnings.get(version)!.filter(({ object, reason }) => parents.has(object) && reason.endsWith("Conflict"))
+        .length;
+    const namespaces = new Set([route.metadata, ...listParents(route)].map(({ namespace }) => namespace));
+    const hasOtherGuards = this.#changedObjects
+      .values()
+      .some((name) => name === nameOf(route) || namespaces.has(/^\w*Policy (.*)\//.exec(name)?.[1]));
+    return !hasOtherGuards && this.shared.length === 0 && countConflicts(this.#before) > countConflicts(this.#after);
   }
 
   /** The version's closed rules, and its routes and policies that have no rule. */
@@ -167,6 +176,7 @@ export class Gaps {
     for (const object of version.objects) {
       const subject = nameOf(object);
       if (served.has(subject) || !(reasons.has(subject) || ROUTING_KIND.test(object.kind))) continue;
+      if (version === this.#before && !reasons.has(subject) && this.#isRepaired(object)) continue;
       const isPolicy = object.kind.endsWith("Policy");
       const detail = isPolicy ? (reasons.get(subject) ?? findMissingTarget(object, names)) : explain(subject);
       // A canary Ingress and a policy act through the rules of other objects.

@@ -9,13 +9,15 @@ import type { ProxySettings } from "./traffic/proxy.ts";
 export interface Version {
   /** It must have a result. */
   readonly outcome: RenderOutcome;
-  readonly extraContext: ProxySettings & CertificateSettings;
+  readonly extraContext: ProxySettings & CertificateSettings & { readonly routeMaps?: string };
   /** All its objects, with their namespaces. The content of the Secrets among them is kept out of the comparison. */
   readonly objects: readonly KubeObject[];
   /** Those that stand in for objects which the input lacks. */
   readonly assumed?: readonly KubeObject[];
   /** Those that the render left out, such as an Ingress of another class. */
   readonly unserved?: readonly { readonly object: KubeObject; readonly reason: string }[];
+  /** About mistakes that no template sees, such as a port that no container has. */
+  readonly warnings?: readonly Warning[];
   /** The paths of rendered files that HAProxy does not read. */
   readonly ignoredFiles?: readonly string[];
   /** The cluster may have more libraries than this render. */
@@ -41,11 +43,15 @@ export interface RouteChange {
   readonly route: string;
   readonly host: string;
   readonly listeners: readonly Listener[];
+  /** Their Gateways in either version, as `Gateway namespace/name`. */
+  readonly gateways: readonly string[];
   /** The objects that serve these requests, as `Kind namespace/name`. Undefined if none does. */
   readonly before: string | undefined;
   readonly after: string | undefined;
   /** The worst of its settings and requests. */
   readonly protection: Protection;
+  /** Requests that a pod answered now fail, although the route was not deleted. */
+  readonly isBroken: boolean;
   readonly settings: readonly SettingChange[];
   /** One example of each difference. */
   readonly requests: readonly RequestDifference[];
@@ -57,12 +63,22 @@ export interface Unverified {
    * - `closed`: the rule answers with an error in place of its guards and its backend.
    * - `unserved`: the object has no effect on any rule.
    * - `assumed`: the host gains a listener, and the policies of its old or new Gateway are unknown.
-   * - `bypass`: an open rule now leads to a Service that only some clients could reach.
+   * - `bypass`: an open rule now leads to pods and paths that only some clients could reach, or none.
+   * - `gateway`: a host, or a path of some pods, gains a Gateway or an IngressClass.
    * - `ignored`: the object has annotations of a library that was not loaded.
    * - `unread`: a file, a chart or an object such as a HelmRelease differs, but was skipped.
    * - `configuration`: HAProxy's files differ outside the routes, or a Gateway's Service does.
    */
-  readonly cause: "unreached" | "closed" | "unserved" | "assumed" | "bypass" | "ignored" | "unread" | "configuration";
+  readonly cause:
+    | "unreached"
+    | "closed"
+    | "unserved"
+    | "assumed"
+    | "bypass"
+    | "gateway"
+    | "ignored"
+    | "unread"
+    | "configuration";
   /** A route, a host, an object or a file. */
   readonly subject: string;
   readonly object?: string;

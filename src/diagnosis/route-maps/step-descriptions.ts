@@ -29,21 +29,30 @@ export interface StepEntry extends Readonly<Partial<Record<StepTrait, boolean>>>
   readonly looser?: string;
 }
 
-interface CatalogFile {
-  readonly templatingSettings: { readonly extraContext: { readonly routeSteps: Record<string, StepEntry> } };
+interface Catalog {
+  readonly routeSteps: Readonly<Record<string, StepEntry>>;
+  readonly routeMaps: string;
 }
 
 const CATALOG = "charts/haptic/charts/libraries/base/route/step-catalog.yaml";
 
-let steps: ReadonlyMap<string, StepEntry> | undefined;
+let catalog: Catalog | undefined;
+
+function readCatalog(): Catalog {
+  if (catalog === undefined) {
+    const [file] = parseYaml(readFileSync(packagePath(CATALOG), "utf8"));
+    catalog = (file as { templatingSettings: { extraContext: Catalog } }).templatingSettings.extraContext;
+  }
+  return catalog;
+}
 
 function findStep(name: string): StepEntry | undefined {
-  if (steps === undefined) {
-    const [file] = parseYaml(readFileSync(packagePath(CATALOG), "utf8"));
-    steps = new Map(Object.entries((file as CatalogFile).templatingSettings.extraContext.routeSteps));
-  }
-  return steps.get(name);
+  const { routeSteps } = readCatalog();
+  return Object.hasOwn(routeSteps, name) ? routeSteps[name] : undefined;
 }
+
+/** For libraries that predate `extraContext.routeMaps`. */
+export const bundledRouteMaps = (): string => readCatalog().routeMaps;
 
 export const hasStepTrait = (name: string, trait: StepTrait | "credential"): boolean =>
   Boolean(findStep(name)?.[trait]);

@@ -20,7 +20,7 @@ export interface Unserved {
 export const readSetting = (spec: HAProxyTemplateConfigSpec, path: string): string | undefined =>
   stringsAt(spec.templatingSettings?.extraContext, path)[0];
 
-function classOf(object: KubeObject): { kind: ClassKind; name: string } | undefined {
+export function classOf(object: KubeObject): { kind: ClassKind; name: string } | undefined {
   if (object.kind === "Gateway" && isGatewayApi(object))
     return { kind: "GatewayClass", name: stringsAt(object.spec, "gatewayClassName")[0] ?? "" };
   const [name = object.metadata.annotations?.["kubernetes.io/ingress.class"]] = stringsAt(

@@ -77,7 +77,7 @@ if (isFullTier) {
   test("a new header passes --fail-on protection, and stays text in Markdown", async () => {
     const { code, out } = await diff("--requests --fail-on protection -o markdown old.yaml header.yaml");
     assert.ok(out.includes("none becomes ``` `` <b>@team</b> [a](b) ```"), out);
-    assert.doesNotMatch(out.replaceAll(/(`+).*?\1/g, ""), /[<@[]|shop/);
+    assert.doesNotMatch(out.replaceAll(/(`+).*?\1|<\/?(details|summary)>/g, ""), /[<@[]|shop/);
     assert.equal(code, 0);
   });
 
@@ -93,7 +93,7 @@ if (isFullTier) {
 
   test("a route that moves to another class is unverified", async () => {
     const { code, out } = await diff("--requests --fail-on protection old.yaml other-class.yaml");
-    assert.match(out, /Unverified protection\n {2}Ingress default\/admin: it is not served/);
+    assert.match(out, /Unverified protection\n {2}Ingress default\/admin \(other-class.yaml:\d+\): it is not served/);
     assert.equal(code, 1);
   });
 
@@ -104,6 +104,28 @@ if (isFullTier) {
     const { code, out } = await diff("--requests --fail-on protection internal.yaml public.yaml");
     assert.match(out, /^Unverified protection\n {2}shop\.example\.com: it gains a listener/);
     assert.equal(code, 1);
+  });
+
+  test("a selector's typo fails only with --fail-on broken, which combines with protection", async () => {
+    const pod = "{apiVersion: v1, kind: Pod, metadata: {name: shop, labels: {app: shop}}, spec: {containers: []}}";
+    const service = (app) =>
+      `{apiVersion: v1, kind: Service, metadata: {name: shop}, spec: {selector: {app: ${app}}, ports: [{port: 80}]}}`;
+    folder.write({
+      "works.yaml": documents(shop, pod, service("shop")),
+      "typo.yaml": documents(shop, pod, service("hsop")),
+    });
+    const both = await diff("--requests --fail-on protection,broken works.yaml typo.yaml");
+    assert.match(both.out, /^Broken\n {2}shop\.example\.com\/: 200 becomes 503/, both.out + both.err);
+    const codeOf = async (words) => (await diff(`--requests --fail-on ${words}`)).code;
+    assert.deepEqual(
+      [
+        both.code,
+        await codeOf("protection works.yaml typo.yaml"),
+        await codeOf("protection --fail-on broken old.yaml open.yaml"),
+        await codeOf("borken old.yaml open.yaml"),
+      ],
+      [1, 0, 1, 2],
+    );
   });
 
   test("a new application is a change, and two versions without routes are an error", async () => {
@@ -123,7 +145,7 @@ if (isFullTier) {
     const { code, out } = await diff("--requests --fail-on protection nginx.yaml open.yaml");
     assert.match(
       out,
-      /^Unverified protection\n {2}Ingress default\/admin: .*--library[^]*nginx-ingress[^]* 1 unchanged/,
+      /^Unverified protection\n {2}Ingress default\/admin .*--library[^]*nginx-ingress[^]* 1 unchanged/,
     );
     assert.equal(code, 1);
   });

@@ -83,6 +83,17 @@ const cases = {
         : [site(host, `${host}/`), site(`a.${host}`, `${host}/admin`, office)],
     "lost /: 404 200, allow list removed, route added",
   ],
+  "a route that moves to another Gateway is unverified": [
+    (host, isNew) => [
+      gateway("public", [http]),
+      httpRoute(host, host, [rule("/", "web")], {}, isNew ? "public" : "edge"),
+    ],
+    "unverified gateway",
+  ],
+  "a new header match keeps protection": [
+    (host, isNew) => httpRoute(host, host, [rule(isNew ? { headers: [{ name: "x-v", value: "2" }] } : "/", "web")]),
+    "kept /: 200 404, route removed",
+  ],
   "a new listener lacks the policy of the old one": [
     (host, isNew) => [
       gateway("inner", isNew ? [https, http] : [https]),
@@ -185,14 +196,14 @@ const cases = {
   "a TLSRoute's other Service is a change": [
     (host, isNew) => [
       gateway("tlsroute", [listener("tls", "TLS", 9443, { tls: { mode: "Passthrough" } })]),
-      stream("TLSRoute", host, isNew ? "other" : "web"),
+      stream("TLSRoute", host, isNew ? "tls" : "old-tls"),
     ],
     "kept :9443: backend changed",
   ],
   "a TCPRoute's other Service is a change": [
     (host, isNew) => [
       gateway("tcproute", [listener("tcp", "TCP", 5432)]),
-      stream("TCPRoute", host, isNew ? "other" : "web"),
+      stream("TCPRoute", host, isNew ? "tcp" : "web"),
     ],
     "kept *:5432: backend changed",
   ],
@@ -209,7 +220,9 @@ const cases = {
 };
 
 const common = [
-  ["web", "other"].map((name, index) => serviceOf(name, [{ name, address: `127.0.0.${index + 1}`, port: 8080 }])),
+  ["web", "other", "old-tls", "tls", "tcp"].map((name, index) =>
+    serviceOf(name, [{ name, address: `127.0.0.${index + 1}`, port: 8080 }]),
+  ),
   secret("default-certificate", await issue(["default"])),
   secret("own", await issue(["own.test"])),
   immutable("keys", { keys: "key:acme" }),
@@ -268,7 +281,7 @@ test("a new open route to the guarded paths of a Service is unverified", async (
   const to = (service, name, url, settings = {}) => ingress(name, { [url]: service }, {}, native(settings));
   const shared = [
     common,
-    names.map((name) => serviceOf(name, [{ name, address: "127.0.0.9", port: 8080 }])),
+    names.map((name, index) => serviceOf(name, [{ name, address: `127.0.0.${index + 9}`, port: 8080 }])),
     names.map((name) => to(name, name, `${name}.test/admin`, name === "above" ? { "api-key-secret": "keys" } : office)),
     to("above", "above-root", "above.test/"),
     to("public", "public-root", "www.public.test/"),

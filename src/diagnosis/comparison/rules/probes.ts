@@ -10,7 +10,8 @@ import {
   WORD,
 } from "../traffic/requests.ts";
 import { addressIn, type Network } from "./addresses.ts";
-import { directivesOf, isGuarded, type Rule } from "./rules.ts";
+import { directivesOf } from "./nginx-snippets.ts";
+import { isGuarded, type Rule } from "./rules.ts";
 import { type Setting, valueOf } from "./setting.ts";
 
 const MAX_NEIGHBORS = 16;

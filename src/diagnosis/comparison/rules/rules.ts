@@ -1,16 +1,17 @@
 /** Lists the rules of a render: one for each host, path and listener, with its settings. */
-import { type Directive, parseProgram } from "../../../common/nginx-program.ts";
 import { decodeRoute, isEncodedRoute, isImplicitRoute } from "../../../common/route-format.ts";
 import { type Observation, nameOf } from "../../explain/index.ts";
 import { RouteData } from "../../route-maps/route-data.ts";
+import { gatewayOfServer } from "../../route-maps/shared-hosts.ts";
 import { listEntries, type RouteEntry } from "../../routes/entries.ts";
 import { describeCondition } from "../../routes/policies.ts";
 import { needsCredentials } from "../traffic/instruments.ts";
 import type { Listener, Probe } from "../traffic/probe.ts";
 import { publicPort } from "../traffic/proxy.ts";
-import { examplePaths, snippetPaths } from "../traffic/requests.ts";
+import { snippetPaths } from "../traffic/requests.ts";
 import type { Version } from "../types.ts";
 import { ConnectionSettings } from "./connection-settings.ts";
+import { directivesOf, pathsOfDirective } from "./nginx-snippets.ts";
 import { RouteSettings } from "./route-settings.ts";
 import type { Setting } from "./setting.ts";
 
@@ -57,21 +58,9 @@ export const coversPath = ({ match, path: prefix }: Rule, path: string): boolean
 export const isGuarded = ({ settings, handshake }: Rule): boolean =>
   [...settings, ...handshake].some(({ isGuard }) => isGuard);
 
-/** Those of its own NGINX snippets, and of the release's. */
-export const directivesOf = (settings: readonly Setting[]): Directive[] =>
-  settings
-    .filter(({ kind }) => /^nginx_(server|location)$/.test(kind))
-    .flatMap(({ fields }) => parseProgram(fields["program"]?.items ?? []));
-
-/** NGINX finds an expression anywhere in the path. */
-const pathsMatching = (pattern: string): string[] =>
-  examplePaths(pattern).flatMap((path) => (/^(\(\?i\))?\^/.test(pattern) ? path : [path, `/a${path}`]));
-
-function pathsOfDirective({ name, args: [first = "", second = ""] }: Directive): string[] {
-  if (name === "rewrite") return pathsMatching(first);
-  if (name !== "location") return [];
-  return first === "~" ? pathsMatching(second) : [second].filter((path) => path.startsWith("/"));
-}
+/** `Gateway NAMESPACE/NAME`, or undefined for an Ingress. */
+export const gatewayOf = ({ listener, server }: Rule): string | undefined =>
+  listener.gateway === undefined ? gatewayOfServer(server) : `Gateway ${listener.gateway}`;
 
 function describeMatch({ host, path, match, conditions, listener }: RouteEntry): string {
   if (match === "stream") return `${host || "*"}:${listener?.port}`;

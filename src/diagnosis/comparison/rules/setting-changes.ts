@@ -1,6 +1,7 @@
 /** Compares the settings of two routes, and decides whether the second admits more. */
 import type { Protection, SettingChange } from "../types.ts";
 import { containsAll } from "./addresses.ts";
+import { keepsSnippetGuards } from "./nginx-snippets.ts";
 import { type Field, type Setting, shown, valueOf } from "./setting.ts";
 
 type Rating = (before: Field, after: Field) => Protection;
@@ -160,6 +161,15 @@ export function compareSettings(before: readonly Setting[], after: readonly Sett
       fields,
     });
   }
+  const isOfSnippet = ({ kind }: SettingChange): boolean => /^nginx_(server|location|access)$/.test(kind);
+  const isAccessDeferred = (settings: readonly Setting[]): boolean =>
+    settings.some(({ kind }) => kind === "nginx_allow");
+  if (
+    changes.some(isOfSnippet) &&
+    isAccessDeferred(before) === isAccessDeferred(after) &&
+    keepsSnippetGuards(before, after)
+  )
+    return changes.map((change) => (isOfSnippet(change) ? { ...change, protection: "kept" } : change));
   if (changes.length > 0 || before.every((old, index) => isEqual(old, after[index]!))) return changes;
   return [{ kind: "order", setting: "order of steps", change: "changed", protection: "kept", fields: [] }];
 }

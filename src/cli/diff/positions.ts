@@ -1,0 +1,25 @@
+/** Adds the file and line of their objects to the entries of a comparison. */
+import type { SourcePosition } from "../../config/index.ts";
+import type { Comparison } from "../../diagnosis/comparison/index.ts";
+
+type Positions = ReadonlyMap<string | undefined, SourcePosition>;
+type Lists = "changes" | "unverified" | "warnings";
+
+export type Located<T> = T & Partial<SourcePosition>;
+export type LocatedComparison = Omit<Comparison, Lists> & {
+  readonly [List in Lists]: readonly Located<Comparison[List][number]>[];
+};
+
+/** An object that the new version has is located there. */
+export function locateEntries(comparison: Comparison, before: Positions, after: Positions): LocatedComparison {
+  const locate = <T>(entry: T, name: string | undefined): T & Partial<SourcePosition> => {
+    const position = after.get(name) ?? before.get(name);
+    return { ...entry, ...(position && { file: position.file, line: position.line }) };
+  };
+  return {
+    ...comparison,
+    changes: comparison.changes.map((change) => locate(change, change.after ?? change.before)),
+    unverified: comparison.unverified.map((gap) => locate(gap, gap.object ?? gap.subject)),
+    warnings: comparison.warnings.map((warning) => locate(warning, warning.object)),
+  };
+}

@@ -1,0 +1,43 @@
+/** Replaces the libraries' inner names in a route's change with the words that users know. JSON keeps the former. */
+import type { RouteChange } from "../../diagnosis/comparison/index.ts";
+
+const SETTINGS: readonly (readonly [RegExp, string])[] = [
+  [/^nginx (rules|access|allow|proxy)\b/, "NGINX snippet"],
+  [/^flag nginx$/, "ingress-nginx compatibility"],
+  [/^flag nginx-underscores$/, "support for underscores in header names"],
+  [/^flag silent$/, "exclusion from the access log"],
+  [/^count body\b/, "body size limit"],
+  [/^client header\b/, "header for the client's address"],
+  [/^forwarded for\b/, "X-Forwarded-For mode"],
+  [/^path as sent\b/, "auth-path-as-sent setting"],
+  [/^require endpoints\b/, "check for ready pods"],
+  [/^require (headers|content type)\b/, "check of the request's $1"],
+  [/^allowed methods\b/, "list of allowed methods"],
+  [/^error pages\b/, "error page"],
+  [/^(set|add|remove) (request|response) header\b/, "rule to $1 the $2 header"],
+];
+
+/** The Gateway library's value for a timeout that is off. */
+const withoutLimit = (value: string): string => value.replaceAll(/\b2000000000( ?ms)?\b/g, "unlimited");
+
+/** The comparison records a connection that reaches a pod as status 200. */
+const describeConnection = (status: string | undefined): string => (status === "200" ? "connected" : "not connected");
+
+export function inUsersWords<T extends RouteChange>(change: T): T {
+  const settings = change.settings.map((each) => ({
+    ...each,
+    setting: SETTINGS.reduce((name, [pattern, words]) => name.replace(pattern, words), each.setting),
+    // A snippet's fields hold its compiled form.
+    fields: (/^nginx_(server|location|access)$/.test(each.kind) ? [] : each.fields).map(({ name, before, after }) => ({
+      name,
+      before: withoutLimit(before),
+      after: withoutLimit(after),
+    })),
+  }));
+  const requests = change.requests.map((each) =>
+    each.field === "status" && each.request.startsWith("connection to ")
+      ? { ...each, before: describeConnection(each.before), after: describeConnection(each.after) }
+      : each,
+  );
+  return { ...change, settings, requests };
+}
