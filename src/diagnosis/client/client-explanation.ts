@@ -24,6 +24,8 @@ import {
   listPossibleFailures,
   type PossibleFailure,
 } from "./backend.ts";
+import { findTlsDecision, type TlsDecision } from "../route-maps/host-tls.ts";
+import { RouteData } from "../route-maps/route-data.ts";
 import { findCertificateNote, findCertificateProblem } from "./certificate.ts";
 import { findBrokenEntry } from "./entry.ts";
 import { explainDenial, findIgnoredHeaders, listProxyConditions, TRUSTED_PROXIES } from "./forwarding.ts";
@@ -40,6 +42,8 @@ export interface ClientView {
         readonly note?: Note | undefined;
       })
     | undefined;
+  /** Which Ingresses decide the handshake. Absent if the host has only its own listed certificate. */
+  readonly tls?: TlsDecision;
   /** Everything that is wrong with this request, including its `cause`, in the order in which a client meets it. */
   readonly findings: readonly Finding[];
   readonly possibleFailures: readonly PossibleFailure[];
@@ -163,8 +167,11 @@ async function assess(context: Context, hop: Hop): Promise<Omit<ClientExplanatio
   const { cause, findings } = await findRootCause(context, hop);
   const observed = [findFailedRequests(subject, explanation), findRouteOutcome(subject, explanation)];
   const ignored = cause?.message.includes(TRUSTED_PROXIES) ? undefined : findIgnoredHeaders(explanation, request);
+  const hasDecision = listener.owner === undefined && (secret !== undefined || explanation.outcome === "passthrough");
+  const tls = hasDecision && findTlsDecision(new RouteData(subject.outcome.result!.plan), request.hostname, secret);
   return {
     ...explanation,
+    ...(tls && { tls }),
     cause: cause ?? (finding?.severity === "error" ? toCause("certificate_rejected", finding) : undefined),
     conditions: [
       ...explanation.conditions,

@@ -63,6 +63,24 @@ function describeRedirects({ redirects = [], destination }: Partial<ClientView>)
   return [...limit(lines), failure === undefined ? "then to a pod" : `then ${failure.object}: ${failure.cause}`];
 }
 
+const CERTIFICATE_SOURCES: Readonly<Record<string, string>> = {
+  listed: "which lists the name",
+  covering: "whose certificate covers its rule",
+  alias: "which has the name as an alias",
+  wildcard: "which lists the wildcard",
+  valid: "because clients would reject the first choice",
+};
+
+function describeTls({ name, certificate, settings, passthrough }: NonNullable<ClientView["tls"]>): string[] {
+  if (certificate === undefined) return [`${name} is passed through for ${passthrough?.object}`];
+  const provider =
+    certificate.object && `the certificate of ${certificate.object}, ${CERTIFICATE_SOURCES[certificate.source]}`;
+  return [
+    `${name} gets ${provider ?? "the default certificate"}`,
+    ...(settings === undefined ? [] : [`with the ${settings.source}'s settings from ${settings.object}`]),
+  ];
+}
+
 export function formatExplanation(explanation: Explanation & Partial<ClientView>): string {
   const { cause, listener, certificate, rule, forwarded, backend } = explanation;
   const join = (...parts: (string | undefined)[]): string => parts.filter(Boolean).join(", ");
@@ -90,6 +108,7 @@ export function formatExplanation(explanation: Explanation & Partial<ClientView>
           ? ["a stand-in"]
           : [...certificate.names, `valid from ${certificate.notBefore} until ${certificate.notAfter}`]),
       ),
+    TLS: explanation.tls && describeTls(explanation.tls),
     Note: certificate?.note && [
       `${certificate.note.object}: ${certificate.note.cause}`,
       `  Fix: ${certificate.note.fix}`,

@@ -2,7 +2,7 @@
 import { X509Certificate } from "node:crypto";
 import { joinBlocks } from "../tree/chunks.ts";
 import { affectedEntries } from "../files/crt-list-changes.ts";
-import type { CrtListEntry } from "../files/crt-list.ts";
+import { type CrtListEntry, selectingNames } from "../files/crt-list.ts";
 import type { DiffBuilder } from "./diff-builder.ts";
 import type { Op } from "../ops.ts";
 import { isTooLong } from "../files/payloads.ts";
@@ -115,13 +115,11 @@ function areSuccessors(entries: readonly CrtListEntry[], oldLines: ReadonlySet<s
 function hasSameOrderPerName(old: readonly CrtListEntry[], now: readonly CrtListEntry[]): boolean {
   const hasMoved = (entry: CrtListEntry, i: number): boolean => entry.line !== now[i]?.line;
   const reordered = old.slice(old.findIndex(hasMoved), old.findLastIndex(hasMoved) + 1);
-  if (reordered.some(({ filters }) => filters.length === 0 || filters.some((filter) => filter.startsWith("!"))))
-    return false;
+  if (reordered.some((entry) => selectingNames(entry).length === 0)) return false;
   const linesByName = (entries: readonly CrtListEntry[]): Map<string, string> => {
     const lines = new Map<string, string>();
-    for (const { filters, line } of entries)
-      for (const name of filters.map((filter) => filter.toLowerCase()))
-        lines.set(name, `${lines.get(name) ?? ""}${line}\n`);
+    for (const entry of entries)
+      for (const name of selectingNames(entry)) lines.set(name, `${lines.get(name) ?? ""}${entry.line}\n`);
     return lines;
   };
   const [before, after] = [linesByName(old), linesByName(now)];
@@ -187,10 +185,7 @@ function orderReloadCause(
 
 /** The server names that an entry matches: its SNI filters, or else the certificate's names. Undefined if unknown. */
 function names(entry: CrtListEntry, next: RenderPlan): readonly string[] | undefined {
-  if (entry.filters.length > 0)
-    return entry.filters.some((filter) => filter.startsWith("!"))
-      ? undefined
-      : entry.filters.map((filter) => filter.toLowerCase());
+  if (entry.filters.length > 0) return selectingNames(entry).length === 0 ? undefined : selectingNames(entry);
   const file = next.files.get(entry.cert);
   if (file === undefined) return undefined;
   try {

@@ -3,7 +3,7 @@
  * list.
  */
 import { splices } from "../tree/chunks.ts";
-import { type CrtListEntry, parseCrtList } from "./crt-list.ts";
+import { type CrtListEntry, parseCrtList, selectingNames } from "./crt-list.ts";
 import { textOf } from "./maps.ts";
 import type { Block } from "../types.ts";
 
@@ -18,9 +18,9 @@ interface ParsedBlock {
 
 const parsed = new WeakMap<Block, ParsedBlock>();
 
-function keysOf({ cert, filters }: CrtListEntry): string[] {
-  const isOpen = filters.length === 0 || filters.some((filter) => filter.startsWith("!"));
-  return isOpen ? [cert, ANY_NAME] : [cert, ...filters.map((filter) => filter.toLowerCase())];
+function keysOf(entry: CrtListEntry): string[] {
+  const names = selectingNames(entry);
+  return [entry.cert, ...(names.length === 0 ? [ANY_NAME] : names)];
 }
 
 function parseBlock(block: Block): ParsedBlock | undefined {

@@ -3,7 +3,7 @@
  * builds all of a certificate's again when it is renewed. Lines are joined within a block, so a change stays local.
  */
 import { blockOf } from "../tree/chunks.ts";
-import { type CrtListLine, splitCrtList } from "./crt-list.ts";
+import { type CrtListLine, selectingNames, splitCrtList } from "./crt-list.ts";
 import { textOf } from "./maps.ts";
 import type { Block } from "../types.ts";
 
@@ -15,8 +15,7 @@ const MAX_NAMES_LENGTH = 4096;
 const VERIFIES_CLIENTS = /(?:^| )(?:verify|ca-file|crl-file) /;
 
 /** Whether the order of this line and others matters even if they have different filters. */
-const matchesAnyName = ({ filters }: CrtListLine): boolean =>
-  filters.length === 0 || filters.some((filter) => filter === "*" || filter.startsWith("!"));
+const matchesAnyName = (line: CrtListLine): boolean => selectingNames(line).length === 0 || line.filters.includes("*");
 
 /** Undefined if the order of lines must stay. The first line of a list is the default certificate, and stays as it is. */
 function groupBlock(block: Block, isFirst: boolean): Block | undefined {

@@ -26,6 +26,10 @@ const FLAGS = new Set([
 /** An entry whose options are not parsed. */
 export type CrtListLine = Omit<CrtListEntry, "options"> & { readonly options: string };
 
+/** The server names that select an entry. A negative filter only narrows its own line. Without any, the certificate's names do. */
+export const selectingNames = ({ filters }: Pick<CrtListEntry, "filters">): string[] =>
+  filters.filter((filter) => !filter.startsWith("!")).map((filter) => filter.toLowerCase());
+
 /** Yields the entries in order, and undefined for a malformed line. */
 export function* splitCrtList(text: string): Generator<CrtListLine | undefined> {
   for (const raw of text.split("\n")) {

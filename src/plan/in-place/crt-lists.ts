@@ -1,6 +1,6 @@
 /** Keeps a crt-list current while the revocation lists and client CAs that it names wait for a reload. */
 import { affectedEntries } from "../files/crt-list-changes.ts";
-import type { CrtListEntry } from "../files/crt-list.ts";
+import { type CrtListEntry, selectingNames } from "../files/crt-list.ts";
 import { textOf } from "../files/maps.ts";
 import { baseName } from "../files/paths.ts";
 import { cutBlocks, rootDigest, totalSize } from "../tree/chunks.ts";
@@ -36,7 +36,7 @@ function lineOf({ cert, filters }: CrtListEntry, options: CrtListEntry["options"
  * requires a certificate itself stays as it is, so the whole crt-list waits.
  */
 function loadableLine(entry: CrtListEntry, old: readonly CrtListEntry[]): string {
-  const namesOf = ({ cert, filters }: CrtListEntry): string => filters.join(" ") || cert;
+  const namesOf = (each: CrtListEntry): string => selectingNames(each).join(" ") || each.cert;
   const hasUsableCa = (each: CrtListEntry): boolean =>
     optionOf(each, "ca-file") === optionOf(entry, "ca-file") ||
     (clientCaOf(entry) !== undefined && optionOf(each, "ca-file") !== undefined);

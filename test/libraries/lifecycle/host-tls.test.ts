@@ -115,7 +115,7 @@ podSuite("TLS settings of a host", { libraries: ["nginx-ingress", "haproxy-ingre
   test("an Ingress is warned if another one replaces its settings, and regains them by listing its host", async (pod) => {
     const exact = { tls: [{ hosts: ["taken.example.com"], secretName: "wildcard" }] };
     const owner = site("taken", trusting("red"));
-    const [sibling, rival] = ["sibling", "rival/x"].map((id) => ingress(id, {}, exact));
+    const [sibling, rival] = [ingress("sibling", {}, exact), ingress("rival/x", {}, exact, own("tls-alpn", "h2"))];
     const warnings = async () => reasons(await pod.libraries.render(), "Ingress default/taken");
     await pod.deploy(owner, sibling);
     assert.equal(await warnings(), []);

@@ -6,6 +6,7 @@ import { handingOver, httpsListenerSet, sharedGateway, sharedParent, sharedRoute
 import { ingress, issue, reasons } from "../harness/index.ts";
 import { podSuite } from "../lifecycle/pod.ts";
 import { uses } from "../policies/fixtures.ts";
+import { rsaSecret } from "./certificates.ts";
 import {
   basics,
   guardedRoute,
@@ -256,6 +257,19 @@ podSuite("owners of shared hosts", SHARED, (define) => {
     await site.put(handingOver(guardedRoute("ann/shop", SHOP, [{ ...sharedParent, sectionName: "http" }])));
     await site.expect(["ann/old", "ann/old"], { tls: true });
     assert.equal(reasons(await pod.libraries.render(), "HTTPRoute ann/shop"), ["HandOverPending"]);
+  });
+
+  test("an Ingress keeps its RSA certificate beside a Gateway's ECDSA wildcard", async (site) => {
+    const withRSA = (id, host, listed) =>
+      edited(openIngress(id, host), { tls: [{ hosts: [listed], secretName: "rsa" }] });
+    await site.put(
+      rsaSecret("ann/rsa", WILDCARD),
+      withRSA("ann/shop", SHOP, SHOP),
+      withRSA("ann/www", "www.corp.test", WILDCARD),
+    );
+    await site.put(guardedRoute("bob/all", WILDCARD));
+    const found = await Promise.all([SHOP, "www.corp.test", "x.corp.test"].map((host) => site.certificate(host)));
+    assert.equal(found, ["ann-rsa", "ann-rsa", "infra-tls"]);
   });
 
   test("an Ingress keeps its wildcard certificate beside a Gateway's", async (site) => {

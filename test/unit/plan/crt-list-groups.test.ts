@@ -22,10 +22,18 @@ test("lines stay apart if they are few, verify clients, or their order could mat
     DEFAULT + lines("a.pem [verify optional ca-file ca.pem]", names("a")),
     DEFAULT + plain + lines("rsa.pem", names("A")),
     `${DEFAULT}${plain}b.pem\n`,
-    `${DEFAULT}${plain}b.pem *.test !a1.test\n`,
+    `${DEFAULT}${plain}b.pem !a1.test\n`,
     `# The first entry is the default.\n${plain}`,
   ])
     assert.is(group(text), text);
+});
+
+test("a wildcard with a negative filter keeps no other lines apart", () => {
+  const narrowed = "b.pem !a1.test *.test\n";
+  assert.is(
+    group(DEFAULT + lines("a.pem", names("a")) + narrowed),
+    `${DEFAULT}a.pem ${names("a").join(" ")}\n${narrowed}`,
+  );
 });
 
 test("a joined line fits into a runtime command, and no name is lost", () => {

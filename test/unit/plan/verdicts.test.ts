@@ -320,7 +320,10 @@ test("adding or removing a crt-list entry needs no reload, but adding or removin
   const three = list("d.pem *\na.pem a.example\nb.pem b.example\n");
   const swapped = diff(list("d.pem *\nb.pem b.example\na.pem a.example\n"), three, inList);
   assert.equal([swapped.verdict, swapped.ops], ["file_only", []]);
-  for (const b of ["b.pem b.example A.example", "b.pem", "b.pem *.example !c.example"]) {
+  const narrowed = "b.pem !a.example *.example\n";
+  const inserted = diff(list(`d.pem *\na.pem a.example\n${narrowed}`), list(`d.pem *\n${narrowed}`), inList);
+  assert.equal([inserted.verdict, kinds(inserted.ops)], ["runtime", ["crtlist_add"]]);
+  for (const b of ["b.pem b.example A.example", "b.pem", "b.pem !c.example", "b.pem a.example !c.example"]) {
     const [old, now] = [`d.pem *\na.pem a.example\n${b}\n`, `d.pem *\n${b}\na.pem a.example\n`];
     reloads(diff(list(now), list(old), inList), /changed its order/);
   }

@@ -49,21 +49,37 @@ templateSnippets:
 
   ingress-conflicts:
     template: |
+      {%- import "util-host-tls" -%}
+      {%- import "util-host-tls-cells" for SelectHostTLS -%}
       {%- import "util-ingress-certificate-cell" for CertificateCell -%}
       {%- import "util-route" for HidesUnguarded, ReadRoute -%}
       {%%
-        var ReportConflict = func(ingress resources.ingresses.T, claim any, winner string) {
-          if claim.settings {
-            if toStringSlice(claim.settings) | reject(each => replace(winner, "]", " ") contains (each + " ")) {
-              const format = "Another Ingress replaces the client CA, ciphers or protocols of %q."
-              const fix = " List this exact host in spec.tls, where the oldest Ingress wins."
-              recordEvent(ingress, "CertificateConflict", sprintf(format, claim.key) + fix)
-            }
-            return
+        // What the decision for a name lacks of the Ingress's proposal, as a format for that name, or "".
+        var describeTLSConflict = func(ingress resources.ingresses.T, claim any, winner string) string {
+          linesOf := func(text string) string {
+            return join(sort_strings(split(regexp(`!\S+ `).ReplaceAll(text, ""), "\n")), "")
           }
+          provider := SelectHostTLS(claim.key).certificates
+          switch {
+          case toStringSlice(claim.settings) | reject(each => replace(winner, "]", " ") contains (each + " ")):
+            return "Another Ingress replaces the client CA, ciphers or protocols of %q. " +
+              "List this exact host in spec.tls, where the oldest Ingress wins."
+          case claim.settings or linesOf(winner) == linesOf(claim.line):
+            return ""
+          case provider.namespace == ingress.metadata.namespace and provider.name == ingress.metadata.name:
+            return "%q gets this certificate, but the client CA, ciphers and protocols of another Ingress."
+          case hasPrefix(claim.key, "*") and provider.namespace != ingress.metadata.namespace:
+            return "An older TLS entry already provides the certificate for %q. " +
+              "Your hosts get this one if that one has expired or does not cover them."
+          }
+          return "An older TLS entry already provides the certificate for %q. Remove one of the two."
+        }
+
+        var ReportConflict = func(ingress resources.ingresses.T, claim any, winner string) {
           if claim.cell == CertificateCell() {
-            message := "An older TLS entry already provides the certificate for %s. Remove one of the two."
-            recordEvent(ingress, "CertificateConflict", sprintf(message, toJSON(claim.key)))
+            if message := describeTLSConflict(ingress, claim, winner); message != "" {
+              recordEvent(ingress, "CertificateConflict", sprintf(message, claim.key))
+            }
             return
           }
           owner := "Another route"

@@ -1,58 +1,9 @@
 # A wildcard in spec.tls only selects the certificate. A host below it that needs other TLS options gets crt-list lines
 # of its own. Annotation libraries name such hosts in the cell tls-settings of route-inputs:
 #   NAMESPACE HOST   an Ingress of the namespace has options for the host
+#   NAMESPACE/NAME   this Ingress has options
 #   *.DOMAIN         an Ingress serves the whole wildcard with options
 templateSnippets:
-  route-inputs-520-ingress-wildcards:
-    requires: [ingresses, ingressClasses]
-    incremental:
-      source: ingresses
-      group: route-inputs
-      whenAnyPathExists: [spec.tls]
-      effects: [publishValue]
-      runsWhenRejected: true
-    template: |
-      {%%-
-        for _, entry := range item.spec.tls {
-          if not entry.hosts or join(entry.hosts, "") contains "*" {
-            _ = render "ingress-publish-wildcards" inherit_context
-            return
-          }
-        }
-      -%%}
-
-  ingress-publish-wildcards:
-    template: |
-      {%- import "util-certificates" for CertificateNames, LoadCertificate -%}
-      {%- import "util-ingress-class" for IsOurs -%}
-      {%- import "util-names" for AgeRank -%}
-      {%%-
-        if not IsOurs(item) {
-          return
-        }
-        namespace, secrets := tostring(item.metadata.namespace), map[string][]string{}
-        ruleHosts := toSlice(item.spec.rules) | map(rule => tostring(rule.host)) | reject(host => host == "")
-        for entry in toSlice(item.spec.tls) | filter(each => each.secretName) {
-          certificate, hosts := LoadCertificate(namespace, entry.secretName), toStringSlice(entry.hosts)
-          if not hosts {
-            hosts = ruleHosts
-          }
-          if not hosts {
-            hosts = CertificateNames(certificate)
-          }
-          for host in hosts | filter(each => hasPrefix(each, "*") and certificate.Reason == "") {
-            secrets[host] = append(secrets[host], tostring(entry.secretName))
-          }
-        }
-        for wildcard, names := range secrets {
-          source := map[string]any{"namespace": namespace, "name": item.metadata.name, "secrets": names}
-          shared.PublishRanked("wildcard-certificates", wildcard, AgeRank(item), source)
-          if ruleHosts contains wildcard or not ruleHosts and (item.spec.rules or item.spec.defaultBackend) {
-            shared.PublishRanked("wildcard-servers", wildcard, AgeRank(item), namespace)
-          }
-        }
-      -%%}
-
   util-tls-wildcards:
     template: |
       {%- import "util-certificates" for Certificate, Covers, LoadCertificate -%}

@@ -7,7 +7,7 @@ templateSnippets:
       {%- import "util-gateway-hostnames" for HostKey, IsWildcard -%}
       {%- import "util-names" for AgeRank -%}
       {%- import "util-publish" for MapEntry -%}
-      {%- import "util-serve-certificate" for CertificateLine -%}
+      {%- import "util-shared-certificates" for ListenerLines -%}
       {%- import "util-shared-current-decision" for CurrentDecision -%}
       {%- import "util-shared-ownership" for MayAnswerChallenge -%}
       {%%
@@ -42,7 +42,7 @@ templateSnippets:
           MapEntry("shared-hosts.map", host, gateway, host + " 0")
           certificates := CurrentDecision(host).Certificates | map(ref => LoadCertificate(ref.namespace, ref.name))
           certificates = SelectCertificates(certificates | filter(each => each.Reason == ""), host)
-          OfferCertificates(host, "0", join(certificates | map(each => CertificateLine(each, host, "", "")), ""))
+          OfferCertificates(host, "0", ListenerLines(host, certificates))
         }
       %%}
 
@@ -91,7 +91,7 @@ templateSnippets:
           hasRoutes := route.gateway or route and CurrentDecision(wildcard).Certificates
           if _, isTaken := shared.Select("routes", "certificates.list", wildcard); hasRoutes and not isTaken {
             lines, _ := shared.Select("routes", CertificateCell(), wildcard)
-            OfferCertificates(host, "2", replace(tostring(lines), " " + wildcard + "\n", " " + host + "\n"))
+            OfferCertificates(host, "2", regexp(`( !\S+)* \*\.\S+\n`).ReplaceAll(tostring(lines), " " + host + "\n"))
           }
         }
 

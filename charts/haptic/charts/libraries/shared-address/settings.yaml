@@ -13,7 +13,8 @@
 #   ownership.yaml     decides who serves a host
 #   hosts.yaml         turns the decisions into map entries, certificates and the next record
 #   aliases.yaml       the exceptions from a Gateway's wildcard
-#   events.yaml        reports them
+#   certificates.yaml  keeps a Gateway's wildcard certificate from hiding those of Ingresses
+#   events.yaml        reports the decisions
 #   warnings.yaml      admission's warnings
 #   frontends.yaml     the maps and rules
 templatingSettings:

@@ -9,7 +9,7 @@ templateSnippets:
           notAfter := tostring(certificate.Info.notAfter)
           warnFrom := parseTime(layout, notAfter).AddDate(0, 0, -toint(extraContext.certificateWarningDays))
           if timeHasPassed(notAfter) {
-            message := "The certificate expired at " + notAfter + " and is still served. Renew it."
+            message := "The certificate expired at " + notAfter + ". Renew it."
             recordEvent(certificate.Secret, "CertificateExpired", message)
           } else if timeHasPassed(warnFrom.Format(layout)) {
             message := "The certificate expires at " + notAfter + ". Renew it."

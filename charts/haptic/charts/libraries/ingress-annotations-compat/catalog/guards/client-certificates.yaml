@@ -162,8 +162,10 @@ templateSnippets:
       {%- import "util-annotation-hosts" for RedirectingHosts -%}
       {%- import "util-certificates" for Certificate, Covers -%}
       {%- import "util-client-cas" for ClientCAFile, ClientCAID -%}
-      {%- import "util-publish" for MapEntry -%}
+      {%- import "util-host-tls-cells" for ChoiceOf, ProposeTLS, SecretsOf -%}
       {%- import "util-ingress-certificate-cell" for ClaimCertificates -%}
+      {%- import "util-names" for AgeRank -%}
+      {%- import "util-publish" for MapEntry -%}
       {%- import "util-serve-certificate" for CertificateLine -%}
       {%- import "util-tls-wildcards" for HandshakeOptions, OwnHandshakeOptions -%}
       {%%-
@@ -200,8 +202,16 @@ templateSnippets:
         ranks, offered := map[string]string{}, map[string][]Certificate{}
         for other in append(RedirectingHosts(s, tls.host), toStringSlice(s["host-alias"])...) {
           covering := certificates | filter(each => Covers(each, other))
-          if covering and not IsReserved(ingress, other) {
+          if covering and not tls.omitsAliases and not IsReserved(ingress, other) {
             ranks[other], offered[other] = "~" + rank, covering
+            // An alias without settings removes none from an older Ingress.
+            if age, _ := shared.Select("route-inputs", "tls-settings-ages", other); age and not tls.options {
+              if tostring(age) < AgeRank(ingress) {
+                ranks[other] = "~~" + rank
+              }
+            }
+            provider := ChoiceOf(ingress, "alias", SecretsOf(covering))
+            ProposeTLS(other, ranks[other], provider, ChoiceOf(ingress, "host", tls.options))
             lines := covering | map(each => CertificateLine(each, other, tls.options, ""))
             ClaimCertificates(ingress, other, ranks[other], join(lines, ""))
           }
@@ -287,19 +297,16 @@ templateSnippets:
     template: |
       {%- import "util-annotations" for Unresolved -%}
       {%- import "util-certificates" for Certificate, LoadCertificate -%}
-      {%- import "util-ingress-certificate-cell" for ClaimCertificates -%}
-      {%- import "util-serve-certificate" for CertificateLine -%}
+      {%- import "util-host-tls" for CertificateOffer -%}
+      {%- import "util-tls-hooks" for HookContext -%}
+      {%- import "util-tls-proposals" for Proposal, Propose -%}
       {%%-
         standard := LoadCertificate(extraContext.defaultCertificate.namespace, extraContext.defaultCertificate.name)
         if standard.Reason != "" or route.host == "" {
           Unresolved(a, "auth-tls-secret", "it needs a secretName in spec.tls, or a host and a default certificate")
           return
         }
-        serve := func(rank string) {
-          certificates, tls := []Certificate{standard}, map[string]any{"host": route.host, "options": ""}
-          _ = render_glob "ingress-tls-*" inherit_context
-          line := CertificateLine(standard, route.host, tls.options, "")
-          ClaimCertificates(ingress, route.host, rank, line)
-        }
-        serve("~~" + rank)
+        p := Proposal{Host: route.host, Offer: CertificateOffer{source: "default"}, AddsSettings: true}
+        p.Certificates = []Certificate{standard}
+        _ = Propose(HookContext{ingress, options}, p)
       -%%}

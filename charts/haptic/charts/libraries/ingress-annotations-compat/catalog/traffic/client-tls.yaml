@@ -69,8 +69,10 @@ templateSnippets:
           fail(sprint("Ingress ", item.metadata.namespace, "/", item.metadata.name, ": ", HostCiphersProblem))
         }
         hosts := toSlice(item.spec.rules) | map(rule => tostring(rule.host))
+        shared.Publish("tls-settings", item.metadata.namespace + "/" + item.metadata.name, true)
         for host in hosts {
           shared.Publish("tls-settings", item.metadata.namespace + " " + host, true)
+          shared.PublishRanked("tls-settings-ages", host, rank, rank)
           for name, value := range OwnHandshakeOptions(s) {
             if value and not s.canary {
               shared.PublishRanked("tls-options", join_key(" ", item.metadata.namespace, host, name), rank, value)

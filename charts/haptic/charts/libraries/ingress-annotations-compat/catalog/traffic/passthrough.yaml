@@ -151,6 +151,7 @@ templateSnippets:
       {%- import "ingress-backend" for BackendFor -%}
       {%- import "ingress-reservations" for IsReserved -%}
       {%- import "util-annotations" for Report -%}
+      {%- import "util-host-tls-cells" for ProposePassthrough -%}
       {%- import "util-publish" for MapEntry -%}
       {%- import "util-route-backends" for RespondStep, Response -%}
       {%%-
@@ -182,6 +183,7 @@ templateSnippets:
         hosts := append(toStringSlice(a.settings["host-alias"]), route.host)
         for host in hosts | reject(each => each == "" or IsReserved(ingress, each)) {
           MapEntry("ssl-passthrough.map", host, backend, rank + order)
+          ProposePassthrough(ingress, host, rank + order, backend == "ssl-loopback")
         }
       -%%}
 

@@ -1,0 +1,206 @@
+# What each Ingress offers for the TLS of a name, published one stage before the decisions. The oldest offer wins a key.
+#   wildcard-certificates  wildcards in spec.tls
+#   tls-offers             other names in spec.tls, and then the hosts of rules that a certificate covers
+#   tls-valid              the hosts of rules, with the certificates of that Ingress that clients accept now
+#   rsa-hosts/WILDCARD     the hosts with an offer that lacks ECDSA
+templateSnippets:
+  route-inputs-520-ingress-wildcards:
+    requires: [ingresses, ingressClasses]
+    incremental:
+      source: ingresses
+      group: route-inputs
+      whenAnyPathExists: [spec.tls]
+      effects: [publishValue]
+      runsWhenRejected: true
+    template: '{%- _ = render "ingress-publish-wildcards" inherit_context -%}'
+
+  ingress-publish-wildcards:
+    template: |
+      {%- import "util-certificates" for Covers -%}
+      {%- import "util-host-tls" for CertificateOffer -%}
+      {%- import "util-ingress-class" for IsOurs -%}
+      {%- import "util-listed-certificates" -%}
+      {%- import "util-tls-wildcards" for WildcardOf -%}
+      {%%-
+        if not IsOurs(item) {
+          return
+        }
+        publish := func(cell string, host string, offer CertificateOffer, standing string) {
+          if not offer.secrets {
+            return
+          }
+          shared.PublishRanked(cell, host, standing + offer.age, offer)
+          if offer.lacksECDSA and not hasPrefix(host, "*") {
+            shared.PublishRanked("rsa-hosts/" + WildcardOf(host), host, offer.age, offer.age + " " + host)
+          }
+        }
+        hosts := RuleHosts(item)
+        all, byHost := ListedCertificates(item, false)
+        for host, listed := range byHost {
+          offer := OfferOf(item, "listed", host, listed)
+          if not hasPrefix(host, "*") {
+            publish("tls-offers", host, offer, "")
+            continue
+          }
+          publish("wildcard-certificates", host, offer, "")
+          if hosts contains host or not hosts and (item.spec.rules or item.spec.defaultBackend) {
+            shared.PublishRanked("wildcard-servers", host, offer.age, offer.namespace)
+          }
+        }
+        for host in hosts {
+          publish("tls-valid", host, OfferOf(item, "valid", host, all | filter(each => IsValidFor(each, host))), "")
+          if not ListsHost(item, host) {
+            publish("tls-offers", host, OfferOf(item, "covering", host, all | filter(each => Covers(each, host))), "~")
+          }
+        }
+      -%%}
+
+  util-listed-certificates:
+    template: |
+      {%- import "util-certificates" for Certificate, CertificateNames, Covers, LoadCertificate, SelectCertificates -%}
+      {%- import "util-host-tls" for CertificateOffer -%}
+      {%- import "util-names" for AgeRank, IsHostname -%}
+      {%- import "util-tls-wildcards" for WildcardOf -%}
+      {%%
+        var RuleHosts = func(ingress any) []string {
+          return toStringSlice(unique(toSlice(ingress.spec.rules) | filter(rule => rule.host) | map(rule => rule.host)))
+        }
+
+        // An entry without hosts covers the hosts of the rules.
+        var ListsHost = func(ingress any, host string) bool {
+          for _, entry := range ingress.spec.tls {
+            hosts := toStringSlice(entry.hosts)
+            if not hosts or hosts contains host or hosts contains WildcardOf(host) {
+              return true
+            }
+          }
+          return false
+        }
+
+        var IsECDSA = func(certificate Certificate) bool {
+          return certificate.Info.keyAlgorithm == "ECDSA"
+        }
+
+        var IsValidFor = func(certificate Certificate, host string) bool {
+          info := certificate.Info
+          return Covers(certificate, host) and timeHasPassed(info.notBefore) and not timeHasPassed(info.notAfter)
+        }
+
+        // The usable certificates of spec.tls: all of them, and by the hosts that their entries list.
+        var ListedCertificates = func(ingress any, reports bool) ([]Certificate, map[string][]Certificate) {
+          all, byHost := []Certificate{}, map[string][]Certificate{}
+          for entry in toSlice(ingress.spec.tls) | filter(each => each.secretName) {
+            certificate := LoadCertificate(ingress.metadata.namespace, entry.secretName)
+            if certificate.Reason != "" {
+              message := certificate.Message + ". The default certificate is served instead."
+              for object in []any{ingress, certificate.Secret} | filter(each => reports and not isNil(each)) {
+                recordEvent(object, certificate.Reason, message)
+              }
+              continue
+            }
+            all = append(all, certificate)
+            hosts := toStringSlice(entry.hosts)
+            if not hosts {
+              hosts = RuleHosts(ingress)
+            }
+            if not hosts {
+              hosts = CertificateNames(certificate)
+            }
+            for host in hosts {
+              if IsHostname(host) {
+                byHost[host] = append(byHost[host], certificate)
+              } else if reports {
+                problem := "The TLS host " + toJSON(host) + " is ignored."
+                recordEvent(ingress, "InvalidHost", problem + " Use a lower-case DNS name.")
+              }
+            }
+          }
+          return all, byHost
+        }
+
+        var OfferOf = func(ingress any, source string, host string, certificates []Certificate) CertificateOffer {
+          selected := SelectCertificates(certificates, host)
+          valid := selected | filter(each => IsValidFor(each, host))
+          return CertificateOffer{
+            source: source, namespace: ingress.metadata.namespace, name: ingress.metadata.name, age: AgeRank(ingress),
+            secrets: certificates | map(each => tostring(each.Secret.metadata.name)),
+            isValid: len(valid) == len(selected), lacksECDSA: valid and not (valid | filter(each => IsECDSA(each))),
+          }
+        }
+      %%}
+
+  util-tls-offers:
+    template: |
+      {%- import "util-certificates" for Certificate, LoadCertificate, SelectCertificates -%}
+      {%- import "util-host-tls" for CertificateOffer -%}
+      {%- import "util-listed-certificates" for IsECDSA, IsValidFor -%}
+      {%- import "util-tls-wildcards" for WildcardOf -%}
+      {%%
+        var SelectOffer = func(cell string, host string) CertificateOffer {
+          offer, _ := shared.Select("route-inputs", cell, host)
+          return offer
+        }
+
+        var OfferedCertificates = func(offer CertificateOffer, host string) []Certificate {
+          certificates := offer.secrets | map(name => LoadCertificate(offer.namespace, name))
+          return SelectCertificates(certificates | filter(each => each.Reason == ""), host)
+        }
+
+        // The offer that decides a wildcard's line, and the one whose certificates that line has.
+        var WildcardOffers = func(wildcard string) (CertificateOffer, CertificateOffer) {
+          first := SelectOffer("wildcard-certificates", wildcard)
+          if not first {
+            first = SelectOffer("tls-offers", wildcard)
+          }
+          if first and not first.isValid {
+            own := SelectOffer("tls-valid", wildcard)
+            if own and (own.namespace == first.namespace or not extraContext.reserveHosts) {
+              return first, own
+            }
+          }
+          return first, first
+        }
+
+        // HAProxy prefers a wildcard's ECDSA certificate to a host's RSA certificate. Returns the offer for whose sake
+        // the wildcard's line must exclude the host, or nil.
+        var OfferToProtect = func(host string) CertificateOffer {
+          offer, own := SelectOffer("tls-offers", host), SelectOffer("tls-valid", host)
+          if not offer.lacksECDSA and not own.lacksECDSA {
+            return nil
+          }
+          _, served := WildcardOffers(WildcardOf(host))
+          for certificate in OfferedCertificates(served, WildcardOf(host)) | filter(each => IsECDSA(each)) {
+            isOwn := not own or own.namespace == offer.namespace
+            replacesOffer := offer and not offer.isValid and own.namespace != served.namespace
+            if own.lacksECDSA and (replacesOffer or not IsValidFor(certificate, host)) {
+              return own
+            } else if offer.lacksECDSA and isOwn and offer.namespace != served.namespace {
+              return offer
+            }
+          }
+          return nil
+        }
+      %%}
+
+  # The hosts that the line of props.wildcard excludes, oldest first, or with props.overflow those that do not fit it.
+  ingress-wildcard-exclusions:
+    incremental: {mode: function, consumes: [route-inputs]}
+    template: |
+      {%- import "util-host-tls" for MaxExclusionBytes, MaxExclusions -%}
+      {%- import "util-tls-offers" for OfferToProtect -%}
+      {%%-
+        fitting, overflow, size := []any{}, []string{}, 0
+        for entry in sort_strings(shared.SelectValues("route-inputs", "rsa-hosts/" + props.wildcard)) {
+          host := entry[lastIndex(entry, " ") + 1:]
+          if size > MaxExclusionBytes or len(fitting) == MaxExclusions {
+            overflow = append(overflow, host)
+          } else if offer := OfferToProtect(host); offer {
+            fitting, size = append(fitting, map[string]any{"host": host, "offer": offer}), size + len(host) + 2
+          }
+        }
+        if props.overflow {
+          shared.Return(overflow)
+        } else {
+          shared.Return(fitting)
+        }
+      -%%}
