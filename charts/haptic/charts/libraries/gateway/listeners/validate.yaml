@@ -196,7 +196,7 @@ templateSnippets:
       {%%-
         parent := ReadReference(item, item.spec.parentRef, Group, "Gateway")
         var gateway any = resources.gateways.GetSingle(parent.Namespace, parent.Name)
-        if parent.Group == Group and parent.Kind == "Gateway" and IsOurs(gateway) {
+        if parent.Group == Group and parent.Kind == "Gateway" and not isNil(gateway) and IsOurs(gateway) {
           var rejected any
           allowed := gateway.spec.allowedListeners.namespaces
           if not AllowsNamespace(allowed, "None", parent.Namespace, item.metadata.namespace) {
