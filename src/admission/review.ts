@@ -10,6 +10,7 @@ import type { RenderTransaction } from "../render/types.ts";
 import { concerns, type Diagnostic, locateDiagnostics } from "./diagnostics.ts";
 import { denyOutput, denyRender, eventWarnings, sideEffectWarnings, validatorWarnings } from "./messages.ts";
 import { type Proposal, propose } from "./proposal.ts";
+import { findTakeovers, listLostClaims } from "./takeovers.ts";
 import { isOwnFault, renderTrial, type ReviewScope, type Trial } from "./trial.ts";
 import type { Decision, PendingReview } from "./types.ts";
 
@@ -90,17 +91,27 @@ class GroupReview {
     }
     if (!trial.isRendered) return this.#reject(group, trial, []);
 
-    const needsSingles = this.#scope.needsSingleSubject || sideEffectWarnings(group, trial).length > 0;
+    const affectsOthers = sideEffectWarnings(group, trial).length > 0 || listLostClaims(trial).length > 0;
+    const needsSingles = this.#scope.needsSingleSubject || affectsOthers;
     const singles = needsSingles ? await this.#renderEach(group, trial) : new Map<Proposal, Trial>();
     const failing = group.filter((proposal) => singles.get(proposal)?.isRendered === false);
     if (failing.length > 0) return this.#split(group, failing);
+    const takeovers = new Map([...singles].map(([proposal, single]) => [proposal, findTakeovers(proposal, single)]));
+    for (const [proposal, { denial }] of takeovers)
+      if (denial !== undefined) proposal.decide({ result: "denied", message: denial });
+    if ([...takeovers.values()].some(({ denial }) => denial !== undefined))
+      return this.decide(group.filter((proposal) => takeovers.get(proposal)?.denial === undefined));
 
     const verdict = trial.isUnchanged ? undefined : await this.#check(group, trial);
     if (verdict?.passed === false)
       return this.#reject(group, trial, locateDiagnostics(splitDiagnostics(verdict.message), trial.transaction));
     const notes = locateDiagnostics(verdict?.warnings ?? [], trial.transaction);
     for (const proposal of group) {
-      const warnings = [...eventWarnings(proposal, trial), ...validatorWarnings(proposal, notes)];
+      const warnings = [
+        ...(takeovers.get(proposal)?.warnings ?? []),
+        ...eventWarnings(proposal, trial),
+        ...validatorWarnings(proposal, notes),
+      ];
       const single = singles.get(proposal);
       if (single !== undefined)
         warnings.push(...eventWarnings(proposal, single), ...sideEffectWarnings([proposal], single));

@@ -19,6 +19,7 @@ import { ProfileCache } from "./registry/plan-registry.ts";
 import { RenderState } from "./render-state.ts";
 import { atSetting, withReplacementHint, withWholePaths } from "./setting-problems.ts";
 import { instanceId } from "./state/nodes.ts";
+import { cellKey } from "./state/publications.ts";
 import type {
   RenderContext,
   RenderOutcome,
@@ -215,7 +216,8 @@ class Service implements RenderService {
         longestSliceMs: slices.longestMs,
       },
     });
-    if (outcome.problems.length + outcome.isolated.length === 0) return this.#transaction(state, outcome);
+    const changed = evaluator.winnerChanges.map(({ key }) => key);
+    if (outcome.problems.length + outcome.isolated.length === 0) return this.#transaction(state, outcome, changed);
     const problems = outcome.problems.map((problem) =>
       withWholePaths(atSetting(problem, this.#options, this.#settings), this.#settings),
     );
@@ -223,10 +225,10 @@ class Service implements RenderService {
       ...each,
       problem: withWholePaths(each.problem, this.#settings),
     }));
-    return this.#transaction(state, { ...outcome, problems, isolated });
+    return this.#transaction(state, { ...outcome, problems, isolated }, changed);
   }
 
-  #transaction(state: RenderState, outcome: RenderOutcome): RenderTransaction {
+  #transaction(state: RenderState, outcome: RenderOutcome, changed: readonly string[]): RenderTransaction {
     const { graph, assembly } = state;
     return {
       outcome,
@@ -242,6 +244,11 @@ class Service implements RenderService {
           ...graph.failed().filter(({ id }) => id.kind === "instance"),
         ].map(({ id, problem }) => Object.assign(attribute(graph, id), { problem: problem! })),
       externalReads: (only) => state.externalReads(only),
+      published: (group, cell, key) => graph.publications.winner(cellKey(group, cell) + key)?.value,
+      changedKeys(group, cell) {
+        const prefix = cellKey(group, cell);
+        return changed.filter((key) => key.startsWith(prefix)).map((key) => key.slice(prefix.length));
+      },
       readsOf: (object) =>
         uniqueKeys(
           [...this.#program.components.keys()].flatMap(

@@ -193,6 +193,10 @@ export interface RenderTransaction extends TransactionSource {
   failures(): readonly (Attribution & { readonly problem: TemplateProblem })[];
   /** The external reads of all runs, or of the failed ones. Available even without a result. */
   externalReads(only?: "failed"): readonly ExternalRead[];
+  /** The winning value of a key that snippets have published, or undefined. */
+  published(group: string, cell: string, key: string): unknown;
+  /** The keys of a cell whose winner may differ from that in the state that this transaction began from. */
+  changedKeys(group: string, cell: string): readonly string[];
   /** The objects that this object's instances fetched by key. */
   readsOf(object: ObjectKey): readonly ObjectKey[];
 }

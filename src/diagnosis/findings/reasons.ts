@@ -23,6 +23,8 @@ const ROUTES = {
   InvalidPath: fails("Correct the path."),
   LiteralPath: warns("Use a plain path, or turn on regular expressions for the Ingress."),
   RouteConflict: warns("Remove the host and path from one of the two objects."),
+  RouteTakenOver: warns("Have the other namespace use another host or path, or consent with the annotation."),
+  PassthroughConflict: warns("Use a host that no other namespace has paths on, or remove ssl-passthrough."),
   UnguardedRouteHidden: fails("Remove the duplicate route, or give it the same guards, before the next backup."),
   GuardedPathPreferred: warns("Give the newer path the guards of the older one, or make it longer."),
   HostReserved: fails("Use another host, or move the route to the namespace that owns the host."),

@@ -153,7 +153,7 @@ explainedSuite(
       rendered,
     }) => {
       await assertRoutes(proxy, { "store.test/": "shop/web", "store.test/extra": "alpha/web" });
-      assert.equal(reasons(rendered, "Ingress shop/store"), []);
+      assert.equal(reasons(rendered, "Ingress shop/store"), ["RouteTakenOver"], "only /extra goes elsewhere");
       assert.match(
         rendered.events.join("\n"),
         /RouteConflict Ingress alpha\/store: The ingress shop\/store already serves "store.test\/"/,
@@ -167,7 +167,7 @@ explainedSuite(
       await assertRoutes(proxy, { "fall.test/x": "shop/web", "ruled.test/x": "alpha/web", "other.test/x": 404 });
       assert.equal(
         [reasons(rendered, "Ingress shop/default"), reasons(rendered, "Ingress alpha/default")],
-        [[], ["RouteConflict"]],
+        [[], ["RouteConflict", "RouteTakenOver"]],
       );
     });
 

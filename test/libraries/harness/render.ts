@@ -1,4 +1,5 @@
 /** Renders the bundled libraries in process, over real stores. */
+import { type Decision, reviewBatch } from "../../../src/admission/index.ts";
 import { loadOfflineApi } from "../../../src/input/schemas.ts";
 import {
   assertUsable,
@@ -80,6 +81,7 @@ export class Libraries {
   readonly extraContext: unknown;
   readonly #stores = createStoreSet();
   readonly #watches: { resource: string; labelSelector: string; store: ObjectStore }[] = [];
+  readonly #specs: ReturnType<typeof watchSpecs>;
   readonly #service: RenderService;
   readonly #version: HaproxyVersion;
   /** The last render, which templates see as `currentFiles`. */
@@ -125,7 +127,8 @@ export class Libraries {
     if (!("assembled" in checked)) throw new Error(checked.message);
     assertUsable(checked.problems);
     const { assembled } = resolveConfig(checked.assembled);
-    for (const watch of [...watchSpecs(assembled.spec), ...watchSpecs(HAPROXY_PODS)]) {
+    this.#specs = watchSpecs(assembled.spec);
+    for (const watch of [...this.#specs, ...watchSpecs(HAPROXY_PODS)]) {
       const store = new ObjectStore(watch, watch.target.apiVersion);
       this.#stores.attach(watch.alias, store);
       this.#watches.push({ resource: watch.target.resource, labelSelector: watch.labelSelector, store });
@@ -178,17 +181,42 @@ export class Libraries {
       .map(({ store }) => store);
   }
 
+  #context() {
+    return {
+      snapshot: this.#stores.snapshot().withTracker(this.tracker),
+      haproxyPods: this.#stores.snapshot().alias(PODS_ALIAS),
+      external: this.#external,
+      deployed: this.#deployed,
+      capabilities: capabilitiesOf(this.#version, this.#features),
+      renderMode: "reconcile" as const,
+    };
+  }
+
+  /** The webhook's decisions for concurrent writes, without HAProxy's check. Nothing is stored. */
+  async review(...objects: readonly KubeObject[]): Promise<Decision[]> {
+    const batch = objects.map((object) => {
+      const { promise: decision, resolve } = Promise.withResolvers<Decision>();
+      const closed = new AbortController();
+      const [group = "", version = ""] = object.apiVersion.split("/");
+      const resource = { group, version, resource: pluralOf(object.kind) };
+      const request = { resource, object, oldObject: undefined, isDryRun: false };
+      return { request, decision, closed: closed.signal, decide: (made: Decision) => closed.abort(resolve(made)) };
+    });
+    await reviewBatch(batch, {
+      watches: this.#specs,
+      service: this.#service,
+      context: () => this.#context(),
+      check: async () => ({ passed: true, warnings: [] }),
+      isolate: async () => {},
+      needsSingleSubject: false,
+    });
+    return Promise.all(batch.map(({ decision }) => decision));
+  }
+
   /** Throws if any template fails, even for a single object. With a subject, it renders as admission does. */
   async render(subject?: { alias: string; id: string }): Promise<Rendered> {
     const { result, problems, isolated } = await this.#service.render(
-      {
-        snapshot: this.#stores.snapshot().withTracker(this.tracker),
-        haproxyPods: this.#stores.snapshot().alias(PODS_ALIAS),
-        external: this.#external,
-        deployed: this.#deployed,
-        capabilities: capabilitiesOf(this.#version, this.#features),
-        ...(subject ? { renderMode: "admission", subjects: [subject] } : { renderMode: "reconcile" }),
-      },
+      { ...this.#context(), ...(subject && { renderMode: "admission", subjects: [subject] }) },
       new AbortController().signal,
     );
     const failures = [...problems, ...isolated.map(({ problem }) => problem)];

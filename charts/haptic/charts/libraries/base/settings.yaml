@@ -102,7 +102,7 @@ templateSnippets:
         checkRange("budgets.hashing", budgets.hashing, 1, 1000)
         checkRange("budgets.passwordCost", budgets.passwordCost, 0, 1 << 20)
         checkRange("budgets.rateLimitClients", budgets.rateLimitClients, 16, 1 << 24)
-        for name in []string{"nativeSteps", "reserveHosts"} {
+        for name in []string{"denyTakeovers", "nativeSteps", "reserveHosts"} {
           if extraContext[name] != true and extraContext[name] != false {
             invalid(name, extraContext[name], "true or false")
           }

@@ -110,12 +110,15 @@ templateSnippets:
     requires: [ingresses]
     incremental:
       source: ingresses
-      consumes: [route-inputs, routes]
-      effects: [recordEvent, statusPatch]
+      group: takeovers
+      consumes: [route-inputs, routes, shared-hosts]
+      effects: [publishValue, recordEvent, statusPatch]
     template: |
       {%- import "ingress-conflicts" for ReportConflict -%}
+      {%- import "util-handshake-sources" for PublishHandshakeSources -%}
       {%- import "util-ingress-addresses" for IngressAddresses -%}
       {%- import "util-names" for IsIP -%}
+      {%- import "util-takeovers" for CheckClaims -%}
       {%%-
         claims, served := shared.Select("routes", "ingress-claims", item.metadata.namespace + "/" + item.metadata.name)
         if not served {
@@ -124,6 +127,13 @@ templateSnippets:
         for _, claim := range claims {
           if winner, _ := shared.Select("routes", claim.cell, claim.key); winner != claim.line {
             ReportConflict(item, claim, winner)
+          }
+        }
+        seen := map[string]bool{"": true}
+        for claim in CheckClaims(item) {
+          if not seen[claim.host] {
+            seen[claim.host] = true
+            PublishHandshakeSources(claim)
           }
         }
 

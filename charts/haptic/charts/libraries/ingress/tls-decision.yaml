@@ -14,7 +14,7 @@ templateSnippets:
         }
 
         // `namespace` and `name` are those of an Ingress. `value` has the Secrets, or the crt-list options.
-        type TLSChoice record { source, namespace, name, uid, value string }
+        type TLSChoice record { source, namespace, name, uid, value string; lacksECDSA bool }
         type HostTLS record { certificates, settings, passthrough TLSChoice }
 
         // HAProxy reads at most 2,048 words and 64 KiB of a crt-list line.

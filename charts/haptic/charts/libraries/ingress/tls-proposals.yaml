@@ -120,6 +120,10 @@ templateSnippets:
             all, _ := ListedCertificates(ingress, false)
             own = OfferOf(ingress, "valid", p.Host, all | filter(each => IsValidFor(each, p.Host)))
           }
+          _, served := WildcardOffers(WildcardOf(p.Host))
+          if not own.secrets and p.Offer.source == "wildcard" and served.source == "valid" {
+            own = served
+          }
           if not own.secrets {
             return p.Offer, p.Certificates
           }
@@ -198,7 +202,7 @@ templateSnippets:
             }
           }
           chosen := TLSChoice{source: provider.source, namespace: provider.namespace, name: provider.name}
-          chosen.value = SecretsOf(certificates)
+          chosen.value, chosen.lacksECDSA = SecretsOf(certificates), not (certificates | filter(c => IsECDSA(c)))
           ProposeTLS(host, precedence, chosen, settings)
           ClaimCertificates(ingress, host, precedence, lines + lastLine)
           return lines + lastLine

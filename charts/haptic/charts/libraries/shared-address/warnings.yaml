@@ -1,24 +1,48 @@
-# Admission warns of an edit that takes requests from routes.
+# Admission warns of an edit that takes requests from routes. base/route/takeovers.yaml covers other namespaces.
 templateSnippets:
+  # The other API or another Gateway may have the host. The hand-over has its own consent, and its own Events.
+  claim-obstacle-100-shared-address:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {%%-
+        if claim.address {
+          return
+        }
+        outcome, found := shared.Select("shared-hosts", "decisions", "host " + claim.host)
+        if not found or claim.server and outcome.gateway == claim.server and not outcome.obstacle {
+          return
+        } else if claim.server {
+          obstacle["isHidden"] = true
+        } else if not outcome.obstacle {
+          routes := shared.SelectValues("routes", "shared-routes/" + claim.host)
+          obstacle["isHidden"], obstacle["isAgreed"] = true, true
+          obstacle["isSilent"] = map_extract(routes, "namespace") contains claim.namespace
+        }
+      -%%}
+
+  gateway-served-claim-500-shared-address:
+    template: |
+      {%- import "util-handshake-sources" for PublishHandshakeSources -%}
+      {%%-
+        if claim.address == "" and claim.host != "" and claim.port == tostring(extraContext.publicPorts.https) {
+          PublishHandshakeSources(claim)
+        }
+      -%%}
+
   # Publishes the names of a route's guards. It comes last, so that it sees the steps of all hooks.
   gateway-route-zzz-shared-guards:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway" for ObjectKey -%}
       {%- import "util-gateway-records" -%}
-      {%- import "util-route-filters" for ReadSteps -%}
+      {%- import "util-guard-names" for GuardNames -%}
       {%%-
         if not attachment.Gateway.isShared {
           return
         }
-        cell := "shared-guards/" + ObjectKey(object)
-        for step in ReadSteps(tostring(route.firstSteps) + tostring(route.policy) + tostring(route.filterGuards)) {
-          if entry := extraContext.routeSteps[step.Name]; entry.guard or entry.check or entry.limit {
-            shared.Publish(cell, step.Name, fallback(entry.label, replace(step.Name, "_", " ")))
-          }
-        }
-        if toStringSlice(route.flags) | filter(flag => hasPrefix(flag, "waf=")) {
-          shared.Publish(cell, "waf", "WAF")
+        steps := tostring(route.firstSteps) + tostring(route.policy) + tostring(route.filterGuards)
+        for name in GuardNames(steps, toStringSlice(route.flags)) {
+          shared.Publish("shared-guards/" + ObjectKey(object), name, name)
         }
       -%%}
 
@@ -38,7 +62,7 @@ templateSnippets:
           if route.namespace != item.metadata.namespace {
             return "another namespace's route"
           }
-          guards := shared.SelectValues("routes", "shared-guards/" + route.key) | reject(each => each == "")
+          guards := shared.SelectValues("routes", "shared-guards/" + route.key)
           if not guards {
             return tostring(route.key)
           }

@@ -100,10 +100,15 @@ templateSnippets:
     template: &sockets |
       {%- import "util-gateway" for ObjectKey -%}
       {%- import "util-gateway-cells" for SelectParent -%}
+      {%- import "util-gateway-conflicts" for IsValid -%}
       {%- import "util-gateway-records" -%}
       {%- import "util-gateway-sockets" for PublishBinds, PublishListenerEntries -%}
       {%%-
         parent, ours := SelectParent(ObjectKey(item))
+        for l in parent.listeners | filter(each => IsValid(each) or each.keepsClaim) {
+          outline := Listener{id: l.id, parent: l.parent, hostname: l.hostname, keepsClaim: l.keepsClaim}
+          shared.Publish("port-listeners/" + parent.gateway.key + " " + tostring(l.port), "host " + l.hostname, outline)
+        }
         if not ours or parent.gateway.isShared {
           return
         }

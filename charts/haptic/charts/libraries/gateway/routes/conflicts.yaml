@@ -41,11 +41,29 @@ templateSnippets:
 
   status-patches-520-gateway-http-conflicts:
     requires: [httpRoutes]
-    incremental: {source: httpRoutes, consumes: [routes], effects: [recordEvent]}
+    incremental:
+      source: httpRoutes
+      group: takeovers
+      consumes: [route-inputs, routes, shared-hosts]
+      effects: [publishValue, recordEvent]
     # A redirect on the HTTP listener may leave a route only the HTTPS one, so a match must be lost on all listeners.
     template: &report |
+      {%- import "util-claim-losses" for PublishHandshake -%}
+      {%- import "util-gateway-hidden-claims" for ReportListenersBelow -%}
+      {%- import "util-route-claim" for RequestClaim -%}
+      {%- import "util-takeovers" for CheckClaims -%}
       {%%-
         var route any = item
+        for claim in CheckClaims(route) {
+          if hasPrefix(claim.host, "*") and not claim.yields {
+            ReportListenersBelow(claim)
+          }
+          if claim.secrets != "" {
+            PublishHandshake(claim, claim.secrets, false)
+          }
+          _ = render_glob "gateway-served-claim-*" inherit_context
+        }
+
         prefix := route.kind + "/" + route.metadata.namespace + "/"
         own := prefix + route.metadata.name
         winnerOf := func(key string) string {
@@ -75,15 +93,27 @@ templateSnippets:
 
   status-patches-521-gateway-grpc-conflicts:
     requires: [grpcRoutes]
-    incremental: {source: grpcRoutes, consumes: [routes], effects: [recordEvent]}
+    incremental:
+      source: grpcRoutes
+      group: takeovers
+      consumes: [route-inputs, routes, shared-hosts]
+      effects: [publishValue, recordEvent]
     template: *report
 
   status-patches-522-gateway-tls-conflicts:
     requires: [tlsRoutes]
-    incremental: {source: tlsRoutes, consumes: [routes], effects: [recordEvent]}
+    incremental:
+      source: tlsRoutes
+      group: takeovers
+      consumes: [route-inputs, routes, shared-hosts]
+      effects: [publishValue, recordEvent]
     template: *report
 
   status-patches-523-gateway-tcp-conflicts:
     requires: [tcpRoutes]
-    incremental: {source: tcpRoutes, consumes: [routes], effects: [recordEvent]}
+    incremental:
+      source: tcpRoutes
+      group: takeovers
+      consumes: [route-inputs, routes, shared-hosts]
+      effects: [publishValue, recordEvent]
     template: *report

@@ -12,6 +12,7 @@ templateSnippets:
       {%- import "util-gateway-hostnames" for HostEntry -%}
       {%- import "util-gateway-matches" for Match, PublishMatch -%}
       {%- import "util-gateway-records" -%}
+      {%- import "util-gateway-request-claims" for ClaimRequests -%}
       {%- import "util-gateway-validate" for PolicyReference, RuleError -%}
       {%- import "util-route" for EncodeSharedRoute, Route -%}
       {%- import "util-route-draft" for ReadView, RouteDraft, WriteRuleView -%}
@@ -85,6 +86,7 @@ templateSnippets:
         var PublishTranslated = func(
           attachment Attachment, position int, match *Match, draft RouteDraft, translated Route,
         ) {
+          ClaimRequests(attachment, match, translated)
           if IsStreamRoute(attachment.Route) {
             for _, hostname := range attachment.Hostnames {
               HostEntry(hostname, attachment.Listener.id, EncodeSharedRoute(translated), RouteRank(attachment.Route))

@@ -1,0 +1,106 @@
+# Connects routes to base/route/claims.yaml.
+requires: [gatewayClasses, gateways, referenceGrants]
+templateSnippets:
+  util-gateway-request-claims:
+    template: |
+      {%- import "util-gateway-attach" for Attachment -%}
+      {%- import "util-gateway-claims" for RouteRank -%}
+      {%- import "util-gateway-matches" for Match -%}
+      {%- import "util-gateway-records" -%}
+      {%- import "util-publish-claim" for PublishClaim -%}
+      {%- import "util-route" for Route -%}
+      {%- import "util-route-claim" for RequestClaim -%}
+      {%- import "util-route-filters" for DecodeField, ReadSteps -%}
+      {%%
+        var ClaimRequests = func(attachment Attachment, match *Match, translated Route) {
+          route, gateway, listener := attachment.Route, attachment.Gateway, attachment.Listener
+          claim := RequestClaim{
+            server: gateway.key, scope: listener.id, parents: []string{gateway.key, listener.parent},
+            listenerHost: listener.hostname, port: tostring(listener.port), path: match.Path, precedence: "2",
+          }
+          if not gateway.isShared {
+            claim.address = gateway.key
+            if listener.parent != gateway.key and split(listener.parent, "/")[1] != route.metadata.namespace {
+              claim.secrets = join(listener.certificates | map(ref => ref.namespace + "/" + ref.name), " ")
+            }
+          }
+          if match.Conditions != "" {
+            // A header's value may be a credential.
+            claim.conditions, claim.precedence = sha256(match.Conditions)[:16], "0" + match.Precedence
+          } else if route.kind == "GRPCRoute" {
+            claim.conditions, claim.precedence = "grpc", "1"
+          }
+          if match.Marker == "=" {
+            claim.exactPath = match.Path
+          } else if match.Marker == "~" {
+            claim.path, claim.beatsPrefixes = DecodeField(ReadSteps(match.Conditions)[0].Values[1]), true
+          }
+          for hostname in attachment.Hostnames {
+            own := merge(claim, RequestClaim{host: hostname})
+            PublishClaim(route, own, translated.Steps, translated.Flags, RouteRank(route))
+          }
+        }
+      %%}
+
+  # A request uses only the routes of the most specific listener for its host.
+  util-gateway-hidden-claims:
+    template: |
+      {%- import "util-claim-losses" -%}
+      {%- import "util-gateway-hostnames" for CoveringHostnames, Covers -%}
+      {%- import "util-gateway-records" -%}
+      {%- import "util-route-claim" -%}
+      {%%
+        var cellOf = func(claim RequestClaim) string {
+          return "port-listeners/" + claim.server + " " + claim.port
+        }
+
+        var obstacleOf = func(claim RequestClaim, listener Listener, host string) Obstacle {
+          by := split(listener.parent, "/")[1]
+          twin := SelectClaim(ClaimKey(merge(claim, RequestClaim{scope: listener.id, host: host})))
+          // An invalid listener hides only those of other namespaces.
+          isInert := listener.keepsClaim and claim.address != "" and by == split(claim.parents[1], "/")[1]
+          if by == claim.namespace or twin.namespace == claim.namespace or isInert {
+            return nil
+          }
+          const format = "Another namespace's listener for %q on port %s takes the requests"
+          return Obstacle{isHidden: true, by: by, event: sprintf(format, listener.hostname, claim.port)}
+        }
+
+        var HidingListener = func(claim RequestClaim) Obstacle {
+          for name in CoveringHostnames(claim.host) {
+            if name == claim.listenerHost {
+              break
+            } else if listener, found := shared.Select("routes", cellOf(claim), "host " + name); found {
+              return obstacleOf(claim, listener, claim.host)
+            }
+          }
+          return nil
+        }
+
+        // For a guarded wildcard, which loses single hosts.
+        var ReportListenersBelow = func(claim RequestClaim) {
+          var listeners []Listener = shared.SelectValues("routes", cellOf(claim))
+          for listener in listeners | filter(l => l.hostname != claim.host and Covers(claim.host, l.hostname)) {
+            if obstacle := obstacleOf(claim, listener, listener.hostname); obstacle {
+              PublishLoss(claim, merge(claim, RequestClaim{host: listener.hostname}), obstacle)
+            }
+          }
+        }
+      %%}
+
+  claim-obstacle-400-listeners:
+    template: |
+      {%%-
+        if claim.server and claim.host != claim.listenerHost and not obstacle.isHidden {
+          _ = render "gateway-listener-obstacle" inherit_context
+        }
+      -%%}
+
+  gateway-listener-obstacle:
+    template: |
+      {%- import "util-gateway-hidden-claims" for HidingListener -%}
+      {%%-
+        if found := HidingListener(claim); found {
+          obstacle["isHidden"], obstacle["by"], obstacle["event"] = true, found.by, found.event
+        }
+      -%%}
