@@ -1,35 +1,9 @@
 /**
- * The rules of docs/reference/shared-address.md for one domain. Every Ingress serves / openly, and every route serves /
+ * The rules of docs/reference/shared-address.md for one domain. Every Ingress serves one path, and every route serves /
  * and guards /admin. Each Gateway has an HTTP listener, and an HTTPS listener with the Secret infra-NAME.
  */
-const WILDCARD = "*.corp.test";
-
-export interface Claim {
-  readonly team: string;
-  readonly host: string;
-  readonly created: number;
-}
-export interface Ingress extends Claim {
-  /** The name in spec.tls, with the Secret TEAM-tls. */
-  readonly tls: string | undefined;
-}
-export interface Route extends Claim {
-  gateway: string;
-  handsOver: boolean;
-  lacksListener: boolean;
-}
-export interface Gateway {
-  readonly created: number;
-  isRejected: boolean;
-  evicts: string | undefined;
-}
-/** The lists are ordered by age. */
-export interface World {
-  readonly ingresses: Ingress[];
-  readonly routes: Route[];
-  readonly gateways: Map<string, Gateway>;
-  readonly secrets: Set<string>;
-}
+import { decideTls, type Handshake } from "./tls-model.ts";
+import { type Claim, type Ingress, PATHS, type Route, WILDCARD, type World } from "./world.ts";
 
 /** A team's Ingresses for one name count as one party. */
 const partyOf = ({ team, host }: Claim): string => `${team} ${host}`;
@@ -153,6 +127,22 @@ class Host {
   }
 }
 
+interface Answer {
+  readonly outcome: string | number;
+  /** Whose rule gets the request. */
+  readonly team?: string;
+  /** The rule is an unguarded wildcard. */
+  readonly yields?: boolean;
+}
+
+/** The answers are those for PATHS, to a client with a valid certificate. */
+export interface Prediction {
+  readonly http: Answer[];
+  readonly https: Answer[];
+  readonly certificate: string;
+  readonly limitsCiphers: boolean;
+}
+
 export class Model {
   readonly #world: World;
   readonly #hosts: Map<string, Host>;
@@ -170,27 +160,60 @@ export class Model {
     for (const host of this.#hosts.values()) host.update(this.#wildcard, hadWildcardIngress);
   }
 
-  /** The outcomes of / and /admin, and the certificate. */
-  predict(name: string): (string | number)[] {
-    const own = this.#hosts.get(name)!;
-    const host = own.api === "Gateway" || own.isStopped || own.ownIngresses.length > 0 ? own : this.#wildcard;
-    const certificate = this.#certificateOf(name);
-    if (host.isStopped || !host.api) return [404, 404, certificate];
-    if (host.api === "Ingress") return [...Array(2).fill(`${host.ownIngresses[0]!.team}/old`), certificate];
-    const joined = this.#world.routes.find((each) => each.host === name && host.serves(each));
-    return [`${(joined ?? host.servingRoutes[0]!).team}/new`, 403, certificate];
+  /** The manual does not say what the certificates of an evicted Ingress do for other hosts. */
+  get predictsTls(): boolean {
+    const { ingresses, secrets } = this.#world;
+    const isPlain = ingresses.every(({ setting }) => !setting) && secrets.values().every((kind) => kind === "ecdsa");
+    return isPlain || !ingresses.some((each) => this.#hosts.get(each.host)!.isOutOfService(each));
   }
 
-  #certificateOf(name: string): string {
-    const { ingresses, secrets } = this.#world;
-    const ofGateway = ({ api, lastCertificate }: Host) => (api === "Gateway" ? [lastCertificate] : []);
-    const ofIngresses = (listed: string) =>
-      ingresses
-        .filter((each) => each.tls === listed && !this.#hosts.get(listed)!.isOutOfService({ ...each, host: listed }))
-        .map(({ team }) => `${team}-tls`);
-    const host = this.#hosts.get(name)!;
-    const wildcards = [ofGateway(this.#wildcard), ofIngresses(WILDCARD)];
-    if (host.ownIngresses.length > 0) wildcards.reverse();
-    return [ofGateway(host), ofIngresses(name), ...wildcards].flat().find((each) => secrets.has(each!)) ?? "default";
+  predict(name: string): Prediction {
+    const own = this.#hosts.get(name)!;
+    const host = own.api === "Gateway" || own.isStopped || own.ownIngresses.length > 0 ? own : this.#wildcard;
+    const { passthrough, ...handshake } = this.#handshakeOf(own, name);
+    const answer = (path: string, isTls: boolean): Answer => {
+      if (host.isStopped || !host.api) return { outcome: 404 };
+      if (host.api === "Gateway") return this.#fromRoutes(host, name, path, isTls);
+      if (isTls && passthrough) return { outcome: `${passthrough}/raw`, team: passthrough };
+      return this.#fromIngresses(host, path, isTls, handshake);
+    };
+    const isPassed = passthrough !== undefined && host.api === "Ingress";
+    return {
+      http: PATHS.map((path) => answer(path, false)),
+      https: PATHS.map((path) => answer(path, true)),
+      certificate: isPassed ? `${passthrough}-pod` : handshake.certificate,
+      limitsCiphers: !isPassed && handshake.settings.includes("ciphers"),
+    };
+  }
+
+  #fromRoutes(host: Host, name: string, path: string, isTls: boolean): Answer {
+    // A listener without a certificate serves no routes.
+    if (isTls && !this.#world.secrets.has(`infra-${host.gateway}`)) return { outcome: 404 };
+    const route = this.#world.routes.find((each) => each.host === name && host.serves(each)) ?? host.servingRoutes[0]!;
+    if (path === "/admin") return { outcome: "refused", team: route.team };
+    return { outcome: `${route.team}/new`, team: route.team, yields: route.host === WILDCARD };
+  }
+
+  #fromIngresses(host: Host, path: string, isTls: boolean, { settings }: Handshake): Answer {
+    const match = ({ ownIngresses }: Host) =>
+      ownIngresses.find((each) => each.path === path) ?? ownIngresses.find((each) => each.path === "/");
+    const ingress = match(host) ?? match(this.#wildcard);
+    if (ingress === undefined) return { outcome: 404 };
+    const { team, setting } = ingress;
+    if (setting === "passthrough") return isTls ? { outcome: "refused" } : { outcome: "redirect", team };
+    const isRefused = setting === "ca" && !(isTls && settings.includes("ca"));
+    return { outcome: isRefused ? "refused" : `${team}/old`, team, yields: ingress.host === WILDCARD };
+  }
+
+  #handshakeOf(host: Host, name: string): Handshake {
+    const ofGateway = ({ api, lastCertificate }: Host) =>
+      api === "Gateway" && this.#world.secrets.has(lastCertificate!) ? lastCertificate : undefined;
+    if (ofGateway(host)) return { certificate: ofGateway(host)!, settings: [] };
+    const isWithheld = (each: Ingress, host: string) => this.#hosts.get(host)!.isOutOfService({ ...each, host });
+    const ingresses = this.#world.ingresses
+      .filter((each) => !isWithheld(each, each.host) || (each.tls === WILDCARD && !isWithheld(each, WILDCARD)))
+      .map((each) => (isWithheld(each, each.host) ? { ...each, host: "" } : each))
+      .map((each) => (each.tls && isWithheld(each, each.tls) ? { ...each, tls: undefined } : each));
+    return decideTls({ ...this.#world, ingresses }, name, ofGateway(this.#wildcard));
   }
 }

@@ -4,9 +4,10 @@ import { certificates, listener, rule } from "../gateway/objects.ts";
 import { everyNamespace, sharedRoute } from "../gateway/shared-objects.ts";
 import { ingress, issue, secret, startBackend, workload } from "../harness/index.ts";
 import { policy, uses } from "../policies/fixtures.ts";
+import { WILDCARD } from "./world.ts";
 
 export const TEAMS = ["ann", "bob", "cy"];
-export const WILDCARD = "*.corp.test";
+export { WILDCARD };
 export const SHOP = "shop.corp.test";
 export const SHARED = { libraries: ["shared-address"], extraContext: { sharedAddress: { namespaces: ["infra"] } } };
 /** A shared Gateway with this spec is rejected. */

@@ -170,11 +170,14 @@ templateSnippets:
           }
           _, served := WildcardOffers(WildcardOf(host))
           for certificate in OfferedCertificates(served, WildcardOf(host)) | filter(each => IsECDSA(each)) {
-            isOwn := not own or own.namespace == offer.namespace
-            replacesOffer := offer and not offer.isValid and own.namespace != served.namespace
-            if own.lacksECDSA and (replacesOffer or not IsValidFor(certificate, host)) {
+            hides := func(other CertificateOffer, isHostsOwn bool) bool {
+              isForeign := isHostsOwn and other.namespace != served.namespace
+              return other.lacksECDSA and (isForeign or not IsValidFor(certificate, host))
+            }
+            replacesFirstChoice := offer and not offer.isValid or not offer and served.source == "valid"
+            if hides(own, replacesFirstChoice) {
               return own
-            } else if offer.lacksECDSA and isOwn and offer.namespace != served.namespace {
+            } else if hides(offer, not own or own.namespace == offer.namespace) {
               return offer
             }
           }
