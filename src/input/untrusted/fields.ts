@@ -5,6 +5,7 @@
 import { type LoadedObject, objectName } from "../../config/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
 import { isGatewayApi } from "../model/references.ts";
+import { listSecretSources } from "../model/secret-sources.ts";
 import { ofFile, type ReportedProblem } from "../problems.ts";
 
 /** Cannot end a word or start an expression in haproxy.cfg, or leave a directory. */
@@ -40,7 +41,12 @@ function selectChecked(object: KubeObject, resource: string | undefined): object
 
 /** `resource` is that of the watch which takes the object. */
 export function checkFields(source: LoadedObject, resource: string | undefined): ReportedProblem[] {
-  return [...findInvalid(selectChecked(source.object, resource), "")].map((field) => {
+  // The Secret that an object such as an ExternalSecret declares is assumed to exist too.
+  const secrets = listSecretSources([source.object]).map(({ metadata, entries }) => ({
+    secret: { name: metadata.name, keys: [...entries.keys()] },
+  }));
+  const fields = [selectChecked(source.object, resource), ...secrets].flatMap((each) => [...findInvalid(each, "")]);
+  return fields.map((field) => {
     const { file, line } = source.locate(field);
     const problem =
       "has a character that Kubernetes does not accept there, so --untrusted refuses it; correct the value";

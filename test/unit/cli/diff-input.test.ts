@@ -248,6 +248,7 @@ test("an untrusted name or address must be one word, while free text stays free"
     [{ ...slice("a b"), kind: "endpointslice" }, "endpoints[0].addresses[0]"],
     [object("example.com/v1", "Widget", {}, { namespace: "a b" }), "metadata.namespace"],
     [route({ backendRefs: [{ name: { message: "a\nb" } }] }), "spec.rules[0].backendRefs[0].name.message"],
+    [object("external-secrets.io/v1", "ExternalSecret", { spec: { data: [{ secretKey: "a\nb" }] } }), "secret.keys[0]"],
     [route({ matches: [{ path: { value: "/a\nb" } }] }), "spec.rules[0].matches[0].path.value"],
   ])
     assert.throws(
@@ -257,6 +258,7 @@ test("an untrusted name or address must be one word, while free text stays free"
   const valid = [
     ingress({ note: 'a "b"\nc' }, {}, { rules: [{ host: "*.${DOMAIN}", http: { paths: [{ path: "/(a|b) c" }] } }] }),
     slice("fd00::1"),
+    object("external-secrets.io/v1", "ExternalSecret", { spec: { data: [{ secretKey: "auth" }] } }),
     object("example.com/v1", "Widget", { spec: { text: "a\nb" } }),
     route({ matches: [{ headers: [{ name: "x-a", value: "a, (b)" }] }] }),
     object("v1", "Secret", { stringData: { "tls.crt": "a\nb" } }),
