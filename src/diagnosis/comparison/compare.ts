@@ -177,7 +177,10 @@ class Run {
     const written = work.map(({ rule }) => rule).filter(({ isImplicit }) => !isImplicit);
     const unreached = written.filter((rule) => !this.#reached.has(rule));
     const changes = this.#changes.list();
-    const ignored = this.#gaps.listIgnored(written, (rule) => this.#changedNeighbors(rule).length > 0);
+    const ignored = this.#gaps.listIgnored(
+      written,
+      (rule) => this.#changedNeighbors(rule).length > 0 || this.#exposure.gainsWay(rule),
+    );
     const partlyRead = new Set(ignored.map(({ subject }) => subject));
     const lost = new Set(changes.filter(({ protection }) => protection === "lost").map(({ route }) => route));
     const gaps = [

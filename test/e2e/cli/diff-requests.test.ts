@@ -150,6 +150,14 @@ if (isFullTier) {
     assert.equal(code, 1);
   });
 
+  test("a new way to the pods behind an annotation that was not read is unverified", async () => {
+    const guarded = admin.replace("haproxy-haptic.org", "nginx.ingress.kubernetes.io");
+    folder.write({ "one.yaml": guarded, "two.yaml": documents(guarded, shop.replace("shop.example", "www.example")) });
+    const { code, out } = await diff("--requests --fail-on protection one.yaml two.yaml");
+    assert.match(out, /^Unverified protection\n {2}Ingress default\/admin .*--library/);
+    assert.equal(code, 1);
+  });
+
   test("a skipped subdirectory or chart is unverified if it differs", async () => {
     for (const [side, text] of Object.entries({ a: admin, b: ingress("admin", "/admin") }))
       folder.write({

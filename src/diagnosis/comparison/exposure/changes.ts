@@ -62,10 +62,20 @@ export class ExposureChanges {
     return undefined;
   }
 
+  #isNew(way: Way, key: string): boolean {
+    const same = this.#before.wayOf(this.#before.rules.byKey.get(way.rule.key));
+    return !(same?.pods.has(key) && hasSamePaths(same, way) && sharesEntrance(same, way));
+  }
+
+  /** Whether the new version has a new open way to the pods of an old rule. */
+  gainsWay(rule: Rule): boolean {
+    const keys = [...(this.#before.wayOf(rule)?.pods.keys() ?? [])];
+    return keys.some((key) => this.#after.toPods(key).some((way) => way.isOpen && this.#isNew(way, key)));
+  }
+
   /** What an open way newly lets anonymous clients reach of the pods with this key. */
   #checkPods(way: Way, key: string): Finding | undefined {
-    const same = this.#before.wayOf(this.#before.rules.byKey.get(way.rule.key));
-    if (same?.pods.has(key) && hasSamePaths(same, way) && sharesEntrance(same, way)) return undefined;
+    if (!this.#isNew(way, key)) return undefined;
     const { route: subject, object } = way.rule;
     const former = this.#before.toPods(key);
     const open = former.filter(({ isOpen }) => isOpen);
