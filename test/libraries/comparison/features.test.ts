@@ -30,14 +30,17 @@ const bare = await render(
     .filter((object) => !isEmptyPolicy(object)),
 );
 
-function assertEach({ changes, unverified }, expectedOf) {
+function assertEach({ changes, unverified }, expectedOf, gainingGateway = []) {
   const faults = sites.flatMap((site) => {
     const found = changes.find(({ host }) => host === site.host || host.endsWith(`.${site.host}`));
     const expected = expectedOf(site.placed[0].name);
     return found?.protection === expected ? [] : `${titleOf(site)} is not ${expected}: ${JSON.stringify(found)}`;
   });
   assert.equal(faults.join("\n"), "");
-  assert.deepEqual(unverified, []);
+  assert.deepEqual(
+    unverified.map(({ cause, subject }) => `${cause} ${subject}`).sort(),
+    gainingGateway.map(({ host }) => `gateway ${host}/`).sort(),
+  );
 }
 
 test("adding any feature is a change that loses no protection", async () => {
@@ -46,8 +49,12 @@ test("adding any feature is a change that loses no protection", async () => {
 
 test("removing any feature is a change, and removing a guard loses protection", async () => {
   const protects = (name) => name in guards || name === "HSTS" || name === "fixed response";
-  assertEach(await compare(full, bare), (name) =>
-    protects(name) ? "lost" : name === "header removal" ? "unverified" : "kept",
+  // A Gateway that only redirected now leads to the pods.
+  const redirecting = sites.filter(({ placed: [row] }) => row.form.startsWith("Gateway") && row.name === "redirect");
+  assertEach(
+    await compare(full, bare),
+    (name) => (protects(name) ? "lost" : name === "header removal" ? "unverified" : "kept"),
+    redirecting,
   );
 });
 
