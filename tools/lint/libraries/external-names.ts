@@ -10,8 +10,7 @@ export const EXTERNAL_FIELDS: readonly string[] = [
   // Types of watched resources.
   ...words("T EndpointsConditions"),
   // Results of template functions.
-  ...words("bits block dnsNames hasIssuer keyAlgorithm mustStaple notAfter notBefore ocspURL pem selfSigned"),
-  ...words("subject valid"),
+  ...words("bits block dnsNames hasIssuer keyAlgorithm mustStaple notAfter ocspURL pem selfSigned subject valid"),
   // Settings without a default, and options that only users' snippets pass.
   ...words("allowed anyOf clientFin enforcement offload onViolation required satisfiedBy trace_id"),
   ...words("defaultProtocol defaultServer ordered"),

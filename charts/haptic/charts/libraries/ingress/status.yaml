@@ -106,6 +106,12 @@ templateSnippets:
         }
       %%}
 
+  # A separate snippet, so that Ingresses without a conflict do not pay for its imports.
+  ingress-report-conflict:
+    template: |
+      {%- import "ingress-conflicts" for ReportConflict -%}
+      {%- ReportConflict(item, claim, winner) -%}
+
   status-patches-500-ingress:
     requires: [ingresses]
     incremental:
@@ -114,8 +120,6 @@ templateSnippets:
       consumes: [route-inputs, routes, shared-hosts]
       effects: [publishValue, recordEvent, statusPatch]
     template: |
-      {%- import "ingress-conflicts" for ReportConflict -%}
-      {%- import "util-handshake-sources" for PublishHandshakeSources -%}
       {%- import "util-ingress-addresses" for IngressAddresses -%}
       {%- import "util-names" for IsIP -%}
       {%- import "util-takeovers" for CheckClaims -%}
@@ -126,14 +130,14 @@ templateSnippets:
         }
         for _, claim := range claims {
           if winner, _ := shared.Select("routes", claim.cell, claim.key); winner != claim.line {
-            ReportConflict(item, claim, winner)
+            _ = render "ingress-report-conflict" inherit_context
           }
         }
         seen := map[string]bool{"": true}
         for claim in CheckClaims(item) {
           if not seen[claim.host] {
             seen[claim.host] = true
-            PublishHandshakeSources(claim)
+            _ = render "ingress-check-handshake" inherit_context
           }
         }
 

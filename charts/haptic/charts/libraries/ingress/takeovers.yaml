@@ -3,7 +3,6 @@ templateSnippets:
   # Inherits ingress, route, view, rank and path from PublishRoute.
   ingress-published-100-claims:
     template: |
-      {%- import "util-expressions" for LiteralStart -%}
       {%- import "util-publish-claim" for PublishClaim -%}
       {%- import "util-route-claim" for RequestClaim -%}
       {%%-
@@ -12,7 +11,8 @@ templateSnippets:
         case "exact":
           claim.exactPath = path
         case "regex":
-          claim.path, claim.conditions = LiteralStart(route.Path), route.Path
+          claim.conditions = route.Path
+          claim.path = render "ingress-literal-start" inherit_context
         case "default":
           claim.yields, claim.precedence = true, "~" + rank
         }
@@ -20,6 +20,9 @@ templateSnippets:
           PublishClaim(ingress, claim, route.Steps, route.Flags, claim.precedence)
         }
       -%%}
+
+  ingress-literal-start:
+    template: '{% import "util-expressions" for LiteralStart %}{{ LiteralStart(route.Path) }}'
 
   claim-obstacle-500-passthrough:
     template: |
@@ -36,16 +39,20 @@ templateSnippets:
       {%- import "util-route-claim" for ClaimKey, RequestClaim -%}
       {%%-
         owner := SelectHostTLS(claim.host).passthrough
-        if obstacle.isHidden or owner.namespace == claim.namespace or not owner and not claim.passesThrough {
+        by, event := owner.namespace, "Another namespace's passthrough takes the TLS connections"
+        if not owner and claim.passesThrough {
+          // It does so with a route for /, or with older passthrough that is closed.
+          first, _ := shared.Select("routes", "host-passthrough", claim.host)
+          root, _ := shared.Select("routes", "request-claims", ClaimKey(RequestClaim{host: claim.host, path: "/"}))
+          by, event = tostring(first.namespace), "Another namespace's Ingress turns off passthrough"
+          if first.source == "annotation" and by == claim.namespace {
+            by = tostring(root.namespace)
+          }
+        }
+        if obstacle.isHidden or by == "" or by == claim.namespace {
           return
         }
-        root, _ := shared.Select("routes", "request-claims", ClaimKey(RequestClaim{host: claim.host, path: "/"}))
-        obstacle["isTLSOnly"], obstacle["by"] = true, root.namespace
-        obstacle["event"] = "Another namespace's Ingress turns off passthrough"
-        if owner {
-          obstacle["by"] = owner.namespace
-          obstacle["event"] = "Another namespace's passthrough takes the TLS connections"
-        }
+        obstacle["isTLSOnly"], obstacle["by"], obstacle["event"] = true, by, event
         hasConsent := claim.consents contains "*" or claim.consents contains owner.namespace
         if owner and not claim.yields and not hasConsent {
           metadata := map[string]any{"namespace": owner.namespace, "name": owner.name, "uid": owner.uid}
@@ -54,6 +61,23 @@ templateSnippets:
           recordEvent(merge(claim.owner, map[string]any{"metadata": metadata}), "PassthroughConflict", message)
         }
       -%%}
+
+  # Inherits a served `claim`. Most hosts have only their own certificate, and do not pay for the imports.
+  ingress-check-handshake:
+    template: |
+      {%%-
+        exact, _ := shared.Select("routes", "host-tls", claim.host)
+        _, hasWildcard := shared.Select("routes", "host-tls", "*" + claim.host[max(0, index(claim.host, ".")):])
+        isOwn := exact.certificates.namespace == claim.namespace and exact.settings.namespace == claim.namespace
+        if hasWildcard or exact and not isOwn or templateSnippets contains "ssl-certificates-500-shared-address" {
+          _ = render "publish-handshake-sources" inherit_context
+        }
+      -%%}
+
+  publish-handshake-sources:
+    template: |
+      {%- import "util-handshake-sources" for PublishHandshakeSources -%}
+      {%- PublishHandshakeSources(claim) -%}
 
   util-handshake-sources:
     template: |

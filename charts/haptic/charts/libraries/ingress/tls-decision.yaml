@@ -59,7 +59,7 @@ templateSnippets:
         }
 
         var ProposePassthrough = func(ingress any, host string, precedence string, isClosed bool) {
-          choice, entry := TLSChoice{}, ""
+          choice, entry := ChoiceOf(ingress, "closed", ""), ""
           if not isClosed {
             choice = merge(ChoiceOf(ingress, "annotation", ""), TLSChoice{uid: ingress.metadata.uid})
             entry = sprintf("passthrough/%s %s/%s\n", host, choice.namespace, choice.name)
@@ -72,7 +72,8 @@ templateSnippets:
         // route for / turns passthrough off.
         var SelectHostTLS = func(host string) HostTLS {
           decision, _ := shared.Select("routes", "host-tls", host)
-          if passthrough, _ := shared.Select("routes", "host-passthrough", host); passthrough {
+          passthrough, _ := shared.Select("routes", "host-passthrough", host)
+          if passthrough.source == "annotation" {
             root, _ := shared.Select("routes", "path-prefix.map", host + "/")
             if owner := ReadRoute(tostring(root)).Namespace; owner == "" or owner == passthrough.namespace {
               return merge(decision, HostTLS{passthrough: passthrough})

@@ -20,7 +20,7 @@ templateSnippets:
       {%- import "util-host-tls" for CertificateOffer -%}
       {%- import "util-ingress-class" for IsOurs -%}
       {%- import "util-listed-certificates" -%}
-      {%- import "util-tls-wildcards" for WildcardOf -%}
+      {%- import "util-lists-host" for ListsHost -%}
       {%%-
         if not IsOurs(item) {
           return
@@ -31,7 +31,8 @@ templateSnippets:
           }
           shared.PublishRanked(cell, host, standing + offer.age, offer)
           if offer.lacksECDSA and not hasPrefix(host, "*") {
-            shared.PublishRanked("rsa-hosts/" + WildcardOf(host), host, offer.age, offer.age + " " + host)
+            wildcard := "*" + host[max(0, index(host, ".")):]
+            shared.PublishRanked("rsa-hosts/" + wildcard, host, offer.age, offer.age + " " + host)
           }
         }
         hosts := RuleHosts(item)
@@ -55,26 +56,29 @@ templateSnippets:
         }
       -%%}
 
+  util-lists-host:
+    template: |
+      {%%
+        // An entry without hosts covers the hosts of the rules.
+        var ListsHost = func(ingress any, host string) bool {
+          for _, entry := range ingress.spec.tls {
+            hosts := toStringSlice(entry.hosts)
+            if not hosts or hosts contains host or hosts contains ("*" + host[max(0, index(host, ".")):]) {
+              return true
+            }
+          }
+          return false
+        }
+      %%}
+
   util-listed-certificates:
     template: |
       {%- import "util-certificates" for Certificate, CertificateNames, Covers, LoadCertificate, SelectCertificates -%}
       {%- import "util-host-tls" for CertificateOffer -%}
       {%- import "util-names" for AgeRank, IsHostname -%}
-      {%- import "util-tls-wildcards" for WildcardOf -%}
       {%%
         var RuleHosts = func(ingress any) []string {
           return toStringSlice(unique(toSlice(ingress.spec.rules) | filter(rule => rule.host) | map(rule => rule.host)))
-        }
-
-        // An entry without hosts covers the hosts of the rules.
-        var ListsHost = func(ingress any, host string) bool {
-          for _, entry := range ingress.spec.tls {
-            hosts := toStringSlice(entry.hosts)
-            if not hosts or hosts contains host or hosts contains WildcardOf(host) {
-              return true
-            }
-          }
-          return false
         }
 
         var IsECDSA = func(certificate Certificate) bool {
@@ -82,8 +86,7 @@ templateSnippets:
         }
 
         var IsValidFor = func(certificate Certificate, host string) bool {
-          info := certificate.Info
-          return Covers(certificate, host) and timeHasPassed(info.notBefore) and not timeHasPassed(info.notAfter)
+          return Covers(certificate, host) and not timeHasPassed(certificate.Info.notAfter)
         }
 
         // The usable certificates of spec.tls: all of them, and by the hosts that their entries list.

@@ -1,20 +1,52 @@
 templateSnippets:
+  # Many snippets import this one, and most Ingresses have no TLS of their own, so it imports little.
   ingress-certificates:
+    template: |
+      {%- import "util-lists-host" for ListsHost -%}
+      {%%
+        var HasTLS = func(ingress resources.ingresses.T, host string) bool {
+          return ListsHost(ingress, host)
+        }
+
+        // Proposes the TLS of the Ingress's names, and returns their claims.
+        var PublishCertificates = func(ingress resources.ingresses.T, options map[string]any, rank string) []any {
+          result := map[string]any{}
+          if ingress.spec.tls or options.ownAnnotations or hasOthersSettings(ingress) {
+            _ = render "ingress-propose-tls" inherit_context
+          }
+          return toSlice(result.claims)
+        }
+
+        var hasOthersSettings = func(ingress resources.ingresses.T) bool {
+          for host in ingress.spec.rules | map(rule => tostring(rule.host)) {
+            for key in []string{ingress.metadata.namespace + " " + host, "*" + host[max(0, index(host, ".")):]} {
+              if _, found := shared.Select("route-inputs", "tls-settings", key); found {
+                return true
+              }
+            }
+          }
+          return false
+        }
+      %%}
+
+  ingress-propose-tls:
+    template: |
+      {%- import "util-ingress-tls" for ProposeAll -%}
+      {%- result["claims"] = ProposeAll(ingress, options, rank) -%}
+
+  util-ingress-tls:
     template: |
       {%- import "util-certificates" -%}
       {%- import "util-host-tls" for CertificateOffer -%}
       {%- import "util-ingress-certificate-cell" for CertificateCell -%}
       {%- import "util-listed-certificates" -%}
+      {%- import "util-lists-host" for ListsHost -%}
       {%- import "util-names" for IsHostname -%}
       {%- import "util-tls-hooks" for ContextOf, HasUsersHooks, HookContext, UsersOptions -%}
       {%- import "util-tls-offers" for OfferedCertificates, SelectOffer, WildcardOffers -%}
       {%- import "util-tls-proposals" -%}
       {%- import "util-tls-wildcards" -%}
       {%%
-        var HasTLS = func(ingress resources.ingresses.T, host string) bool {
-          return ListsHost(ingress, host)
-        }
-
         // A wildcard in spec.tls is checked only for the hosts of the rules that it stands for.
         var warnOfOtherHost = func(ingress resources.ingresses.T, listed string, served Certificate, byHost any) {
           hosts := []string{listed}
@@ -89,8 +121,7 @@ templateSnippets:
           }
         }
 
-        // Proposes the TLS of the Ingress's names, and returns their claims.
-        var PublishCertificates = func(ingress resources.ingresses.T, options map[string]any, rank string) []any {
+        var ProposeAll = func(ingress resources.ingresses.T, options map[string]any, rank string) []any {
           namespace, settings := tostring(ingress.metadata.namespace), options.ownAnnotations.settings
           context, hasSettings, claims := HookContext{ingress, options}, HasTLSSettings(settings), []any{}
           withSettings := RuleHosts(ingress) | filter(host => hasSettings or IsInTLSSettings(namespace + " " + host))

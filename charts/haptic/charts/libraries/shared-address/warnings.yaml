@@ -22,10 +22,9 @@ templateSnippets:
 
   gateway-served-claim-500-shared-address:
     template: |
-      {%- import "util-handshake-sources" for PublishHandshakeSources -%}
       {%%-
         if claim.address == "" and claim.host != "" and claim.port == tostring(extraContext.publicPorts.https) {
-          PublishHandshakeSources(claim)
+          _ = render "publish-handshake-sources" inherit_context
         }
       -%%}
 

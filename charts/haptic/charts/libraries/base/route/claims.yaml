@@ -48,13 +48,6 @@ templateSnippets:
         var ClaimKey = func(claim RequestClaim) string {
           return claim.scope + " " + claim.host + claim.path + " " + claim.exactPath + " " + claim.conditions
         }
-
-        var Consents = func(object any) []string {
-          if text := object.metadata.annotations[ConsentAnnotation]; text {
-            return regexp(`[^,\s]+`).FindAll(tostring(text), -1)
-          }
-          return nil
-        }
       %%}
 
   util-guard-names:
@@ -93,7 +86,10 @@ templateSnippets:
             "metadata": map[string]any{"namespace": meta.namespace, "name": meta.name, "uid": meta.uid},
           }
           claim.namespace, claim.path = meta.namespace, trimSuffix(claim.path, "/") + "/"
-          claim.consents, claim.isProtected = Consents(object), extraContext.denyTakeovers
+          claim.isProtected = extraContext.denyTakeovers
+          if text := meta.annotations[ConsentAnnotation]; text {
+            claim.consents = regexp(`[^,\s]+`).FindAll(tostring(text), -1)
+          }
           if steps or flags {
             others := []string{extraContext.routeSteps.https_redirect.label, extraContext.routeSteps.passthrough.label}
             claim.guards = GuardNames(steps, flags) | reject(name => others contains name)

@@ -126,6 +126,9 @@ templateSnippets:
             wildcard := "*." + join(labels[i:], ".")
             // An Ingress's wildcard stands for one label, and loses a host to a Gateway only by a hand-over.
             guarded := listedClaims("guarded-claims/" + claim.address + " " + wildcard)
+            if not guarded {
+              continue
+            }
             guarded = guarded | filter(g => g.host != claim.host and (g.server or i == 1 and not claim.server))
             for other in guarded {
               isBelow := claim.exactPath == "" and hasPrefix(other.path, claim.path)
