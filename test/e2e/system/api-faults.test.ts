@@ -157,7 +157,8 @@ function faultCase(resource: string, fault: Fault, restarts: boolean): void {
     whileAnswering(cluster, { [`${host}/${name}`]: [404, 503, 403] }, async () => {
       await cluster.fail(resource, fault);
       await cluster.apply(guard(name), route(name));
-      await awaitAnswers(cluster, { [`${host}/${name}`]: { [POLICIES]: 503, httproutes: 404 }[stale] ?? 403 });
+      const status = { [POLICIES]: 503, backendtlspolicies: 503, httproutes: 404 }[stale] ?? 403;
+      await awaitAnswers(cluster, { [`${host}/${name}`]: status });
       if (stale !== "") await cluster.awaitAlerts([STALE]);
       else if (isOptional(resource)) await cluster.awaitAlerts([MISSING]);
       if (stale === "endpointslices") await cluster.awaitFinding("WatchFailed", /endpointSlices/);
