@@ -20,6 +20,9 @@ modelTests({
   variants: { work: {}, nothing: { input: input(false) } },
   invariants: {
     "it idles only when nothing is queued": whenever("in writer.idle", ({ after }) => !after.context.hasWork()),
+    "it writes only when something is queued": whenever("starts record", ({ after }) => after.context.hasWork()),
+    "every batch is reported": exactlyWhen("done record", "emits EVENTS.RECORDED"),
+    "a partial batch is followed by the next at once": whenever("done record isFull=false", "starts record"),
     "new work interrupts no write, pause or backoff": whenever(
       ["on EVENTS.QUEUED", not("from writer.idle")],
       [sameState, not("starts record")],

@@ -36,13 +36,41 @@ modelTests({
   ],
   invariants: {
     "a failure preempts background work": whenever(
-      ["from work.background", anyOf("on RENDER.FAILED", "on GRAPH.FAILED", "on PLAN.REJECTED")],
+      [
+        "from work.background",
+        anyOf("on RENDER.FAILED", "on GRAPH.FAILED", "on PLAN.REJECTED", "on POD.FAILED cause=configRejected"),
+      ],
       "starts isolate",
     ),
+    "a render retries the quarantined objects, if there are any": whenever(
+      ["from work.background.idle", anyOf("on PLAN.RENDERED", "on GRAPH.WARMED", "on ITERATION.ACCEPTED")],
+      ({ after }) => after.matches({ work: { background: "idle" } }) !== after.context.hasRejections(),
+    ),
+    "new HTTP content retries them all": whenever(["from work.background.idle", "on HTTP.CHANGED"], "starts sweep"),
     "no event interrupts a search": whenever(["on", "from work.searching"], not("stops isolate")),
     "only a search reverts a plan": whenever("emits PLAN.ABANDONED", "from work.searching"),
   },
   scenarios: {
+    "a retry is followed by a rest of three times its duration": [
+      "PLAN.RENDERED",
+      [done("retry", { isValid: true, tookMs: 1_000 }), "work.background.resting", "waits 3000"],
+      [3_000, "work.background.idle"],
+    ],
+    "a retry or a sweep that throws is logged, and repeated after 2 s": [
+      "PLAN.RENDERED",
+      [failed("retry"), "work.backingOff", "does logError"],
+      [2_000, "work.background.retrying", "starts retry"],
+      done("retry", valid),
+      100,
+      "HTTP.CHANGED",
+      [failed("sweep"), "work.backingOff", "does logError"],
+      [2_000, "work.background.sweeping", "starts sweep"],
+    ],
+    "a rejected configuration is rolled back if the search takes a minute, and the search goes on": [
+      rejected,
+      [59_999, "work.searching"],
+      [1, "work.searching", "emits PLAN.ABANDONED planId=p"],
+    ],
     "a rejected configuration is not rolled back if excluding the invalid objects makes it valid": [
       [rejected, "work.searching", "starts isolate"],
       [done("isolate", valid), "work.background.retrying", "starts retry all=false"],
