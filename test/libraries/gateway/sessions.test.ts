@@ -10,7 +10,7 @@ import { endpointSlice, issue, reasons, secret, service, startBackend, trafficSu
 import { serve } from "../harness/proxy.ts";
 import { podSuite, httpRoute as liveRoute } from "../lifecycle/pod.ts";
 import { httpRoute, withEdge } from "../routes/site.ts";
-import { backendRef, certificates, filter, gateway, listener, podPort, rule } from "./objects.ts";
+import { backendRef, certificates, filter, gateway, grant, listener, podPort, rule } from "./objects.ts";
 
 const guide = readFileSync(new URL("../../../docs/guides/session-persistence.md", import.meta.url), "utf8");
 const manifests = [...guide.matchAll(/^```yaml\n(.*?)^```$/gms)]
@@ -293,6 +293,31 @@ podSuite("sessions while the cluster changes", {}, (test) => {
     assert.is(await pod.deploy(weighted(1, 0), terminating), "runtime");
     assert.equal(await resume(pod), [own.name]);
     assert.equal(await distinct(() => pod.get(HOST)), started(blue.filter((each) => each !== own)));
+  });
+
+  test("a session follows its pod into another backendRef of its rule, but not to a namesake in another namespace", async (pod) => {
+    const [kept, next] = await startPods("trial");
+    const placed = (id, { address, port }, name) => {
+      const endpoints = [{ addresses: [address], targetRef: { kind: "Pod", name } }];
+      return [service(id), endpointSlice(id, { ports: [{ name: "http", port }], endpoints })];
+    };
+    const release = (...backendRefs) =>
+      liveRoute("mcp", "trial", { sessionPersistence: { type: "Header" }, backendRefs });
+    const refs = [backendRef("twin", { namespace: "team", weight: 0 }), backendRef("live", { weight: 0 })];
+    await pod.deploy(
+      grant("team", "HTTPRoute", "Service"),
+      placed("team/twin", green[0], "trial-1"),
+      placed("live", blue[0], "blue-1"),
+      placed("trial", kept, "trial-1"),
+      release(...refs, backendRef("trial")),
+    );
+    const session = await pod.get("mcp.gateway.test");
+    const resumed = () => distinct(() => pod.get("mcp.gateway.test", returning(session)));
+    assert.equal(await resumed(), ["trial-1"]);
+    await pod.deploy(placed("live", kept, "trial-1"), placed("trial", next, "trial-2"));
+    assert.equal([await resumed(), await pod.outcome("mcp.gateway.test")], [["trial-1"], "trial-2"]);
+    await pod.deploy(release(refs[1], backendRef("green")));
+    assert.equal(await resumed(), ["trial-1"]);
   });
 
   test("a session whose pod stops serving or is deleted moves to a pod chosen by backendRef weight", async (pod) => {

@@ -19,6 +19,8 @@ local NONCE_BYTES, TAG_BYTES = 12, 16
 local MIN_SEALED_LENGTH = (NONCE_BYTES + TAG_BYTES) * 4 // 3
 -- An MCP client takes any value of this header for a session of the pod, even in a 401.
 local MCP_HEADER = "mcp-session-id"
+-- Servers with these names stand for a whole Service, not for one pod.
+local SERVICE_SERVERS = { ["cluster-ip"] = true, ["external"] = true }
 -- The fields of a choice, after its weight.
 local BACKEND, STEPS, ID, POD_BACKEND, WIDTH = 1, 2, 3, 4, 5
 
@@ -145,8 +147,18 @@ end
 local function resume(txn, step, text)
   local start, id, pod = (text or ""):match("^(%d+) (%S+) (%S+)$")
   if not start or step.timeout > 0 and R.milliseconds() - tonumber(start) >= step.timeout then return nil end
-  for i = 1, #step.choices, WIDTH do
-    if step.choices[i + ID] == id and is_serving(txn, step.choices[i + POD_BACKEND], pod) then return i, pod end
+  local choices, namespace = step.choices, ""
+  for i = 1, #choices, WIDTH do
+    if choices[i + ID] == id then
+      if is_serving(txn, choices[i + POD_BACKEND], pod) then return i, pod end
+      namespace = choices[i + POD_BACKEND]:match("^[^_]*_") or ""
+    end
+  end
+  if SERVICE_SERVERS[pod] then return nil end
+  -- A promotion moves a canary's pods to another Service. In another namespace, the name is another pod's.
+  for i = 1, #choices, WIDTH do
+    local backend = choices[i + POD_BACKEND]
+    if R.has_prefix(backend, namespace) and is_serving(txn, backend, pod) then return i, pod end
   end
 end
 
