@@ -382,7 +382,7 @@ haproxy:
     port: 5558
     # Port of /metrics.
     metricsPort: 5559
-    # Pairs of route and Service with their own series, about 40 each. Further ones are counted together.
+    # Pairs of route and Service with their own series, about 55 each. Further ones are counted together.
     maxRoutes: 2000
     # Environment variables, such as OTEL_EXPORTER_OTLP_HEADERS.
     extraEnv: []

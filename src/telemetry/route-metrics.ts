@@ -2,16 +2,25 @@
  * The Prometheus series of each route. They are not in a Registry, because that blocks the event loop while
  * it formats a whole scrape. The UDP socket that receives HAProxy's request records would overflow meanwhile.
  */
+import { readTermination } from "../common/request-ending.ts";
 import type { RequestRecord } from "./record.ts";
 import { type Scraper, Scrapers } from "./scrapers.ts";
 
 const CODES = ["other", "1xx", "2xx", "3xx", "4xx", "5xx"] as const;
+const SIDES = ["server", "client"] as const;
+const INCOMPLETE = "haptic_route_incomplete_responses_total";
 const SIZES = [1e3, 1e4, 1e5, 1e6, 1e7];
 const HISTOGRAMS = [
   {
     key: "duration",
     name: "haptic_route_request_duration_seconds",
     help: "Time from the first byte of a request to the last byte of its response",
+    divisor: 1000,
+  },
+  {
+    key: "latency",
+    name: "haptic_route_latency_seconds",
+    help: "Request duration, without the body of a WebSocket, an event stream or a gRPC call",
     divisor: 1000,
   },
   { key: "requestSize", name: "haptic_route_request_size_bytes", help: "Request size with headers", divisor: 1 },
@@ -64,8 +73,10 @@ class RouteSeries {
   readonly route: string;
   readonly labels: string;
   readonly requests = CODES.map(() => 0);
+  readonly incomplete = { server: 0, client: 0 };
   readonly rejections = new Map<string, { readonly serial: number; count: number }>();
   readonly duration = new Histogram(DURATIONS_MS);
+  readonly latency = new Histogram(DURATIONS_MS);
   readonly requestSize = new Histogram(SIZES);
   readonly responseSize = new Histogram(SIZES);
   idleSweeps = 0;
@@ -94,10 +105,15 @@ export class RouteMetrics {
   }
 
   observe(record: RequestRecord): void {
-    const { status, reason } = record;
+    const { reason, delivery } = record;
+    const status = delivery === "none" ? -1 : record.status;
     const series = this.#findSeries(record.route, record.service);
     series.idleSweeps = 0;
     series.requests[status >= 100 && status < 600 ? Math.floor(status / 100) : 0]!++;
+    // A 5xx is an error already, so a query can add the two series.
+    if (delivery === "cut" && status < 500)
+      series.incomplete[readTermination(record.state).side === "client" ? "client" : "server"]++;
+    series.latency.observe(record.latencyMs);
     // An upgraded connection is logged when it closes, so its duration is not a latency.
     if (status !== 101) series.duration.observe(record.durationMs);
     series.requestSize.observe(record.requestBytes);
@@ -137,6 +153,11 @@ export class RouteMetrics {
     for (const series of all) {
       const [{ labels }, { requests }] = [series, valuesOf(series)];
       yield CODES.map((code, i) => `haptic_route_requests_total{${labels},code="${code}"} ${requests[i]}\n`).join("");
+    }
+    yield header(INCOMPLETE, "counter", "Responses below 500 whose body did not arrive whole, by who ended them");
+    for (const series of all) {
+      const [{ labels }, { incomplete }] = [series, valuesOf(series)];
+      yield SIDES.map((side) => `${INCOMPLETE}{${labels},side="${side}"} ${incomplete[side]}\n`).join("");
     }
     yield header("haptic_route_rejections_total", "counter", "Requests that HAProxy rejected, by reason");
     for (const { labels, rejections } of all)

@@ -1,5 +1,6 @@
 /** Decides what a request's ending says about its route. It does no I/O. */
 import type { RouteEnding } from "../../agent/api.ts";
+import { readTermination } from "../../common/request-ending.ts";
 import type { Failure } from "./request-history.ts";
 
 /**
@@ -27,11 +28,14 @@ function classifyRule(reason: string, status: number): Meaning {
 export function classifyEnding({ server, state, status, reason, grpc_status: grpc = 0 }: RouteEnding): Meaning {
   const isServed = server !== undefined && status < 400;
   if (reason !== undefined && !isServed) return classifyRule(reason, status);
-  if (/^[Cc][HD]/.test(state)) return "abandoned";
-  if (/^[Cc]/.test(state)) return "neutral";
+  const { side, phase } = readTermination(state);
+  const hasReachedPod = phase === "headers" || phase === "body";
+  if (side === "client") return hasReachedPod ? "abandoned" : "neutral";
   if (status === 0) return "unfinished";
-  if (/^([SsR]C|sQ)/.test(state)) return "connection";
-  if (/^[SsP][HD]/.test(state) && status >= 500) return "response";
+  if (side === "server" || side === "proxy") {
+    if (phase === "connect") return "connection";
+    if (hasReachedPod && status >= 500) return "response";
+  }
   // A user's own rule has answered.
   if (server === undefined || state !== "--") return status < 400 ? "intended" : classifyRule("", status);
   if (status >= 500) return "pod";

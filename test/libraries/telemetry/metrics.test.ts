@@ -29,7 +29,7 @@ podSuite("route metrics", { extraContext: { telemetry: { enabled: true, port: PO
     try {
       await pod.get("shop.test", { method: "POST", body: "b".repeat(20_000) });
       await pod.get("shop.test", { path: "/fail" });
-      for (const name of ["blog", "quiet", "closed", "shop.gateway", 'from"client']) await pod.get(`${name}.test`);
+      for (const name of ["blog", "quiet", "closed", "shop.gateway", 'from"visitor']) await pod.get(`${name}.test`);
       await sidecar.reaches(7, REQUESTS);
       const text = await sidecar.scrape();
       const labels = (name, kind = "ingress") =>
@@ -47,7 +47,7 @@ podSuite("route metrics", { extraContext: { telemetry: { enabled: true, port: PO
         `haptic_route_response_size_bytes_bucket{${labels("shop")},le="100000"} 2`,
       ])
         assert.ok(text.includes(`\n${line}\n`), `${line} is missing in:\n${text}`);
-      assert.not.match(text, "client");
+      assert.not.match(text, "visitor");
       assert.not.match(text, "no_route");
       await until("a later request is logged", () => pod.log().includes('"host": "closed.test"'));
       assert.not.match(pod.log(), '"host": "quiet.test"');

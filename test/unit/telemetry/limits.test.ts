@@ -38,7 +38,7 @@ test("a new route counter reads 0 in each Prometheus server's first scrape, and 
   const scrape = (id, isPrometheus = true) =>
     [...metrics.format({ id, isPrometheus })]
       .join("")
-      .match(/(?<=("4xx"|"denied"|seconds_count.*)\} )\d+/g)
+      .match(/(?<=("4xx"|"denied"|duration_seconds_count.*)\} )\d+/g)
       .join(" ");
   const observe = (reason) => metrics.observe(parseRecord(datagram("a", { reason, status: 403 })));
   observe("-");

@@ -11,6 +11,8 @@ const recordWith = (flags) => ({
   service: "web",
   reason: "",
   status: 200,
+  state: "--",
+  delivery: "complete",
   durationMs: 3,
   rest: `${flags} ${"a".repeat(32)} - ${"b".repeat(16)} ${"c".repeat(16)} 1700000000000 0 10.0.0.1 80 http GET shop.test {}`,
 });

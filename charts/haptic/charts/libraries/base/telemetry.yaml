@@ -31,8 +31,10 @@ templateSnippets:
         }
 
         // src/telemetry/record.ts reads it. Client input comes last, where it cannot shift another field.
+        // Older sidecars skip what follows the backend's name.
         var Record = func() string {
-          const fields = "%[var(txn.route_id)] %[var(txn.backend_name)] %[var(txn.reason)] %ST %Ta %U %B"
+          backend := "%[var(txn.backend_name)]|%ts|%Td|%[var(txn.haptic_body)]" + strip(render_glob "telemetry-relay-*")
+          fields := "%[var(txn.route_id)] " + backend + " %[var(txn.reason)] %ST %Ta %U %B"
           counter, trace := strip(render "outcomes-log-item"), strip(render "telemetry-trace-fields")
           return sprintf(`"%shaptic1 %s %s"`, counter, fields, trace)
         }

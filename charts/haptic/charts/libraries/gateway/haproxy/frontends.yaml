@@ -241,6 +241,17 @@ templateSnippets:
       {{ RouteStream() }}
       {% end %}
 
+  # Tells the telemetry sidecar which backend is behind a relay whose name does not say.
+  telemetry-relay-500-gateway:
+    template: |
+      {%- import "util-register-map" for RegisterMap -%}
+      {%%-
+        if relays := incremental_values("routes", "gateway-relays"); relays {
+          path := RegisterMap("gateway-relays.map", relays | map(relay => sprint(relay.name, " ", relay.next)), false)
+          show "|%[var(txn.backend_name),field(-1,.),map_str(" + path + ")]"
+        }
+      -%%}
+
   backends-600-gateway-relays:
     template: |
       {% import "util-backend" for Backend %}
