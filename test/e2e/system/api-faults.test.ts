@@ -43,6 +43,7 @@ const slice = (color: objects.Color, service: string) => ({
 });
 
 let host: string;
+let isInstalled = false;
 let serial = 0;
 let color: objects.Color = "blue";
 /** The deletions of Services, and the objects that were seen without their address. */
@@ -90,6 +91,7 @@ test("the installation serves and guards its routes, and publishes its addresses
     await cluster.admin.mergePatch(SERVICES, metadata.name, { status }, { subresource: "status" });
   for (const object of [service, gateway, objects.adminIngress("ann")]) test.after(await guardAddress(object));
   await awaitAnswers(cluster, steady());
+  isInstalled = true;
 });
 
 let cases = 0;
@@ -100,6 +102,7 @@ function scenario(title: string, work: (name: string) => Promise<void>): void {
   const job = jobOf(cases++);
   if (!selection.test(title) || (isFullTier && !scenarioSeeds().includes(job))) return;
   test(title, async () => {
+    assert.ok(isInstalled, "the installation has not started");
     await whileAnswering(cluster, steady(), async () => {
       await work(`new-${serial++}`).finally(() => cluster.recover());
       await awaitFlow();
