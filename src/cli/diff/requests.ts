@@ -13,7 +13,7 @@ import { foldNotes } from "./notes.ts";
 import { type LocatedComparison, locateEntries } from "./positions.ts";
 import { identifyConfiguration } from "./rendering.ts";
 import { formatMarkdown, formatText, toOneLine } from "./request-report.ts";
-import { describeNoRoutes, explainUnserved } from "./unserved.ts";
+import { describeNoRoutes, explainUnserved, FOREIGN_CLASS } from "./unserved.ts";
 import type { Versions } from "./versions.ts";
 
 interface Options {
@@ -50,7 +50,7 @@ async function compareFiles(versions: Versions, options: Options, notes: Set<str
     if (loaded.resources.length >= LARGE_INPUT) say(`rendering the ${name} version`);
     const input = { loaded, stores, haproxy, now, external, program, confinedTo: environment };
     const { outcome, extraContext } = await renderForRequests(input, new AbortController().signal);
-    const unserved = model.unserved.map((object) => ({ object, reason: "Its class or its parent is not HAPTIC's." }));
+    const unserved = model.unserved.map((object) => ({ object, reason: FOREIGN_CLASS }));
     const assumed = loaded.resources.filter((each) => !given.has(each)).map(({ object }) => object);
     const assumesLibraries = options.values.length === 0;
     return { outcome, extraContext, objects, assumed, unserved, assumesLibraries, warnings: listMistakes(objects) };

@@ -6,6 +6,7 @@ import { keyOf, listParents, stringsAt } from "../../input/model/references.ts";
 import type { KubeObject } from "../../stores/index.ts";
 import { toOneLine } from "./request-report.ts";
 
+export const FOREIGN_CLASS = "Its class or its parent is not HAPTIC's.";
 const MAX_REASONS = 5;
 const HOST_FIELDS = ["hostnames", "rules.host", "listeners.hostname"];
 
@@ -46,11 +47,16 @@ export function describeNoRoutes(gaps: readonly Unverified[]): UsageError {
     const others = new Set(same.map(({ subject }) => subject)).size - 1;
     return toOneLine(`${same[0]!.subject}${others > 0 ? ` and ${others} more` : ""}: ${reason}`);
   });
-  const advice = gaps.some(({ cause }) => cause === "unserved")
-    ? "If your platform has another class name, pass its --values."
-    : "Pass Ingresses or Gateway API routes, with -R for subdirectories. Render charts and kustomizations first.";
+  if (gaps.some(({ detail }) => detail?.includes(FOREIGN_CLASS)))
+    reasons.push(
+      "If HAPTIC serves that class, pass your platform's --values, or its IngressClass or GatewayClass with -f.",
+    );
+  if (!gaps.some(({ cause }) => cause === "unserved"))
+    reasons.push(
+      "Pass Ingresses or Gateway API routes, with -R for subdirectories. Render charts and kustomizations first.",
+    );
   return new UsageError(
     "neither version has a route that HAPTIC serves, so nothing was compared",
-    [...reasons, advice].join("\n  "),
+    reasons.join("\n  "),
   );
 }

@@ -1,13 +1,14 @@
 /** Finds the parts of two versions about which neither requests nor the routes' settings say anything. */
 import { matchesGlob } from "node:path/posix";
 import { isDeepStrictEqual } from "node:util";
-import { listParents, keyOf } from "../../input/model/references.ts";
+import { listBackends, listParents, keyOf } from "../../input/model/references.ts";
 import { baseName, type PlanFile, type RenderPlan } from "../../plan/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
 import { listWarnings, nameOf, type Warning } from "../explain/objects.ts";
 import { bundledRouteMaps } from "../route-maps/step-descriptions.ts";
+import { PodIndex } from "./exposure/pods.ts";
 import { readFile } from "./rules/connection-settings.ts";
-import type { Rule } from "./rules/rules.ts";
+import { coversHost, coversPath, type Rule } from "./rules/rules.ts";
 import type { Unverified, Version } from "./types.ts";
 
 const ROUTING_KIND = /^Ingress$|Route$|Policy$/;
@@ -48,6 +49,22 @@ function findMissingTarget({ spec, metadata }: KubeObject, names: ReadonlySet<st
   const missing = targets.find((name) => !names.has(name));
   return missing && `Its target ${missing} is not in the input.`;
 }
+
+function describeWithoutPorts({ metadata, spec }: KubeObject): unknown {
+  const omitPort = (key: string, value: unknown): unknown =>
+    key === "port" ? undefined : key === "parentRefs" ? JSON.stringify(value) : value;
+  return [metadata.annotations ?? {}, JSON.parse(JSON.stringify(spec ?? {}, omitPort))];
+}
+
+/** Whether the rule takes requests from a wider one, so that its errors may be meant as a guard. */
+const hidesOthers = (rule: Rule, rules: readonly Rule[]): boolean =>
+  rules.some(
+    (each) =>
+      !each.isClosed &&
+      !each.isImplicit &&
+      coversHost(each.host, rule.host) &&
+      (each.path === rule.path || coversPath(each, rule.path) || [each, rule].some(({ match }) => match === "regex")),
+  );
 
 export class Gaps {
   /** Differences that may concern every route. */
@@ -141,11 +158,31 @@ export class Gaps {
     const countConflicts = (version: Version): number =>
       this.#warnings.get(version)!.filter(({ object, reason }) => parents.has(object) && reason.endsWith("Conflict"))
         .length;
+    const hasSameGuards = !this.#changedObjects.has(nameOf(route)) && this.#inheritsSameGuards(route);
+    return hasSameGuards && countConflicts(this.#before) > countConflicts(this.#after);
+  }
+
+  #inheritsSameGuards(route: KubeObject): boolean {
     const namespaces = new Set([route.metadata, ...listParents(route)].map(({ namespace }) => namespace));
-    const hasOtherGuards = this.#changedObjects
-      .values()
-      .some((name) => name === nameOf(route) || namespaces.has(/^\w*Policy (.*)\//.exec(name)?.[1]));
-    return !hasOtherGuards && this.shared.length === 0 && countConflicts(this.#before) > countConflicts(this.#after);
+    const isNearPolicy = (name: string): boolean => namespaces.has(/^\w*Policy (.*)\//.exec(name)?.[1]);
+    return this.shared.length === 0 && !this.#changedObjects.values().some(isNearPolicy);
+  }
+
+  /** The routes that named a port which their Service lacked, and that differ in nothing but ports. */
+  #listWrongPorts(): Set<string> {
+    const { objects } = this.#before;
+    const services = new PodIndex(objects, objects);
+    const edited = new Map(this.#after.objects.map((each) => [nameOf(each), each]));
+    const routes = objects.filter((route) => {
+      const now = edited.get(nameOf(route));
+      return (
+        now !== undefined &&
+        listBackends(route).some(({ namespace, name, port }) => services.lacksPort(`${namespace}/${name}`, port)) &&
+        isDeepStrictEqual(describeWithoutPorts(route), describeWithoutPorts(now)) &&
+        this.#inheritsSameGuards(route)
+      );
+    });
+    return new Set(routes.map(nameOf));
   }
 
   /** The version's closed rules, and its routes and policies that have no rule. */
@@ -159,8 +196,11 @@ export class Gaps {
     const hasOtherParents = this.#changedObjects.values().some((name) => PARENT_NAME.test(name));
     const isAffected = (name: string): boolean =>
       this.#changedObjects.has(name) || this.shared.length > 0 || (hasOtherParents && !name.startsWith("Ingress "));
+    // The new version reports such a rule itself if it is still closed.
+    const wrongPorts = version === this.#before ? this.#listWrongPorts() : new Set();
     const gaps = rules
       .filter(({ isClosed, isImplicit }) => isClosed && !isImplicit)
+      .filter((rule) => !wrongPorts.has(rule.object) || hidesOthers(rule, rules))
       .map((rule) => {
         const { route: subject, object } = rule;
         return toGap({

@@ -12,6 +12,8 @@ const ATTACHMENT_KEY = /^((ingress|gateway)Class(Name)?|className|parentRefs?|ku
 const HOST_KEY = /^host(name)?s?$/i;
 const DNS_NAME = /[\w}]\.[a-z]|\$\{/i;
 const CLUSTER_NAME = /\.svc\b|\.cluster\.local\b/;
+/** The host of such a section is a server that the application connects to. */
+const CLIENT_KEY = /(smtp|imap|mail(er)?|ldap|mqtt|amqp|db|database|postgres(ql)?|mysql|redis|valkey)$/i;
 /** These describe pods, also where they stand next to a host. */
 const POD_KEY = /^(\w*[iI]mage\w*|tag|digest|(app)?[vV]ersion|replica\w+|(extraE|e)nv\w*|hostAliases|\w+Probe|labels)$/;
 /** Below these, a text holds YAML. */
@@ -38,6 +40,11 @@ const isPublicName = (value: unknown): boolean =>
 const hasRoutingKind = (value: unknown): boolean =>
   isRecord(value) && typeof value["kind"] === "string" && ROUTING_KIND.test(value["kind"]);
 
+/** Whether the spec is that of a patch or policy for routes or Gateways. */
+export const targetsRoutes = (spec: unknown): boolean =>
+  isRecord(spec) &&
+  ["target", "targetRef", "targetRefs", "targetSelectors"].some((key) => [spec[key]].flat().some(hasRoutingKind));
+
 /** `prefixes` are those of the known annotations. */
 export function findRouteParts(root: unknown, prefixes: readonly string[]): RouteParts {
   const parts = new Map<string, unknown[]>();
@@ -58,10 +65,10 @@ export function findRouteParts(root: unknown, prefixes: readonly string[]): Rout
       isRouteKey(name) || HOST_KEY.test(name) || isEnabled(name, member);
     if (SECTION_KEY.test(key) && hasMember(value, marksSection)) return true;
     if (!isRecord(value)) return false;
-    if (hasRoutingKind(value) || hasRoutingKind(value["target"]) || setsRouteField(value)) return true;
-    return Object.entries(value).some(
-      ([name, member]) => isRouteKey(name) || (HOST_KEY.test(name) && [member].flat().some(isPublicName)),
-    );
+    if (hasRoutingKind(value) || targetsRoutes(value) || setsRouteField(value)) return true;
+    const isServedHost = (name: string, member: unknown): boolean =>
+      HOST_KEY.test(name) && !CLIENT_KEY.test(key) && [member].flat().some(isPublicName);
+    return Object.entries(value).some(([name, member]) => isRouteKey(name) || isServedHost(name, member));
   };
 
   const add = (path: readonly string[], content: unknown): void => {

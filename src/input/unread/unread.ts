@@ -9,8 +9,9 @@ import type { KubeObject } from "../../stores/index.ts";
 import type { Loaded } from "../loading.ts";
 import { describeObject, stringsAt } from "../model/references.ts";
 import { allWatches, watchesKind } from "../resources.ts";
+import { listLostKeys } from "./foreign-guards.ts";
 import { findRenderer, type Renderer } from "./releases.ts";
-import { findRouteParts, type RouteParts, ROUTING_KIND } from "./route-parts.ts";
+import { findRouteParts, type RouteParts, ROUTING_KIND, targetsRoutes } from "./route-parts.ts";
 
 export interface VersionFiles {
   readonly loaded: Loaded;
@@ -34,6 +35,10 @@ interface Unread {
 }
 
 const RENDER_ADVICE = "Pass the output of helm template or kubectl kustomize.";
+const POLICY_ADVICE = "HAPTIC does not apply this policy, so review the change yourself.";
+
+const nameIn = ({ namespace }: Loaded, object: KubeObject): string =>
+  describeObject({ ...object, metadata: { namespace, ...object.metadata } });
 
 function listPrefixes({ spec }: Loaded): string[] {
   const settings = (spec.templatingSettings?.extraContext ?? {}) as JsonMap;
@@ -54,13 +59,11 @@ function readValues({ kind, metadata, data, stringData }: KubeObject, referenced
 function listObjects(loaded: Loaded, prefixes: readonly string[]): Unread[] {
   const watches = allWatches(loaded.spec);
   const objects = loaded.resources.map(({ object }) => object);
-  const nameOf = (object: KubeObject): string =>
-    describeObject({ ...object, metadata: { namespace: loaded.namespace, ...object.metadata } });
-  const last = new Map(objects.map((object) => [object.apiVersion + nameOf(object), object]));
+  const last = new Map(objects.map((object) => [object.apiVersion + nameIn(loaded, object), object]));
   const referenced = new Set(objects.flatMap(({ spec }) => stringsAt(spec, "valuesFrom.name")));
   return loaded.resources.flatMap((source): Unread | [] => {
     const { object } = source;
-    const subject = nameOf(object);
+    const subject = nameIn(loaded, object);
     if (object.kind === "CustomResourceDefinition" || podsOf(object) !== undefined) return [];
     if (object.kind === "ConfigMap" || object.kind === "Secret") {
       const advice = "It holds Helm values. Pass the output of helm template in its place.";
@@ -70,7 +73,8 @@ function listObjects(loaded: Loaded, prefixes: readonly string[]): Unread[] {
       (watch) => watch.target.apiVersion === object.apiVersion && watchesKind(watch, object, loaded.api),
     );
     if (isWatched && last.get(object.apiVersion + subject) === object) return [];
-    const advice = isWatched ? "A later object has its name. Pass the output of kubectl kustomize." : RENDER_ADVICE;
+    const unwatchedAdvice = targetsRoutes(object.spec) ? POLICY_ADVICE : RENDER_ADVICE;
+    const advice = isWatched ? "A later object has its name. Pass the output of kubectl kustomize." : unwatchedAdvice;
     return {
       subject,
       source,
@@ -85,7 +89,10 @@ function listObjects(loaded: Loaded, prefixes: readonly string[]): Unread[] {
 function listOmitted(file: string, text: string, routeFiles: readonly string[]): string[] {
   const named = new Set(text.replaceAll(/(^|\s)#.*/g, "").split(/[\s/,"'[\]]+/));
   const entries = routeFiles.map((each) => relative(dirname(file), each).split(sep)[0]!);
-  return [...new Set(entries)].filter((entry) => entry !== ".." && !named.has(entry)).sort();
+  const own = [...new Set(entries)].filter((entry) => entry !== "..");
+  const omitted = own.filter((entry) => !named.has(entry)).sort();
+  // If it names none of them, something else deploys them, such as an ApplicationSet.
+  return omitted.length > 0 && omitted.length === own.length ? ["*"] : omitted;
 }
 
 function listFiles({ loaded, root }: VersionFiles, recursive: boolean, prefixes: readonly string[]): Unread[] {
@@ -123,6 +130,19 @@ function findGap(before: readonly Unread[], after: readonly Unread[]): InputGap 
   return { subject, detail: `${place}${fields && `The difference is in ${fields}. `}${advice}` };
 }
 
+function compareForeignGuards(before: Loaded, after: Loaded, prefixes: readonly string[]): InputGap[] {
+  const index = (loaded: Loaded): Map<string, KubeObject> => {
+    const routes = loaded.resources.filter(({ object }) => ROUTING_KIND.test(object.kind));
+    return new Map(routes.map(({ object }) => [nameIn(loaded, object), object]));
+  };
+  const edited = index(after);
+  return [...index(before)].flatMap(([subject, old]) => {
+    const keys = listLostKeys(old, edited.get(subject) ?? old, prefixes).join(", ");
+    const detail = `The difference is in ${keys}, which HAPTIC does not read. Check whether another tool derives a guard from it.`;
+    return keys ? { subject, detail } : [];
+  });
+}
+
 export function compareUnread(before: VersionFiles, after: VersionFiles, recursive: boolean): InputGap[] {
   const prefixes = [...new Set([before, after].flatMap(({ loaded }) => listPrefixes(loaded)))];
   const index = (version: VersionFiles): Map<string, Unread[]> =>
@@ -132,5 +152,8 @@ export function compareUnread(before: VersionFiles, after: VersionFiles, recursi
     );
   const [old, now] = [index(before), index(after)];
   const subjects = new Set([...old.keys(), ...now.keys()]);
-  return [...subjects].flatMap((subject) => findGap(old.get(subject) ?? [], now.get(subject) ?? []));
+  return [
+    ...[...subjects].flatMap((subject) => findGap(old.get(subject) ?? [], now.get(subject) ?? [])),
+    ...compareForeignGuards(before.loaded, after.loaded, prefixes),
+  ];
 }

@@ -66,7 +66,7 @@ test("without a served route, the error names the rejected class and the variabl
   assert.match(err, /HTTPRoute default\/a: .*parametersRef of the GatewayClass/);
   assert.match(err, /HTTPRoute default\/b: No value was substituted for \$\{DOMAIN\}/);
   assert.match(err, /Ingress default\/c: No value was substituted for \$\{ZONE\}/);
-  assert.doesNotMatch(err, / -R /);
+  assert.doesNotMatch(err, / -R |--values/);
   assert.equal(code, 2);
 });
 

@@ -59,6 +59,9 @@ const tls = { tls: [{ hosts: ["HOST"], secretName: "tls" }] };
 const passwords = { "auth-secret": "users" };
 const timeout = (isNew) => (isNew ? { "timeout-server": "90s" } : {});
 const snippet = (text, more = {}) => site("a", "HOST/", nginx({ "configuration-snippet": text, ...more }));
+const proxying = (name) =>
+  nginx({ "server-snippet": `location /files { proxy_pass http://${name}.NAMESPACE.svc.cluster.local; }` });
+const withPort = (each, number) => JSON.parse(JSON.stringify(each).replace('"number":80', `"number":${number}`));
 const FRAME = 'more_set_headers "X-Frame-Options: DENY";';
 const listeners = (...hosts) => hosts.map((hostname, index) => listener(`l${index}`, "HTTP", 80, { hostname }));
 const withAuthFilter = (name) =>
@@ -170,6 +173,25 @@ const cases = {
       (isNew ? ["HOST", "b.HOST"] : ["HOST"]).map((host, i) =>
         site(`a${i}`, `${host}/`, nginx({ "server-snippet": "location /metrics { deny all; }" })),
       ),
+    "",
+  ],
+  "a first snippet passes requests to guarded pods": [
+    (isNew) => [site("a", "HOST/", native(office)), site("b", "b.HOST/", isNew ? proxying("web") : {}, "blog")],
+    "bypass",
+  ],
+  "a new Ingress's snippet passes requests to guarded pods": [
+    (isNew) => [site("a", "HOST/", native(office)), isNew ? site("b", "b.HOST/", proxying("web"), "blog") : []],
+    "bypass",
+  ],
+  "a first snippet passes requests to its own open pods": [
+    (isNew) => site("a", "HOST/", isNew ? proxying("web") : {}),
+    "",
+  ],
+  "a snippet still passes requests to guarded pods": [
+    (isNew) => [
+      site("a", "HOST/", native({ ...office, ...timeout(isNew) })),
+      site("b", "b.HOST/", proxying("web"), "blog"),
+    ],
     "",
   ],
   "a second Service selects guarded pods": [
@@ -365,6 +387,18 @@ const cases = {
     ],
     "unserved",
   ],
+  "a backend's port is repaired": [
+    (isNew) => [selecting("web", "web"), withPort(site("a", "HOST/", native(office)), isNew ? 80 : 81)],
+    "",
+  ],
+  "a route loses its guard while its port is repaired": [
+    (isNew) => [selecting("web", "web"), withPort(site("a", "HOST/", native(isNew ? {} : office)), isNew ? 80 : 81)],
+    "closed lost",
+  ],
+  "a wrong port no longer hides a path of an open route": [
+    (isNew) => [selecting("web", "web"), site("a", "HOST/"), withPort(site("m", "HOST/metrics"), isNew ? 80 : 81)],
+    "closed",
+  ],
   "a listener now admits a route": [
     (isNew) => [gateway("edge", listeners(isNew ? "HOST" : "other.HOST")), attached("a", "edge")],
     "unserved",
@@ -426,10 +460,9 @@ const manifests = (isNew) =>
     .flatMap(([title, [build]]) =>
       [build(isNew)].flat(Infinity).map(({ metadata, ...rest }) => {
         const namespace = rest.kind === "IngressClass" ? undefined : namespaceOf(title);
-        return JSON.stringify({ ...rest, metadata: { ...metadata, namespace } }).replaceAll(
-          "HOST",
-          `${namespace}.test`,
-        );
+        return JSON.stringify({ ...rest, metadata: { ...metadata, namespace } })
+          .replaceAll("HOST", `${namespace}.test`)
+          .replaceAll("NAMESPACE", namespace);
       }),
     )
     .join("\n");

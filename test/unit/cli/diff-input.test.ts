@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { test } from "uvu";
 import { stringify } from "yaml";
 import { foldNotes } from "../../../src/cli/diff/notes.ts";
+import { describeNoRoutes, FOREIGN_CLASS } from "../../../src/cli/diff/unserved.ts";
 import { loadVersions } from "../../../src/cli/diff/versions.ts";
 import { loadRepository } from "../../../src/config/index.ts";
 import { loadApplication } from "../../../src/cli/input/application.ts";
@@ -58,6 +59,10 @@ const rendered = ingress({}, helmLabels);
 const patches = (annotations) => [{ target: { kind: "Ingress" }, patch: stringify(ingress(annotations)) }];
 const postRenderers = (annotations) => ({ postRenderers: [{ kustomize: { patches: patches(annotations) } }] });
 const kustomization = (rest) => [{ apiVersion: "kustomize.config.k8s.io/v1beta1", kind: "Kustomization", ...rest }];
+const directories = (names) => Object.fromEntries(names.map((name) => [`${name}/all.yaml`, [ingress({}, { name })]]));
+const ENGINE = { "sign-in.example/auth": "true" };
+const foreignPolicy = (kind, settings) =>
+  object("proxy.example/v1", "SecurityPolicy", { spec: { targetRefs: [{ kind, name: "shop" }], ...settings } });
 const application = (helm) => object("argoproj.io/v1alpha1", "Application", { spec: { source: { helm } } });
 
 // Each row builds a version from its two values.
@@ -68,6 +73,45 @@ for (const [name, build, before, after, expected] of [
   ["an image bump next to a host", (tag) => [release({ host: "a.example.com", image: { tag } })], "1", "2"],
   ["a chart's version", (version) => [release(values(ALLOW), { chart: { spec: { version } } })], "1", "2"],
   ["a database's host", (host) => [release({ database: { host } })], "a.db.svc", "postgres"],
+  ["an SMTP host", (host) => [release({ config: { smtp: { host, port: 587 } } })], "a.example.com", "b.example.com"],
+  [
+    "a setting of an external database",
+    (user) => [release({ externalDatabase: { host: "a.example.com", user } })],
+    "a",
+    "b",
+  ],
+  [
+    "a mail application's Ingress",
+    (host) => [release({ mail: { ingress: { host } } })],
+    "a.example.com",
+    "b.example.com",
+    "HelmRelease default/shop",
+  ],
+  [
+    "a guard in another controller's policy",
+    (extAuth) => [foreignPolicy("HTTPRoute", { extAuth })],
+    { port: 80 },
+    undefined,
+    "SecurityPolicy default/shop",
+  ],
+  ["a policy for other kinds", (mode) => [foreignPolicy("Deployment", { mode })], "a", "b"],
+  ["a dropped annotation for a policy engine", (each) => [ingress(each)], ENGINE, {}, "Ingress default/shop"],
+  ["a dropped label for a policy engine", (labels) => [ingress({}, { labels })], ENGINE, {}, "Ingress default/shop"],
+  [
+    "another controller's middleware",
+    (name) => [ingress({ "proxy.example/router.middlewares": name })],
+    "a",
+    "b",
+    "Ingress default/shop",
+  ],
+  ["a new annotation for a policy engine", (each) => [ingress(each)], {}, ENGINE],
+  ["a deleted route with that annotation", (each) => [ingress({}, { name: "a" }), ...each], [ingress(ENGINE)], []],
+  [
+    "other tools' annotations",
+    (each) => [ingress(each)],
+    { "dns.example/target": "a", "docs.example/author": "b" },
+    {},
+  ],
   ["a disabled Ingress", (host) => [release({ ingress: { enabled: false, host } })], "a.example.com", "b.example.com"],
   ["an enabled Ingress", (enabled) => [release({ ingress: { enabled } })], false, true, "HelmRelease default/shop"],
   [
@@ -165,6 +209,19 @@ for (const [name, build, before, after, expected] of [
     "kustomization.yaml",
   ],
   [
+    "a new directory beside a kustomization that lists none",
+    (names) => ({ "kustomization.yaml": kustomization({ resources: ["project.yaml"] }), ...directories(names) }),
+    ["a"],
+    ["a", "b"],
+  ],
+  [
+    "a new directory that a kustomization does not list with the others",
+    (names) => ({ "kustomization.yaml": kustomization({ resources: ["a"] }), ...directories(names) }),
+    ["a"],
+    ["a", "b"],
+    "kustomization.yaml",
+  ],
+  [
     "a kustomization's images and other resources",
     (newTag) => ({ "kustomization.yaml": kustomization({ resources: [newTag], images: [{ newTag }] }) }),
     "1",
@@ -184,6 +241,12 @@ test("an unread object's entry has its file, line and field", () =>
     unread([release(values(ALLOW))], [release(values({}))])[0].detail,
     /all\.yaml:9: The difference is in spec\.values\.ingress\. Pass the output of helm template/,
   ));
+
+test("without routes, only a foreign class gets advice about classes", () => {
+  const hintFor = (detail) => describeNoRoutes([{ cause: "unserved", subject: "Ingress a/b", detail }]).hint;
+  assert.match(hintFor(FOREIGN_CLASS), /--values, or its IngressClass or GatewayClass with -f/);
+  assert.equal(hintFor("Use a DNS name."), "Ingress a/b: Use a DNS name.");
+});
 
 test("a repository gets one note of each kind, and a single note keeps its words", async () => {
   const app = (index) => [

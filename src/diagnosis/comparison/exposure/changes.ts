@@ -75,7 +75,6 @@ export class ExposureChanges {
 
   /** What an open way newly lets anonymous clients reach of the pods with this key. */
   #checkPods(way: Way, key: string): Finding | undefined {
-    if (!this.#isNew(way, key)) return undefined;
     const { route: subject, object } = way.rule;
     const former = this.#before.toPods(key);
     const open = former.filter(({ isOpen }) => isOpen);
@@ -117,14 +116,25 @@ export class ExposureChanges {
     return { cause: "gateway", subject: host, object, detail: describeMove(way, serving) };
   }
 
+  #checkProxied(way: Way): Finding[] {
+    const same = this.#before.proxied.filter(
+      (old) => old.rule.host === way.rule.host && hasSamePaths(old, way) && sharesEntrance(old, way),
+    );
+    const keys = [...way.pods.keys()].filter((key) => !same.some(({ pods }) => pods.has(key)));
+    const [finding] = keys.flatMap((key) => this.#checkPods(way, key) ?? []);
+    return finding ? [{ ...finding, detail: `${finding.detail} A proxy_pass in a snippet now leads there.` }] : [];
+  }
+
   /** The ways on which the new version may admit more clients. */
   listOpenings(): Unverified[] {
     const findings = this.#after.ways.flatMap((way) => {
       const ofHost = this.#checkHost(way);
-      const ofPods = (way.isOpen ? [...way.pods.keys()] : []).flatMap((key) => this.#checkPods(way, key) ?? []);
+      const keys = [...way.pods.keys()].filter((key) => way.isOpen && this.#isNew(way, key));
+      const ofPods = keys.flatMap((key) => this.#checkPods(way, key) ?? []);
       const bypass = ofPods.find(({ cause }) => cause === "bypass");
       return (bypass ? [bypass, ofHost] : [ofHost ?? ofPods[0]]).filter((finding) => finding !== undefined);
     });
+    findings.push(...this.#after.proxied.flatMap((way) => this.#checkProxied(way)));
     return findings.map((finding) => ({ ...finding, isAffected: true, protection: "unverified" }));
   }
 

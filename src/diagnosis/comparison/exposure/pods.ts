@@ -41,6 +41,11 @@ export class PodIndex {
     return number === undefined ? undefined : `${id}:${number}`;
   }
 
+  /** Whether the Service exists, but without this port. */
+  lacksPort(id: string, port: number | string): boolean {
+    return this.#services.has(id) && this.#findPort(id, port) === undefined;
+  }
+
   /** Takes `namespace/name:number`. Two Services that share a key lead to the same port of some pods. */
   keysOf(backend: string): readonly string[] {
     if (!this.#keys.has(backend)) this.#keys.set(backend, [backend, ...this.#listPods(backend)]);

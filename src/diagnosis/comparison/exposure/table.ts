@@ -3,7 +3,7 @@ import { classOf } from "../../../input/model/classes.ts";
 import { listBackends } from "../../../input/model/references.ts";
 import type { KubeObject } from "../../../stores/index.ts";
 import { nameOf } from "../../explain/index.ts";
-import { listRefusedPaths, refusesAll } from "../rules/nginx-snippets.ts";
+import { listProxyLocations, listRefusedPaths, refusesAll } from "../rules/nginx-snippets.ts";
 import { pathsOf } from "../rules/probes.ts";
 import { coversPath, gatewayOf, keyOfListener, type Rule, type RuleIndex } from "../rules/rules.ts";
 import { valueOf } from "../rules/setting.ts";
@@ -41,6 +41,8 @@ export const describeEntrance = ({ rule, className }: Way): string =>
 export class Exposure {
   readonly rules: RuleIndex;
   readonly ways: readonly Way[];
+  /** The `proxy_pass` locations of the rules' snippets. No annotation guards them, and they may lead to any path. */
+  readonly proxied: readonly Way[];
   readonly #byRule: ReadonlyMap<Rule, Way>;
   readonly #byPods = new Map<string, Way[]>();
   readonly #refusing: ReadonlyMap<string, readonly Rule[]>;
@@ -71,6 +73,12 @@ export class Exposure {
       const isOpen = !rule.isClosed && !rule.alwaysAnswers && !isRestricted(rule);
       return { rule, isOpen, pods: new Map(pods), className: owner && classOf(owner)?.name };
     });
+    this.proxied = this.ways.flatMap(({ rule, className }) =>
+      listProxyLocations(rule.settings).map(({ path, service }): Way => {
+        const pods = new Map(index.keysOf(service).map((key) => [key, service]));
+        return { rule: { ...rule, match: "regex", path }, isOpen: true, pods, className };
+      }),
+    );
     this.#byRule = new Map(this.ways.map((way) => [way.rule, way]));
     for (const way of this.ways)
       for (const key of way.pods.keys()) (this.#byPods.get(key) ?? this.#byPods.set(key, []).get(key)!).push(way);

@@ -42,6 +42,18 @@ export const listRefusedPaths = (settings: readonly Setting[]): string[] =>
     .filter(({ block }) => block.some(isRefusal))
     .flatMap(pathsOfDirective);
 
+/** The locations that pass requests to a Service, which is given as `namespace/name:port`. */
+export const listProxyLocations = (settings: readonly Setting[]): { path: string; service: string }[] =>
+  flatten(directivesOf(settings)).flatMap(({ args, block }) =>
+    block
+      .filter(({ name }) => name === "proxy_pass")
+      .map(({ args: [, authority = "", target = ""] }) => {
+        const [host = "", port = "80"] = authority.split(":");
+        const [name, namespace] = host.split(".");
+        return { path: `${args[1]}${target && ` to ${target}`}`, service: `${namespace}/${name}:${port}` };
+      }),
+  );
+
 const isPlainHeader = ({ name, args }: Directive): boolean =>
   /^(add_header|more_headers|proxy_hide_header)$/.test(name) && !PROTECTIVE_HEADER.test(args[0]!);
 
