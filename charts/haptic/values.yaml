@@ -615,6 +615,11 @@ monitoring:
     disabled: []
     # Further rules.
     extraRules: []
+  ingressNginxRules:
+    # Record the request count and duration of Ingresses under the metric names of ingress-nginx. Needs haproxy.telemetry.
+    enabled: false
+    # Labels that your Prometheus selects on.
+    labels: {}
   grafanaDashboard:
     # Create a ConfigMap with the dashboard.
     enabled: false

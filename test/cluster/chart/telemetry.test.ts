@@ -45,6 +45,9 @@ test("the telemetry sidecar gets the OTLP endpoint and cluster name as arguments
   ]);
 });
 
+test("the chart rejects the recording rules for ingress-nginx without the sidecar", () =>
+  assert.rejects(renderChart({ monitoring: { ingressNginxRules: on } }), /Set haproxy.telemetry.enabled/));
+
 test("the chart rejects a telemetry metricsPort that the HAProxy pod already uses", () =>
   assert.rejects(renderChart({ haproxy: { telemetry: { enabled: true, metricsPort: 8404 } } }), /are both 8404/));
 

@@ -48,12 +48,13 @@ export const requestsFor = (path) => web.requests.filter(({ url }) => url.split(
 
 async function startFleet(version, objects, options) {
   const { shards: count = 2, malloc = "32m", responseTimeoutMs = 10_000, extraContext = {} } = options;
+  const { snippets, libraries } = options;
   const folder = mkdtempSync(join(tmpdir(), "haptic-cache-"));
   const block = await takeAddresses();
   const addresses = Array.from({ length: count }, (_, i) => block.pod(i));
   const sharedCache = { enabled: true, responseTimeoutMs };
   const render = (routes) =>
-    withEdge({ version, snippets: options.snippets, extraContext: { sharedCache, ...extraContext } })
+    withEdge({ version, snippets, libraries, extraContext: { sharedCache, ...extraContext } })
       .put(
         workload(web),
         service("haptic-cache"),

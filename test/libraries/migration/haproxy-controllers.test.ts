@@ -221,8 +221,8 @@ test("another controller's leftover annotations turn on no library", async () =>
   });
 });
 
-test("only a move from NGINX gets the notes about framing, header names and URLs", async () => {
-  const notes = /without Content-Length.*headerCase.*non-ASCII/;
+test("only a move from NGINX gets the notes about framing, header names, URLs and metrics", async () => {
+  const notes = /without Content-Length.*headerCase.*non-ASCII.*nginx_ingress_controller_.*ingressNginxRules/;
   const report = await check([...cluster, site("old", nginx({ "auth-response-headers": "X-User" }))]);
   assert.match(report.notes.join(" "), notes);
   assert.deepEqual(verdicts(report, "old"), nginx({ "auth-response-headers": "different" }));

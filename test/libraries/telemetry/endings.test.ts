@@ -43,7 +43,7 @@ const EXPECTED = {
 };
 
 const authority = await createAuthority("ca", new Date());
-const { certificate: cert, key } = await authority.issue(["backend.test"], "server");
+const { certificate: cert, key } = await authority.issue(["backend.test", "alias.test"], "server");
 const handle = ({ url }, response) => HANDLERS[url](response);
 const deadline = { retry: { attempts: 0 }, timeouts: { request: "60s" } };
 const objects = [
@@ -56,7 +56,7 @@ const objects = [
     validation: {
       hostname: "backend.test",
       caCertificateRefs: [{ group: "", kind: "ConfigMap", name: "ca" }],
-      subjectAltNames: [{ type: "Hostname", hostname: "backend.test" }],
+      subjectAltNames: [{ type: "Hostname", hostname: "alias.test" }],
     },
   }),
   site("direct")[1],

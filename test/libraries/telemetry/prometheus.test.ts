@@ -1,9 +1,7 @@
 // runner: tier full
 /** A real Prometheus scrapes the `haptic telemetry` process, and evaluates the dashboard's and the guide's queries. */
-import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
@@ -16,6 +14,7 @@ import { native } from "../annotations/fixtures.ts";
 import { backendRef } from "../gateway/objects.ts";
 import { ingress, startBackend, workload } from "../harness/index.ts";
 import { httpRoute, podSuite } from "../lifecycle/pod.ts";
+import { startPrometheus } from "./prometheus.ts";
 import { spawnSidecar } from "./sidecar.ts";
 
 const [PORT, PROMETHEUS] = [15_561, "127.0.0.1:15562"];
@@ -35,27 +34,7 @@ const objects = [
 /** Ten requests: five to the stable Service, four to the canary, of which one fails, and one rejected. */
 const ROUND = [...Array(5).fill("shop/"), ...Array(3).fill("trial/"), "trial/fail", "closed/"];
 
-async function query(expression: string): Promise<number[]> {
-  const response = await fetch(`http://${PROMETHEUS}/api/v1/query?query=${encodeURIComponent(expression)}`);
-  return (await response.json()).data.result.map(({ value }) => Number(value[1]));
-}
-const reaches = (expression: string, count: number) =>
-  until(`${expression} is ${count}`, async () => (await query(expression).catch(() => []))[0] === count, 60_000);
-
-function startProcesses(folder: string) {
-  const target = { targets: [`127.0.0.1:${PORT}`], labels: { namespace: "edge" } };
-  const job = { job_name: "routes", scrape_interval: "500ms", static_configs: [target] };
-  writeFileSync(join(folder, "prometheus.yml"), JSON.stringify({ scrape_configs: [job] }));
-  return [
-    spawnSidecar(PORT),
-    spawn(program, ["--config.file=prometheus.yml", "--storage.tsdb.path=data", `--web.listen-address=${PROMETHEUS}`], {
-      cwd: folder,
-      stdio: "ignore",
-    }),
-  ];
-}
-
-async function checkQueries() {
+async function checkQueries(query) {
   const panels = parse(readFileSync(join(root, "charts/haptic/charts/assets/dashboard-routes.yaml"), "utf8"));
   for (const expression of panels.flatMap(({ queries }) => Object.values(queries))) {
     const values = await query(
@@ -65,10 +44,6 @@ async function checkQueries() {
   }
   const guide = readFileSync(join(root, "docs/guides/telemetry.md"), "utf8");
   assert.ok((await query(/```promql\n(.*)/.exec(guide)[1]))[0] > 0);
-  const variables = { namespace: "default", target: "shop", interval: "10m" };
-  const template = parse(/```yaml\n(apiVersion: flagger[^`]*)/.exec(guide)[1]).spec.query;
-  const [percent] = await query(template.replace(/{{ (\w+) }}/g, (_, name) => variables[name]));
-  assert.is(Math.round(percent), 25);
 }
 
 if (program === undefined) {
@@ -79,9 +54,10 @@ if (program === undefined) {
   podSuite("Prometheus", { extraContext: { telemetry: { enabled: true, port: PORT } } }, (test) => {
     test("Prometheus scrapes exact per-route counts for 10,000 requests, even across an HAProxy reload", async (pod) => {
       await pod.deploy(...objects);
-      const folder = mkdtempSync(join(tmpdir(), "haptic-prometheus-"));
-      const children = startProcesses(folder);
-      const exits = children.map((child) => once(child, "exit"));
+      const sidecar = spawnSidecar(PORT);
+      const exit = once(sidecar, "exit");
+      const targets = [{ targets: [`127.0.0.1:${PORT}`], labels: { namespace: "edge" } }];
+      const { query, reaches, close } = startPrometheus(program, PROMETHEUS, { targets, interval: "500ms" });
       const pool = new Pool(`http://${pod.address}:8080`, { connections: 10 });
       const send = async (target: string) => {
         const [name, path] = target.split("/");
@@ -112,7 +88,7 @@ if (program === undefined) {
         };
         for (const [expression, count] of Object.entries(expected)) assert.equal(await query(expression), [count]);
         await reaches("sum(haptic_route_request_duration_seconds_count)", 10_000);
-        await checkQueries();
+        await checkQueries(query);
 
         let toCanary = 0;
         for (let i = 0; i < 40; i++) toCanary += Number((await pod.outcome("split.gateway.test")) === "shop-canary");
@@ -135,10 +111,9 @@ if (program === undefined) {
         }
       } finally {
         await pool.close();
-        for (const child of children) child.kill();
-        await Promise.all(exits);
-        rmSync(folder, { recursive: true });
+        sidecar.kill();
+        await Promise.all([exit, close()]);
       }
-      assert.is(children[0].exitCode, 0);
+      assert.is(sidecar.exitCode, 0);
     });
   });

@@ -7,10 +7,15 @@
   unit: percentunit
   queries:
     "{{route_namespace}}/{{route_name}}": topk(10, sum by (route_namespace, route_name) (rate(haptic_route_requests_total{RELEASE, route_name!="", code="5xx"}[$__rate_interval])) / sum by (route_namespace, route_name) (rate(haptic_route_requests_total{RELEASE}[$__rate_interval])) > 0)
+- title: Routes with the most unanswered or incomplete requests
+  unit: reqps
+  queries:
+    "{{route_namespace}}/{{route_name}} unanswered": topk(5, sum by (route_namespace, route_name) (rate(haptic_route_requests_total{RELEASE, route_name!="", code="other"}[$__rate_interval])))
+    "{{route_namespace}}/{{route_name}} ended by the {{side}}": topk(5, sum by (route_namespace, route_name, side) (rate(haptic_route_incomplete_responses_total{RELEASE, route_name!=""}[$__rate_interval])))
 - title: Slowest routes, p99
   unit: s
   queries:
-    "{{route_namespace}}/{{route_name}}": topk(10, histogram_quantile(0.99, sum by (route_namespace, route_name, le) (rate(haptic_route_request_duration_seconds_bucket{RELEASE, route_name!=""}[$__rate_interval]))) >= 0)
+    "{{route_namespace}}/{{route_name}}": topk(10, histogram_quantile(0.99, sum by (route_namespace, route_name, le) (rate(haptic_route_latency_seconds_bucket{RELEASE, route_name!=""}[$__rate_interval]))) >= 0)
 - title: Rejections by reason
   unit: reqps
   queries:

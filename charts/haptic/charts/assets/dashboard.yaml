@@ -1,16 +1,18 @@
 # Panels of the Grafana dashboard, three per row. Queries are keyed by legend. RELEASE becomes the selector of the release's pods.
+# A request that takes an internal hop passes further frontends and backends, which the queries leave out.
 - title: Responses
   unit: reqps
   queries:
-    "{{code}}": sum by (code) (rate(haproxy_frontend_http_responses_total{RELEASE, proxy!="status"}[$__rate_interval]))
+    "{{code}}": sum by (code) (rate(haproxy_frontend_http_responses_total{RELEASE, proxy!~"status|annotation-subrequests|route-(checks|mirror)|error-page(s|-reply)|body-limit|cache-(lookup|direct|fetch)|gateway-relay-.*"}[$__rate_interval]))
 - title: Connections, share of the limit
   unit: percentunit
   queries:
     "{{pod}}": sum by (pod) (haproxy_frontend_current_sessions{RELEASE}) / max by (pod) (haproxy_frontend_limit_sessions{RELEASE})
+# The relay for subjectAltNames, whose name has no dot, stays: the backend behind it counts no HTTP responses.
 - title: Backends with the most 5xx responses
   unit: reqps
   queries:
-    "{{proxy}}": topk(10, sum by (proxy) (rate(haproxy_backend_http_responses_total{RELEASE, code="5xx"}[$__rate_interval])) > 0)
+    "{{proxy}}": topk(10, sum by (proxy) (rate(haproxy_backend_http_responses_total{RELEASE, code="5xx", proxy!~"annotation_response|error_page(s|_reply)|body_limit|cache(_shards)?|rate_limiter|gateway-relay-.*[.].*"}[$__rate_interval])) > 0)
 - title: HAProxy pods
   unit: short
   queries:
