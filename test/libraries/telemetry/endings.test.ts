@@ -14,6 +14,10 @@ const never = new Promise(() => {});
 /** Called when the client may leave, or when it has the start of a response that the pod will break off. */
 let [onHang, onData] = [() => {}, () => {}];
 const breakOff = (response) => ((onData = () => response.destroy()), response.write("a"), never);
+function endLater(response) {
+  onData = () => void sleep(50).then(() => response.end());
+  return (response.write("a"), never);
+}
 const events = (response) => response.setHeader("content-type", "text/event-stream");
 const HANDLERS = {
   "/works": () => {},
@@ -27,6 +31,8 @@ const HANDLERS = {
   "/stalls": (response) => (response.setHeader("content-length", 9).write("a"), never),
   "/watch": (response) => (response.write("a"), never),
   "/events": (response) => (events(response).write("a"), never),
+  "/brief-events": (response) => endLater(events(response)),
+  "/slow-body": endLater,
 };
 const EXPECTED = {
   "/works": "2xx",
@@ -41,6 +47,9 @@ const EXPECTED = {
   "/watch": "2xx",
   "/events": "2xx",
 };
+/** The client leaves these. Older versions of HAProxy would notice that only at the server timeout. */
+const LEFT = ["/hangs", "/stalls", "/watch", "/events"];
+const seesLeaving = ({ rendered }) => rendered.version === "3.4";
 
 const authority = await createAuthority("ca", new Date());
 const { certificate: cert, key } = await authority.issue(["backend.test", "alias.test"], "server");
@@ -68,13 +77,13 @@ const objects = [
 const SERVICES = { direct: "web", paged: "web", deadline: "web", verified: "secure", both: "secure" };
 
 /** Reads a response to its end, or leaves once nothing more will come. */
-async function visit({ proxy, rendered }, name, path, stayMs = 0) {
+async function visit({ proxy, rendered }, name, path) {
   const options = { host: proxy.address, port: podPort(rendered), path, agent: false };
   const request = get({ ...options, headers: { host: `${name}.test` } }).on("error", () => {});
   const [socket] = await once(request, "socket");
   await new Promise((resolve) => {
     onHang = resolve;
-    onData = ["/stalls", "/watch", "/events"].includes(path) ? resolve : () => {};
+    onData = LEFT.includes(path) ? resolve : () => {};
     request.on("response", (response) =>
       response
         .on("data", () => onData())
@@ -82,7 +91,6 @@ async function visit({ proxy, rendered }, name, path, stayMs = 0) {
         .on("end", resolve),
     );
   });
-  await sleep(stayMs);
   if (!socket.destroyed) socket.resetAndDestroy();
 }
 
@@ -100,8 +108,7 @@ trafficSuite(
     for (const [name, service] of Object.entries(SERVICES))
       test(`each request of the route "${name}" counts once, with its Service and its ending`, async (context, sidecar) => {
         const series = new RegExp(`backend_service="${service}",(?:code|side)="(\\w+)"} (\\d+)`, "g");
-        // Older versions may not notice that a waiting client has left.
-        const paths = Object.keys(EXPECTED).filter((path) => context.rendered.version === "3.4" || path !== "/hangs");
+        const paths = Object.keys(EXPECTED).filter((path) => seesLeaving(context) || !LEFT.includes(path));
         const [actual, before] = [{}, {}];
         for (const [index, path] of paths.entries()) {
           await visit(context, name, path);
@@ -115,8 +122,8 @@ trafficSuite(
       });
 
     test("the latency of an event stream ends with its headers, and its duration does not", async (context, sidecar) => {
-      await visit(context, "direct", "/events", 200);
-      await visit(context, "deadline", "/stalls", 200);
+      await visit(context, "direct", "/brief-events");
+      await visit(context, "deadline", "/slow-body");
       await sidecar.reaches(2, "haptic_route_requests_total");
       const bodySeconds = async (name) =>
         (await sidecar.sum("duration_seconds_sum", name)) - (await sidecar.sum("latency_seconds_sum", name));
