@@ -297,6 +297,14 @@ export interface Outcome {
   client_errors?: number;
   /** 5xx responses: HAProxy's for lack of a connection or of a usable response, and those of servers and rules. */
   errors?: { connection: number; response: number; other: number };
+  /** Absent for TCP, and before 0.6.0. */
+  http?: {
+    /** The 3xx responses among `successes`. */
+    redirects: number;
+    /** The time to the response headers: HAProxy's average of the last 1,024 requests, and the worker's longest. */
+    average_ms: number;
+    longest_ms: number;
+  };
   /** The termination states and statuses of the 400 and 5xx responses, such as `sH 504`. */
   endings?: readonly string[];
   /** A bit for each of eight groups of client addresses that got such a response. */

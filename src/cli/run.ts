@@ -10,7 +10,7 @@ import { AllowList } from "../httpcontent/index.ts";
 import { createKubeClient, findConnection, selectProxy } from "../kube/index.ts";
 import { isLogLevel, LOG_LEVELS } from "../observe/index.ts";
 import { clusterFlags, haproxyFlag, inspectFlag, milliseconds, port } from "./program/flags.ts";
-import { LiveRoutes } from "../diagnosis/routes/index.ts";
+import { findProblems, LiveRoutes } from "../diagnosis/routes/index.ts";
 import { stopSignal } from "./program/signals.ts";
 import { defineCommand } from "./program/command.ts";
 
@@ -205,6 +205,7 @@ export const command = defineCommand({
       ...(leaseTimes !== undefined && { leaseTimes }),
       ...(debugPort > 0 && { debugPort }),
       routes: (current, status) => new LiveRoutes({ current, status, haproxy: haproxy.path }),
+      findProblems,
       inspectorUrl: flags.inspect,
       debugHost: flags["debug-address"],
       ...(metricsPort > 0 && { metricsPort }),

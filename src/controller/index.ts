@@ -3,7 +3,8 @@ export { type ControllerHandle, type ControllerOptions, startController } from "
 export type { Bus, BusMetrics } from "./runtime/bus.ts";
 export { createController, type ControllerCore } from "./compose.ts";
 export type { ControllerStatus } from "./telemetry/controller-status.ts";
-export type { DeployedRender } from "./telemetry/deployed-render.ts";
+export type { DeployedRender } from "./servers/deployed-render.ts";
+export type { Problem, Problems } from "./servers/problem-reporter.ts";
 export type { ControllerPorts, Log } from "./ports.ts";
 export { diffOptionsOf, MAX_OPS, type PodState, podStateOf } from "./deploy/apply-request.ts";
 export { agentReload } from "./deploy/reload-reasons.ts";

@@ -8,6 +8,7 @@ import type { LogLevel } from "../observe/index.ts";
 import type { AgentConnect } from "./agents/port.ts";
 import type { CompileConfig } from "./config/iteration.ts";
 import type { CheckFiles } from "./gate/change-checker.ts";
+import type { FindProblems } from "./servers/problem-reporter.ts";
 
 /** The part of pino's interface that is used: constant messages, variables as keys. */
 export interface Log {
@@ -51,6 +52,8 @@ export interface ControllerPorts {
   readonly agentPort?: number;
   /** Where templates may fetch from. */
   readonly httpAllowList?: AllowList | undefined;
+  /** Finds the failing routes and expiring certificates, for metrics and Events. */
+  readonly findProblems?: FindProblems | undefined;
   /** Yields to the event loop. */
   readonly pause: () => Promise<void>;
 }

@@ -48,6 +48,7 @@ export interface ControllerOptions {
   readonly debugHost?: string;
   /** Creates the data source of the live page's health view and tables. */
   readonly routes?: (current: ControllerCore["deployedRender"], status: ControllerCore["status"]) => RouteSource;
+  readonly findProblems?: ControllerPorts["findProblems"];
   /** Absent = no admission webhook. */
   readonly webhook?: WebhookOptions;
   /** WebSocket URL of a Stately Inspector relay. */
@@ -143,6 +144,7 @@ export async function startController(options: ControllerOptions): Promise<Contr
       ...(options.version !== undefined && { version: options.version }),
       revision: options.revision,
       httpAllowList: options.httpAllowList,
+      findProblems: options.findProblems,
       ...(options.agentPort !== undefined && { agentPort: options.agentPort }),
       pause: () =>
         new Promise((resolve) => {

@@ -143,6 +143,8 @@ test("the routes table shows each route's host, object, policies, certificate, S
   assert.match(await row("default/api-v2"), "rate limit JWT 1 of 2 up default/api:80");
   assert.match(await row("default/blog"), /^Failing .* expired .*Secret default\/blog/);
   assert.match(await row("default/cart"), /HAProxy answers 503 .*Service "cart" does not exist.* Fix Create/);
+  const greenChips = (health: string) => page.locator(`#table tbody:has(.status.${health}) .chip.good`).count();
+  assert.equal([await greenChips("failing"), (await greenChips("healthy")) > 0], [0, true]);
   assert.not.match(await page.content(), SECRET);
 });
 
@@ -194,6 +196,20 @@ test("a route's dashboard page shows its certificate, rule, servers and problems
     assert.not.match(JSON.stringify(await server.get(`route?id=${id}`)), SECRET);
 });
 
+test("the dashboard shows a split's weights, a route's statuses, and its backends' response times", async () => {
+  await visit("routes?search=store");
+  assert.match(await text("#table"), /default\/web:80 weight 90 %.* default\/canary:80 weight 10 %/);
+  assert.is(await page.locator("#table .weight").count(), 2);
+  await press("#table td.host a");
+  assert.match(await text("#graphs"), /2xx or 3xx × [\d,]+ 404 × 120 413 \(body_size\) × 240$/);
+  assert.match(
+    await text("#times"),
+    /^default\/web:80: 1.4 s on average, slowest 4.1 s .* 3xx × 375 4xx × 210 .*Includes the requests of \d other route/,
+  );
+  assert.is(await text("#routeHealth"), "Healthy");
+  await picture("split");
+});
+
 test("the dashboard shows how a URL is routed, whether it is typed in or picked from the routes table", async () => {
   await visit("routes");
   await page.locator("#table tbody", { hasText: "traffic split" }).locator("button").click();
@@ -226,7 +242,7 @@ test("no dashboard page overflows a laptop or phone screen in the light or dark 
       [`${view}-phone`, 390, 1300, "light"],
       [`${view}-phone-dark`, 390, 1300, "dark"],
       [`${view}-dark`, 1024, 800, "dark"],
-      [view, 1280, { certificates: 480, route: 780 }[view] ?? 750, "light"],
+      [view, 1280, { certificates: 480, route: 820 }[view] ?? 750, "light"],
     ] as const) {
       await page.setViewportSize({ width, height });
       await page.emulateMedia({ colorScheme });
@@ -270,7 +286,8 @@ async function picture(name: string) {
     await page.emulateMedia({ colorScheme });
     assert.is(await page.evaluate("document.documentElement.scrollWidth - document.documentElement.clientWidth"), 0);
     const folder = process.env["HAPTIC_EXTRA_PICTURES"];
-    if (folder !== undefined) await page.screenshot({ path: join(folder, `outcomes-${name}${suffix}.png`) });
+    if (folder !== undefined)
+      await page.screenshot({ path: join(folder, `outcomes-${name}${suffix}.png`), fullPage: true });
   }
 }
 
@@ -292,6 +309,7 @@ test("the dashboard tells failing requests from no traffic, and draws a route's 
   await press("#findings .reach a");
   assert.match(await text("#graphs"), "default/web:80: 2,832 requests 412 failed");
   assert.equal([await page.locator(".bars > div").count(), await page.locator(".bars .failing").count()], [15, 2]);
+  assert.match(await text("#servers"), "2 of 2 ready, failing");
   await picture("route");
   assert.match(await explain("http://web.example.com/"), `Recent requests Service default/web: ${slowShop.message}`);
   await visit("");

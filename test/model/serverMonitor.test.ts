@@ -8,6 +8,8 @@ modelTests({
     done("poll", true),
     done("poll", false),
     failed("poll"),
+    done("assess"),
+    failed("assess"),
   ],
   invariants: { "only a change is announced": exactlyWhen("emits SERVERS.CHANGED", "done poll value=true") },
   scenarios: {
@@ -16,7 +18,8 @@ modelTests({
       [1, "polling", "starts poll"],
       [failed("poll"), "idle"],
       [5_000, "polling", "starts poll"],
-      [done("poll", true), "idle", "emits SERVERS.CHANGED"],
+      [done("poll", true), "assessing", "emits SERVERS.CHANGED", "starts assess"],
+      [failed("assess"), "idle"],
     ],
   },
 });

@@ -67,8 +67,26 @@ export async function demoSite(): Promise<Libraries> {
   );
 }
 
-const demoMinutes = (backend: string) =>
-  Array.from({ length: 15 }, (_, minute) => ({ requests: 300 + ((minute * backend.length * 7) % 120), errors: 0 }));
+/** A route's id has slashes. In the last four minutes, the pods are slow and uploads are rejected. */
+const demoMinutes = (name: string) =>
+  Array.from({ length: 15 }, (_, minute) => {
+    const [good, hasChanged] = [300 + ((minute * name.length * 7) % 120), minute > 10];
+    const rejected = hasChanged ? { "413 (body_size)": 60 } : {};
+    if (name.includes("/"))
+      return {
+        requests: good + 8 + 60 * Number(hasChanged),
+        errors: 0,
+        statuses: { "2xx or 3xx": good, 404: 8, ...rejected },
+      };
+    const statuses = { "2xx": 2 * good, "3xx": 25, "4xx": 14 };
+    return {
+      requests: 2 * good + 39,
+      errors: 0,
+      statuses,
+      averageMs: hasChanged ? 350 * (minute - 10) : 40 + minute,
+      longestMs: 4_100,
+    };
+  });
 
 const haproxyPod = (name: string) => ({
   name: `haptic/${name}`,

@@ -1,7 +1,7 @@
 /**
  * Asks the agents every few seconds which servers HAProxy cannot use: those that are down, ejected or do not accept
- * connections. It also asks what the recent requests got. The result only informs operators, and never changes what is
- * deployed.
+ * connections. It also asks what the recent requests got, and then finds the failing routes. The result only informs
+ * operators, and never changes what is deployed.
  *
  * Runs during a leadership term.
  * Reads: nothing. Emits: SERVERS.CHANGED.
@@ -14,6 +14,8 @@ export const serverMonitorMachine = setup({
   actors: {
     /** Reads the failing servers and request outcomes of all pods. True if the result differs from the previous one. */
     poll: fromPromise<boolean>(() => Promise.reject(new Error("the poll actor is provided by the wiring"))),
+    /** Updates the metrics and Events of failing routes and expiring certificates. */
+    assess: fromPromise<void>(() => Promise.reject(new Error("the assess actor is provided by the wiring"))),
   },
   actions: { announceServersChanged: emit({ type: "SERVERS.CHANGED" }) },
   guards: { haveFailingServersChanged: (_, params: { readonly value: boolean }) => params.value },
@@ -30,13 +32,14 @@ export const serverMonitorMachine = setup({
         onDone: [
           {
             guard: { type: "haveFailingServersChanged", params: ({ event }) => ({ value: event.output }) },
-            target: "idle",
+            target: "assessing",
             actions: "announceServersChanged",
           },
-          { target: "idle" },
+          { target: "assessing" },
         ],
         onError: "idle",
       },
     },
+    assessing: { invoke: { id: "assess", src: "assess", onDone: "idle", onError: "idle" } },
   },
 });

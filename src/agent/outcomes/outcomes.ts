@@ -47,7 +47,7 @@ interface Noted {
 function subtract(now: BackendStats, known: BackendStats | undefined): Outcome {
   // A backend that was deleted and added again starts from zero.
   const before = known !== undefined && known.requests <= now.requests ? known : undefined;
-  const rise = (counter: Exclude<keyof BackendStats, "name">): number =>
+  const rise = (counter: Exclude<keyof BackendStats, "name" | "isHttp">): number =>
     Math.max(0, now[counter] - (before?.[counter] ?? 0));
   const outcome = { backend: now.name, requests: rise("requests"), successes: rise("successes") };
   const [clientErrors, errors] = [rise("clientErrors"), rise("serverErrors")];
@@ -56,6 +56,7 @@ function subtract(now: BackendStats, known: BackendStats | undefined): Outcome {
   const response = Math.min(errors - connection, rise("responseErrors"));
   return {
     ...outcome,
+    ...(now.isHttp && { http: { redirects: rise("redirects"), average_ms: now.averageMs, longest_ms: now.longestMs } }),
     ...(clientErrors > 0 && { client_errors: clientErrors }),
     ...(errors > 0 && { errors: { connection, response, other: errors - connection - response } }),
   };

@@ -20,6 +20,11 @@ const MIN_REJECTED_SHARE = 2 / 3;
 const MIN_PARTIAL_REJECTIONS = 10;
 /** Some clients always leave before the response. */
 const MIN_ABANDONED_SHARE = 2 / 3;
+/** Between the responses to long polls, only the clients that leave are seen. */
+const LONG_POLL_MS = 90_000;
+/** A pod hangs before that if this many clients have left, and this many times the number of its latest responses. */
+const MIN_SUDDEN_ABANDONED = 50;
+const SUDDEN_ABANDONED_FACTOR = 5;
 const MAX_STATUSES = 3;
 
 interface Cause {
@@ -99,8 +104,16 @@ const KINDS: readonly Kind[] = [
     result: "no complete response",
     source: "the pods",
     causes: [
-      { reason: "RequestsUnanswered", ending: /^[Cc]. [^0]/, text: "the client left before it began" },
-      { reason: "ResponseUnfinished", ending: /^[Cc]D 0/, text: "the client left before it ended" },
+      {
+        reason: "RequestsUnanswered",
+        ending: /^[Cc]. [^0]/,
+        text: "the clients stopped waiting before the pod answered",
+      },
+      {
+        reason: "ResponseUnfinished",
+        ending: /^[Cc]D 0/,
+        text: "the clients stopped waiting partway through the response",
+      },
     ],
   },
 ];
@@ -109,8 +122,12 @@ const KINDS: readonly Kind[] = [
 export const isBackendCause = (code: string): boolean =>
   BACKEND_KINDS.some(({ causes }) => causes.some(({ reason }) => reason === code));
 
-export const isRejection = ({ reason }: Pick<Verdict, "reason">): boolean =>
-  reason === "OnlyRejections" || reason === "MostlyRejections";
+/** Whether the pods or the way to them cause this, and not one of the route's rules. */
+export const isPodCause = (code: string): boolean =>
+  KINDS.some((kind) => kind !== RULES && kind.causes.some(({ reason }) => reason === code));
+
+export const canAnyoneCause = ({ reason }: Pick<Verdict, "reason">): boolean =>
+  ["OnlyRejections", "MostlyRejections", "OnlyRedirects", "OnlyNotFound"].includes(reason);
 
 function describeKind({ source, result, causes }: Kind, endings: readonly string[]): { reason: string; text: string } {
   const noted = causes.filter(({ ending }) => endings.some((each) => ending.test(each)));
@@ -147,6 +164,11 @@ export function judgeRequests(history: RequestHistory, now: number): Verdict | u
   const failures = history.failures(now);
   if (failures === undefined) return undefined;
   const { all, unanswered, lastAt } = failures;
+  const suddenly = Math.max(MIN_SUDDEN_ABANDONED, history.lastAnswered * SUDDEN_ABANDONED_FACTOR);
+  if (now - history.answeredAt < LONG_POLL_MS && unanswered.abandoned < suddenly) {
+    all.abandoned -= unanswered.abandoned;
+    unanswered.abandoned = 0;
+  }
   if (failuresOf(unanswered) >= MIN_FAILURES) {
     // A client can choose requests that fail, but cannot make a connection to the pod fail.
     const mayBeClient = isOneClient(unanswered) && unanswered.connection < MIN_FAILURES;

@@ -8,13 +8,20 @@ export const HISTORY_MS = MINUTES * MINUTE_MS;
 export const WINDOW_MS = 300_000;
 /** Failures are over after this many times the number of successes that used to lie between two of them. */
 const RECOVERY_FACTOR = 5;
+/** Further statuses of a minute are counted by their class. */
+const MAX_STATUSES = 12;
 /** The bit of `clientGroups` for a client that may be in any group. */
 export const UNKNOWN_CLIENT = 1 << 8;
 
 export interface Minute {
-  readonly requests: number;
+  requests: number;
   /** 5xx responses, and for a route also gRPC errors and responses that broke off. */
-  readonly errors: number;
+  errors: number;
+  /** A backend's responses by class, such as `4xx`. A route's by status and reason, such as `413 (body_size)`. */
+  statuses?: Record<string, number>;
+  /** For a backend: HAProxy's latest average and longest time to the response headers. */
+  averageMs?: number;
+  longestMs?: number;
 }
 
 /** What a number of requests got. */
@@ -98,8 +105,10 @@ function toTally(outcome: Outcome, hasEndings: boolean, earlier: ReadonlySet<str
 export class RequestHistory {
   /** When a request last showed that the backend works. */
   answeredAt = -Infinity;
+  /** How many did in that reading. */
+  lastAnswered = 0;
   /** The current minute first. */
-  #minutes: { requests: number; errors: number }[] = [];
+  #minutes: Minute[] = [];
   #minute = 0;
   /** Each reading since the first recent failure. */
   #episode: { readonly at: number; readonly tally: Tally }[] = [];
@@ -110,6 +119,10 @@ export class RequestHistory {
   add(reports: readonly { readonly outcome: Outcome; readonly hasEndings: boolean }[], at: number): void {
     const tally = sum(reports.map(({ outcome, hasEndings }) => toTally(outcome, hasEndings, this.#lastEndings)));
     this.addTally(tally, at);
+    this.#addResponses(
+      reports.map(({ outcome }) => outcome),
+      at,
+    );
     this.#lastEndings = reports.some(({ outcome }) => outcome.endings !== undefined)
       ? new Set(reports.flatMap(({ outcome }) => outcome.endings ?? []))
       : undefined;
@@ -119,6 +132,7 @@ export class RequestHistory {
     this.#count(tally, at);
     if (tally.answered > 0) {
       this.answeredAt = Math.max(this.answeredAt, at);
+      this.lastAnswered = tally.answered;
       // A backend that also answers requests is right to reject some, and some clients always leave.
       const haveMostWaited = tally.answered > tally.abandoned;
       for (const each of [tally, ...this.#episode.map((earlier) => earlier.tally)]) {
@@ -134,6 +148,14 @@ export class RequestHistory {
     if (!hasFailures && this.#episode.length === 0) return;
     this.#episode = [...this.#episode.filter((each) => at - each.at <= WINDOW_MS), { at, tally }];
     if (this.#hasRecovered()) this.forgetFailures();
+  }
+
+  /** `label` starts with a status or its class. */
+  countStatus(label: string, count: number, at: number): void {
+    if (count === 0) return;
+    const statuses = (this.#bucketAt(at).statuses ??= {});
+    const key = label in statuses || Object.keys(statuses).length < MAX_STATUSES ? label : `${label[0]}xx`;
+    statuses[key] = (statuses[key] ?? 0) + count;
   }
 
   forgetFailures(): void {
@@ -160,14 +182,32 @@ export class RequestHistory {
     return Math.floor(now / MINUTE_MS) - this.#minute >= MINUTES;
   }
 
-  #count({ requests, connection, response, pod, rule, grpc, unfinished }: Tally, at: number): void {
+  #addResponses(outcomes: readonly Outcome[], at: number): void {
+    let [requests, totalMs, longestMs] = [0, 0, 0];
+    for (const { http, successes, client_errors: clientErrors = 0, errors, requests: own } of outcomes) {
+      if (http === undefined) continue;
+      const serverErrors = errors === undefined ? 0 : errors.connection + errors.response + errors.other;
+      for (const [index, count] of [successes - http.redirects, http.redirects, clientErrors, serverErrors].entries())
+        this.countStatus(`${index + 2}xx`, count, at);
+      requests += own;
+      totalMs += own * http.average_ms;
+      longestMs = Math.max(longestMs, http.longest_ms);
+    }
+    if (requests > 0) Object.assign(this.#bucketAt(at), { averageMs: Math.round(totalMs / requests), longestMs });
+  }
+
+  #bucketAt(at: number): Minute {
     const minute = Math.floor(at / MINUTE_MS);
     const passed = this.#minutes.length === 0 ? 1 : Math.min(MINUTES, minute - this.#minute);
     if (passed > 0) {
       const added = Array.from({ length: passed }, () => ({ requests: 0, errors: 0 }));
       [this.#minutes, this.#minute] = [[...added, ...this.#minutes].slice(0, MINUTES), minute];
     }
-    const bucket = this.#minutes[this.#minute - minute] ?? this.#minutes.at(-1)!;
+    return this.#minutes[this.#minute - minute] ?? this.#minutes.at(-1)!;
+  }
+
+  #count({ requests, connection, response, pod, rule, grpc, unfinished }: Tally, at: number): void {
+    const bucket = this.#bucketAt(at);
     bucket.requests += requests;
     bucket.errors += connection + response + pod + rule + grpc + unfinished;
   }

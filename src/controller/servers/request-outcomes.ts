@@ -6,7 +6,7 @@ import type { PlanBackend, RenderPlan } from "../../plan/types.ts";
 import { isReady, objectOf } from "./failing-backends.ts";
 import { judgeRequests } from "./request-findings.ts";
 import { HISTORY_MS, type Minute, RequestHistory } from "./request-history.ts";
-import { RouteOutcomes } from "./route-outcomes.ts";
+import { type FindObject, RouteOutcomes } from "./route-outcomes.ts";
 
 /** A change of a finding writes the status, so counts alone change it at most this often. */
 const RECOUNT_MS = 30_000;
@@ -52,7 +52,7 @@ export class RequestOutcomes {
     this.#now = now;
   }
 
-  add(reports: readonly OutcomeReport[]): void {
+  add(reports: readonly OutcomeReport[], findObject?: FindObject): void {
     const now = this.#now();
     const all = reports.flatMap(({ readings, has_endings: hasEndings }) =>
       readings.flatMap(({ age_ms: ageMs, backends }) => backends.map((outcome) => ({ outcome, hasEndings, ageMs }))),
@@ -72,6 +72,7 @@ export class RequestOutcomes {
       this.#routes.add(
         own.flatMap(({ routes = [] }) => routes),
         now - polls * POLL_MS,
+        findObject,
       );
   }
 
@@ -99,7 +100,10 @@ export class RequestOutcomes {
       if (backend === undefined) history.forgetFailures();
       else ofBackends.set(name, { name, object: objectOf(backend), ...this.#routes.refine(verdict, backend) });
     }
-    const found = [...ofBackends.values(), ...this.#routes.judge(now, ofBackends, usable)].map((finding) => {
+    // An internal hop's backend declares no servers, and stands for no Service.
+    const isDown = (name: string): boolean =>
+      usable(name) === undefined && plan.backends.get(name)?.record.upstream !== undefined;
+    const found = this.#routes.judge(now, ofBackends, usable, isDown).map((finding) => {
       const known = this.findings.get(finding.name);
       return !isRecount && isDeepStrictEqual(withoutCounts(finding), withoutCounts(known)) ? known! : finding;
     });

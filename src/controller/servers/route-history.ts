@@ -1,8 +1,14 @@
 /** One route's recent requests, from all HAProxy pods, and the finding that follows from them. */
-import type { RouteOutcome } from "../../agent/api.ts";
+import type { RouteEnding, RouteOutcome } from "../../agent/api.ts";
+import { readTermination } from "../../common/request-ending.ts";
+import type { KubeObject } from "../../stores/types.ts";
+import { LostPages } from "./lost-pages.ts";
 import { judgeRejections, judgeRequests, type Verdict } from "./request-findings.ts";
 import { HISTORY_MS, RequestHistory, sum, type Tally, UNKNOWN_CLIENT, WINDOW_MS } from "./request-history.ts";
 import { classifyEnding, labelEnding } from "./route-endings.ts";
+
+const labelStatus = ({ status, reason }: RouteEnding): string =>
+  reason === undefined ? String(status) : `${status} (${reason})`;
 
 export class RouteHistory {
   readonly requests = new RequestHistory();
@@ -16,9 +22,11 @@ export class RouteHistory {
   #abortedAt = -Infinity;
   /** Each reading since the first recent rejection. */
   #rejections: { readonly at: number; readonly tally: Tally }[] = [];
+  readonly #lostPages = new LostPages();
 
-  /** Adds one poll. */
-  add(outcomes: readonly RouteOutcome[], at: number): void {
+  /** Adds one poll. `metadata` is that of the route's object. */
+  add(outcomes: readonly RouteOutcome[], at: number, metadata?: KubeObject["metadata"]): void {
+    this.#lostPages.add(outcomes, at, metadata);
     const [tally, denials] = [sum([]), sum([])];
     const backends = new Set<string>();
     let intended = 0;
@@ -26,10 +34,13 @@ export class RouteHistory {
     for (const { successes, endings = [] } of outcomes) {
       tally.requests += successes;
       tally.answered += successes;
+      this.requests.countStatus("2xx or 3xx", successes, at);
       for (const ending of endings) {
         const [meaning, { count }] = [classifyEnding(ending), ending];
         tally.requests += count;
         if (ending.status === 0) aborted += count;
+        else if (readTermination(ending.state).side !== "client")
+          this.requests.countStatus(labelStatus(ending), count, at);
         if (meaning === "intended") intended += count;
         else if (meaning === "answered") tally.answered += count;
         else if (meaning === "denied") {
@@ -65,7 +76,11 @@ export class RouteHistory {
 
   judge(now: number): Verdict | undefined {
     while (now - (this.#rejections[0]?.at ?? now) > WINDOW_MS) this.#rejections.shift();
-    return judgeRequests(this.requests, now) ?? judgeRejections(this.#rejections.map(({ tally }) => tally));
+    return (
+      judgeRequests(this.requests, now) ??
+      judgeRejections(this.#rejections.map(({ tally }) => tally)) ??
+      this.#lostPages.judge(now)
+    );
   }
 
   /**

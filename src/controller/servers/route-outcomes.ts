@@ -2,11 +2,15 @@
 import type { RouteEnding, RouteOutcome } from "../../agent/api.ts";
 import type { BackendFinding } from "../../config/index.ts";
 import type { PlanBackend } from "../../plan/types.ts";
+import type { KubeObject } from "../../stores/types.ts";
 import { isReady } from "./failing-backends.ts";
-import { isBackendCause, type Verdict } from "./request-findings.ts";
+import { isBackendCause, isPodCause, type Verdict } from "./request-findings.ts";
 import { WINDOW_MS } from "./request-history.ts";
 import { classifyEnding } from "./route-endings.ts";
 import { RouteHistory } from "./route-history.ts";
+
+/** Finds a watched object by `Kind namespace/name`. */
+export type FindObject = (name: string) => KubeObject | undefined;
 
 const MAX_NAMED_PODS = 3;
 const NO_SERVER = "";
@@ -26,10 +30,10 @@ export class RouteOutcomes {
   /** When each server last failed a request, by backend. */
   readonly #failedAt = new Map<string, Map<string, number>>();
 
-  add(outcomes: readonly RouteOutcome[], at: number): void {
+  add(outcomes: readonly RouteOutcome[], at: number, findObject?: FindObject): void {
     for (const [id, own] of Map.groupBy(outcomes, ({ route }) => route)) {
       if (!this.histories.has(id)) this.histories.set(id, new RouteHistory());
-      this.histories.get(id)!.add(own, at);
+      this.histories.get(id)!.add(own, at, findObject?.(objectOfRoute(id))?.metadata);
       for (const { endings = [] } of own) for (const ending of endings) this.#noteServer(ending, at);
     }
   }
@@ -53,28 +57,40 @@ export class RouteOutcomes {
     return { ...verdict, message: `${verdict.message} Of ${ready.length} pods, only ${pods.join(" and ")} failed.` };
   }
 
-  /** `usable` returns a backend unless it has a more exact finding, such as one about its endpoints. */
+  /**
+   * Returns the findings of backends and routes, one for each outage. `usable` returns a backend unless it has a more
+   * exact finding, such as one about its endpoints.
+   */
   judge(
     now: number,
     ofBackends: ReadonlyMap<string, BackendFinding>,
     usable: (backend: string) => PlanBackend | undefined,
+    isDown: (backend: string) => boolean,
   ): BackendFinding[] {
-    const found: BackendFinding[] = [];
+    const verdicts: { id: string; verdict: Verdict; backends: readonly string[] }[] = [];
     for (const [id, history] of this.histories) {
       if (history.requests.isEmpty(now)) this.histories.delete(id);
       let verdict = history.judge(now);
       if (verdict === undefined) continue;
-      const { reason, severity } = verdict;
-      const [backend, ...others] = history.backends.flatMap((name) => usable(name) ?? []);
-      if (isBackendCause(reason)) {
-        if (backend === undefined) history.requests.forgetFailures();
-        const known = new Set(history.backends.map((name) => ofBackends.get(name)?.severity));
-        if (backend === undefined || known.has("error") || known.has(severity)) continue;
+      const { reason } = verdict;
+      const backends = isPodCause(reason) ? history.backends : [];
+      const [backend, ...others] = backends.flatMap((name) => usable(name) ?? []);
+      if (backend === undefined && (isBackendCause(reason) || backends.some(isDown))) {
+        history.requests.forgetFailures();
+        continue;
       }
       if (backend !== undefined && others.length === 0 && (isBackendCause(reason) || reason === "GRPCErrors"))
         verdict = this.refine(verdict, backend);
-      found.push({ name: id, object: objectOfRoute(id), ...verdict });
+      verdicts.push({ id, verdict, backends });
     }
+    // A route's error replaces its backend's warning. Otherwise the backend's finding stands for all of its routes.
+    const replaced = new Set(
+      verdicts.flatMap(({ verdict, backends }) => (verdict.severity === "error" ? backends : [])),
+    );
+    const kept = new Map([...ofBackends].filter(([name, { severity }]) => severity === "error" || !replaced.has(name)));
+    const found = [...kept.values()];
+    for (const { id, verdict, backends } of verdicts)
+      if (!backends.some((name) => kept.has(name))) found.push({ name: id, object: objectOfRoute(id), ...verdict });
     for (const [backend, servers] of this.#failedAt) {
       for (const [server, at] of servers) if (now - at > WINDOW_MS) servers.delete(server);
       if (servers.size === 0) this.#failedAt.delete(backend);

@@ -6,6 +6,7 @@ import type { RenderPlan } from "../../plan/types.ts";
 import type { AgentConnect, AgentPort } from "../agents/port.ts";
 import { findFailingBackends } from "./failing-backends.ts";
 import { RequestOutcomes } from "./request-outcomes.ts";
+import type { FindObject } from "./route-outcomes.ts";
 
 const TIMEOUT_MS = 10_000;
 /** An agent cannot respond during a reload. Its last report counts until it has missed this many polls. */
@@ -41,6 +42,7 @@ export class ServerStates {
     addresses: readonly string[],
     deployed: () => RenderPlan | undefined,
     signal: AbortSignal,
+    findObject?: FindObject,
   ): Promise<boolean> {
     await this.#keepOnly(new Set(addresses));
     signal.throwIfAborted();
@@ -51,7 +53,10 @@ export class ServerStates {
       (report) => report !== undefined,
     );
     signal.throwIfAborted();
-    this.requests.add(outcomes.filter((report) => report !== undefined));
+    this.requests.add(
+      outcomes.filter((report) => report !== undefined),
+      findObject,
+    );
     const plan = deployed();
     const failing = plan === undefined || reports.length === 0 ? undefined : findFailingBackends(plan, reports);
     const reporting = agents.map(({ missedOutcomes }) => missedOutcomes < MAX_MISSED_POLLS);

@@ -19,7 +19,7 @@ export interface EventWrite extends Warning, QueuePosition {
   readonly type: "Warning" | "Normal";
 }
 
-/** A namespace with this many waiting Events gets no more Normal ones. Active warnings are never dropped. */
+/** A namespace with this many waiting Events gets no more notes or resolutions. Active warnings are never dropped. */
 const MAX_WAITING = 1_000;
 
 const objectKey = ({ apiVersion, kind, namespace, name, uid }: EventSubject): string =>
@@ -27,8 +27,10 @@ const objectKey = ({ apiVersion, kind, namespace, name, uid }: EventSubject): st
 const reasonKey = ({ object, reason }: Warning): string => `${objectKey(object)}\0${reason}`;
 const warningKey = (warning: Warning): string => `${reasonKey(warning)}\0${warning.message}`;
 
-function toWrite(kind: EventWrite["kind"], event: Warning): EventWrite {
-  const type = kind === "warning" || kind === "repeat" ? "Warning" : "Normal";
+const typeOf = (kind: EventWrite["kind"]): EventWrite["type"] =>
+  kind === "warning" || kind === "repeat" ? "Warning" : "Normal";
+
+function toWrite(kind: EventWrite["kind"], event: Warning, type = typeOf(kind)): EventWrite {
   const key = `${type}\0${event.reason}\0${event.message}`;
   return { ...event, kind, type, namespace: event.object.namespace, objectKey: objectKey(event.object), key };
 }
@@ -71,9 +73,9 @@ export class EventQueue {
     return this.#active.has(source);
   }
 
-  /** Queues a Normal Event. */
-  note(event: Warning): void {
-    if (!this.#isFull(event.object.namespace)) this.#add(toWrite("note", event));
+  /** Queues an Event that is neither repeated nor resolved. */
+  note(event: Warning, type?: EventWrite["type"]): void {
+    if (!this.#isFull(event.object.namespace)) this.#add(toWrite("note", event, type));
   }
 
   /**

@@ -12,7 +12,7 @@ import type { FaultRegistry } from "../../observe/index.ts";
 import type { ControllerPorts } from "../ports.ts";
 import { limitForStatus, MAX_PUBLISHED_BACKENDS } from "../servers/failing-backends.ts";
 import { listMissingEndpoints } from "../servers/missing-endpoints.ts";
-import { isRejection } from "../servers/request-findings.ts";
+import { canAnyoneCause } from "../servers/request-findings.ts";
 import type { ServerStates } from "../servers/server-states.ts";
 import { createFaultSummary } from "./published-faults.ts";
 
@@ -60,8 +60,8 @@ export function createPublisher(deps: PublisherDeps, bus: Bus): Publisher {
           ...(serverStates.hasPolled ? serverStates.requests.findings.values() : (kept.requests ?? [])),
           ...(plan === undefined ? (kept.endpoints ?? []) : listMissingEndpoints(plan)),
         ]
-          // Anyone can cause rejections, so they must not displace a failure.
-          .sort((a, b) => Number(isRejection(a)) - Number(isRejection(b)))
+          // What anyone can cause must not displace a failure.
+          .sort((a, b) => Number(canAnyoneCause(a)) - Number(canAnyoneCause(b)))
           .slice(0, MAX_PUBLISHED_BACKENDS)
       );
     },

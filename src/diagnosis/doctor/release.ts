@@ -15,6 +15,7 @@ import { ignoreNotFound, type KubeClient, type ResourceTarget } from "../../kube
 import { CONFIG_LABEL, readPublishedCertificates } from "../../publish/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
 import type { Cluster } from "../../input/cluster.ts";
+import { readFiles } from "../deployment/read.ts";
 import { controllerFlag, type Deployment, findContainer, type Pod } from "./workloads.ts";
 
 export const INSTANCE_LABEL = "app.kubernetes.io/instance";
@@ -100,6 +101,11 @@ export class Release {
   readonly published = once(async () => {
     const labels = { [CONFIG_LABEL]: (await this.config()).metadata.name };
     return (await this.list<HAProxyCfg>(this.target(API_VERSION, "haproxycfgs"), labels)).at(0);
+  });
+
+  readonly files = once(async () => {
+    const { kube, namespace, signal } = this;
+    return readFiles({ kube, namespace, configName: (await this.config()).metadata.name }, signal);
   });
 
   readonly servedCertificates = once(async () => {

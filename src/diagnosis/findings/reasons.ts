@@ -69,6 +69,12 @@ const ROUTES = {
   MostlyRejections: warns(
     "If these clients should pass, check the route's keys and limits. Clients behind a proxy share one address unless trustedProxies lists it.",
   ),
+  OnlyRedirects: warns(
+    "If a load balancer ends TLS, list it in trustedProxies and have it send X-Forwarded-Proto. Otherwise clients only use HTTP.",
+  ),
+  OnlyNotFound: warns("Check that the pods still serve the paths that the route sends them, after any rewrite."),
+  CanaryWithoutEndpoints: warns("Start the canary's pods, or set its weight to 0."),
+  RouteFailing: fails("Correct what the message reports. The live page shows whether the route still fails."),
   PodRejectsRequests: fails(
     "Set the Service port's appProtocol to https if the pods speak TLS. Send the PROXY protocol only if they expect it.",
   ),

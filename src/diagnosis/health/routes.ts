@@ -18,6 +18,8 @@ export interface RouteRow extends Row, Assessed {
 export interface Routes {
   readonly listing: Listing<RouteRow>;
   readonly byId: ReadonlyMap<string, RouteRow>;
+  /** The number of routes that use each backend. */
+  readonly users: ReadonlyMap<string, number>;
 }
 
 const ROUTE_KIND = /^(Ingress|\w*Route) /;
@@ -27,10 +29,16 @@ const objectOf = ({ name, service }: BackendHealth): string =>
   service === undefined ? `Backend ${name}` : `Service ${service.replace(/:\d+$/, "")}`;
 
 function checkBackend(backend: BackendHealth & ServerHealth): (Finding | undefined)[] {
-  if (backend.ready > 0) return [backend.requestFinding, backend.finding];
-  const port = /:(\d+)$/.exec(backend.service ?? "")?.[1];
-  const message = `${port === undefined ? "It" : `Port ${port}`} has no ready endpoint, so its requests fail.`;
-  return [fromWarning({ object: objectOf(backend), reason: "NoEndpoints", message })];
+  const { ready, service = "", percent, isCanary, isUnused } = backend;
+  if (ready > 0) return isUnused === true ? [] : [backend.requestFinding, backend.finding];
+  const port = /:(\d+)$/.exec(service)?.[1];
+  const report = (reason: string, effect: string): Finding[] => {
+    const message = `${port === undefined ? "It" : `Port ${port}`} has no ready endpoint, so ${effect}.`;
+    return [fromWarning({ object: objectOf(backend), reason, message })];
+  };
+  if (isUnused !== true) return report("NoEndpoints", "its requests fail");
+  const isWanted = isCanary === true && percent !== 0;
+  return isWanted ? report("CanaryWithoutEndpoints", "the main Service gets the canary's requests") : [];
 }
 
 /** For a route on which HAProxy answers with a 5xx. That may be intended, or the effect of a problem of its object. */
@@ -82,6 +90,11 @@ function assess(row: Row, render: DeployedRender): Assessed {
   return { health, findings };
 }
 
+export function assessRow(row: Row, render: DeployedRender): Omit<RouteRow, "id"> {
+  const backends = row.backends.map((each) => ({ ...each, ...assessServers(render, each.name, each.ready) }));
+  return { ...row, backends, ...assess({ ...row, backends }, render) };
+}
+
 function describe(row: RouteRow): Entry<RouteRow> {
   const { host, hosts = [], path, conditions, object, policies, certificate, backends, findings } = row;
   const names = backends.flatMap(({ name, service = "" }) => [name, service]);
@@ -112,16 +125,14 @@ export async function assessRoutes({ rows }: RouteTable, render: DeployedRender)
   /** Two rules can look the same, because the values in their conditions are masked. */
   const repeats = new Map<string, number>();
   const shown = new Set<string>();
+  const users = new Map<string, number>();
   await forEachSliced(rows, (row) => {
     const { object, host, path, match, port, conditions, backends } = row;
     const key = JSON.stringify([object, host, path, match, port, conditions, match === "backend" && backends[0]?.name]);
     repeats.set(key, (repeats.get(key) ?? 0) + 1);
     const id = hash("sha256", `${key}${repeats.get(key)}`).slice(0, 16);
-    const live = {
-      ...row,
-      backends: backends.map((each) => ({ ...each, ...assessServers(render, each.name, each.ready) })),
-    };
-    const route = { ...live, id, ...assess(live, render) };
+    const route = { ...assessRow(row, render), id };
+    for (const { name } of backends) users.set(name, (users.get(name) ?? 0) + 1);
     // Routes come first. A Secret or Service needs no row for a finding that they already show.
     const keys = route.findings.map((finding) => `${finding.object} ${finding.code}`);
     if (route.health === undefined && keys.every((each) => shown.has(each))) return;
@@ -129,5 +140,5 @@ export async function assessRoutes({ rows }: RouteTable, render: DeployedRender)
     byId.set(id, route);
     entries.push(describe(route));
   });
-  return { listing: new Listing(entries, SORT_KEYS, fitsUrl), byId };
+  return { listing: new Listing(entries, SORT_KEYS, fitsUrl), byId, users };
 }

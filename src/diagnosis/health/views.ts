@@ -55,7 +55,7 @@ function summarize(status: ControllerStatus, current: AssessedRender | undefined
 /** Failing servers come first, so that a long list is never cut off before them. */
 const rankOf = ({ state }: ServerRow): number => ["up", "unknown", "draining", "not ready"].indexOf(state);
 
-function describeRoute(route: RouteRow, render: DeployedRender): object {
+function describeRoute(route: RouteRow, { users }: Routes, render: DeployedRender): object {
   const stepsByLabel = Map.groupBy(route.steps, stepLabel);
   const steps = route.policies.map((name) => ({
     name,
@@ -64,6 +64,7 @@ function describeRoute(route: RouteRow, render: DeployedRender): object {
   const backends = route.backends.map((backend) => ({
     ...backend,
     minutes: render.traffic?.minutes(backend.name),
+    otherRoutes: (users.get(backend.name) ?? 1) - 1,
     servers: listServers(render, backend.name, route.routeId)
       .sort((a, b) => rankOf(a) - rankOf(b))
       .slice(0, MAX_SERVERS),
@@ -86,7 +87,7 @@ export async function readView(
   const { routes, certificates } = current.assessment;
   if (query.view === "route") {
     const route = routes.byId.get(query.id);
-    return route === undefined ? NO_ROUTE : reply({ route: describeRoute(route, current.render) });
+    return route === undefined ? NO_ROUTE : reply({ route: describeRoute(route, routes, current.render) });
   }
   if (query.view === "certificates") return reply(await certificates.page(query));
   return reply({ isCustom: current.table.isCustom, ...(await routes.listing.page(query)) });

@@ -57,6 +57,9 @@ export const bundledRouteMaps = (): string => readCatalog().routeMaps;
 export const hasStepTrait = (name: string, trait: StepTrait | "credential"): boolean =>
   Boolean(findStep(name)?.[trait]);
 
+/** The declarations of a step's fields, and of those that each of its choices has. */
+export const stepFormat = (name: string): Pick<StepEntry, "fields" | "choice"> => findStep(name) ?? {};
+
 export const stepDescription = (name: string): string | undefined => findStep(name)?.doc;
 
 /** The step's short name on the debug web page. It defaults to the name, and is empty for an internal step. */

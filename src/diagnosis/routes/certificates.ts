@@ -52,19 +52,19 @@ function findSecret(snapshot: StoreSnapshot | undefined, id: string): KubeObject
 /** `podPort` selects the crt-list of a port that has its own; without it, the shared ones are used. */
 export type FindCertificate = (host: string, podPort: number | undefined) => HostCertificate | undefined;
 
-export async function indexCertificates(
-  plan: RenderPlan,
-  settings: CertificateSettings,
-  now: number,
-  snapshot: StoreSnapshot | undefined,
-): Promise<FindCertificate> {
+function sourceOf({ path }: PlanFile, settings: CertificateSettings): Pick<HostCertificate, "secret" | "object"> {
+  const secret = secretOfCertificateFile(path, settings);
+  return { secret, object: secret === undefined ? `File ${path}` : `Secret ${secret}` };
+}
+
+/** Certificate files by `POD_PORT|SNI_FILTER`. */
+async function listOffered(plan: RenderPlan): Promise<Map<string, PlanFile | undefined>> {
   const files = new Map<string, PlanFile>();
   const lists: PlanFile[] = [];
   await forEachSliced(plan.files.values(), (file) => {
     if (file.kind === "crtlist") lists.push(file);
     else files.set(baseName(file.path), file);
   });
-  /** Certificate files by `POD_PORT|SNI_FILTER`. */
   const offered = new Map<string, PlanFile | undefined>();
   for (const list of lists) {
     const port = /^gateway-\w+-(\d+)\.list$/.exec(baseName(list.path))?.[1] ?? "";
@@ -74,6 +74,27 @@ export async function indexCertificates(
         if (!offered.has(`${port}|${filter}`)) offered.set(`${port}|${filter}`, file);
     });
   }
+  return offered;
+}
+
+/** The problems of all certificates that a client can get, whatever the host. */
+export async function checkOffered(plan: RenderPlan, settings: CertificateSettings, now: number): Promise<Finding[]> {
+  const findings: Finding[] = [];
+  await forEachSliced(new Set((await listOffered(plan)).values()), (file) => {
+    const details = detailsOf(file);
+    const finding = file && details && checkCertificate(details, { object: sourceOf(file, settings).object, now });
+    if (finding !== undefined) findings.push(finding);
+  });
+  return findings;
+}
+
+export async function indexCertificates(
+  plan: RenderPlan,
+  settings: CertificateSettings,
+  now: number,
+  snapshot: StoreSnapshot | undefined,
+): Promise<FindCertificate> {
+  const offered = await listOffered(plan);
   const notes = new Map<PlanFile, Note | undefined>();
   return (host, podPort) => {
     const find = (filter: string): PlanFile | undefined => offered.get(`${podPort ?? ""}|${filter}`);
@@ -84,8 +105,7 @@ export async function indexCertificates(
     if (file === undefined || details === undefined) return undefined;
     // Only a Gateway's listener tells that a host without a certificate of its own is meant for TLS.
     const isFallback = podPort === undefined && own === undefined && !isValidForHost(details, host);
-    const secret = secretOfCertificateFile(file.path, settings);
-    const object = secret === undefined ? `File ${file.path}` : `Secret ${secret}`;
+    const { secret, object } = sourceOf(file, settings);
     // A Gateway has a certificate for each of several names below a wildcard.
     const checkedHost = podPort !== undefined && (host === "" || host.startsWith("*")) ? undefined : host;
     const finding = isFallback ? undefined : checkCertificate(details, { object, host: checkedHost, now });

@@ -1,2 +1,3 @@
-/** The data of the live page's Routes view. */
+/** The data of the live page's Routes view, and of the alerts that follow from it. */
+export { findProblems } from "../health/problems.ts";
 export { LiveRoutes } from "./live-routes.ts";

@@ -4,17 +4,17 @@ import type { RenderPlan } from "../../plan/index.ts";
 import type { RenderEffects } from "../../render/types.ts";
 import { declaredHosts, declaredTlsHosts } from "../explain/declared.ts";
 import { fromWarning, UNUSABLE_SECRET } from "../findings/index.ts";
-import { decodeRoute, decodeStep, isEncodedRoute, isImplicitRoute } from "../../common/route-format.ts";
+import { decodeRoute, isEncodedRoute, isImplicitRoute } from "../../common/route-format.ts";
 import { hasStepTrait } from "../route-maps/step-descriptions.ts";
 import { RouteData, type Step } from "../route-maps/route-data.ts";
 import { type HostCertificate, indexCertificates } from "./certificates.ts";
+import { type Choice, listChoices } from "./choices.ts";
 import { listEntries, type RouteEntry } from "./entries.ts";
 import { filtersFor, forEachSliced } from "./plan-text.ts";
 import { describeCondition, listPolicies } from "./policies.ts";
 import { collectWarnings, type ObjectWarnings, type WarningSources } from "./warnings.ts";
 
-export interface BackendHealth {
-  readonly name: string;
+export interface BackendHealth extends Choice {
   /** `namespace/name:port`, if the templates declare it as the backend's `upstream`. */
   readonly service?: string | undefined;
   readonly ready: number;
@@ -83,11 +83,11 @@ function findDestination(
 ): Pick<Row, "backends" | "answers"> {
   const reply = steps.find((step) => hasStepTrait(step.name, "alwaysAnswers") || redirectsToOtherHost(step, host));
   if (reply !== undefined) return { backends: [], answers: Number(reply.fields["status"]) };
-  const choices = steps.flatMap(({ name, text }) =>
-    name === "backend" || hasStepTrait(name, "splitsTraffic") ? decodeStep(text).values : [],
-  );
-  const names = new Set([backend, ...choices].map((name) => data.podBackend(name)));
-  const backends = [...names].flatMap((name) => healthOf(plan, name) ?? []);
+  const hasEndpoints = (name: string): boolean => healthOf(plan, name)?.ready !== 0;
+  const backends = listChoices(data, backend, steps, hasEndpoints).flatMap((choice) => {
+    const health = healthOf(plan, choice.name);
+    return health === undefined ? [] : { ...health, ...choice };
+  });
   return { backends, answers: backends.length === 0 ? ERROR_BACKENDS.get(backend) : undefined };
 }
 

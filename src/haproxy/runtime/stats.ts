@@ -73,6 +73,12 @@ export interface BackendStats {
   readonly requests: number;
   /** Responses below 400, or established connections in TCP mode. */
   readonly successes: number;
+  readonly isHttp: boolean;
+  /** 3xx responses. */
+  readonly redirects: number;
+  /** The time to the response headers: the average of the last 1,024 requests, and the longest. */
+  readonly averageMs: number;
+  readonly longestMs: number;
   /** 4xx responses, without the requests that the client gave up. */
   readonly clientErrors: number;
   /** 5xx responses. */
@@ -90,8 +96,9 @@ export async function readBackendStats(session: RuntimeSession, backend?: string
   const [total, econ, eresp, aborts, ...statuses] = ["stot", "econ", "eresp", "cli_abrt", ...RESPONSES].map((name) =>
     columns.indexOf(name),
   ) as [number, number, number, number, ...number[]];
-  // A line has over 100 fields, and splitting them all would be most of the cost.
-  const needed = Math.max(total, econ, eresp, aborts, ...statuses) + 1;
+  const [average, longest] = [columns.indexOf("rtime"), columns.indexOf("rtime_max")];
+  // The fields after these are not split off.
+  const needed = Math.max(average, longest, total, econ, eresp, aborts, ...statuses) + 1;
   return lines.map((line) => {
     const fields = line.split(",", needed);
     const count = (column: number): number => Number(fields[column] ?? 0);
@@ -101,6 +108,10 @@ export async function readBackendStats(session: RuntimeSession, backend?: string
       name: fields[0]!,
       requests: isHttp ? s1 + s2 + s3 + s4 + s5 + other : count(total),
       successes: isHttp ? s1 + s2 + s3 : count(total) - count(econ),
+      isHttp,
+      redirects: s3,
+      averageMs: count(average),
+      longestMs: count(longest),
       clientErrors: s4 - count(aborts),
       serverErrors: isHttp ? s5 : count(econ),
       connectionErrors: count(econ),

@@ -67,6 +67,9 @@ const FAULTS = {
   HAProxyPolicyNotInEffect: {
     'controller-a haptic_false_conditions ,kind="HAProxyRoutePolicy",type="Accepted",reason="TargetNotFound"': 1,
   },
+  HAProxyRouteFailing: { 'controller-a haptic_failing_routes ,resource_name="web",reason="PodErrors"': 1 },
+  HAProxyCertificateExpiring: { 'controller-a haptic_expiring_certificates ,reason="CertificateExpiring"': 1 },
+  HAProxyCertificateExpired: { 'controller-a haptic_expiring_certificates ,reason="CertificateExpired"': 1 },
   HAProxyConnectionsNearLimit: { "haproxy-a haproxy_frontend_current_sessions": 90 },
   HAProxyRequestsNearLimit: {
     "haproxy-a haproxy_backend_current_sessions": 90,

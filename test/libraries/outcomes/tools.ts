@@ -20,7 +20,8 @@ export type Tools = Awaited<ReturnType<typeof startTools>>;
 export async function startTools(pod: LivePod) {
   const { result, version } = await pod.libraries.render();
   const began = Date.now();
-  const requests = new RequestOutcomes(() => began);
+  let now = began;
+  const requests = new RequestOutcomes(() => now);
   const page = await startRoutesServer({ now: () => began });
   const sandbox = await startSandbox(result.plan, testHaproxy(version)!, false);
   let cursor = "";
@@ -47,8 +48,9 @@ export async function startTools(pod: LivePod) {
     page,
     explain,
     route,
-    /** Waits for the agent's next reading of the routes. */
-    async poll(): Promise<void> {
+    /** Waits for the agent's next reading of the routes, which comes `laterMs` after the last for the controller. */
+    async poll(laterMs = 0): Promise<void> {
+      now += laterMs;
       await eventually("the routes are read", async () => {
         const report = await pod.client.outcomes(cursor);
         cursor = report.cursor;

@@ -168,4 +168,116 @@ test("one client cannot fail a working route, and rejections fail none", () => {
   }
 });
 
+const ROUTE = "ingress/shop/site/1";
+const ending = (state: string, status: number, count: number, more = {}) =>
+  [0, 1].map((group) => ({ backend: "web", server: "pod", state, status, count, client_group: group, ...more }));
+const left = (count: number) => ({ endings: ending("CH", 400, count) });
+const notFound = { endings: ending("--", 404, 1) };
+const redirected = { endings: ending("LR", 308, 1, { server: undefined, reason: "https_redirect" }) };
+
+/** `send` reports the same outcomes of the route and its backend in each of a number of polls. */
+function startRoute() {
+  const run = start();
+  const object = { metadata: { generation: 1, annotations: {} } };
+  function send(polls: number, outcome: object | undefined, ...backends: object[]): string {
+    const routes = outcome === undefined ? [] : [{ route: ROUTE, successes: 0, ...outcome }];
+    for (let poll = 0; poll < polls; poll++) {
+      run.requests.add([{ has_routes: true, readings: [{ age_ms: 0, backends: [], routes }] }], () => object);
+      run.poll(...backends);
+    }
+    return [...run.requests.findings.values()].map((each) => `${each.severity} ${each.reason} ${each.object}`).join();
+  }
+  return { run, object, send };
+}
+
+test("a long poll whose clients sometimes leave has no finding while others complete, and fails once none does", () => {
+  const { run, send } = startRoute();
+  for (let round = 0; round < 20; round++) {
+    send(1, { successes: 6 });
+    send(4, left(2));
+  }
+  assert.is(run.changes, 0);
+  assert.is(send(14, left(1)), "error RequestsUnanswered Ingress shop/site");
+  assert.match(run.requests.findings.get(ROUTE).message, "the clients stopped waiting before the pod answered.");
+});
+
+test("a busy route that hangs fails without the delay for long polls", () => {
+  const { send } = startRoute();
+  send(10, { successes: 100 });
+  assert.match(send(5, left(50)), "error RequestsUnanswered");
+});
+
+test("a route that worked gets a warning after minutes of only its HTTPS redirect or its pods' 404", () => {
+  for (const [outcome, reason] of [
+    [redirected, "OnlyRedirects"],
+    [notFound, "OnlyNotFound"],
+  ]) {
+    const { send } = startRoute();
+    send(1, { successes: 1 });
+    const warning = `warning ${reason} Ingress shop/site`;
+    assert.equal([send(30, outcome), send(10, outcome), send(500, outcome)], ["", warning, warning]);
+    assert.equal([send(1, { successes: 1 }), send(40, outcome), send(61, undefined)], ["", warning, ""]);
+  }
+});
+
+test("redirects and 404 are no finding if the route never worked, also answers otherwise, or was edited since", () => {
+  assert.is(startRoute().send(100, notFound), "");
+  for (const other of [{ successes: 1 }, { endings: [...notFound.endings, ...ending("--", 401, 1)] }]) {
+    const { send } = startRoute();
+    send(1, { successes: 1 });
+    assert.is(send(100, { ...notFound, ...other }), "");
+  }
+  for (const [change, isEdit] of [
+    [{ generation: 2 }, true],
+    [{ annotations: { "https-redirect": "true" } }, true],
+    [{ resourceVersion: "7" }, false],
+  ]) {
+    const { object, send } = startRoute();
+    send(1, { successes: 1 });
+    object.metadata = { ...object.metadata, ...change };
+    // This reading still has requests from before the edit.
+    send(1, { successes: 1 });
+    assert.is(send(100, redirected) === "", isEdit);
+    send(1, { successes: 1 });
+    assert.match(send(40, redirected), "OnlyRedirects");
+  }
+});
+
+test("one outage is one finding, of the Service or else of the route", () => {
+  const timeouts = failed("response", "sH 504", 4, TWO_CLIENTS);
+  const hanging = { endings: [...left(9).endings, ...ending("sH", 504, 2)] };
+  assert.is(startRoute().send(1, hanging, timeouts), "error ResponseTimeout Service shop/web");
+  const errors = { endings: ending("--", 500, 5) };
+  assert.is(startRoute().send(1, errors, podErrors(10, TWO_CLIENTS, 50)), "error PodErrors Ingress shop/site");
+  const unavailable = startRoute();
+  unavailable.run.failing.set("web", { reason: "BackendUnavailable" });
+  assert.is(unavailable.send(1, left(9)), "");
+});
+
+test("a failing guard and failing pods are two findings", () => {
+  const guard = { endings: ending("LR", 500, 5, { server: undefined, reason: "auth_service_unavailable" }) };
+  assert.is(
+    startRoute().send(1, guard, podErrors(10)),
+    "error RouteErrors Ingress shop/site,error PodErrors Service shop/web",
+  );
+});
+
+test("a backend's minute has the status classes and times of all HAProxy pods, and none from an older agent", () => {
+  const [run, old] = [start(), start()];
+  const timed = (outcome: object, ms: number) => ({
+    ...outcome,
+    http: { redirects: 1, average_ms: ms, longest_ms: ms },
+  });
+  run.poll(timed(served(30), 100), timed({ ...podErrors(2, TWO_CLIENTS, 5), requests: 10, client_errors: 3 }, 500));
+  assert.equal(run.requests.traffic.minutes("web").at(-1), {
+    requests: 40,
+    errors: 2,
+    statuses: { "2xx": 33, "3xx": 2, "4xx": 3, "5xx": 2 },
+    averageMs: 200,
+    longestMs: 500,
+  });
+  old.poll(served(30));
+  assert.equal(old.requests.traffic.minutes("web").at(-1), { requests: 30, errors: 0 });
+});
+
 test.run();

@@ -4,6 +4,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { AdmissionMetrics } from "../../../src/admission/index.ts";
 import { watchMetricsFeature } from "../../../src/controller/config/watch-metrics.ts";
+import { ProblemReporter } from "../../../src/controller/servers/problem-reporter.ts";
 import { conditionMetricsFeature } from "../../../src/controller/writeback/condition-metrics.ts";
 import { edges, nodes } from "../../../src/observe/live/page/statecharts/map-data.js";
 import { AgentMetrics } from "../../../src/agent/telemetry/metrics.ts";
@@ -52,6 +53,7 @@ test("docs/reference/metrics.md lists exactly the registered metrics, with their
   );
   const registries = [metrics().registry, agentMetrics().registry];
   void new AdmissionMetrics(registries[0], {});
+  void new ProblemReporter({ registry: registries[0] });
   for (const feature of [watchMetricsFeature, conditionMetricsFeature])
     feature({ observation: { metrics: { registry: registries[0] } } });
   const all = registries.flatMap((registry) => registry.getMetricsAsArray() as unknown as Described[]);

@@ -167,6 +167,27 @@
   annotations:
     summary: A policy is invalid or lacks its target. With the reason TargetNotFound, a route may be open.
     description: Run haptic doctor, and read the status of the policy.
+# Without the reason, a route that fails in changing ways keeps its alert.
+- alert: HAProxyRouteFailing
+  expr: max by (resource_kind, resource_namespace, resource_name) (haptic_failing_routes{RELEASE}) > 0
+  for: 5m
+  labels: {severity: warning}
+  annotations:
+    summary: A route has been failing for five minutes.
+    description: Read the Events of the object that the labels name, or run haptic live.
+- alert: HAProxyCertificateExpiring
+  expr: max by (resource_namespace, resource_name) (haptic_expiring_certificates{RELEASE,reason="CertificateExpiring"}) > 0
+  for: 5m
+  labels: {severity: warning}
+  annotations:
+    summary: A served certificate expires within 14 days, and within a quarter of its lifetime.
+    description: Renew the certificate in the Secret that the labels name.
+- alert: HAProxyCertificateExpired
+  expr: max by (resource_namespace, resource_name) (haptic_expiring_certificates{RELEASE,reason="CertificateExpired"}) > 0
+  labels: {severity: warning}
+  annotations:
+    summary: A served certificate has expired, so clients reject it.
+    description: Renew the certificate in the Secret that the labels name.
 - alert: HAProxyConnectionsNearLimit
   expr: sum by (pod) (haproxy_frontend_current_sessions{RELEASE}) / max by (pod) (haproxy_frontend_limit_sessions{RELEASE}) > 0.8
   for: 5m

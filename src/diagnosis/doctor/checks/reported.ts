@@ -1,5 +1,6 @@
 /** Reports the problems that the leader publishes in the HAProxyCfg's status. */
 import { adviceFor, bySeverity, distinctFindings, type Finding, fromWarning, warning } from "../../findings/index.ts";
+import { findUnusedBackends } from "../../routes/choices.ts";
 import type { Release } from "../release.ts";
 
 const MAX_NAMED = 5;
@@ -37,7 +38,11 @@ export async function* checkInputs(release: Release): AsyncGenerator<Finding> {
 /** A tenant's failing pods do not make the release unhealthy. */
 export async function* checkBackends(release: Release): AsyncGenerator<Finding> {
   const { failingBackends = [], backendFindings = [] } = (await release.published())?.status ?? {};
+  const empty = new Set(backendFindings.flatMap(({ name, reason }) => (reason === "NoEndpoints" ? name : [])));
+  const files = empty.size === 0 ? undefined : await release.files();
+  const unused =
+    files === undefined || files instanceof Error ? undefined : await findUnusedBackends(files.plan, empty);
+  const reports = [...failingBackends, ...backendFindings].filter(({ name }) => unused?.has(name) !== true);
   // Routes with different settings have different backends for one Service.
-  for (const finding of distinctFindings([...failingBackends, ...backendFindings].map(fromWarning)))
-    yield { ...finding, severity: "warning" };
+  for (const finding of distinctFindings(reports.map(fromWarning))) yield { ...finding, severity: "warning" };
 }

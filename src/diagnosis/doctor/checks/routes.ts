@@ -1,6 +1,5 @@
 /** Finds the failing routes in the published files, with the live page's own table. */
 import { messageOf } from "../../../common/errors.ts";
-import { readFiles } from "../../deployment/read.ts";
 import { distinctFindings, type Finding, warning } from "../../findings/index.ts";
 import { describeFixedError } from "../../health/routes.ts";
 import { buildTable, type Row } from "../../routes/table.ts";
@@ -22,8 +21,8 @@ function listFailures(row: Row): Finding[] {
 /** A tenant's failing route does not make the release unhealthy, and may be intended. */
 export async function* checkRoutes(release: Release): AsyncGenerator<Finding> {
   if ((await release.published()) === undefined) return;
-  const { kube, namespace, signal } = release;
-  const published = await readFiles({ kube, namespace, configName: (await release.config()).metadata.name }, signal);
+  const { namespace } = release;
+  const published = await release.files();
   if (published instanceof Error) {
     const cause = `The published files cannot be read: ${messageOf(published)}.`;
     yield warning("RoutesNotChecked", `Namespace ${namespace}`, cause, "Run the command again, or open the live page.");

@@ -12,14 +12,20 @@ export const promtool = await providePromtool();
 const source = readFileSync(join(ROOT, "charts/haptic/charts/assets/alerts.yaml"), "utf8");
 const rules = parse(source.replaceAll("RELEASE", 'pod="leader"'));
 
-/** Rejects unless exactly `firing` of the alerts that match `pattern` fire, if these metrics last for ten minutes. */
-export async function checkAlerts(folder: string, metrics: string, pattern: string, firing: string[]): Promise<void> {
+/** Rejects unless exactly `firing` of the alerts that match `pattern` fire, if these metrics last for `minutes`. */
+export async function checkAlerts(
+  folder: string,
+  metrics: string,
+  pattern: string,
+  firing: string[],
+  minutes = 10,
+): Promise<void> {
   const series = [...metrics.matchAll(/^(haptic_\w+)(?:\{(.*)\})? (\d+)$/gm)]
     .filter(([, name, labels = ""]) => source.includes(name!) && !labels.includes("pod="))
     .map(([, name, labels = "", value]) => ({ series: `${name}{pod="leader",${labels}}`, values: `${value}+0x10` }));
   const query = {
     expr: `group by (alertname) (ALERTS{alertstate="firing",alertname=~"${pattern}"})`,
-    eval_time: "10m",
+    eval_time: `${minutes}m`,
     exp_samples: firing.map((name) => ({ labels: `{alertname="${name}"}`, value: 1 })),
   };
   const tests = [{ interval: "1m", input_series: series, promql_expr_test: [query] }];

@@ -25,7 +25,7 @@ templateSnippets:
       backend haptic-successes from haptic-base
           stick-table type string len 400 size 100k expire 5m store gpc0
 
-  # A pod's good response is counted in the table haptic-successes, which is cheap. Any other is counted in a map, by
+  # A pod's 2xx or 3xx is counted in the table haptic-successes, which is cheap. Any other is counted in a map, by
   # ROUTE|BACKEND|SERVER|STATE|STATUS|GRPC-STATUS|GROUP|REASON. src/agent/outcomes/route-counts.ts reads both.
   # txn.haptic_body is 1 for a good response without a length, and 0 for a known stream.
   frontend-filters-998-route-outcomes:
@@ -33,7 +33,7 @@ templateSnippets:
       {% import "util-stick-counters" for StickCounter %}
       {%%
         const grpcFails = "{ var(txn.grpc) -m found } { res.hdr_val(grpc-status),set-var(txn.haptic_grpc) -m int gt 0 }"
-        const other = "{ status 101 400 500:599 } || { var(txn.reason) -m found } || " + grpcFails
+        const other = "{ status 101 400:599 } || { var(txn.reason) -m found } || " + grpcFails
         const key = "%[var(txn.route_id)]|%[var(txn.backend_name)]|%[srv_name]|%[txn.sess_term_state]|%[status]|" +
           "%[var(txn.haptic_grpc)]|%[src,ipmask(32,64),crc32,mod(8)]|%[var(txn.reason)]"
         ending, endings := "var(txn.haptic_ending)", pathResolver.GetPath("route-endings", "file")

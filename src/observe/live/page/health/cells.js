@@ -6,7 +6,7 @@ import { counted, make } from "../dom.js";
  * @typedef {Record<"failing" | "warning" | "healthy", number> & Partial<Record<Health, number>>} Counts
  * @typedef {import("./findings.js").Finding} Finding
  * @typedef {{ name: string, service?: string, ready: number, total: number, up?: number,
- *   requestFinding?: Finding }} Backend
+ *   requestFinding?: Finding, percent?: number, isCanary?: boolean, isSelectable?: boolean, isUnused?: boolean }} Backend
  * @typedef {{ notAfter: string, daysLeft: number, isFallback?: boolean, secret?: string, names?: string[],
  *   issuer?: string, finding?: Finding }} Certificate
  * @typedef {{ id: string, health?: Health, host: string, hosts?: string[], path: string, match: string,
@@ -64,16 +64,28 @@ export function objectName(object) {
   return make("span", { class: "object" }, ...(kind === undefined ? [] : [muted(kind)]), name);
 }
 
-/** @param {Backend} backend */
-export function readiness({ ready, total, up = ready }) {
-  if (total === 0) return chip("no endpoints", "bad");
+/** Ready pods are no good news on a failing route. @param {Backend} backend @param {Health} [ofRoute] */
+export function readiness({ ready, total, up = ready, isUnused, requestFinding }, ofRoute) {
+  if (total === 0) return chip("no endpoints", isUnused === true ? "" : "bad");
   const text = up < ready ? `${up} of ${ready} up` : `${ready} of ${total} ready`;
-  return chip(text, up === 0 ? "bad" : up < total ? "busy" : "good");
+  if (isUnused === true) return chip(text);
+  if (up === 0) return chip(text, "bad");
+  if (requestFinding?.severity === "error") return chip(`${text}, failing`, "bad");
+  return chip(text, up < total ? "busy" : ofRoute === "failing" ? "" : "good");
 }
 
-/** @param {Backend} backend */
-export const endpoints = (backend) =>
-  make("div", { class: "backend" }, readiness(backend), " ", make("small", { text: backend.service ?? backend.name }));
+/** Empty unless the route has several backends. @param {Backend} backend */
+export function weight({ percent, isCanary, isSelectable }) {
+  if (percent === undefined) return [];
+  const share = `${isCanary === true ? "canary, " : ""}weight ${Number(percent.toPrecision(3))} %`;
+  return [make("small", { class: "weight", text: isSelectable === true ? `${share}, or by header or cookie` : share })];
+}
+
+/** @param {Backend} backend @param {Health} [ofRoute] */
+export function endpoints(backend, ofRoute) {
+  const name = make("small", { text: backend.service ?? backend.name });
+  return make("div", { class: "backend" }, readiness(backend, ofRoute), " ", name, " ", ...weight(backend));
+}
 
 /** @param {number} code */
 export const fixedAnswer = (code) => chip(`HAProxy answers ${code}`, code >= 500 ? "bad" : "");

@@ -14,16 +14,17 @@ import {
   readiness,
   status,
   validity,
+  weight,
 } from "./cells.js";
 import { suggestUrl } from "./explain-box.js";
 import { findingLine } from "./findings.js";
-import { trafficOf } from "./traffic.js";
+import { responsesOf, trafficOf } from "./traffic.js";
 
 /**
  * @typedef {{ name: string, state: string, detail?: string }} Server
  * @typedef {Omit<import("./cells.js").Route, "backends"> & { steps: { name: string, descriptions: string[] }[],
  *   minutes?: import("./traffic.js").Minute[],
- *   backends: (import("./cells.js").Backend & { servers: Server[], minutes?: import("./traffic.js").Minute[] })[] }} Route
+ *   backends: (import("./cells.js").Backend & import("./traffic.js").Source & { servers: Server[] })[] }} Route
  */
 
 /** Any other state is a failure. @type {Record<string, import("./cells.js").Health | undefined>} */
@@ -64,14 +65,15 @@ function stepList({ steps }) {
   return [make("ol", { class: "steps" }, ...items)];
 }
 
-/** @param {Server} server */
-function serverLine({ name, state, detail }) {
-  const label = state === "unknown" ? muted("ready") : status(SERVER_HEALTH[state] ?? "failing", state);
+/** @param {Server} server @param {import("./cells.js").Health} [ofRoute] */
+function serverLine({ name, state, detail }, ofRoute) {
+  const health = state === "up" && ofRoute === "failing" ? "unknown" : (SERVER_HEALTH[state] ?? "failing");
+  const label = state === "unknown" ? muted("ready") : status(health, state);
   return make("li", {}, make("code", { text: name }), label, ...(detail ? [make("small", { text: detail })] : []));
 }
 
 /** @param {Route} route */
-function serverList({ answers, backends }) {
+function serverList({ answers, backends, health }) {
   if (answers !== undefined)
     return [fixedAnswer(answers), make("p", { class: "muted", text: "No pod gets the request." })];
   if (backends.length === 0) return [muted("None are declared.")];
@@ -81,8 +83,9 @@ function serverList({ answers, backends }) {
     return make(
       "div",
       { class: "servers" },
-      make("h3", {}, service, " ", readiness(backend)),
-      make("ul", {}, ...servers.map(serverLine), ...more),
+      make("h3", {}, service, " ", readiness(backend, health)),
+      ...weight(backend),
+      make("ul", {}, ...servers.map((server) => serverLine(server, health)), ...more),
     );
   });
 }
@@ -111,7 +114,9 @@ function show({ route }) {
   );
   const graphs = route.minutes === undefined ? route.backends : [{ name: "This route", minutes: route.minutes }];
   byId("traffic").hidden = graphs.length === 0;
-  redraw(byId("graphs"), graphs, () => graphs.map(trafficOf));
+  redraw(byId("graphs"), graphs, () => graphs.map((each) => trafficOf(each, route.minutes !== undefined)));
+  redraw(byId("times"), route.backends, () => route.backends.flatMap(responsesOf));
+  byId("responses").hidden = !byId("times").hasChildNodes();
   suggestUrl(exampleUrl(route) ?? "");
 }
 

@@ -36,7 +36,8 @@ const columns = [
     label: "Endpoints",
     name: "endpoints",
     isSortable: true,
-    draw: ({ answers, backends }) => (answers === undefined ? backends.map(endpoints) : [fixedAnswer(answers)]),
+    draw: ({ answers, backends, health }) =>
+      answers === undefined ? backends.map((backend) => endpoints(backend, health)) : [fixedAnswer(answers)],
   },
   { label: "Actions", name: "action", draw: action },
 ];

@@ -1,0 +1,132 @@
+/** Exports the live page's failing routes and expiring certificates as metrics, and decides which routes get an Event. */
+import { Gauge, type Registry } from "@prometheus-io/client";
+import type { DeployedRender } from "./deployed-render.ts";
+
+export interface Problem {
+  /** `Kind namespace/name`. */
+  readonly object: string;
+  readonly reason: string;
+  /** The number of the object's routes or certificates that have a problem. */
+  readonly count: number;
+  /** For its Event. Absent if it needs none. */
+  readonly message?: string | undefined;
+}
+
+export interface Problems {
+  readonly routes: readonly Problem[];
+  readonly certificates: readonly Problem[];
+  /** The number of routes that were looked at. */
+  readonly assessed: number;
+}
+
+export type FindProblems = (render: DeployedRender, now: number) => Promise<Problems>;
+
+export interface ProblemReporterDeps {
+  readonly findProblems: FindProblems | undefined;
+  readonly registry: Registry;
+  readonly now: () => number;
+  readonly wallClock: () => number;
+}
+
+/** An assessment costs time for each route, so many routes are assessed less often. */
+const PAUSE_MS_PER_ROUTE = 5;
+const MAX_PAUSE_MS = 120_000;
+const HOUR_MS = 3_600_000;
+const EVENT_INTERVAL_MS = 900_000;
+const MAX_SERIES = 200;
+/** One tenant's outage must leave series for the others. */
+const MAX_SERIES_PER_NAMESPACE = 20;
+const LABELS = ["resource_kind", "resource_namespace", "resource_name", "reason"] as const;
+const OVERFLOW = { resource_kind: "", resource_namespace: "", resource_name: "" };
+
+/** The longest-standing come first, so that a new problem never takes the series of an alert that is pending. */
+function inOrderOfAge(known: readonly Problem[], found: readonly Problem[]): Problem[] {
+  const ranks = new Map(known.map(({ object }, index) => [object, index]));
+  const rankOf = ({ object }: Problem): number => ranks.get(object) ?? known.length;
+  return found.toSorted((a, b) => rankOf(a) - rankOf(b));
+}
+
+function exportProblems(registry: Registry, name: string, help: string, list: () => readonly Problem[]): void {
+  const gauge = new Gauge({
+    name,
+    help,
+    labelNames: LABELS,
+    registers: [],
+    collect() {
+      this.reset();
+      const byNamespace = new Map<string, number>();
+      let series = 0;
+      for (const { object, reason, count } of list()) {
+        const [, kind = "", namespace = "", objectName = ""] = /^(\S+) (?:([^/]+)\/)?(.*)/.exec(object) ?? [];
+        const own = byNamespace.get(namespace) ?? 0;
+        const isNamed = series < MAX_SERIES && own < MAX_SERIES_PER_NAMESPACE;
+        const labels = { resource_kind: kind, resource_namespace: namespace, resource_name: objectName };
+        this.inc({ ...(isNamed ? labels : OVERFLOW), reason }, count);
+        byNamespace.set(namespace, own + 1);
+        series += Number(isNamed);
+      }
+    },
+  });
+  registry.registerMetric(gauge);
+}
+
+export class ProblemReporter {
+  readonly #deps: ProblemReporterDeps;
+  #problems: Omit<Problems, "assessed"> = { routes: [], certificates: [] };
+  /** What the last assessment read. */
+  #basis: readonly unknown[] = [];
+  #dueAt = -Infinity;
+  /** The objects whose current failure has its Event. */
+  #announced = new Set<string>();
+  readonly #announcedAt = new Map<string, number>();
+
+  constructor(deps: ProblemReporterDeps) {
+    this.#deps = deps;
+    const { registry } = deps;
+    exportProblems(registry, "haptic_failing_routes", "Failing routes, by object", () => this.#problems.routes);
+    const help = "Served certificates that have expired or soon will";
+    exportProblems(registry, "haptic_expiring_certificates", help, () => this.#problems.certificates);
+  }
+
+  /** Returns the objects that get an Event now. */
+  async update(render: DeployedRender | undefined, signal: AbortSignal): Promise<Problem[]> {
+    if (render !== undefined) await this.#assess(render, signal);
+    const now = this.#deps.now();
+    for (const [object, at] of this.#announcedAt) if (now - at >= EVENT_INTERVAL_MS) this.#announcedAt.delete(object);
+    const { routes } = this.#problems;
+    this.#announced = this.#announced.intersection(new Set(routes.map(({ object }) => object)));
+    const due = routes.filter(
+      ({ object, message }) => message !== undefined && !this.#announced.has(object) && !this.#announcedAt.has(object),
+    );
+    for (const { object } of due) {
+      this.#announced.add(object);
+      this.#announcedAt.set(object, now);
+    }
+    return due;
+  }
+
+  /** Only the leader reports problems. */
+  reset(): void {
+    this.#problems = { routes: [], certificates: [] };
+    this.#basis = [];
+    this.#dueAt = -Infinity;
+  }
+
+  async #assess(render: DeployedRender, signal: AbortSignal): Promise<void> {
+    const { findProblems, now, wallClock } = this.#deps;
+    const { plan, inputs, faults, failing, requestFindings } = render;
+    // Certificates age while nothing else changes.
+    const basis = [plan.id, inputs, faults.length, failing, requestFindings, Math.floor(wallClock() / HOUR_MS)];
+    const startedAt = now();
+    if (findProblems === undefined || startedAt < this.#dueAt) return;
+    if (basis.every((part, index) => part === this.#basis[index])) return;
+    const found = await findProblems(render, wallClock());
+    signal.throwIfAborted();
+    this.#problems = {
+      routes: inOrderOfAge(this.#problems.routes, found.routes),
+      certificates: inOrderOfAge(this.#problems.certificates, found.certificates),
+    };
+    this.#basis = basis;
+    this.#dueAt = startedAt + Math.min(MAX_PAUSE_MS, found.assessed * PAUSE_MS_PER_ROUTE);
+  }
+}

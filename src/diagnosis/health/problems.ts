@@ -1,0 +1,40 @@
+/** Lists what the controller's alerts and Events report, by the live page's rules. */
+import type { DeployedRender, Problem, Problems } from "../../controller/index.ts";
+import { checkOffered } from "../routes/certificates.ts";
+import { forEachSliced } from "../routes/plan-text.ts";
+import { buildTable } from "../routes/table.ts";
+import { assessRow, type RouteRow } from "./routes.ts";
+
+const TIME_LIMIT_MS = 30_000;
+
+const namespaceOf = (object: string): string | undefined => /^\S+ ([^/]+)\//.exec(object)?.[1];
+
+function describe({ object, host, path, findings: [worst], warnings }: Omit<RouteRow, "id">): Problem {
+  if (worst === undefined) return { object, reason: "Unknown", count: 1 };
+  const problem = { object, reason: worst.code, count: 1 };
+  // The object has been told already.
+  if (worst.object === object && warnings.some(({ reason }) => reason === worst.code)) return problem;
+  // Tenants read the Event, so it names no object of another namespace.
+  const isNamed = worst.object !== object && namespaceOf(worst.object) === namespaceOf(object);
+  const route = host + path === "" ? "A route" : `The route ${host}${path}`;
+  return {
+    ...problem,
+    message: `${route} is failing. ${isNamed ? `${worst.object}: ` : ""}${worst.cause} ${worst.fix}`,
+  };
+}
+
+export async function findProblems(render: DeployedRender, now: number): Promise<Problems> {
+  const effects = await render.loadEffects(AbortSignal.timeout(TIME_LIMIT_MS)).catch(() => undefined);
+  const { rows } = await buildTable(render, effects, now);
+  const routes = new Map<string, Problem>();
+  await forEachSliced(rows, (row) => {
+    const route = assessRow(row, render);
+    if (route.health !== "failing") return;
+    const known = routes.get(row.object);
+    routes.set(row.object, known === undefined ? describe(route) : { ...known, count: known.count + 1 });
+  });
+  const certificates = (await checkOffered(render.plan, render.settings, now))
+    .filter(({ code }) => code === "CertificateExpired" || code === "CertificateExpiring")
+    .map(({ object, code }) => ({ object, reason: code, count: 1 }));
+  return { routes: [...routes.values()], certificates, assessed: rows.length };
+}
