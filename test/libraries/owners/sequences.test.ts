@@ -1,6 +1,5 @@
 // runner: limit 900 s
 // runner: seeds 10
-// runner: own process
 /**
  * After each random edit of three teams, requests get the backend, guard and handshake that the model predicts. An edit
  * that takes another team's requests or changes its handshake was warned of.

@@ -88,8 +88,7 @@ async function runAndReport(file: string): Promise<Outcome> {
 async function runSharedFiles(): Promise<void> {
   for (;;) {
     const { file, env } = await receive();
-    const restore = isolateFile(file);
-    Object.assign(process.env, env);
+    const restore = isolateFile(file, env);
     const { failed } = await runAndReport(file);
     if (failed > 0 || process.exitCode || process.memoryUsage().heapUsed > MAX_HEAP_BYTES) return;
     restore();

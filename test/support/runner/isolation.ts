@@ -11,7 +11,7 @@ const TESTS = new URL("../../", import.meta.url).href;
 const SHARED = new URL("../shared/", import.meta.url).href;
 const UVU = import.meta.resolve("uvu");
 
-/** It names the file instead of counting, so that Node's compile cache finds the copies again in the next run. */
+/** It names the job instead of counting, so that Node's compile cache finds the copies again in the next run. */
 let query: string | undefined;
 const closers = new Set<() => void>();
 
@@ -25,7 +25,8 @@ function install(): void {
     resolve(specifier, context, next) {
       const resolved = next(specifier, context);
       const [url = ""] = resolved.url.split("?for=");
-      const isCopied = url === UVU || (url.startsWith(TESTS) && !url.startsWith(SHARED) && url.endsWith(".ts"));
+      const isHelper = url.startsWith(TESTS) && !url.startsWith(SHARED) && url.endsWith(".ts");
+      const isCopied = url === UVU || url.endsWith(".test.ts") || isHelper;
       return isCopied ? { ...resolved, url: url + query } : resolved;
     },
   });
@@ -48,10 +49,11 @@ function install(): void {
 }
 
 /** Call it before the file loads. The returned function cleans up after it. */
-export function isolateFile(file: string): () => void {
+export function isolateFile(file: string, jobEnv: Readonly<Record<string, string>>): () => void {
   if (query === undefined) install();
-  query = `?for=${encodeURIComponent(file)}`;
+  query = `?for=${encodeURIComponent([file, ...Object.values(jobEnv)].join())}`;
   const env = { ...process.env };
+  Object.assign(process.env, jobEnv);
   const folder = process.cwd();
   return () => {
     for (const close of closers) close();

@@ -49,6 +49,15 @@ test("files share a process, but no test module, context, variable, working dire
   assert.equal(processes, "aa");
 });
 
+test("two seeds of a file share a process, and each runs with its own", () => {
+  const { output, processes } = run(
+    { a: '\n// runner: seeds 2\nappendFileSync("' + join(folder, "processes") + '", process.env.HAPTIC_SCENARIOS);' },
+    "--tier=full",
+  );
+  assert.match(output, /^2 passed, 0 failed/m);
+  assert.match(processes, /^a1a2$|^a2a1$/);
+});
+
 test("a failure, crash or timeout names its file, and the next file gets a new process", () => {
   const { output, processes } = run({
     a: "",
