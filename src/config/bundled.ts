@@ -144,12 +144,23 @@ const listFiles = (folder: string): string[] =>
     .sort()
     .map((file) => join(folder, file));
 
+/** A library's spec as the chart installs it, with empty lines in place of its snippets' comments. */
+export function withoutComments(spec: JsonMap): JsonMap {
+  const snippets = Object.entries((spec["templateSnippets"] ?? {}) as Record<string, { template?: string }>);
+  const stripped = snippets.flatMap(([name, { template }]) =>
+    template === undefined || name.endsWith(".lua")
+      ? []
+      : [[name, { template: template.replace(/^ *\/\/ .*$/gm, "") }]],
+  );
+  return stripped.length === 0 ? spec : mergeAll([spec, { templateSnippets: Object.fromEntries(stripped) }]);
+}
+
 /** The spec of a bundled library, if its files have the checksum that the chart's _libraries.tpl computed. */
 export function findBundledSpec(name: string, checksum: string): JsonMap | undefined {
   if (!readCatalog().some((entry) => entry.name === name)) return undefined;
   const { folder, spec } = loadLibrary(name);
   const checksums = listFiles(folder).map((file) => hash("sha256", readFileSync(file)));
-  return hash("sha256", checksums.join("")) === checksum ? spec : undefined;
+  return hash("sha256", checksums.join("")) === checksum ? withoutComments(spec) : undefined;
 }
 
 function loadLibrary(name: string): Library {

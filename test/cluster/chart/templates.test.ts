@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test as base } from "uvu";
+import { withoutComments } from "../../../src/config/bundled.ts";
 import { withBundledLibraries } from "../../../src/config/bundled.ts";
 import { missingPrograms } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
@@ -18,7 +19,8 @@ test("the chart renders the same template libraries and watchedResources as the 
   assert.equal(libraries.length, catalog.length);
   for (const [index, { object }] of expected.libraries.entries()) {
     const { name, revision } = spec.libraryRefs[index];
-    assert.deepEqual(libraries.find(({ metadata }) => metadata.name === name).spec, { ...object.spec, revision });
+    const installed = libraries.find(({ metadata }) => metadata.name === name).spec;
+    assert.deepEqual(installed, { ...withoutComments(object.spec), revision });
   }
   const watched = expected.config.spec.watchedResources;
   const loadBalancerPods = { ...watched.loadBalancerPods, namespaces: ["edge"] };

@@ -45,6 +45,10 @@
     {{- $fragment := $files.Get $path | fromYaml -}}
     {{- with $fragment.Error }}{{ fail (printf "%s: %s" $path .) }}{{ end -}}
     {{- range keys $fragment }}{{ if hasPrefix "_" . }}{{ $_ := unset $fragment . }}{{ end }}{{ end -}}
+    {{- /* Comments would fill Helm's release Secret. Their lines stay, so that positions in errors match the files. */ -}}
+    {{- range $fragment.templateSnippets -}}
+      {{- if .template }}{{ $_ := set . "template" (regexReplaceAll "(?m)^ *// .*$" .template "") }}{{ end -}}
+    {{- end -}}
     {{- if $fragment.requires -}}
       {{- range $entry := concat (values (default dict $fragment.templateSnippets)) (values (default dict $fragment.validationTests)) -}}
         {{- if or $entry.requires (not (hasKey $entry "requires")) -}}
