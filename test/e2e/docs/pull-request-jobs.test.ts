@@ -135,11 +135,34 @@ const LAYOUTS = {
         metadata: { name: "charts" },
         spec: { url: origin },
       },
-      release("admin", { chart: "charts/admin", sourceRef: { kind: "GitRepository", name: "flux-system" } }, admin),
+      release("admin", { chart: "charts/admin", sourceRef: { kind: "GitRepository", name: "flux-system" } }, {}),
       release("blog", { chart: "blog", version: "1.x", sourceRef: source }, blog),
     ];
+    // The annotations of `admin` come from a component's ConfigMap, which a patch connects to its release.
+    const valuesFrom = [{ op: "add", path: "/spec/valuesFrom", value: [{ kind: "ConfigMap", name: "admin" }] }];
     return {
       ...chart("charts/admin", "admin"),
+      "clusters/production/apps.yaml": stringify({
+        apiVersion: "kustomize.toolkit.fluxcd.io/v1",
+        kind: "Kustomization",
+        metadata: { name: "apps" },
+        spec: {
+          path: "./apps/production",
+          components: ["../guards"],
+          patches: [{ target: { kind: "HelmRelease", name: "admin" }, patch: stringify(valuesFrom) }],
+        },
+      }),
+      "apps/guards/kustomization.yaml": stringify({
+        apiVersion: "kustomize.config.k8s.io/v1alpha1",
+        kind: "Component",
+        resources: ["values.yaml"],
+      }),
+      "apps/guards/values.yaml": stringify({
+        apiVersion: "v1",
+        kind: "ConfigMap",
+        metadata: { name: "admin", namespace: "shop" },
+        data: { "values.yaml": stringify({ ingress: { annotations: admin } }) },
+      }),
       "apps/production/kustomization.yaml": "{namespace: shop, resources: [releases.yaml, shop.yaml]}",
       "apps/production/releases.yaml": objects.map((each) => stringify(each)).join("---\n"),
       "apps/production/shop.yaml": ingress("shop", {}, "shop.${DOMAIN}"),
