@@ -42,8 +42,8 @@ export interface Takeovers {
 
 const MAX_HOSTS = 4;
 const MAX_PATHS = 5;
-const CONSENT =
-  "The object that serves it can consent by listing this namespace in its annotation hosts.haproxy-haptic.org/allow-takeover.";
+const consentOf = (namespace = ""): string =>
+  `The object that serves it can consent by listing ${namespace} in its annotation hosts.haproxy-haptic.org/allow-takeover.`;
 
 const claimIn = (state: RenderTransaction, key: string): Claim | undefined =>
   state.published("routes", "request-claims", key) as Claim | undefined;
@@ -80,13 +80,14 @@ function abridge(items: readonly string[], limit: number): string {
 /** Names no object of another namespace, and no value of a guard. */
 function describeHost(host: string, claims: readonly Claim[]): string {
   const requests = claims.filter(({ path }) => path !== undefined);
-  if (requests.length === 0)
-    return `This change gives another namespace's host "${host}" a different certificate or different TLS settings.`;
+  const handshake = "a different certificate or different TLS settings";
+  if (requests.length === 0) return `This change gives another namespace's host "${host}" ${handshake}.`;
   const paths = requests.map(({ path = "", exactPath }) => exactPath || path.replace(/(?<=.)\/$/, ""));
   const guards = [...new Set(requests.flatMap((claim) => claim.guards ?? []))];
   const subject = requests.every(({ isTLSOnly }) => isTLSOnly) ? "the TLS connections for " : "";
   const effect = guards.length > 0 ? ` These guards stop applying: ${guards.join(", ")}.` : "";
-  return `This change takes ${subject}${abridge(paths, MAX_PATHS)} on "${host}" from another namespace.${effect}`;
+  const also = requests.length < claims.length ? ` The host also gets ${handshake}.` : "";
+  return `This change takes ${subject}${abridge(paths, MAX_PATHS)} on "${host}" from another namespace.${effect}${also}`;
 }
 
 function describe(claims: readonly Claim[]): string[] {
@@ -111,6 +112,6 @@ export function findTakeovers({ request: { object } }: Proposal, trial: Trial): 
   const refused = lost.filter((claim) => !isAllowed(claim));
   return {
     warnings: describe(lost).map((text) => `Takeover: ${text}`),
-    denial: refused.length > 0 ? [...describe(refused), CONSENT].join("\n") : undefined,
+    denial: refused.length > 0 ? [...describe(refused), consentOf(namespace)].join("\n") : undefined,
   };
 }

@@ -24,6 +24,7 @@ const ROUTES = {
   LiteralPath: warns("Use a plain path, or turn on regular expressions for the Ingress."),
   RouteConflict: warns("Remove the host and path from one of the two objects."),
   RouteTakenOver: warns("Have the other namespace use another host or path, or consent with the annotation."),
+  InvalidConsent: warns("List namespaces, or *, in hosts.haproxy-haptic.org/allow-takeover."),
   PassthroughConflict: warns("Use a host that no other namespace has paths on, or remove ssl-passthrough."),
   UnguardedRouteHidden: fails("Remove the duplicate route, or give it the same guards, before the next backup."),
   GuardedPathPreferred: warns("Give the newer path the guards of the older one, or make it longer."),

@@ -63,6 +63,7 @@ async function review(libraries, stored, ...edits) {
 const ALLOW_LIST = " These guards stop applying: allow list.";
 const takes = (paths, guards = "") => `This change takes ${paths} on "${SHOP}" from another namespace.${guards}`;
 const HANDSHAKE = `This change gives another namespace's host "${SHOP}" a different certificate or different TLS settings.`;
+const ALSO_HANDSHAKE = " The host also gets a different certificate or different TLS settings.";
 
 /** The served object is the last stored one. It gets the Event. */
 const TAKEOVERS = {
@@ -143,7 +144,7 @@ const TAKEOVERS = {
   "a ListenerSet on the shared address": [
     [guardedRoute("ann/shop")],
     httpsListenerSet("bob/tls", SHOP),
-    takes("/admin, /", ALLOW_LIST),
+    takes("/admin, /", ALLOW_LIST) + ALSO_HANDSHAKE,
     "RouteTakenOver",
   ],
   "a ListenerSet on another address": [
@@ -167,7 +168,7 @@ const TAKEOVERS = {
   "the owner's Ingress on a host that a route has joined": [
     [guardedRoute("bob/shop"), sharedRoute("ann/api", SHOP, [rule("/api", "new")])],
     site("bob/docs", `${SHOP}/docs`),
-    takes("/api"),
+    takes("/api") + ALSO_HANDSHAKE,
     "HostServedByIngress",
   ],
   "an older certificate for the host": [
@@ -189,7 +190,8 @@ for (const [title, [stored, edit, expected, reason]] of Object.entries(TAKEOVERS
     for (const [to, result] of Object.entries({ cy: "denied", "cy, bob": "allowed" })) {
       const decided = await review(denying, [...stored.slice(0, -1), consenting(loser, to)], edit);
       assert.is(decided.result, result, decided.text);
-      assert.match(decided.text, expected);
+      // A denial names only what needs consent.
+      assert.match(decided.text, result === "denied" ? expected.replace(ALSO_HANDSHAKE, "") : expected);
       if (result === "allowed" && reason === "RouteTakenOver") assert.not.match(eventsIn(decided), reason);
     }
   });
@@ -237,6 +239,26 @@ test("the Ingress with passthrough gets an Event too", async () => {
   assert.equal(reasons((await review(warning, stored, edit)).after, "Ingress bob/raw"), ["PassthroughConflict"]);
 });
 
+const messagesOf = ({ after }, reason) => after.events.filter((each) => each.startsWith(reason)).join();
+
+test("the loser's Event names the namespace that it could consent to", async () => {
+  assert.match(messagesOf(await review(warning, [shop], docs), "RouteTakenOver"), "list the namespace bob in");
+});
+
+test("a consent that cannot work is reported", async () => {
+  const misspelled = site("ann/shop", `${SHOP}/`, { "hosts.haproxy-haptic.org/allow-takeovers": "bob" });
+  for (const object of [consenting(shop, "true"), consenting(shop, '["bob"]'), misspelled])
+    assert.match(messagesOf(await review(warning, [], object), "InvalidConsent"), "allow-takeover");
+  assert.is(messagesOf(await review(warning, [], consenting(shop, "bob, team-2")), "InvalidConsent"), "");
+});
+
+test("a change that takes a path and the handshake reports both, also in the loser's Event", async () => {
+  const [stored] = TAKEOVERS["an older certificate for the host"];
+  const reviewed = await review(warning, stored, older(site("bob/tls", `${SHOP}/docs`, {}, listing(SHOP))));
+  assert.match(reviewed.text, /takes \/docs .* also gets a different certificate/);
+  assert.match(messagesOf(reviewed, "CertificateConflict"), "without your client CA or ciphers");
+});
+
 test("no warning has a guard's value or the served object's name", async () => {
   const { decisions } = await review(
     warning,
@@ -259,7 +281,7 @@ test("a wildcard certificate that comes or goes gets a warning, and is not denie
 
 test("a Gateway may withdraw a listener, with a warning", async () => {
   const { result, text } = await review(denying, [guardedRoute("ann/shop")], sharedGateway());
-  assert.equal([result, text], ["allowed", `Takeover: ${takes("/admin, /", ALLOW_LIST)}`]);
+  assert.equal([result, text], ["allowed", `Takeover: ${takes("/admin, /", ALLOW_LIST)}${ALSO_HANDSHAKE}`]);
 });
 
 test("a ListenerSet may be applied before its Gateway", async () => {

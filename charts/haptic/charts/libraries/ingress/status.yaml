@@ -68,6 +68,9 @@ templateSnippets:
             return ""
           case provider.namespace == ingress.metadata.namespace and provider.name == ingress.metadata.name:
             return "%q gets this certificate, but the client CA, ciphers and protocols of another Ingress."
+          case regexp(`\b(ca-file|ciphers|ciphersuites) [^\s\]]+`).FindAll(claim.line, -1) | reject(s => winner contains s):
+            return "An older TLS entry provides the certificate for %q, without your client CA or ciphers. " +
+              "Remove one of the two."
           case hasPrefix(claim.key, "*") and provider.namespace != ingress.metadata.namespace:
             return "An older TLS entry already provides the certificate for %q. " +
               "Your hosts get this one if that one has expired or does not cover them."

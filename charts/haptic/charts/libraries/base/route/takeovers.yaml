@@ -38,9 +38,14 @@ templateSnippets:
           shared.Publish("losses", key, loss)
           hasConsent := loser.consents contains "*" or loser.consents contains obstacle.by
           if obstacle.event != "" and not loser.yields and not hasConsent {
-            const format = "%s for %q. If that is intended, list the namespace in the annotation %s."
-            target := loser.host + fallback(loser.exactPath, loser.path)
-            recordEvent(loser.owner, "RouteTakenOver", sprintf(format, obstacle.event, target, ConsentAnnotation))
+            const format = "%s for %q. If that is intended, list %s in the annotation %s."
+            target := loser.host + fallback(loser.exactPath, fallback(trimSuffix(loser.path, "/"), "/"))
+            // A dry run must not reveal other namespaces.
+            who := "the namespace"
+            if renderMode != "admission" and obstacle.by != "" {
+              who += " " + obstacle.by
+            }
+            recordEvent(loser.owner, "RouteTakenOver", sprintf(format, obstacle.event, target, who, ConsentAnnotation))
           }
         }
 
@@ -145,8 +150,22 @@ templateSnippets:
           }
         }
 
+        var checkConsent = func(object any) {
+          for key in keys(object.metadata.annotations) | filter(key => key contains "/allow-takeover") {
+            value := tostring(object.metadata.annotations[key])
+            if key != ConsentAnnotation and key contains "haproxy-haptic.org/" {
+              recordEvent(object, "InvalidConsent", sprintf("%s has no effect. Use %s.", key, ConsentAnnotation))
+            } else if key == ConsentAnnotation and regexp(`^true$|[^a-z0-9*,\s-]`).Match(value) {
+              recordEvent(object, "InvalidConsent", key + " takes namespaces, separated by commas, or *.")
+            }
+          }
+        }
+
         // Reports what the object's claims lose to other namespaces, and take from them. Returns those that are served.
         var CheckClaims = func(object any) []RequestClaim {
+          if object.metadata.annotations {
+            checkConsent(object)
+          }
           served := []RequestClaim{}
           for claim in listedClaims("claim-keys/" + OwnerID(object.kind, object)) {
             if claim.owner.kind != object.kind or claim.namespace != object.metadata.namespace {
