@@ -19,9 +19,8 @@ modelTests({
   ],
   invariants: {
     "a failed write is reported": exactlyWhen("failed write", "does reportFailure"),
-    "every change is written, and nothing else is": whenever(
-      anyOf(["on", "from idle"], "after rest"),
-      ({ after }) => after.matches(after.context.hasUnsavedChanges() ? "writing" : "idle"),
+    "every change is written, and nothing else is": whenever(anyOf(["on", "from idle"], "after rest"), ({ after }) =>
+      after.matches(after.context.hasUnsavedChanges() ? "writing" : "idle"),
     ),
     "no render interrupts a write": whenever(["on", "from writing"], not("stops write")),
   },
