@@ -103,11 +103,11 @@ interface PairValidation {
 }
 
 /**
- * The size of the validation cache. A template that loops over all certificates validates each of them again whenever
- * one changes.
+ * The size of the validation cache. Each stage of a render reads all certificates in the same order, so a cache that
+ * cannot hold them all misses every time. Unlike `max`, `maxSize` reserves no memory.
  */
-const KEPT = 8192;
-const validations = new LRUCache<string, PairValidation>({ max: KEPT });
+const KEPT = 32_768;
+const validations = new LRUCache<string, PairValidation>({ maxSize: KEPT, sizeCalculation: () => 1 });
 
 /** Most chains end in the same few certificates. The size is that of their PEM text. */
 const issuers = new LRUCache<string, X509Certificate>({ maxSize: 256 * 1024 });
