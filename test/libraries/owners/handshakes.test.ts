@@ -6,10 +6,12 @@ import { Folder } from "../../e2e/cli/harness.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { isAwsLc } from "../../support/tls-library.ts";
 import { native } from "../annotations/fixtures.ts";
+import { gateway, podPort, rule } from "../gateway/objects.ts";
+import { httpsListenerSet, sharedGateway, sharedRoute } from "../gateway/shared-objects.ts";
 import { ingress, Libraries, reasons, trafficSuite } from "../harness/index.ts";
 import { podSuite } from "../lifecycle/pod.ts";
 import { caSecret, CLIENT, DAY_MS, ecdsaSecret, RSA_CLIENT, rsaSecret, STRONG, WEAK_CLIENT } from "./certificates.ts";
-import { basics, SHOP, WILDCARD } from "./objects.ts";
+import { basics, SHARED, SHOP, WILDCARD, wildcardListener } from "./objects.ts";
 
 const WIKI = "wiki.corp.test";
 const LONG_DOMAIN = `${"d".repeat(60)}.`.repeat(3) + "test";
@@ -156,6 +158,42 @@ podSuite("handshakes on a shared domain", { wallClock: () => now }, (define) => 
     await put(site("bob/docs", `${SHOP}/docs`, { [SHOP]: "shop" }));
     assert.equal(await certificates([SHOP]), ["bob-shop"]);
     assert.match(await events("bob/docs"), /CertificateConflict .* ciphers and protocols of another Ingress/);
+  });
+});
+
+podSuite("a listener's RSA certificate", { ...SHARED, wallClock: () => now }, (test) => {
+  const onSet = sharedRoute("ann/shop", SHOP, [rule("/", "new")], [{ kind: "ListenerSet", name: "rsa" }]);
+  const served = (pod, more = {}) =>
+    Promise.all([SHOP, WIKI].map(async (host) => (await pod.get(host, { tls: {}, ...more })).certificate));
+
+  test("stays beside another namespace's ECDSA listener on a Gateway's port", async (pod) => {
+    const own = gateway("infra/own", [wildcardListener()], { allowedListeners: { namespaces: { from: "All" } } });
+    const set = httpsListenerSet("ann/rsa", SHOP, { name: "own", namespace: "infra" });
+    await pod.deploy(basics, secrets, own);
+    const port = podPort(await pod.libraries.render(), 443, "own");
+    const mode = await pod.deploy(set);
+    assert.equal([await served(pod, { port }), mode], [["ann-rsa", "infra-tls"], "runtime"]);
+  });
+
+  test("so it does on the shared address, unless it has no route or has expired", async (pod) => {
+    const all = sharedRoute("bob/all", WILDCARD, [rule("/", "new")]);
+    await pod.deploy(sharedGateway("infra/shared", [wildcardListener()]), all, httpsListenerSet("ann/rsa", SHOP));
+    assert.equal(await served(pod), ["infra-tls", "infra-tls"]);
+    const mode = await pod.deploy(onSet);
+    assert.equal([await served(pod), mode], [["ann-rsa", "infra-tls"], "runtime"]);
+    now += 31 * DAY_MS;
+    await pod.deploy().finally(() => (now = Date.now()));
+    assert.equal(await served(pod), ["infra-tls", "infra-tls"]);
+    pod.libraries.remove(all);
+  });
+
+  test("and beside an Ingress's ECDSA wildcard, which is no takeover", async (pod) => {
+    await pod.deploy(sharedGateway(), httpsListenerSet("ann/rsa", SHOP), onSet);
+    const wiki = site("bob/wiki", `${WIKI}/`, { [WILDCARD]: "tls" });
+    const [{ warnings = [] }] = await pod.libraries.review(wiki);
+    const mode = await pod.deploy(wiki);
+    assert.equal([await served(pod), mode], [["ann-rsa", "bob-tls"], "runtime"]);
+    assert.not.match(warnings.join(), "Takeover");
   });
 });
 

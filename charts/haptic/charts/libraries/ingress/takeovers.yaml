@@ -109,10 +109,11 @@ templateSnippets:
           if not own or own.certificates.lacksECDSA {
             wider := firstDecision(wildcard, "shared-hosts", "routes")
             isPreferred := wider and not wider.certificates.lacksECDSA
-            if own and isPreferred and wider.certificates.source == "listener" {
-              isPreferred = claim.server != ""
+            if own and isPreferred and claim.server {
+              _, isExcluded := shared.Select("shared-hosts", "excluded-hosts", wider.certificates.source + " " + host)
+              isPreferred = not isExcluded and (wider.certificates.source == "listener" or not OfferToProtect(host))
             } else if own and isPreferred {
-              isPreferred = not OfferToProtect(host)
+              isPreferred = wider.certificates.source != "listener" and not OfferToProtect(host)
             }
             if not own or isPreferred {
               used = append(used, wider)

@@ -17,9 +17,6 @@ templateSnippets:
         type TLSChoice record { source, namespace, name, uid, value string; lacksECDSA bool }
         type HostTLS record { certificates, settings, passthrough TLSChoice }
 
-        // HAProxy reads at most 2,048 words and 64 KiB of a crt-list line.
-        const MaxExclusions, MaxExclusionBytes = 2000, 60000
-
         // The better offer wins, then an Ingress that adds its settings to it, then the older one. A listed name starts
         // with the age, so that users' ServeCertificate calls can compete with it.
         var Precedence = func(offer CertificateOffer, addsSettings bool, age string) string {

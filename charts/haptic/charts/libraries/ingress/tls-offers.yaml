@@ -35,12 +35,17 @@ templateSnippets:
             shared.PublishRanked("rsa-hosts/" + wildcard, host, offer.age, offer.age + " " + host)
           }
         }
-        hosts := RuleHosts(item)
+        hosts, complete := RuleHosts(item), map[string]bool{}
         all, byHost := ListedCertificates(item, false)
         for host, listed := range byHost {
           offer := OfferOf(item, "listed", host, listed)
           if not hasPrefix(host, "*") {
             publish("tls-offers", host, offer, "")
+            // Most Ingresses have one valid certificate, so that both offers are equal.
+            if len(all) == 1 and offer.isValid and hosts contains host {
+              shared.PublishRanked("tls-valid", host, offer.age, merge(offer, CertificateOffer{source: "valid"}))
+              complete[host] = true
+            }
             continue
           }
           publish("wildcard-certificates", host, offer, "")
@@ -48,7 +53,7 @@ templateSnippets:
             shared.PublishRanked("wildcard-servers", host, offer.age, offer.namespace)
           }
         }
-        for host in hosts {
+        for host in hosts | reject(each => complete[each]) {
           publish("tls-valid", host, OfferOf(item, "valid", host, all | filter(each => IsValidFor(each, host))), "")
           if not ListsHost(item, host) {
             publish("tls-offers", host, OfferOf(item, "covering", host, all | filter(each => Covers(each, host))), "~")
@@ -192,7 +197,7 @@ templateSnippets:
   ingress-wildcard-exclusions:
     incremental: {mode: function, consumes: [route-inputs]}
     template: |
-      {%- import "util-host-tls" for MaxExclusionBytes, MaxExclusions -%}
+      {%- import "util-tls-exclusions" for MaxExclusionBytes, MaxExclusions -%}
       {%- import "util-tls-offers" for OfferToProtect -%}
       {%%-
         fitting, overflow, size := []any{}, []string{}, 0

@@ -155,7 +155,7 @@ templateSnippets:
             if not hasOwnLines or not (WildcardCertificates(namespace, host) | filter(c => c.PEM == selected[0].PEM)) {
               claims = append(claims, map[string]any{"cell": CertificateCell(), "key": host, "line": lines})
             }
-            if len(selected) < len(unique(listed | map(each => each.PEM))) {
+            if len(listed) > 1 and len(selected) < len(unique(listed | map(each => each.PEM))) {
               problem := "spec.tls has certificates for " + toJSON(host) + " that are not served."
               recordEvent(ingress, "CertificateConflict", problem + " List one matching certificate per key algorithm.")
             }

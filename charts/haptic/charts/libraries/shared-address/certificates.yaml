@@ -1,4 +1,4 @@
-# HAProxy would prefer the ECDSA certificate of a Gateway's wildcard to the RSA certificate of an Ingress's host.
+# HAProxy would prefer the ECDSA certificate of a wildcard to the RSA certificate of an Ingress's or a listener's host.
 templateSnippets:
   # Inherits the `route` that an Ingress has published.
   ingress-published-530-shared-certificates:
@@ -21,8 +21,12 @@ templateSnippets:
       {%- import "util-host-tls-cells" for SecretsOf, SelectHostTLS -%}
       {%- import "util-listed-certificates" for IsECDSA -%}
       {%- import "util-serve-certificate" for CertificateLine -%}
+      {%- import "util-shared-current-decision" for CurrentDecision -%}
+      {%- import "util-shared-record" for NamespaceOf -%}
+      {%- import "util-shared-types" -%}
+      {%- import "util-tls-exclusions" for HasOnlyRSA, WithExclusions -%}
       {%%
-        var hasOnlyRSA = func(host string, wildcard string) bool {
+        var lacksECDSA = func(host string, wildcard string) bool {
           decision := SelectHostTLS(host)
           if not decision.certificates {
             decision = SelectHostTLS(wildcard)
@@ -30,16 +34,42 @@ templateSnippets:
           return decision.certificates.lacksECDSA
         }
 
-        var exclusions = func(wildcard string) string {
+        var ingressHosts = func(wildcard string) []string {
           hosts := sort_strings(shared.SelectValues("routes", "rsa-hosts/" + wildcard))
-          hosts = hosts | filter(host => hasOnlyRSA(host, wildcard))
-          filters := join(hosts[:min(len(hosts), MaxExclusions)] | map(host => "!" + host + " "), "")
-          return filters[:lastIndex(filters[:min(len(filters), MaxExclusionBytes)], " ") + 1]
+          return hosts | filter(host => lacksECDSA(host, wildcard))
+        }
+
+        // The hosts below a namespace's wildcard that get only RSA certificates, from another namespace's listener.
+        // `source` is that of the wildcard's TLSChoice.
+        var listenerHosts = func(wildcard string, namespace string, source string) []string {
+          hosts := []string{}
+          for host in sort_strings(shared.SelectValues("routes", "rsa-listeners/" + wildcard)) {
+            d := CurrentDecision(host)
+            isServed := FirstRoute(host) and (d.IsStopped or hasPrefix(d.Record.Server, "Gateway/"))
+            if isServed and NamespaceOf(d.Record.CertificateSource) != namespace and HasOnlyRSA(d.Certificates, host) {
+              hosts = append(hosts, host)
+              shared.Publish("excluded-hosts", source + " " + host, true)
+            }
+          }
+          return hosts
+        }
+
+        // The lines of an Ingress's wildcard with the exclusions for listeners, or "" if they need none from it.
+        var NarrowedLines = func(ingress any, wildcard string, lines string) string {
+          decision, meta := SelectHostTLS(wildcard), ingress.metadata
+          own := decision.certificates
+          decides := decision.settings.namespace == meta.namespace and decision.settings.name == meta.name
+          if decides and not own.lacksECDSA and lines not contains "verify required" {
+            if hosts := listenerHosts(wildcard, own.namespace, own.source); hosts {
+              return join(split(strip(lines), "\n") | map(line => WithExclusions(line, hosts) + "\n"), "")
+            }
+          }
+          return ""
         }
 
         // Publishes the decision for a Gateway's host, and returns its crt-list lines. Only the last line of a name can
         // be replaced without a reload.
-        var ListenerLines = func(host string, certificates []Certificate) string {
+        var ListenerLines = func(host string, certificates []Certificate, parent string) string {
           if certificates {
             choice := TLSChoice{source: "listener", value: SecretsOf(certificates)}
             choice.lacksECDSA = not (certificates | filter(each => IsECDSA(each)))
@@ -47,10 +77,14 @@ templateSnippets:
           }
           lines, lastLine := "", ""
           for certificate in certificates {
-            if hasPrefix(host, "*") and IsECDSA(certificate) and exclusions(host) != "" {
-              lastLine = CertificateLine(certificate, exclusions(host) + host, "", "")
+            line, hosts := CertificateLine(certificate, host, "", ""), []string{}
+            if hasPrefix(host, "*") and IsECDSA(certificate) {
+              hosts = append(ingressHosts(host), listenerHosts(host, NamespaceOf(parent), "listener")...)
+            }
+            if hosts {
+              lastLine = WithExclusions(line, toStringSlice(unique(hosts)))
             } else {
-              lines += CertificateLine(certificate, host, "", "")
+              lines += line
             }
           }
           return lines + lastLine

@@ -40,9 +40,10 @@ templateSnippets:
             return
           }
           MapEntry("shared-hosts.map", host, gateway, host + " 0")
-          certificates := CurrentDecision(host).Certificates | map(ref => LoadCertificate(ref.namespace, ref.name))
+          d := CurrentDecision(host)
+          certificates := d.Certificates | map(ref => LoadCertificate(ref.namespace, ref.name))
           certificates = SelectCertificates(certificates | filter(each => each.Reason == ""), host)
-          OfferCertificates(host, "0", ListenerLines(host, certificates))
+          OfferCertificates(host, "0", ListenerLines(host, certificates, d.Record.CertificateSource))
         }
       %%}
 
@@ -78,6 +79,7 @@ templateSnippets:
     template: |
       {%- import "util-ingress-certificate-cell" for CertificateCell -%}
       {%- import "util-publish" for MapEntry -%}
+      {%- import "util-shared-certificates" for NarrowedLines -%}
       {%- import "util-shared-claims" for IngressKey -%}
       {%- import "util-shared-current-decision" for CurrentDecision -%}
       {%- import "util-shared-hosts" for OfferCertificates, PublishChallenges -%}
@@ -90,8 +92,9 @@ templateSnippets:
           // A detached route that has lost the wildcard has no claim in the next render, so it must not count now.
           hasRoutes := route.gateway or route and CurrentDecision(wildcard).Certificates
           if _, isTaken := shared.Select("routes", "certificates.list", wildcard); hasRoutes and not isTaken {
-            lines, _ := shared.Select("routes", CertificateCell(), wildcard)
-            OfferCertificates(host, "2", regexp(`( !\S+)* \*\.\S+\n`).ReplaceAll(tostring(lines), " " + host + "\n"))
+            winner, _ := shared.Select("routes", CertificateCell(), wildcard)
+            lines := tostring(winner)
+            OfferCertificates(host, "2", regexp(`( ![^\s\]]+)* \*\.\S+\n`).ReplaceAll(lines, " " + host + "\n"))
           }
         }
 
@@ -106,6 +109,9 @@ templateSnippets:
         for _, host := range shared.SelectValues("routes", "certificate-hosts/" + key) {
           lines, _ := shared.Select("routes", CertificateCell(), host)
           OfferCertificates(host, "1", lines)
+          if hasPrefix(host, "*") {
+            OfferCertificates(host, "0~", NarrowedLines(item, host, lines))
+          }
         }
         PublishChallenges(item, key)
       -%%}

@@ -13,7 +13,7 @@
 #   ownership.yaml     decides who serves a host
 #   hosts.yaml         turns the decisions into map entries, certificates and the next record
 #   aliases.yaml       the exceptions from a Gateway's wildcard
-#   certificates.yaml  keeps a Gateway's wildcard certificate from hiding those of Ingresses
+#   certificates.yaml  keeps a wildcard's certificate from hiding those of hosts
 #   events.yaml        reports the decisions
 #   warnings.yaml      admission's warnings
 #   frontends.yaml     the maps and rules

@@ -85,7 +85,9 @@ templateSnippets:
         // The certificates to offer for a host: the first one of each key algorithm, so that HAProxy can choose one
         // that the client supports. Those that do not cover the host count only if none does.
         var SelectCertificates = func(certificates []Certificate, host string) []Certificate {
-          if covering := certificates | filter(each => Covers(each, host)); covering {
+          if len(certificates) == 1 {
+            return []Certificate{certificates[0]}
+          } else if covering := certificates | filter(each => Covers(each, host)); covering {
             certificates = covering
           }
           selected, algorithms := []Certificate{}, map[string]bool{}
@@ -96,6 +98,30 @@ templateSnippets:
             }
           }
           return selected
+        }
+      %%}
+
+  # HAProxy prefers a wildcard's ECDSA certificate to a host's RSA certificate, unless the wildcard's line excludes it.
+  util-tls-exclusions:
+    template: |
+      {%- import "util-certificates" for Certificate, Covers, LoadCertificate -%}
+      {%%
+        // HAProxy reads at most 2,048 words and 64 KiB of a crt-list line.
+        const MaxExclusions, MaxExclusionBytes = 2000, 60000
+
+        // Whether clients accept one of these Secrets for the host, and none of them has an ECDSA certificate for it.
+        var HasOnlyRSA = func(secrets any, host string) bool {
+          all := toSlice(secrets) | map(ref => LoadCertificate(ref.namespace, ref.name)) | filter(c => Covers(c, host))
+          valid := all | reject(each => timeHasPassed(each.Info.notAfter))
+          return valid and not (all | filter(each => each.Info.keyAlgorithm == "ECDSA"))
+        }
+
+        // Adds as many negative filters as fit the crt-list line.
+        var WithExclusions = func(line string, hosts []string) string {
+          count := max(0, min(len(hosts), MaxExclusions + 2 - len(split(line, " "))))
+          filters := join(hosts[:count] | map(host => "!" + host + " "), "")
+          size, at := max(0, min(len(filters), MaxExclusionBytes - len(line))), lastIndex(line, " ") + 1
+          return line[:at] + filters[:lastIndex(filters[:size], " ") + 1] + line[at:]
         }
       %%}
 

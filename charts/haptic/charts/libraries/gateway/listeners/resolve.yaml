@@ -2,6 +2,7 @@
 #   parents              its ListenerOwner, by its key. Routes read this
 #   served               each ServedListener, by "GATEWAY SLOT"
 #   covering             the same keys for the wildcards of the TLS listeners in use
+#   rsa-listeners/KEY    for the key of a wildcard in `served`, the listeners below it that have only RSA certificates
 #   sockets/GATEWAY      a Socket for each port and mode
 #   sets/GATEWAY         the ListenerSets with a valid listener
 requires: [gatewayClasses, gateways, referenceGrants]
@@ -106,6 +107,7 @@ templateSnippets:
       {%- import "util-gateway-records" -%}
       {%- import "util-gateway-shared-address" for SharedGatewayProblem, SharesAddress -%}
       {%- import "util-serve-certificate" for RegisterCertificate -%}
+      {%- import "util-tls-exclusions" for HasOnlyRSA -%}
       {%%
         var describeGateway = func(object GatewayObject) GatewayState {
           gateway := GatewayState{key: ObjectKey(object), rejected: GatewayProblem(object)}
@@ -160,6 +162,11 @@ templateSnippets:
           shared.Publish("served", gatewayKey + " " + Slot(listener.port, listener.hostname), served)
           for hostname in CoveringHostnames(listener.hostname)[1:] | filter(each => UsesTLS(listener)) {
             shared.Publish("covering", gatewayKey + " " + Slot(listener.port, hostname), true)
+          }
+          if host := tostring(listener.hostname); not hasPrefix(host, "*") and HasOnlyRSA(listener.certificates, host) {
+            slot := Slot(listener.port, "*" + host[max(0, index(host, ".")):])
+            outline := Listener{hostname: host, parent: listener.parent}
+            shared.Publish("rsa-listeners/" + gatewayKey + " " + slot, host, outline)
           }
         }
 

@@ -103,11 +103,16 @@ templateSnippets:
       {%- import "util-gateway-conflicts" for IsValid -%}
       {%- import "util-gateway-records" -%}
       {%- import "util-gateway-sockets" for PublishBinds, PublishListenerEntries -%}
+      {%- import "util-tls-exclusions" for HasOnlyRSA -%}
       {%%-
         parent, ours := SelectParent(ObjectKey(item))
         for l in parent.listeners | filter(each => IsValid(each) or each.keepsClaim) {
           outline := Listener{id: l.id, parent: l.parent, hostname: l.hostname, keepsClaim: l.keepsClaim}
           shared.Publish("port-listeners/" + parent.gateway.key + " " + tostring(l.port), "host " + l.hostname, outline)
+          host := tostring(l.hostname)
+          if parent.gateway.isShared and not hasPrefix(host, "*") and HasOnlyRSA(l.certificates, host) {
+            shared.Publish("rsa-listeners/*" + host[max(0, index(host, ".")):], host, host)
+          }
         }
         if not ours or parent.gateway.isShared {
           return

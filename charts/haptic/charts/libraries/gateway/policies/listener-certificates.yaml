@@ -3,10 +3,12 @@ templateSnippets:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-certificates" -%}
+      {%- import "util-gateway-conflicts" for Slot -%}
       {%- import "util-gateway-records" -%}
       {%- import "util-gateway-served" for ListenerFor -%}
       {%- import "util-names" for IsHostname -%}
       {%- import "util-serve-certificate" for CertificateLine -%}
+      {%- import "util-tls-exclusions" for WithExclusions -%}
       {%%
         // The certificates for the listener's own hostname. If none covers it, they are the first one and those with
         // the same names.
@@ -33,6 +35,14 @@ templateSnippets:
           return filters
         }
 
+        // The hosts below a wildcard for which another namespace's listener has only RSA certificates.
+        var othersRSAHosts = func(gatewayKey string, listener Listener, wildcard string) []string {
+          cell := "rsa-listeners/" + gatewayKey + " " + Slot(listener.port, wildcard)
+          var below []Listener = shared.SelectValues("gateway-parents", cell)
+          others := below | filter(each => split(each.parent, "/")[1] != split(listener.parent, "/")[1])
+          return sort_strings(others | map(each => each.hostname))
+        }
+
         var lineOf = func(certificate Certificate, filters string, alpn string) string {
           if alpn == "" {
             return CertificateLine(certificate, filters, "", "")
@@ -50,8 +60,15 @@ templateSnippets:
             certificates = append(certificates, LoadCertificate(ref.namespace, ref.name))
           }
           offer := func(certificate Certificate, filters string, position int) {
-            line := lineOf(certificate, filters, listener.alpn)
-            shared.PublishRanked(list, strip(line), sprintf("%s %02d", split(filters, " ")[0], position), line)
+            line, name := lineOf(certificate, filters, listener.alpn), split(filters, " ")[0]
+            rank := sprintf("%s %02d", name, position)
+            if hasPrefix(name, "*.") and certificate.Info.keyAlgorithm == "ECDSA" {
+              // Only a name's last line can be replaced without a reload.
+              if hosts := othersRSAHosts(gatewayKey, listener, name); hosts {
+                line, rank = WithExclusions(line, hosts), sprintf("%s ~%02d", name, position)
+              }
+            }
+            shared.PublishRanked(list, strip(line), rank, line)
           }
 
           hostname := listener.hostname
