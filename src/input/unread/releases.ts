@@ -32,3 +32,12 @@ export function findRenderer(release: KubeObject, objects: readonly KubeObject[]
     names.includes(labels["app.kubernetes.io/instance"] ?? "");
   return labelSets.some(isOfRelease) ? "helm" : undefined;
 }
+
+/** Whether each release that takes values from this object was rendered as Flux does, with all of them. */
+export function areUsersRendered({ metadata }: KubeObject, objects: readonly KubeObject[]): boolean {
+  return objects
+    .filter(({ spec }) => stringsAt(spec, "valuesFrom.name").includes(metadata.name))
+    .every(
+      (each) => stringsAt(each["spec"], "valuesFrom.targetPath").length === 0 && findRenderer(each, objects) === "flux",
+    );
+}

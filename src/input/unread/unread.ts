@@ -10,7 +10,7 @@ import type { Loaded } from "../loading.ts";
 import { describeObject, stringsAt } from "../model/references.ts";
 import { allWatches, watchesKind } from "../resources.ts";
 import { listLostKeys } from "./foreign-guards.ts";
-import { findRenderer, type Renderer } from "./releases.ts";
+import { areUsersRendered, findRenderer, type Renderer } from "./releases.ts";
 import { findRouteParts, type RouteParts, ROUTING_KIND, targetsRoutes } from "./route-parts.ts";
 
 export interface VersionFiles {
@@ -61,13 +61,16 @@ function listObjects(loaded: Loaded, prefixes: readonly string[]): Unread[] {
   const objects = loaded.resources.map(({ object }) => object);
   const last = new Map(objects.map((object) => [object.apiVersion + nameIn(loaded, object), object]));
   const referenced = new Set(objects.flatMap(({ spec }) => stringsAt(spec, "valuesFrom.name")));
+  const isRenderedFrom = (values: KubeObject): boolean =>
+    values.kind === "ConfigMap" && referenced.has(values.metadata.name) && areUsersRendered(values, objects);
   return loaded.resources.flatMap((source): Unread | [] => {
     const { object } = source;
     const subject = nameIn(loaded, object);
     if (object.kind === "CustomResourceDefinition" || podsOf(object) !== undefined) return [];
     if (object.kind === "ConfigMap" || object.kind === "Secret") {
       const advice = "It holds Helm values. Pass the output of helm template in its place.";
-      return { subject, source, advice, parts: findRouteParts(readValues(object, referenced), prefixes) };
+      const parts = findRouteParts(readValues(object, referenced), prefixes);
+      return { subject, source, advice, parts, renderer: isRenderedFrom(object) ? "flux" : undefined };
     }
     const isWatched = watches.some(
       (watch) => watch.target.apiVersion === object.apiVersion && watchesKind(watch, object, loaded.api),
