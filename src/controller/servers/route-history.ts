@@ -7,6 +7,8 @@ import { judgeRejections, judgeRequests, type Verdict } from "./request-findings
 import { HISTORY_MS, RequestHistory, sum, type Tally, UNKNOWN_CLIENT, WINDOW_MS } from "./request-history.ts";
 import { classifyEnding, labelEnding } from "./route-endings.ts";
 
+const MAX_RUNNING_SHARE = 0.1;
+
 const labelStatus = ({ status, reason }: RouteEnding): string =>
   reason === undefined ? String(status) : `${status} (${reason})`;
 
@@ -17,7 +19,7 @@ export class RouteHistory {
   #succeededAt = -Infinity;
   /** All successes, less those that were aborted later. */
   #successes = 0;
-  /** Aborted responses that an earlier reading counted as successes. */
+  /** Aborted responses that an earlier reading counted as successes. Negative for successes that wait. */
   #overcounted = 0;
   #abortedAt = -Infinity;
   /** Each reading since the first recent rejection. */
@@ -85,11 +87,13 @@ export class RouteHistory {
 
   /**
    * A response counts as a success when it begins. If it is aborted in a later reading, the next success is deducted
-   * instead. Otherwise each stalling response would end the failure of the one before it.
+   * instead. Otherwise each stalling response would end the failure of the one before it. A few successes among many
+   * broken responses may still be running, so they wait for the next reading.
    */
   #deductAborted(tally: Tally, aborted: number, at: number): void {
     const excess = aborted + (at - this.#abortedAt > WINDOW_MS ? 0 : this.#overcounted);
-    const deducted = Math.min(excess, tally.answered);
+    const mayBeRunning = tally.answered - excess <= tally.unfinished * MAX_RUNNING_SHARE;
+    const deducted = mayBeRunning ? tally.answered : excess;
     tally.answered -= deducted;
     tally.requests -= deducted;
     this.#overcounted = excess - deducted;

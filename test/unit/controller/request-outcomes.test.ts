@@ -280,4 +280,15 @@ test("a backend's minute has the status classes and times of all HAProxy pods, a
   assert.equal(old.requests.traffic.minutes("web").at(-1), { requests: 30, errors: 0 });
 });
 
+test("a busy route whose responses all break off fails, although some are running at each reading", () => {
+  const broken = ending("SD", 0, 40, { client_group: undefined });
+  for (const [successes, expected] of [
+    [[81, 80, 82, 78, 81], /^error/],
+    [[120, 120, 120], /^warning/],
+  ]) {
+    const { send } = startRoute();
+    assert.match(successes.map((count) => send(1, { successes: count, endings: broken })).at(-1), expected);
+  }
+});
+
 test.run();
