@@ -14,6 +14,8 @@ export function checkUnreadGroups(assembled: Assembled, skipped: ReadonlySet<str
   const publishers = own.filter(({ name }) => snippets[name]?.incremental?.effects?.includes("publishValue"));
   if (publishers.length === 0) return [];
   const read = new Set([
+    // The webhook reads this group.
+    "takeovers",
     ...sources.flatMap(({ text }) => text.match(READ) ?? []),
     ...Object.values(snippets).flatMap(({ incremental }) => [
       ...(incremental?.consumes ?? []),

@@ -48,7 +48,7 @@ const EXPECTED = {
   "/events": "2xx",
 };
 /** The client leaves these. Older versions of HAProxy would notice that only at the server timeout. */
-const LEFT = ["/hangs", "/stalls", "/watch", "/events"];
+const LEFT = new Set(["/hangs", "/stalls", "/watch", "/events"]);
 const seesLeaving = ({ rendered }) => rendered.version === "3.4";
 
 const authority = await createAuthority("ca", new Date());
@@ -83,7 +83,7 @@ async function visit({ proxy, rendered }, name, path) {
   const [socket] = await once(request, "socket");
   await new Promise((resolve) => {
     onHang = resolve;
-    onData = LEFT.includes(path) ? resolve : () => {};
+    onData = LEFT.has(path) ? resolve : () => {};
     request.on("response", (response) =>
       response
         .on("data", () => onData())
@@ -108,7 +108,7 @@ trafficSuite(
     for (const [name, service] of Object.entries(SERVICES))
       test(`each request of the route "${name}" counts once, with its Service and its ending`, async (context, sidecar) => {
         const series = new RegExp(`backend_service="${service}",(?:code|side)="(\\w+)"} (\\d+)`, "g");
-        const paths = Object.keys(EXPECTED).filter((path) => seesLeaving(context) || !LEFT.includes(path));
+        const paths = Object.keys(EXPECTED).filter((path) => seesLeaving(context) || !LEFT.has(path));
         const [actual, before] = [{}, {}];
         for (const [index, path] of paths.entries()) {
           await visit(context, name, path);

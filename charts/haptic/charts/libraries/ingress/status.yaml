@@ -60,6 +60,7 @@ templateSnippets:
             return join(sort_strings(split(regexp(`!\S+ `).ReplaceAll(text, ""), "\n")), "")
           }
           provider := SelectHostTLS(claim.key).certificates
+          settings := regexp(`\b(ca-file|ciphers|ciphersuites) [^\s\]]+`).FindAll(claim.line, -1)
           switch {
           case toStringSlice(claim.settings) | reject(each => replace(winner, "]", " ") contains (each + " ")):
             return "Another Ingress replaces the client CA, ciphers or protocols of %q. " +
@@ -68,7 +69,7 @@ templateSnippets:
             return ""
           case provider.namespace == ingress.metadata.namespace and provider.name == ingress.metadata.name:
             return "%q gets this certificate, but the client CA, ciphers and protocols of another Ingress."
-          case regexp(`\b(ca-file|ciphers|ciphersuites) [^\s\]]+`).FindAll(claim.line, -1) | reject(s => winner contains s):
+          case settings | reject(each => winner contains each):
             return "An older TLS entry provides the certificate for %q, without your client CA or ciphers. " +
               "Remove one of the two."
           case hasPrefix(claim.key, "*") and provider.namespace != ingress.metadata.namespace:
