@@ -25,6 +25,7 @@ const LONG_POLL_MS = 90_000;
 /** A pod hangs before that if this many clients have left, and this many times the number of its latest responses. */
 const MIN_SUDDEN_ABANDONED = 50;
 const SUDDEN_ABANDONED_FACTOR = 5;
+const LEFT_BEFORE_RESPONSE = /^[Cc]. [^0]/;
 const MAX_STATUSES = 3;
 
 interface Cause {
@@ -106,7 +107,7 @@ const KINDS: readonly Kind[] = [
     causes: [
       {
         reason: "RequestsUnanswered",
-        ending: /^[Cc]. [^0]/,
+        ending: LEFT_BEFORE_RESPONSE,
         text: "the clients stopped waiting before the pod answered",
       },
       {
@@ -165,7 +166,8 @@ export function judgeRequests(history: RequestHistory, now: number): Verdict | u
   if (failures === undefined) return undefined;
   const { all, unanswered, lastAt } = failures;
   const suddenly = Math.max(MIN_SUDDEN_ABANDONED, history.lastAnswered * SUDDEN_ABANDONED_FACTOR);
-  if (now - history.answeredAt < LONG_POLL_MS && unanswered.abandoned < suddenly) {
+  const mayBeLongPoll = unanswered.endings.values().some((ending) => LEFT_BEFORE_RESPONSE.test(ending));
+  if (mayBeLongPoll && now - history.answeredAt < LONG_POLL_MS && unanswered.abandoned < suddenly) {
     all.abandoned -= unanswered.abandoned;
     unanswered.abandoned = 0;
   }
