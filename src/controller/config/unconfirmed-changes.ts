@@ -98,7 +98,8 @@ export class UnconfirmedChanges {
   /** Records a committed render. The objects that waited in it keep their earlier revision. */
   noteRendered(snapshot: StoreSnapshot): void {
     const served = this.#served();
-    if (served === undefined) return;
+    // The next configuration still reads `#served`, and stopping has forgotten which objects wait.
+    if (served === undefined || this.#isStopped) return;
     if (snapshot.tracker instanceof Tracker) snapshot.tracker.commit();
     for (const [object, { alias, id, reads }] of this.#changes) {
       const rendered = snapshot.alias(alias)?.get(id);
