@@ -285,7 +285,8 @@ trafficSuite(
       const expected = { rejected: 503, "rejected/admin": 503, unreadable: 503 };
       assert.equal(await outcomes(clientOf(context, "Ingress"), expected, { from: CLIENTS[0] }), expected);
       assert.equal(reasons(context.rendered, "Ingress default/second"), ["HostDefaultsConflict"]);
-      assert.equal(reasons(context.rendered, "Ingress default/defaults"), []);
+      // It has no conflict of defaults, but other/foreign has a path on its host.
+      assert.equal(reasons(context.rendered, "Ingress default/defaults"), ["RouteTakenOver"]);
     });
 
     test("an HTTPRoute inherits the IP allow list annotation of its Gateway", async ({ proxy, rendered }) => {
