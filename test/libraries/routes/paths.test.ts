@@ -128,11 +128,10 @@ explainedSuite(
         "unknown/mine/x": "new/web",
         "unknown/x": 404,
       });
-      for (const [name, expected] of Object.entries({ everything: 1, padded: 1, alias: 1, own: 0 }))
-        assert.equal(
-          [name, reasons(context.rendered, `Ingress new/${name}`)],
-          [name, Array(expected).fill("RouteConflict")],
-        );
+      const conflict = ["RouteConflict"];
+      const events = { everything: [...conflict, "RouteTakenOver"], padded: conflict, alias: conflict, own: [] };
+      for (const [name, expected] of Object.entries(events))
+        assert.equal([name, reasons(context.rendered, `Ingress new/${name}`)], [name, expected]);
     });
 
     test("requests for an access-controlled Ingress with an invalid path regex get 503 and do not fall through to a broader route", (context) =>
