@@ -247,6 +247,13 @@ test("the Ingress with passthrough gets an Event too", async () => {
   assert.equal(reasons((await review(warning, stored, edit)).after, "Ingress bob/raw"), ["PassthroughConflict"]);
 });
 
+test("a route below a wildcard Ingress is told to wait only until the wildcard is handed over", async () => {
+  const [[wildcard, handOver, below]] = TAKEOVERS["an older route that gains a host below a handed-over wildcard"];
+  const eventsBeside = async (...stored) => reasons((await review(warning, stored, below)).after, "HTTPRoute ann/shop");
+  assert.equal(await eventsBeside(wildcard), ["HostServedByIngress"]);
+  assert.equal(await eventsBeside(wildcard, handOver), []);
+});
+
 const messagesOf = ({ after }, reason) => after.events.filter((each) => each.startsWith(reason)).join();
 
 test("the loser's Event names the namespace that it could consent to", async () => {

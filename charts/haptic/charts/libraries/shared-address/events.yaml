@@ -30,6 +30,7 @@ templateSnippets:
       {%- import "util-gateway" for Condition, ObjectKey, Problem -%}
       {%- import "util-gateway-status-entries" for PatchStatusEntries -%}
       {%- import "util-shared-claims" for HandedOverHosts, HandOverAnnotation -%}
+      {%- import "util-shared-serving-outcome" for ServingOutcome -%}
       {%- import "util-shared-types" -%}
       {%%-
         hosts, listed := shared.SelectValues("routes", "shared-hosts/" + ObjectKey(item)), HandedOverHosts(item)
@@ -67,8 +68,10 @@ templateSnippets:
           } else if outcome.obstacle and listed contains tostring(host) {
             recordEvent(item, "HandOverPending", sprintf("Ingresses keep the host %q, because %s.", host, obstacle))
           } else if outcome.obstacle and host != "" {
-            const format = "Ingresses serve the host %q until their namespace lists it in a route's annotation %s."
-            recordEvent(item, "HostServedByIngress", sprintf(format, host, HandOverAnnotation))
+            if serving := ServingOutcome(host); serving.obstacle or serving.gateway != outcome.gateway {
+              const format = "Ingresses serve the host %q until their namespace lists it in a route's annotation %s."
+              recordEvent(item, "HostServedByIngress", sprintf(format, host, HandOverAnnotation))
+            }
           } else if outcome.displaced and not outcome.isKept and renderMode == "admission" {
             fail(sprintf("An Ingress of another namespace has the host %q. Its owner must hand it over.", host))
           }

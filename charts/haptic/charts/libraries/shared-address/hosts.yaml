@@ -66,6 +66,25 @@ templateSnippets:
         }
       %%}
 
+  util-shared-serving-outcome:
+    template: |
+      {%- import "util-shared-record" for WildcardOf -%}
+      {%- import "util-shared-types" -%}
+      {%%
+        // The outcome that a host's requests follow. A host that only a wildcard Ingress keeps has no entry of its own.
+        var ServingOutcome = func(host string) Outcome {
+          outcome, _ := OutcomeOf(host)
+          if outcome.obstacle {
+            if _, hasEntry := shared.Select("shared-hosts", "shared-hosts.map", host); not hasEntry {
+              if wildcard, hasRoutes := OutcomeOf(WildcardOf(host)); hasRoutes and not wildcard.isStopped {
+                return wildcard
+              }
+            }
+          }
+          return outcome
+        }
+      %%}
+
   # Ingress hosts have entries too. They win over a Gateway's wildcard, and a host that returns to them changes its
   # entry before the Gateway's routes are deleted.
   features-600-shared-ingress-hosts:

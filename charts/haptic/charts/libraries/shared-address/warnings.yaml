@@ -4,20 +4,15 @@ templateSnippets:
   claim-obstacle-100-shared-address:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
-      {%- import "util-shared-record" for WildcardOf -%}
+      {%- import "util-shared-serving-outcome" for ServingOutcome -%}
       {%- import "util-shared-types" for OutcomeOf -%}
       {%%-
         if claim.address {
           return
         }
         outcome, found := OutcomeOf(claim.host)
-        if claim.server and outcome.obstacle {
-          // A host that only a wildcard Ingress keeps has no entry, so its requests follow the wildcard's hand-over.
-          if _, hasEntry := shared.Select("shared-hosts", "shared-hosts.map", claim.host); not hasEntry {
-            if wildcard, hasRoutes := OutcomeOf(WildcardOf(claim.host)); hasRoutes and not wildcard.isStopped {
-              outcome = wildcard
-            }
-          }
+        if claim.server {
+          outcome = ServingOutcome(claim.host)
         }
         if not found or claim.server and outcome.gateway == claim.server and not outcome.obstacle {
           return
