@@ -6,6 +6,7 @@ import { findHaproxy } from "../input/haproxy.ts";
 import { httpSources } from "../input/http.ts";
 import type { Loaded } from "../../input/loading.ts";
 import { loadStores } from "../../input/resources.ts";
+import { say } from "../output/print.ts";
 import { check } from "../render/check.ts";
 import { printReport } from "../render/report.ts";
 
@@ -47,5 +48,7 @@ export async function checkResources(
     single: false,
     explained: undefined,
   });
-  return exitCode === 0 && !(strict && (result?.events.length ?? 0) > 0);
+  const failsStrict = strict && (result?.events.length ?? 0) > 0;
+  if (failsStrict) say("--strict: failed because of the Events above");
+  return exitCode === 0 && !failsStrict;
 }

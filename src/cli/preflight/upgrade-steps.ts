@@ -53,14 +53,14 @@ function formatRelease({ version, steps }: Release, installation: Installation):
   ].join("\n");
 }
 
-/** `releases` is sorted, oldest first. Without an `installed` version, formats the latest. */
+/** `releases` is sorted, oldest first. Without an `installed` version, says who has steps. */
 export function formatUpgradeSteps(
   releases: readonly Release[],
   installed: string | undefined,
   installation: Installation,
 ): string {
-  const selected =
-    installed === undefined ? releases.slice(-1) : releases.filter(({ version }) => isNewer(version, installed));
-  const note = "The installed version is unknown. For the steps of earlier versions, pass --from VERSION.\n";
-  return (installed === undefined ? note : "") + selected.map((each) => formatRelease(each, installation)).join("");
+  if (installed === undefined)
+    return `The installed version is unknown. If it is older than ${releases.at(-1)?.version}, pass --from VERSION for its required steps.\n`;
+  const selected = releases.filter(({ version }) => isNewer(version, installed));
+  return selected.map((each) => formatRelease(each, installation)).join("");
 }

@@ -104,7 +104,8 @@ test("only versions after the installed one are printed", () => {
   assert.equal(printed("0.2.1"), ["0.9.0", "0.10.0"]);
   assert.equal(printed("v0.10.0-rc.1"), ["0.10.0"]);
   assert.equal(printed("0.10.0"), []);
-  assert.equal(printed(undefined), ["0.10.0"]);
+  assert.equal(printed(undefined), []);
+  assert.match(formatUpgradeSteps(releases, undefined, installation()), "older than 0.10.0, pass --from");
 });
 
 const config = (version) => ({

@@ -47,7 +47,13 @@ for (const [title, status, args, exitCode, pattern] of [
     0,
     /Teapot ConfigMap haptic\/shop[^]*HAProxy accepted/,
   ],
-  ["preflight --strict exits with 1 if a template records an Event for an object", "418", ["--strict"], 1, /Teapot/],
+  [
+    "preflight --strict exits with 1 if a template records an Event for an object",
+    "418",
+    ["--strict"],
+    1,
+    /Teapot[^]*--strict: failed/,
+  ],
   ["preflight exits with 1 if an object makes a template fail", "0", [], 1, /status 0 is not allowed/],
   ["preflight exits with 1 if HAProxy rejects the rendered configuration", "nonsense", [], 1, /HAProxy rejected/],
   [
