@@ -159,7 +159,8 @@ for (const incident of INCIDENTS)
     assert.is(result, incident.client, `the client got ${result}\n${text}`);
     // Only a pod's response decides about these, and `explain` contacts no pod.
     const ofPod = possibleFailures?.find(({ status }) => status === result);
-    if (ofPod === undefined) assert.is(predict(explanation), result, text);
+    // An explanation without a response does not tell a refused connection from a closed one.
+    if (ofPod === undefined) assert.is(predict(explanation), result === "ECONNRESET" ? "refused" : result, text);
     const { object, message, cause: problem, fix } = cause ?? ofPod ?? findings[0] ?? {};
     assert.match(message ?? `${object}: ${problem}`, incident.cause, text);
     assert.match(fix, incident.fix, text);

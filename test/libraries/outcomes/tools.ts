@@ -31,7 +31,7 @@ export async function startTools(pod: LivePod) {
     const subject = {
       outcome: { result, problems: [], isolated: [] },
       objects: [],
-      facts: { ...status(), notChecked: [], quarantined: [], failing: [] },
+      facts: { ...status(), basis: { source: "deployed" }, notChecked: [], quarantined: [], failing: [] },
       renderWith: async () => undefined,
       locate: async () => undefined,
     };

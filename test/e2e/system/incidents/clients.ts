@@ -66,7 +66,7 @@ export const CLIENT_INCIDENTS: Incident[] = [
     namespace: "bare",
     url: "https://bare.test:8444/",
     broken: [gateway("bare/edge", [listener("https", "HTTPS", 8444, { tls: certificates("tls") })]), attached("bare")],
-    client: "refused",
+    client: "ECONNRESET",
     cause: /^Gateway bare\/edge: .*Secret "tls" does not exist/,
     fix: /Create the Secret/,
     apply: [await validSecret("bare")],

@@ -12,7 +12,7 @@ export interface Incident {
   readonly before?: readonly object[];
   /** Applying these causes the incident. */
   readonly broken: readonly object[];
-  /** What a client gets: HAProxy's status, the name of the pod that responds, `refused` or `untrusted`. */
+  /** What a client gets: HAProxy's status, the name of the pod that responds, `refused`, `untrusted` or an error code. */
   readonly client: number | string;
   /** `explain` must give this cause, and suggest this fix. */
   readonly cause: RegExp;
