@@ -70,12 +70,14 @@ podSuite("idle connections", { extraContext: { timeouts: { httpKeepAlive: "10m" 
     const client = await keepAlive(pod, "login.test");
     let end;
     const options = { ...agentPaths({ baseDir: pod.baseDir }), quietMs: 2_000, limitMs: 20_000, ignoredFrontends: [] };
-    const drained = drain(options).then((result) => (end = result.end));
+    const drained = drain(options);
+    void drained.then((result) => (end = result.end));
     let response;
     do response = await sleep(100).then(() => client.get());
     while (response.connection !== "close" && end === undefined);
     assert.equal(response, LAST_RESPONSE);
-    assert.is(await drained, "quiet");
+    const { came } = await drained;
+    assert.is(end, "quiet", `${came} connections came, and these are open:\n${await pod.runtime("show fd")}`);
     // A new worker is not draining.
     await reload(pod);
   });
