@@ -6,8 +6,8 @@ import type { Row, Skip } from "../report.ts";
 /** The Node.js hardening flags that HAPTIC runs with. The directive `open realm` turns them off for a test file. */
 const CLOSED_REALM = ["--disallow-code-generation-from-strings", "--disable-proto=throw"];
 const COMMON = ["--max-semi-space-size=4", "-C", "development"];
-/** After its tests, a process that uses no CPU for this long is blocked: its event loop would have ended it by then. */
-const BLOCKED_MS = 10_000;
+/** After its tests, a process ends itself within seconds, unless its main thread is blocked. */
+const BLOCKED_MS = 30_000;
 
 export interface Request {
   readonly file: string;
@@ -49,10 +49,6 @@ function readProcessStatus(pid: string): string {
   }
 }
 
-/** The user and system time of the process and of the children that it has waited for. */
-const readCpuTicks = (pid: number): string =>
-  readProcessStatus(String(pid)).split(") ").at(-1)!.split(" ").slice(11, 15).join();
-
 export class TestProcess {
   /** The files that it has run. */
   readonly files: string[] = [];
@@ -93,34 +89,30 @@ export class TestProcess {
     let outcome: Outcome | undefined;
     let isTimedOut = false;
     let isBlocked = false;
-    const ready = new Promise<undefined>((done) =>
-      this.#child.removeAllListeners("message").on("message", (message: Message) => {
-        // Output that was written before the message may arrive later in this turn of the event loop.
-        if (message === "ready") setImmediate(() => done(undefined));
-        else outcome = message;
-      }),
-    );
-    const timer = setTimeout(() => {
+    let timer = setTimeout(() => {
       isTimedOut = true;
       this.kill();
     }, limitMs);
-    // Node.js can deadlock with its own threads when its event loop ends: https://github.com/nodejs/node/issues/54918
-    let ticks: string | undefined;
-    const watchdog = setInterval(() => {
-      if (outcome === undefined) return;
-      const earlier = ticks;
-      ticks = readCpuTicks(this.#child.pid!);
-      if (ticks !== earlier) return;
+    // When its event loop ends, Node.js can wait for ever for its own threads: https://github.com/nodejs/node/issues/54918
+    const killBlocked = (): void => {
       isBlocked = true;
       this.#chunks.push(Buffer.from("\n  note: the file has ended, but its process was blocked and has been killed\n"));
       this.kill();
-    }, BLOCKED_MS);
+    };
+    const ready = new Promise<undefined>((done) =>
+      this.#child.removeAllListeners("message").on("message", (message: Message) => {
+        // Output that was written before the message may arrive later in this turn of the event loop.
+        if (message === "ready") return void setImmediate(() => done(undefined));
+        outcome = message;
+        clearTimeout(timer);
+        timer = setTimeout(killBlocked, BLOCKED_MS).unref();
+      }),
+    );
     // If sending fails, the process has exited, which the result reports.
     if (this.#isShared) this.#child.send(request, () => undefined);
     const exit = await Promise.race([ready, this.#exited]);
     const abnormalExit = isBlocked ? undefined : exit;
     clearTimeout(timer);
-    clearInterval(watchdog);
     if (this.isAlive && this.#hasChildren()) await this.close();
     return { outcome, output: Buffer.concat(this.#chunks).toString("utf8"), abnormalExit, isTimedOut };
   }

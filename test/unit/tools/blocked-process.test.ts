@@ -9,6 +9,7 @@ import { test } from "uvu";
 const BLOCK = "Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)";
 const BODIES = {
   after: `process.once("beforeExit", () => ${BLOCK});`,
+  spinning: `process.once("beforeExit", () => { for (;;) ${BLOCK.replace("0, 0)", "0, 0, 0.1)")}; });`,
   failed: `process.once("beforeExit", () => ${BLOCK}); throw new Error("wrong");`,
   during: BLOCK,
 };
@@ -26,13 +27,13 @@ test("a process that blocks after its tests keeps their result, and one that blo
     );
   const runner = resolve(import.meta.dirname, "../../run.ts");
   const files = Object.keys(BODIES).map((name) => join(folder, `${name}.test.ts`));
-  const output = String(spawnSync(process.execPath, [runner, "--jobs=3", ...files]).stdout);
+  const output = String(spawnSync(process.execPath, [runner, "--jobs=4", ...files]).stdout);
   rmSync(folder, { recursive: true });
 
   assert.match(output, /• \S*after\.test\.ts {2}1 passed[^•✘]*•[^•✘]*note: .* was blocked/);
   assert.match(output, /failed\.test\.ts:\n.*wrong/);
   assert.match(output, /during\.test\.ts exceeded its time limit/);
-  assert.match(output, /^1 passed, 2 failed/m);
+  assert.match(output, /^2 passed, 2 failed/m);
 });
 
 test.run();
