@@ -98,7 +98,7 @@ export function formatExplanation(explanation: Explanation & Partial<ClientView>
     Redirects: describeRedirects(explanation),
     Conditions: explanation.conditions,
     Client: join(client.address, client.scheme, client.isProxyTrusted ? "through a trusted proxy" : undefined),
-    Listener: join(listener.owner, `frontend ${listener.frontend}`, `pod port ${listener.podPort}`),
+    Listener: join(listener.owner, listener.frontend && `frontend ${listener.frontend}, pod port ${listener.podPort}`),
     "Also on": limit(explanation.alsoServedBy.map((owner) => `${owner}; select a Gateway with --gateway`)),
     Certificate:
       certificate &&

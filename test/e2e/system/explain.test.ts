@@ -165,6 +165,7 @@ for (const incident of INCIDENTS)
     assert.match(message ?? `${object}: ${problem}`, incident.cause, text);
     assert.match(fix, incident.fix, text);
     assert.match(text, fix);
+    assert.not.match(text, "pod port 0");
   });
 
 test("`haptic explain` names the pod behind a healthy URL in the cluster, and reports no problem", () => {
