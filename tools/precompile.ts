@@ -1,5 +1,6 @@
 /** Compiles the bundled libraries for the cache that ships in the package and the image. */
 import { loadOfflineApi, type SchemaSources } from "../src/input/schemas.ts";
+import type { JsonMap } from "../src/config/merge.ts";
 import { packagePath } from "../src/common/package-path.ts";
 import {
   assembleAndCheck,
@@ -8,11 +9,14 @@ import {
   toTemplateSources,
   withBundledLibraries,
 } from "../src/config/index.ts";
+import { withoutComments } from "../src/config/bundled.ts";
 import { compileConfiguration } from "../src/render/index.ts";
 import { CompileCache, UnitFile } from "../src/templating/index.ts";
 
 /** Other sets of libraries compile the units that differ at their first start. */
 const LIBRARY_SETS = [[], ["nginx-ingress"]];
+/** Commands compile a library as it is written, and a controller as the chart installs it. */
+const FORMS = [(spec: JsonMap): JsonMap => spec, withoutComments];
 const GATEWAY_GROUP = "gateway.networking.k8s.io";
 
 const string = { type: "string" };
@@ -52,12 +56,10 @@ const SCHEMA_SETS: readonly SchemaSources[] = [{ schemaDirs, clusterSchemas: gat
 
 export async function precompile(path: string): Promise<void> {
   const cache = new CompileCache([], new UnitFile(path));
-  for (const names of LIBRARY_SETS) {
+  for (const [names, form] of LIBRARY_SETS.flatMap((set) => FORMS.map((each) => [set, each] as const))) {
     const { config, libraries } = withBundledLibraries(names);
-    const checked = assembleAndCheck(
-      config,
-      libraries.map((library) => library.object as HAProxyTemplateLibrary),
-    );
+    const objects = libraries.map(({ object: library }) => ({ ...library, spec: form(library["spec"] as JsonMap) }));
+    const checked = assembleAndCheck(config, objects as unknown as HAProxyTemplateLibrary[]);
     if (!("assembled" in checked)) throw new Error(checked.message);
     for (const sources of SCHEMA_SETS) {
       const api = loadOfflineApi(sources);
