@@ -91,11 +91,18 @@ const EXPECTED = {
   "a name that does not resolve": ["external", /^failing NameNotResolved: .* DNS /],
 };
 
-/** HAProxy 3.0 and 3.2 may not notice that a waiting client has left, so the server timeout ends its request. */
-const AFTER_TIMEOUT = {
-  hangs: /^failing (ResponseTimeout|RequestsUnanswered): 4 of 4 /,
-  stalls: /^\w+ ResponseUnfinished: 4 of 4 /,
-};
+/**
+ * HAProxy 3.0 and 3.2 notice only some of the waiting clients that leave, and the server timeout ends the other requests.
+ * The finding starts with the more frequent ending in the log.
+ */
+function afterTimeout(name: string, log: string): RegExp | undefined {
+  const left = log.match(new RegExp(`"${name}\\.test".*"termination": "C`, "g"))?.length ?? 0;
+  const finding = {
+    hangs: left > 2 ? "failing RequestsUnanswered" : "failing ResponseTimeout",
+    stalls: "\\w+ ResponseUnfinished",
+  }[name];
+  return finding && new RegExp(`^${finding}: ${Math.max(left, 4 - left)} of 4 `);
+}
 
 podSuite("outages with ready pods", { extraContext: { nameservers: [dns.address] } }, (test) => {
   let tools: Tools;
@@ -122,9 +129,9 @@ podSuite("outages with ready pods", { extraContext: { nameservers: [dns.address]
   });
 
   for (const [title, [name, expected]] of Object.entries(EXPECTED))
-    test(`the page, doctor and explain agree about ${title}`, async (_, version) => {
+    test(`the page, doctor and explain agree about ${title}`, async (pod, version) => {
       const verdict = await tools.verdict(`${name}.test`);
-      assert.match(verdict, (version !== "3.4" && AFTER_TIMEOUT[name]) || expected, verdict);
+      assert.match(verdict, (version !== "3.4" && afterTimeout(name, pod.log())) || expected, verdict);
     });
 
   test("the route's page marks the failing pod, and its explain box has the route's finding", async () => {
