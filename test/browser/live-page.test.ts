@@ -258,7 +258,8 @@ test("the dashboard's diagram highlights each controller component that handles 
     "lit deployer",
     "lit podApply",
     "passed coordinator.rendering",
-    "taken coordinator.rendering#0",
+    // The finished render leads back to idle.
+    "taken coordinator.rendering#1",
   ])
     await untilPage(mark, `window.seen.has(${JSON.stringify(mark)})`);
   assert.equal(complaints, []);
