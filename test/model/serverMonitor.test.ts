@@ -21,5 +21,10 @@ modelTests({
       [done("poll", true), "assessing", "emits SERVERS.CHANGED", "starts assess"],
       [failed("assess"), "idle"],
     ],
+    "routes and certificates are assessed after a poll without changes too": [
+      [5_000, "polling", "starts poll"],
+      [done("poll", false), "assessing", "starts assess"],
+      [done("assess"), "idle"],
+    ],
   },
 });

@@ -23,5 +23,11 @@ modelTests({
       [done("render", { planId: "p1" }), "rendering", "emits GRAPH.WARMED planId=p1", "starts render"],
       [failed("render"), "idle", "emits GRAPH.FAILED"],
     ],
+    "an accepted configuration makes the waiting render unnecessary": [
+      ["RECONCILE.TRIGGERED", "rendering", "starts render"],
+      ["RECONCILE.TRIGGERED", "rendering"],
+      ["ITERATION.ACCEPTED", "rendering"],
+      [done("render", { planId: "", message: "the template failed" }), "idle", "emits GRAPH.FAILED"],
+    ],
   },
 });

@@ -67,6 +67,16 @@ const CASES: readonly Case[] = [
   ]),
   ...Object.entries(FLOATS).map(([args, shown]): Case => [`{{ formatFloat(${args}) }}`, shown]),
   ['{% for name in []string{"pods", "none"} %}{% var _, ok = resources[name] %}{{ ok }} {% end %}', "true false "],
+  [
+    "{% type T struct { N int } %}{% p := &T{N: 1} %}{% q := p %}{% q.N = 2 %}{{ (*p).N }} {{ p == q }} {{ p == &T{N: 2} }}",
+    "2 true false",
+  ],
+  ["{% n := 3 %}{% for _, h := range []any{nil, &n} %}{% var p *int = h %}{{ p == nil }} {% end %}", "true false "],
+  [
+    "{% for text in []string{`[1.5, 2]`, `[1.5, true]`} %}{% var h any %}{% unmarshalJSON(text, &h) %}{% var _, ok = h.([]float64) %}{{ ok }} {% end %}",
+    "true false ",
+  ],
+  ["{% macro M() %}x{% end %}{% p := &M %}{{ (*p)() }}", "x"],
 ];
 
 /** Describes the first template that gives another result, or returns undefined. */
