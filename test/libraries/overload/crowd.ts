@@ -51,6 +51,7 @@ export class Crowd {
   readonly responses: string[] = [];
   readonly #sockets: Socket[] = [];
   readonly #proxy: Proxy;
+  #awaitingResponse = 0;
 
   constructor(proxy: Proxy) {
     this.#proxy = proxy;
@@ -60,13 +61,17 @@ export class Crowd {
     return this.#sockets.filter((socket) => !socket.destroyed).length;
   }
 
-  /** Adds clients in batches, and waits until HAProxy has read each one's request. */
+  /**
+   * Adds clients in batches, and waits until HAProxy has read each one's request. Those of idle.test also wait for their
+   * responses. They could otherwise outrun the backend and take its whole share, which healthy.test needs too.
+   */
   async add(count: number, clientAt: (index: number) => Client, batch = 5): Promise<void> {
     const before = await this.#countRequests();
     for (let added = 0; added < count;) {
       const end = Math.min(count, added + batch);
       while (added < end) this.#open(clientAt(added++));
       await until(`HAProxy reads ${end} requests`, async () => (await this.#countRequests()) >= before + end);
+      await until("the idle clients have their responses", () => this.#awaitingResponse === 0);
     }
   }
 
@@ -90,15 +95,21 @@ export class Crowd {
     const tls = { secureContext, rejectUnauthorized: false, ALPNProtocols: [http2 ? "h2" : "http/1.1"] };
     const socket = port ? connect(port, address) : connectTls(8443, address, { ...tls, servername: host });
     this.#sockets.push(socket.on("error", () => {}));
+    const isIdle = host === "idle.test";
+    if (isIdle) this.#awaitingResponse++;
+    const record = (response: string): void => {
+      this.responses.push(response);
+      if (isIdle) this.#awaitingResponse--;
+    };
     if (http2) {
       const session = connectHttp2(`https://${host}`, { createConnection: () => socket }).on("error", () => {});
       const stream = session.request().on("error", () => {});
-      stream.resume().on("response", (headers) => this.responses.push(String(headers[":status"])));
+      stream.resume().on("response", (headers) => record(String(headers[":status"])));
       return;
     }
     const rest = uploads ? "content-length: 10000\r\n\r\nstart" : "\r\n";
     socket.write(`${uploads ? "POST" : "GET"} / HTTP/1.1\r\nhost: ${host}\r\n${rest}`);
-    socket.once("data", (chunk) => this.responses.push(String(chunk)));
+    socket.once("data", (chunk) => record(String(chunk)));
   }
 }
 
