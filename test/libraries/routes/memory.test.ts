@@ -32,8 +32,11 @@ function session(user) {
 }
 
 const jwt = { "jwt-secret": "key", "jwt-algorithm": "ES256", "jwt-forward-claims": "groups:X-Groups, email:X-Email" };
+const web = await startBackend("web", { handle: (_, response) => response.end() });
+// After a stall, the timeout would close all idle connections at once, and a request could use up its retries on them.
+web.server.keepAliveTimeout = 0;
 const objects = [
-  workload(await startBackend("web", { handle: (_, response) => response.end() })),
+  workload(web),
   immutable("key", { "pubkey.pem": publicKey.export({ type: "spki", format: "pem" }) }),
   ingress("tokens", { "tokens.test/": "web" }, {}, native(jwt)),
   opaque("client", clientEntries()),
