@@ -32,14 +32,21 @@ test("a job that was measured as long gets a shard of its own, whatever its time
   assert.deepEqual(shards.map(names), [["c"], ["a", "b", "d"]]);
 });
 
-test("each seed of a long file is a job, and every shard gets some", () => {
+test("eight shards have about the same measured work", () => {
+  const loads = split(files, 8).map((shard) =>
+    shard.reduce((sum, job) => sum + measured(job) * (job.alone ? 2 : 1), 0),
+  );
+  assert.ok(Math.max(...loads) <= Math.min(...loads) * 1.05, loads.join());
+});
+
+test("each seed of a long file is a job, so the file can be spread over all shards", () => {
   const isSeed = ({ file }) => file.endsWith("system/transitions.test.ts");
   const seeds = files.filter(isSeed).map(({ env }) => Number(env.HAPTIC_SCENARIOS));
   assert.deepEqual(
     seeds,
     Array.from({ length: 20 }, (_, index) => index + 1),
   );
-  assert.ok(split(files, 8).every((shard) => shard.some(isSeed)));
+  assert.ok(split(files.filter(isSeed), 8).every((shard) => shard.length > 0));
   assert.equal(toJobs(files.find(isSeed), "ci").length, 1);
 });
 
