@@ -1,39 +1,58 @@
 // The layout is the architecture: imports go down. `npm run check layers` fails on an edge that goes up or sideways.
 const path = require("node:path");
 
-/** From the top; a layer may import itself and what stands below it. Layers on one line do not see each other. */
-const layers = [
-  ["cli"],
-  ["authoring"],
-  ["migration"],
-  ["diagnosis"],
-  ["input"],
-  ["devcluster"],
-  ["controller"],
-  ["admission", "publish", "agent", "kube", "observe", "telemetry", "ratelimit", "signin"],
-  ["validation", "httpcontent"],
-  ["render"],
-  ["plan", "haproxy"],
-  ["config"],
-  ["templating", "stores", "schema"],
-  ["manifest"],
-  ["common"],
-];
-const editorSupport = "^(src/(authoring/|cli/(lsp|playground)[./])|node_modules/vscode-)";
-const pure = "^src/(templating|stores|plan|config|schema|manifest)/";
+/** The layers within each folder, from the top. A layer may import its own row and the rows below it. */
+const layers = {
+  src: [
+    ["cli"],
+    ["toolkit"],
+    ["diagnosis"],
+    ["controller"],
+    ["agent", "sidecars"],
+    ["adapters"],
+    ["engine"],
+    ["common"],
+  ],
+  "src/toolkit": [
+    ["authoring"],
+    ["migration"],
+    ["doctor", "comparison", "route-tests"],
+    ["deployment"],
+    ["input"],
+    ["devcluster"],
+  ],
+  "src/adapters": [
+    ["admission", "publish", "kube", "observe"],
+    ["validation", "httpcontent"],
+    ["haproxy", "pki"],
+  ],
+  "src/engine": [["render"], ["plan"], ["config"], ["templating", "stores", "schema"], ["manifest"]],
+};
 
-const upward = layers.slice(1).map((row, index) => ({
-  name: `no-upward-import-from-${row.join("-")}`,
-  comment: "Imports go down: see CONTRIBUTING.md, layers.",
-  severity: "error",
-  from: { path: `^src/(${row.join("|")})/` },
-  to: {
-    path: `^src/(main|(${layers
-      .slice(0, index + 1)
-      .flat()
-      .join("|")})/)`,
-  },
-}));
+/** A part is a folder of src/, or of one of the four folders that only group parts. */
+const part = "^src/((?:toolkit|sidecars|adapters|engine)/[^/]+|[^/]+)/";
+const engine = "^src/engine/";
+const toolkit = "^(src/(toolkit/|cli/(lsp|playground)[./])|node_modules/vscode-)";
+/** The commands that run in a pod, and the child processes of the controller. */
+const podPrograms = [
+  "^src/cli/(run|agent|telemetry|rate-limiter|sign-in)\\.ts$",
+  "^src/cli/validate/test-process\\.ts$",
+  "^src/diagnosis/routes/explain-process\\.ts$",
+];
+const editorSupport = "^(src/(toolkit/authoring/|cli/(lsp|playground)[./])|node_modules/vscode-)";
+
+const upward = Object.entries(layers).flatMap(([folder, rows]) =>
+  rows.slice(1).map((row, index) => {
+    const above = rows.slice(0, index + 1).flat();
+    return {
+      name: `no-upward-import-from-${path.basename(folder)}-${row.join("-")}`,
+      comment: "Imports go down: see CONTRIBUTING.md, Layout.",
+      severity: "error",
+      from: { path: `^${folder}/(${row.join("|")})/` },
+      to: { path: ["^src/main\\.ts$", `^${folder}/(${above.join("|")})/`] },
+    };
+  }),
+);
 
 /** @type {import("dependency-cruiser").IConfiguration} */
 module.exports = {
@@ -50,23 +69,23 @@ module.exports = {
       name: "no-sideways-import-between-libraries",
       comment: "templating and stores do not see each other but for types.",
       severity: "error",
-      from: { path: "^src/(templating|stores)/" },
-      to: { path: "^src/(templating|stores)/", pathNot: "^src/$1/", dependencyTypesNot: ["type-only"] },
+      from: { path: "^src/engine/(templating|stores)/" },
+      to: { path: "^src/engine/(templating|stores)/", pathNot: "^src/engine/$1/", dependencyTypesNot: ["type-only"] },
     },
     {
       name: "another-part-by-its-face",
       comment: "A folder's index.ts (or types.ts, api.ts, ops.ts, client.ts) is its whole public face.",
       severity: "error",
-      from: { path: "^src/([^/]+)/" },
+      from: { path: part },
       to: {
-        path: "^src/([^/]+)/",
+        path: part,
         pathNot: [
-          "^src/($1|common|input)/",
-          "^src/[^/]+/(index|types|api|ops|client|generated|[^/]+\\.generated)\\.ts$",
+          "^src/($1|common|toolkit/input)/",
+          `${part}(index|types|api|ops|client|generated|[^/]+\\.generated)\\.ts$`,
           // Each subfolder has its own index, so that a command loads only the part that it uses.
-          "^src/(diagnosis|migration)/[^/]+/index\\.ts$",
+          "^src/(diagnosis|toolkit/migration)/[^/]+/(index|api)\\.ts$",
           // The playground has the live page's theme button.
-          "^src/observe/live/page/theme\\.js$",
+          "^src/adapters/observe/live/page/theme\\.js$",
         ],
         dependencyTypesNot: ["type-only"],
       },
@@ -79,41 +98,56 @@ module.exports = {
       to: { pathNot: ["^machines/", "^node_modules/xstate/"], dependencyTypesNot: ["type-only"] },
     },
     {
-      name: "libraries-are-pure",
-      comment: "templating, stores, plan, config and schema know nothing of actors, buses, HTTP or Kubernetes clients.",
+      name: "engine-is-pure",
+      comment: "The engine knows nothing of actors, buses, HTTP or Kubernetes clients.",
       severity: "error",
-      from: { path: pure },
+      from: { path: engine },
       to: { path: "^(machines/|node_modules/(xstate|rxjs|undici|pino|@prometheus-io|@kubernetes)/)" },
     },
     {
       name: "yaml-through-the-manifest-reader",
-      comment: "Use src/manifest. docs/adr/0029-runtime-packages.md explains the two exceptions.",
+      comment: "Use src/engine/manifest. docs/adr/0029-runtime-packages.md explains the two exceptions.",
       severity: "error",
       from: {
         path: "^src/",
-        pathNot: "^src/(manifest/|templating/functions/codecs/encoding\\.ts|kube/connection/kubeconfig-files\\.ts)",
+        pathNot: [
+          "^src/engine/(manifest/|templating/functions/codecs/encoding\\.ts)",
+          "^src/adapters/kube/connection/kubeconfig-files\\.ts",
+        ],
       },
       to: { path: "^node_modules/(js-)?yaml/" },
     },
     {
-      name: "libraries-do-no-network",
+      name: "engine-does-no-network",
       severity: "error",
-      from: { path: pure },
+      from: { path: engine },
       to: { path: "^(node:)?(http|https|http2|tls|dgram|child_process|worker_threads|cluster)$" },
     },
     {
       name: "agent-and-controller-share-the-wire-types-only",
       comment: "src/agent is a program of its own; the controller's side of it is client.ts and api.ts.",
       severity: "error",
-      from: { path: "^src/(controller|publish|render|plan|kube|admission)/" },
+      from: { path: "^src/controller/" },
       to: { path: "^src/agent/", pathNot: "^src/agent/(api|client|index)\\.ts$" },
     },
     {
-      name: "no-editor-support-in-a-pod",
-      comment: "The controller, the agent and the sidecars load neither the language server nor the playground.",
+      name: "no-toolkit-in-a-pod",
+      comment: "The controller, the agent and the sidecars load nothing of the toolkit, not even on demand.",
       severity: "error",
-      from: { path: "^src/cli/(run|agent|telemetry|rate-limiter|sign-in)\\.ts$" },
-      to: { path: editorSupport, reachable: true },
+      from: { path: podPrograms },
+      to: { path: toolkit, reachable: true },
+    },
+    {
+      name: "no-toolkit-in-every-command",
+      comment: "Every command loads src/main.ts and these folders, in a pod too.",
+      severity: "error",
+      from: { path: "^src/(main\\.ts$|cli/(program|output)/)" },
+      to: {
+        path: "^src/(toolkit|cli)/",
+        pathNot: "^src/cli/(program|output)/",
+        dynamic: false,
+        dependencyTypesNot: ["type-only"],
+      },
     },
     {
       name: "editor-support-loads-on-demand",

@@ -4,7 +4,7 @@ import { availableParallelism } from "node:os";
 import { join, resolve } from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { HaproxyNotFoundError } from "../src/common/errors.ts";
-import { cacheFolder } from "../src/haproxy/binary/locate.ts";
+import { cacheFolder } from "../src/adapters/haproxy/binary/locate.ts";
 import { Dependencies } from "./support/runner/affected.ts";
 import { listChanged, watchFiles } from "./support/runner/changes.ts";
 import { type TestFile, type Tier, TIERS } from "./support/runner/directives.ts";

@@ -6,7 +6,7 @@ import { execFileSync } from "node:child_process";
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { build, type Plugin } from "esbuild";
-import { compilerVersion, unitFileName } from "../src/templating/index.ts";
+import { compilerVersion, unitFileName } from "../src/engine/templating/index.ts";
 import { precompile } from "./precompile.ts";
 
 const root = resolve(import.meta.dirname, "..");
@@ -68,7 +68,7 @@ for (const name of Object.keys(result.metafile.outputs).filter((one) => one.ends
 }
 
 // Copy the controller's debug web page unbundled, with the state machine diagrams that it highlights.
-cpSync(join(root, "src/observe/live/page"), join(dist, "live"), {
+cpSync(join(root, "src/adapters/observe/live/page"), join(dist, "live"), {
   recursive: true,
   filter: (path) => !path.endsWith("tsconfig.json"),
 });

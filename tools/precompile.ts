@@ -1,6 +1,6 @@
 /** Compiles the bundled libraries for the cache that ships in the package and the image. */
-import { loadOfflineApi, type SchemaSources } from "../src/input/schemas.ts";
-import type { JsonMap } from "../src/config/merge.ts";
+import { loadOfflineApi, type SchemaSources } from "../src/toolkit/input/schemas.ts";
+import type { JsonMap } from "../src/engine/config/merge.ts";
 import { packagePath } from "../src/common/package-path.ts";
 import {
   assembleAndCheck,
@@ -8,10 +8,10 @@ import {
   resolveConfig,
   toTemplateSources,
   withBundledLibraries,
-} from "../src/config/index.ts";
-import { withoutComments } from "../src/config/bundled.ts";
-import { compileConfiguration } from "../src/render/index.ts";
-import { CompileCache, UnitFile } from "../src/templating/index.ts";
+} from "../src/engine/config/index.ts";
+import { withoutComments } from "../src/engine/config/bundled.ts";
+import { compileConfiguration } from "../src/engine/render/index.ts";
+import { CompileCache, UnitFile } from "../src/engine/templating/index.ts";
 
 /** Other sets of libraries compile the units that differ at their first start. */
 const LIBRARY_SETS = [[], ["nginx-ingress"]];

@@ -7,9 +7,9 @@
  * operations for the HAProxy worker process. Files are sent in blocks, which are runs of whole lines identified by
  * their digests.
  */
-import type { MissedOp } from "../plan/index.ts";
-import type { Op, OpKind } from "../plan/ops.ts";
-import type { FileKind } from "../plan/types.ts";
+import type { MissedOp } from "../engine/plan/index.ts";
+import type { Op, OpKind } from "../engine/plan/ops.ts";
+import type { FileKind } from "../engine/plan/types.ts";
 
 export const API_VERSION = 1;
 export const IDENTITY_VERSION = 1;

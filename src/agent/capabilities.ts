@@ -1,6 +1,6 @@
 /** The operations and features that this agent supports. A controller that needs others falls back to a full reload. */
-import { compareVersions } from "../haproxy/index.ts";
-import type { OpKind } from "../plan/ops.ts";
+import { compareVersions } from "../adapters/haproxy/index.ts";
+import type { OpKind } from "../engine/plan/ops.ts";
 import { RECORD_FEATURE } from "./api.ts";
 
 /** Operations available on every supported HAProxy version. */

@@ -1,7 +1,7 @@
 /** The paths of the agent's files and sockets. Relative paths in flags are resolved against the base directory. */
 import { join, resolve } from "node:path";
 import { UsageError } from "../common/errors.ts";
-import { CURRENT_LINK, PRIVATE_DIR, STATE_FILE } from "./manifest/validate-paths.ts";
+import { CURRENT_LINK, PRIVATE_DIR, STATE_FILE } from "./wire/validate-paths.ts";
 
 export interface AgentPaths {
   /** Absolute. */

@@ -137,7 +137,7 @@ async function serveMetrics(services: AgentServices) {
   const { options, store, pacer, handler, ejector, log } = services;
   const { metricsListen = "" } = options;
   if (metricsListen === "") return undefined;
-  const { exposeMetrics } = await import("./telemetry/metrics-endpoint.ts");
+  const { exposeMetrics } = await import("./observe/metrics-endpoint.ts");
   return exposeMetrics({
     listen: metricsListen,
     tlsDir: options.tlsDir,

@@ -12,7 +12,7 @@ import type { ReloadTimings } from "./reload/timings.ts";
 import type { AgentOptions } from "./settings.ts";
 import { PlanStore } from "./state/plan-store.ts";
 import { StateStore } from "./state/state-store.ts";
-import { AgentMonitor } from "./telemetry/monitor.ts";
+import { AgentMonitor } from "./observe/monitor.ts";
 import { type AgentActor, wireAgent } from "./wiring.ts";
 
 export class AgentServices {

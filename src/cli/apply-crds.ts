@@ -2,9 +2,9 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { packagePath } from "../common/package-path.ts";
-import { parseYaml } from "../manifest/index.ts";
-import type { KubeObject } from "../stores/types.ts";
-import { withCluster } from "../input/cluster.ts";
+import { parseYaml } from "../engine/manifest/index.ts";
+import type { KubeObject } from "../engine/stores/types.ts";
+import { withCluster } from "../toolkit/input/cluster.ts";
 import { defineCommand } from "./program/command.ts";
 import { clusterFlags } from "./program/flags.ts";
 

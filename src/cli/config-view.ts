@@ -3,11 +3,18 @@
  * configuration merged with its libraries.
  */
 import { zstdDecompressSync } from "node:zlib";
-import { type HAProxyTemplateConfig, objectName } from "../config/index.ts";
+import { type HAProxyTemplateConfig, objectName } from "../engine/config/index.ts";
 import { ConfigError, messageOf } from "../common/errors.ts";
-import { formatYaml } from "../manifest/index.ts";
-import { MAX_FILE_BYTES } from "../publish/index.ts";
-import { type Cluster, getConfig, getPublished, listLibraries, mergeLibraries, withCluster } from "../input/cluster.ts";
+import { formatYaml } from "../engine/manifest/index.ts";
+import { MAX_FILE_BYTES } from "../adapters/publish/index.ts";
+import {
+  type Cluster,
+  getConfig,
+  getPublished,
+  listLibraries,
+  mergeLibraries,
+  withCluster,
+} from "../toolkit/input/cluster.ts";
 import { toMergedConfig } from "./output/merged-config.ts";
 import { defineCommand } from "./program/command.ts";
 import { clusterFlags } from "./program/flags.ts";

@@ -10,8 +10,8 @@ import {
   readCluster,
   readFiles,
   type Reference,
-} from "../migration/convert/index.ts";
-import { withCluster } from "../input/cluster.ts";
+} from "../toolkit/migration/convert/index.ts";
+import { withCluster } from "../toolkit/input/cluster.ts";
 import { findHaproxy } from "./input/haproxy.ts";
 import {
   classOf,
@@ -20,7 +20,7 @@ import {
   noteUnusedClasses,
   readSettings,
   suggestSettings,
-} from "../migration/check/index.ts";
+} from "../toolkit/migration/check/index.ts";
 import { printJson, say } from "./output/print.ts";
 import { progressBar, showProgress } from "./output/progress.ts";
 import { defineCommand } from "./program/command.ts";

@@ -12,7 +12,7 @@ import {
   type SmokeTestResult,
   runSmokeTest,
   startDevCluster,
-} from "../devcluster/index.ts";
+} from "../toolkit/devcluster/index.ts";
 import { DevClusterError, HapticError, messageOf, UsageError } from "../common/errors.ts";
 import { packagePath } from "../common/package-path.ts";
 import { containerHint } from "./container/hint.ts";

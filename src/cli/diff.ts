@@ -4,7 +4,7 @@
  * A plan is the structured result of a render: its sections, backends, servers and files.
  */
 import { agentOpsForVersion, chosenBasic } from "../agent/index.ts";
-import { CONFIG_KIND, loadFiles } from "../config/index.ts";
+import { CONFIG_KIND, loadFiles } from "../engine/config/index.ts";
 import { agentReload, diffOptionsOf, MAX_OPS } from "../controller/index.ts";
 import { UsageError } from "../common/errors.ts";
 import {
@@ -15,7 +15,7 @@ import {
   type PlanDiff,
   type RenderPlan,
   WORKER_BEHIND,
-} from "../plan/index.ts";
+} from "../engine/plan/index.ts";
 import { diffJson, diffText, type VersionDiff } from "./diff/report.ts";
 import { ClusterSides } from "./diff/cluster-sides.ts";
 import type { Side } from "./diff/rendering.ts";
@@ -24,10 +24,10 @@ import { loadVersions } from "./diff/versions.ts";
 import { clusterFlags, haproxyFlag, outputFlag } from "./program/flags.ts";
 import { applicationFlags } from "./input/application.ts";
 import { fetchFlag, httpSources } from "./input/http.ts";
-import { load, loadObjects, type LoadOptions } from "../input/loading.ts";
-import { modelVersions } from "../input/model/cluster-model.ts";
+import { load, loadObjects, type LoadOptions } from "../toolkit/input/loading.ts";
+import { modelVersions } from "../toolkit/input/model/cluster-model.ts";
 import { printJson, say } from "./output/print.ts";
-import { listLibraries, withCluster } from "../input/cluster.ts";
+import { listLibraries, withCluster } from "../toolkit/input/cluster.ts";
 import { defineCommand, type FlagValues } from "./program/command.ts";
 
 function parseFailOn(name: string, text: string): string[] {

@@ -1,6 +1,6 @@
 /** `haptic doctor`: checks an installed release and suggests a fix for each finding. */
-import { diagnose, formatReport, Release, writeBundle } from "../diagnosis/doctor/index.ts";
-import { withCluster } from "../input/cluster.ts";
+import { diagnose, formatReport, Release, writeBundle } from "../toolkit/doctor/index.ts";
+import { withCluster } from "../toolkit/input/cluster.ts";
 import { printJson, say } from "./output/print.ts";
 import { defineCommand } from "./program/command.ts";
 import { clusterFlags, milliseconds, outputFlag } from "./program/flags.ts";

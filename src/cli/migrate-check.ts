@@ -1,7 +1,7 @@
 /** `haptic migrate-check`: reports what changes when HAPTIC takes over from another controller. */
-import { loadRepository } from "../config/index.ts";
+import { loadRepository } from "../engine/config/index.ts";
 import { UsageError } from "../common/errors.ts";
-import { withCluster } from "../input/cluster.ts";
+import { withCluster } from "../toolkit/input/cluster.ts";
 import {
   checkMigration,
   compareProxies,
@@ -16,7 +16,7 @@ import {
   readSettings,
   VERDICTS,
   withGatewayApi,
-} from "../migration/check/index.ts";
+} from "../toolkit/migration/check/index.ts";
 import { printJson, say } from "./output/print.ts";
 import { progressBar, showProgress } from "./output/progress.ts";
 import { defineCommand } from "./program/command.ts";

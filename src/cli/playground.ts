@@ -1,7 +1,7 @@
 /** `haptic playground`: a local page that renders a configuration while it is edited. */
 import { HaproxyNotFoundError } from "../common/errors.ts";
-import { forwardPorts } from "../devcluster/index.ts";
-import type { LocatedHaproxy } from "../haproxy/index.ts";
+import { forwardPorts } from "../toolkit/devcluster/index.ts";
+import type { LocatedHaproxy } from "../adapters/haproxy/index.ts";
 import { findHaproxy } from "./input/haproxy.ts";
 import { say } from "./output/print.ts";
 import { readPage } from "./playground/assets.ts";

@@ -3,11 +3,11 @@
  * loads it.
  */
 import { existsSync } from "node:fs";
-import { type LoadedFiles, loadFiles } from "../config/index.ts";
+import { type LoadedFiles, loadFiles } from "../engine/config/index.ts";
 import { KubeConfigError, UsageError } from "../common/errors.ts";
-import { withCluster } from "../input/cluster.ts";
-import { loadObjects, type LoadOptions } from "../input/loading.ts";
-import { listing } from "../input/input-error.ts";
+import { withCluster } from "../toolkit/input/cluster.ts";
+import { loadObjects, type LoadOptions } from "../toolkit/input/loading.ts";
+import { listing } from "../common/input-error.ts";
 import { say } from "./output/print.ts";
 import { resolveBundledReferences } from "./preflight/bundled-references.ts";
 import { describeInstallation, type Installed, readInstalled } from "./preflight/installed.ts";

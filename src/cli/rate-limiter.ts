@@ -1,6 +1,6 @@
 /** `haptic rate-limiter`: the sidecar that keeps shared rate limits in Valkey. */
 import { pino } from "pino";
-import { runRateLimiter } from "../ratelimit/index.ts";
+import { runRateLimiter } from "../sidecars/ratelimit/index.ts";
 import { defineCommand } from "./program/command.ts";
 import { milliseconds } from "./program/flags.ts";
 import { stopSignal } from "./program/signals.ts";

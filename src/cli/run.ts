@@ -2,13 +2,13 @@
 import { hostname } from "node:os";
 import { pino } from "pino";
 import manifest from "../../package.json" with { type: "json" };
-import { type LeaseTimes, parseDuration } from "../config/index.ts";
+import { type LeaseTimes, parseDuration } from "../engine/config/index.ts";
 import { startController } from "../controller/index.ts";
 import { UsageError } from "../common/errors.ts";
-import { locateHaproxy } from "../haproxy/index.ts";
-import { AllowList } from "../httpcontent/index.ts";
-import { createKubeClient, findConnection, selectProxy } from "../kube/index.ts";
-import { isLogLevel, LOG_LEVELS } from "../observe/index.ts";
+import { locateHaproxy } from "../adapters/haproxy/index.ts";
+import { AllowList } from "../adapters/httpcontent/index.ts";
+import { createKubeClient, findConnection, selectProxy } from "../adapters/kube/index.ts";
+import { isLogLevel, LOG_LEVELS } from "../adapters/observe/index.ts";
 import { clusterFlags, haproxyFlag, inspectFlag, milliseconds, port } from "./program/flags.ts";
 import { findProblems, LiveRoutes } from "../diagnosis/routes/index.ts";
 import { stopSignal } from "./program/signals.ts";

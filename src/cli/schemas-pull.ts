@@ -1,9 +1,9 @@
 /** `haptic schemas pull`: saves a cluster's OpenAPI documents for `--schema-dir`. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { candidateVersions } from "../config/index.ts";
-import { withCluster } from "../input/cluster.ts";
-import { load } from "../input/loading.ts";
+import { candidateVersions } from "../engine/config/index.ts";
+import { withCluster } from "../toolkit/input/cluster.ts";
+import { load } from "../toolkit/input/loading.ts";
 import { createOutputDirectory } from "./output/directory.ts";
 import { say } from "./output/print.ts";
 import { warnAboutStaleFiles } from "./output/stale-files.ts";

@@ -1,6 +1,6 @@
 /** `haptic sign-in`: the sidecar for OpenID Connect sign-in. */
 import { pino } from "pino";
-import { runSignIn } from "../signin/index.ts";
+import { runSignIn } from "../sidecars/signin/index.ts";
 import { defineCommand } from "./program/command.ts";
 import { integer, milliseconds } from "./program/flags.ts";
 import { stopSignal } from "./program/signals.ts";

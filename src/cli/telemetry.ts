@@ -1,7 +1,7 @@
 /** `haptic telemetry`: the sidecar for per-route metrics and traces. */
 import { pino } from "pino";
 import { UsageError } from "../common/errors.ts";
-import { runTelemetry } from "../telemetry/index.ts";
+import { runTelemetry } from "../sidecars/telemetry/index.ts";
 import { defineCommand } from "./program/command.ts";
 import { integer } from "./program/flags.ts";
 import { stopSignal } from "./program/signals.ts";

@@ -1,8 +1,8 @@
 /** `haptic template`: evaluates one template expression or file, with values from YAML. */
 import { dirname, relative, resolve } from "node:path";
 import { isRecord } from "../common/json.ts";
-import { toConfigProblem } from "../config/index.ts";
-import { readDocuments, readText } from "../manifest/index.ts";
+import { toConfigProblem } from "../engine/config/index.ts";
+import { readDocuments, readText } from "../engine/manifest/index.ts";
 import { messageOf, TemplateError, UsageError } from "../common/errors.ts";
 import {
   type CompiledSet,
@@ -12,12 +12,12 @@ import {
   runSync,
   type Schemas,
   type TemplateSource,
-} from "../templating/index.ts";
+} from "../engine/templating/index.ts";
 import { outputFlag, schemaDirFlag } from "./program/flags.ts";
-import { loadOfflineApi } from "../input/schemas.ts";
+import { loadOfflineApi } from "../toolkit/input/schemas.ts";
 import { printJson } from "./output/print.ts";
-import { ofFile, ofTemplate, ofConfig, type ReportedProblem } from "../input/problems.ts";
-import { InputError } from "../input/input-error.ts";
+import { ofFile, ofTemplate, ofConfig, type ReportedProblem } from "../toolkit/input/problems.ts";
+import { InputError } from "../common/input-error.ts";
 import { defineCommand } from "./program/command.ts";
 
 const flagSpecs = {

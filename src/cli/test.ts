@@ -1,7 +1,7 @@
 /** `haptic test`: sends requests through an application's routes, without a cluster. */
 import { UsageError } from "../common/errors.ts";
-import { readTestFiles, runTestFiles } from "../diagnosis/route-tests/index.ts";
-import { loadsLua } from "../haproxy/index.ts";
+import { readTestFiles, runTestFiles } from "../toolkit/route-tests/index.ts";
+import { loadsLua } from "../adapters/haproxy/index.ts";
 import { applicationFlags, loadApplication } from "./input/application.ts";
 import { findHaproxy } from "./input/haproxy.ts";
 import { printJson, say } from "./output/print.ts";

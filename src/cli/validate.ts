@@ -1,9 +1,9 @@
 /** `haptic validate`: runs the validation tests of a configuration, without a cluster. */
 import { ConfigError, UsageError } from "../common/errors.ts";
-import { formatYaml, readDocuments } from "../manifest/index.ts";
-import { Profile } from "../templating/index.ts";
-import { load, type Loaded } from "../input/loading.ts";
-import { listing } from "../input/input-error.ts";
+import { formatYaml, readDocuments } from "../engine/manifest/index.ts";
+import { Profile } from "../engine/templating/index.ts";
+import { load, type Loaded } from "../toolkit/input/loading.ts";
+import { listing } from "../common/input-error.ts";
 import { reportError } from "./output/errors.ts";
 import { toMergedConfig } from "./output/merged-config.ts";
 import { printJson, say } from "./output/print.ts";

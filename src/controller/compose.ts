@@ -1,14 +1,14 @@
 /** Assembles a controller from services, features and the root state machine. All I/O goes through `ports`. */
 import { messageOf } from "../common/errors.ts";
-import type { ActiveFault } from "../observe/index.ts";
-import type { Bus } from "./runtime/bus.ts";
+import type { ActiveFault } from "../adapters/observe/index.ts";
+import type { Bus } from "./actors/bus.ts";
 import { followElectionSettings } from "./leader/election.ts";
-import type { ControllerObserver } from "./telemetry/observer.ts";
+import type { ControllerObserver } from "./observe/observer.ts";
 import type { ControllerPorts } from "./ports.ts";
-import { type ControllerStatus, readStatus } from "./telemetry/controller-status.ts";
-import { debugVariables } from "./telemetry/debug-vars.ts";
-import type { DeployedRender } from "./servers/deployed-render.ts";
-import { followDeployedRender } from "./telemetry/deployed-render.ts";
+import { type ControllerStatus, readStatus } from "./observe/controller-status.ts";
+import { debugVariables } from "./observe/debug-vars.ts";
+import type { DeployedRender } from "./report/traffic/deployed-render.ts";
+import { followDeployedRender } from "./observe/deployed-render.ts";
 import { features } from "./features.ts";
 import { createRootActor } from "./root.ts";
 import { createServices } from "./services.ts";

@@ -1,15 +1,15 @@
 /** Public API of the controller. */
 export { type ControllerHandle, type ControllerOptions, startController } from "./start.ts";
-export type { Bus, BusMetrics } from "./runtime/bus.ts";
+export type { Bus, BusMetrics } from "./actors/bus.ts";
 export { createController, type ControllerCore } from "./compose.ts";
-export type { ControllerStatus } from "./telemetry/controller-status.ts";
-export type { DeployedRender } from "./servers/deployed-render.ts";
-export type { Problem, Problems } from "./servers/problem-reporter.ts";
+export type { ControllerStatus } from "./observe/controller-status.ts";
+export type { DeployedRender } from "./report/traffic/deployed-render.ts";
+export type { Problem, Problems } from "./report/traffic/problem-reporter.ts";
 export type { ControllerPorts, Log } from "./ports.ts";
 export { diffOptionsOf, MAX_OPS, type PodState, podStateOf } from "./deploy/apply-request.ts";
 export { agentReload } from "./deploy/reload-reasons.ts";
 export { readResourceSchemas } from "./config/resource-schemas.ts";
-export type { AgentConnect, AgentPort, ApplyAnswer, ApplyPart } from "./agents/port.ts";
+export type { AgentConnect, AgentPort, ApplyAnswer, ApplyPart } from "./deploy/agents/port.ts";
 export type { QuarantineRecord } from "./isolation/records.ts";
 export { type IsolatedRender, type QuarantinedObject, renderOnce } from "./isolation/render-once.ts";
 export { QuarantineStore } from "./isolation/quarantine-store.ts";

@@ -1,14 +1,14 @@
 /** The controller's external dependencies. Simulations pass fakes and run the same wiring. */
-import type { WebhookServer } from "../admission/index.ts";
-import type { LeaseTimes } from "../config/index.ts";
-import type { AllowList } from "../httpcontent/index.ts";
-import type { Clock } from "../kube/index.ts";
-import type { KubeClient } from "../kube/types.ts";
-import type { LogLevel } from "../observe/index.ts";
-import type { AgentConnect } from "./agents/port.ts";
+import type { WebhookServer } from "../adapters/admission/index.ts";
+import type { LeaseTimes } from "../engine/config/index.ts";
+import type { AllowList } from "../adapters/httpcontent/index.ts";
+import type { Clock } from "../adapters/kube/index.ts";
+import type { KubeClient } from "../adapters/kube/types.ts";
+import type { LogLevel } from "../adapters/observe/index.ts";
+import type { AgentConnect } from "./deploy/agents/port.ts";
 import type { CompileConfig } from "./config/iteration.ts";
-import type { CheckFiles } from "./gate/change-checker.ts";
-import type { FindProblems } from "./servers/problem-reporter.ts";
+import type { CheckFiles } from "./validate/change-checker.ts";
+import type { FindProblems } from "./report/traffic/problem-reporter.ts";
 
 /** The part of pino's interface that is used: constant messages, variables as keys. */
 export interface Log {

@@ -12,16 +12,16 @@ import { reconcilerMachine, reconcilerReads } from "../../machines/controller/re
 import { renderGateMachine, renderGateReads } from "../../machines/controller/leader/renderGate.ts";
 import type { CheckVerdict } from "../../machines/controller/leader/renderGate.ts";
 import { schedulerMachine, schedulerReads } from "../../machines/controller/leader/scheduler.ts";
-import { onBus } from "./runtime/component.ts";
-import { wireCoordinator } from "./reconcile/coordinator.ts";
-import { wireDiscovery } from "./agents/discovery.ts";
-import { haveOnlyServersChanged } from "./gate/server-changes.ts";
+import { onBus } from "./actors/component.ts";
+import { wireCoordinator } from "./render/coordinator.ts";
+import { wireDiscovery } from "./deploy/agents/discovery.ts";
+import { haveOnlyServersChanged } from "./validate/server-changes.ts";
 import { wireLeaderElection } from "./leader/election.ts";
-import { planStorePorts } from "./plans/store.ts";
+import { planStorePorts } from "./validate/plan-store.ts";
 import { wirePodApply } from "./deploy/pod-apply.ts";
-import { wireWarmer } from "./reconcile/warmer.ts";
-import { supervise } from "./runtime/feature.ts";
-import type { Component, Lifetime } from "./runtime/feature.ts";
+import { wireWarmer } from "./render/warmer.ts";
+import { supervise } from "./actors/feature.ts";
+import type { Component, Lifetime } from "./actors/feature.ts";
 import type { ControllerServices } from "./services.ts";
 
 /** The actors that run only on the leader. After its term, no restart would resolve their crash. */

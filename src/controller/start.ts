@@ -2,20 +2,20 @@
  * Starts the controller: connects its state machines to Kubernetes, HAProxy and the agents, and starts its HTTP
  * servers.
  */
-import { type WebhookOptions, WebhookServer } from "../admission/index.ts";
+import { type WebhookOptions, WebhookServer } from "../adapters/admission/index.ts";
 import type { AgentTransport, ClientTls } from "../agent/client.ts";
 import { exportCertificateExpiry } from "../common/certificate-metric.ts";
-import type { LeaseTimes } from "../config/index.ts";
-import { createChecker, createSpawner, haproxyVersion } from "../haproxy/index.ts";
-import type { AllowList } from "../httpcontent/index.ts";
-import { systemClock } from "../kube/index.ts";
-import type { Clock } from "../kube/index.ts";
-import type { KubeClient } from "../kube/types.ts";
-import { connectInspector, LiveServer, startDebugServer, startMetricsServer } from "../observe/index.ts";
-import type { LogLevel, MetricsServer, ActiveFault, RouteSource } from "../observe/index.ts";
-import { connectAgents } from "./agents/connection.ts";
-import { followCredentials } from "./agents/credentials.ts";
-import type { Bus } from "./runtime/bus.ts";
+import type { LeaseTimes } from "../engine/config/index.ts";
+import { createChecker, createSpawner, haproxyVersion } from "../adapters/haproxy/index.ts";
+import type { AllowList } from "../adapters/httpcontent/index.ts";
+import { systemClock } from "../adapters/kube/index.ts";
+import type { Clock } from "../adapters/kube/index.ts";
+import type { KubeClient } from "../adapters/kube/types.ts";
+import { connectInspector, LiveServer, startDebugServer, startMetricsServer } from "../adapters/observe/index.ts";
+import type { LogLevel, MetricsServer, ActiveFault, RouteSource } from "../adapters/observe/index.ts";
+import { connectAgents } from "./deploy/agents/connection.ts";
+import { followCredentials } from "./deploy/agents/credentials.ts";
+import type { Bus } from "./actors/bus.ts";
 import { createController } from "./compose.ts";
 import type { ControllerCore } from "./compose.ts";
 import type { ControllerPorts, Log } from "./ports.ts";

@@ -1,6 +1,6 @@
 /** Many certificates from one, because signing 10,000 would take longer than the measurements. */
 import { X509Certificate } from "node:crypto";
-import type { Identity } from "../../src/devcluster/host/certificates.ts";
+import type { Identity } from "../../src/adapters/pki/authority.ts";
 
 /** As long as every route's host. */
 export const PLACEHOLDER = "xxxxxxx.example.com";

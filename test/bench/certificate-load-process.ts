@@ -5,7 +5,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { createAuthority } from "../../src/devcluster/host/certificates.ts";
+import { createAuthority } from "../../src/adapters/pki/authority.ts";
 import { startHaproxy } from "../support/haproxy.ts";
 import { cpuMs, rssMiB } from "./cluster/usage.ts";
 

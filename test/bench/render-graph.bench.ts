@@ -4,8 +4,8 @@ import { runInNewContext } from "node:vm";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { recordRow } from "../support/report.ts";
-import { context, never, render, route, slice } from "../unit/render/fixture.ts";
-import { addRoute, cluster, LIBRARY, serviceOf } from "../unit/render/graph/configuration.ts";
+import { context, never, render, route, slice } from "../unit/engine/render/fixture.ts";
+import { addRoute, cluster, LIBRARY, serviceOf } from "../unit/engine/render/graph/configuration.ts";
 
 const ROUNDS = 1000;
 const CYCLES = 10_000;

@@ -11,7 +11,7 @@ import {
   Profile,
   Provenance,
   type TemplateSource,
-} from "../../src/templating/index.ts";
+} from "../../src/engine/templating/index.ts";
 import { recordRow } from "../support/report.ts";
 import { renderBaseline } from "./templating/baseline.mjs";
 import { compile, engineOptions, globalsOf, makeData, templateSources } from "./templating/workload.ts";

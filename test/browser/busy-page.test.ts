@@ -10,7 +10,7 @@ import {
   LiveServer,
   RenderTraces,
   startDebugServer,
-} from "../../src/observe/index.ts";
+} from "../../src/adapters/observe/index.ts";
 import { needing } from "../support/skip.ts";
 import { findChromium, launch, watchPage } from "./chromium.ts";
 

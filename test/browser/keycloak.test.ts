@@ -9,7 +9,7 @@ import { decodeProtectedHeader } from "jose";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { parse } from "yaml";
-import { startDevCluster } from "../../src/devcluster/cluster.ts";
+import { startDevCluster } from "../../src/toolkit/devcluster/cluster.ts";
 import { renderChart } from "../cluster/chart/render.ts";
 import { ingress, issue, secret, send } from "../libraries/harness/index.ts";
 import { missingKeycloak, startKeycloak } from "../parts/keycloak.ts";

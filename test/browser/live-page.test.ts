@@ -8,7 +8,7 @@ import { test as base } from "uvu";
 import { createMachine } from "xstate";
 import { WebSocket } from "ws";
 import * as assert from "uvu/assert";
-import { type DevCluster, startDevCluster } from "../../src/devcluster/cluster.ts";
+import { type DevCluster, startDevCluster } from "../../src/toolkit/devcluster/cluster.ts";
 import { testHaproxy } from "../support/parts.ts";
 import { until } from "../support/poll.ts";
 import { needing } from "../support/skip.ts";

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { join, resolve } from "node:path";
 import { test as base } from "uvu";
-import { startDevCluster } from "../../src/devcluster/cluster.ts";
+import { startDevCluster } from "../../src/toolkit/devcluster/cluster.ts";
 import { missingHaproxy, testHaproxy } from "../support/parts.ts";
 import { until } from "../support/poll.ts";
 import { needing } from "../support/skip.ts";

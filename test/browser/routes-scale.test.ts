@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import { startDevCluster } from "../../src/devcluster/cluster.ts";
+import { startDevCluster } from "../../src/toolkit/devcluster/cluster.ts";
 import { ingress, issue, secret } from "../libraries/harness/index.ts";
 import { missingHaproxy, testHaproxy } from "../support/parts.ts";
 import { pods } from "../support/routes-server.ts";

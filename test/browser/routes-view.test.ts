@@ -6,7 +6,7 @@ import { join } from "node:path";
 import type { Browser, Page } from "playwright-core";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import { RequestOutcomes } from "../../src/controller/servers/request-outcomes.ts";
+import { RequestOutcomes } from "../../src/controller/report/traffic/request-outcomes.ts";
 import { backendRef, certificates, gateway, listener, route, rule } from "../libraries/gateway/objects.ts";
 import { ingress, issue, Libraries, secret } from "../libraries/harness/index.ts";
 import { missingHaproxy } from "../support/parts.ts";

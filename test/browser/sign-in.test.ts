@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import { startDevCluster } from "../../src/devcluster/cluster.ts";
+import { startDevCluster } from "../../src/toolkit/devcluster/cluster.ts";
 import { ingress, issue, secret, send } from "../libraries/harness/index.ts";
 import { CLIENT_SECRET, signInSecret, startProvider } from "../libraries/signin/provider.ts";
 import { missingHaproxy, testHaproxy } from "../support/parts.ts";

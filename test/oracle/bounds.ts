@@ -9,7 +9,7 @@ import {
   readSchemas,
   type CompiledSet,
   type Suspension,
-} from "../../src/templating/index.ts";
+} from "../../src/engine/templating/index.ts";
 
 function compile(text: string): CompiledSet {
   return createEngine({

@@ -3,8 +3,14 @@ import { generateKeyPairSync, webcrypto } from "node:crypto";
 import "reflect-metadata";
 import * as x509 from "@peculiar/x509";
 import { TemplateError } from "../../src/common/errors.ts";
-import { callFunction, createEngine, hostObject, runSync, type CompiledSet } from "../../src/templating/index.ts";
-import { parseTemplate } from "../../src/templating/syntax/parser.ts";
+import {
+  callFunction,
+  createEngine,
+  hostObject,
+  runSync,
+  type CompiledSet,
+} from "../../src/engine/templating/index.ts";
+import { parseTemplate } from "../../src/engine/templating/syntax/parser.ts";
 import { frozen, GLOBALS } from "./generate/data.ts";
 import type { Program } from "./expressions.ts";
 import { INSTANT } from "./functions/more.ts";

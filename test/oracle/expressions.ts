@@ -1,5 +1,11 @@
 /** Expression evaluation of the oracle, the reference interpreter for templates. It walks the parser's syntax tree. */
-import type { Expression, Param, RenderExpression, Statement, TypeNode } from "../../src/templating/syntax/tree.ts";
+import type {
+  Expression,
+  Param,
+  RenderExpression,
+  Statement,
+  TypeNode,
+} from "../../src/engine/templating/syntax/tree.ts";
 import { functionTable, type Native } from "./functions/index.ts";
 import {
   arithmetic,

@@ -1,5 +1,5 @@
 /** The entry point and statement execution of the oracle, the reference interpreter for templates. */
-import type { RenderExpression, Statement, TypeNode, Expression } from "../../src/templating/syntax/tree.ts";
+import type { RenderExpression, Statement, TypeNode, Expression } from "../../src/engine/templating/syntax/tree.ts";
 import { Env, Expressions, type Frame, type Program, type Variable } from "./expressions.ts";
 import { globMatches } from "./functions/glob.ts";
 import { arithmetic, comparison, convert, type Typed, zero } from "./operators.ts";
@@ -19,7 +19,7 @@ import {
   type Type,
   type Value,
 } from "./values.ts";
-import { assignedNames } from "../../src/templating/syntax/names.ts";
+import { assignedNames } from "../../src/engine/templating/syntax/names.ts";
 
 type Signal =
   | { readonly k: "break" | "continue"; readonly label: string | undefined }

@@ -4,8 +4,8 @@ import { once } from "node:events";
 import { chownSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { takeAddresses } from "../../src/devcluster/host/addresses.ts";
-import type { Identity } from "../../src/devcluster/host/certificates.ts";
+import { takeAddresses } from "../../src/toolkit/devcluster/host/addresses.ts";
+import type { Identity } from "../../src/adapters/pki/authority.ts";
 import { until } from "../support/poll.ts";
 import { programPath } from "./programs.ts";
 

@@ -6,7 +6,7 @@ import { execFile } from "node:child_process";
 import { existsSync, mkdirSync, renameSync, symlinkSync } from "node:fs";
 import { delimiter, dirname, join, resolve } from "node:path";
 import { promisify } from "node:util";
-import { cacheFolder as cacheRoot } from "../../src/haproxy/binary/locate.ts";
+import { cacheFolder as cacheRoot } from "../../src/adapters/haproxy/binary/locate.ts";
 
 const run = promisify(execFile);
 

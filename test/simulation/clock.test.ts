@@ -1,8 +1,8 @@
 /** `timeHasPassed` in simulated time, with the real render service and without drift checks. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { dataplaneOf, toTemplateSources } from "../../src/config/index.ts";
-import { createRenderService } from "../../src/render/index.ts";
+import { dataplaneOf, toTemplateSources } from "../../src/engine/config/index.ts";
+import { createRenderService } from "../../src/engine/render/index.ts";
 import { startReplicas } from "./replicas.ts";
 import { makeWorld } from "./world.ts";
 

@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { ISOLATED_TESTS_ANNOTATION } from "../../src/config/names.ts";
+import { ISOLATED_TESTS_ANNOTATION } from "../../src/engine/config/names.ts";
 import { createController } from "../../src/controller/compose.ts";
 import { isFullTier, testSeed } from "../support/tier.ts";
 import { makeWorld, NAMESPACE, planOf } from "./world.ts";

@@ -5,7 +5,7 @@ import { mock } from "node:test";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { AcceptedInputs } from "../../src/controller/isolation/accepted-inputs.ts";
-import type { HAProxyCfg, HAProxyGeneralFile } from "../../src/config/index.ts";
+import type { HAProxyCfg, HAProxyGeneralFile } from "../../src/engine/config/index.ts";
 import { startWorld, type World } from "./world.ts";
 
 const cfg = (world: World): HAProxyCfg | undefined =>

@@ -4,8 +4,8 @@ import { SimulatedClock } from "xstate";
 import { createController } from "../../src/controller/index.ts";
 import type { AgentPort, ControllerCore } from "../../src/controller/index.ts";
 import { KubeError } from "../../src/common/errors.ts";
-import type { KubeClient, PatchOptions, ResourceTarget, WatchSignal } from "../../src/kube/types.ts";
-import type { KubeObject } from "../../src/stores/types.ts";
+import type { KubeClient, PatchOptions, ResourceTarget, WatchSignal } from "../../src/adapters/kube/types.ts";
+import type { KubeObject } from "../../src/engine/stores/types.ts";
 import type { FakeAgent, World } from "./world.ts";
 import { settle } from "./settle.ts";
 

@@ -9,11 +9,11 @@ import type { AgentState, ApplyResult, Manifest } from "../../src/agent/api.ts";
 import { createController } from "../../src/controller/index.ts";
 import type { AgentPort, ApplyAnswer, ControllerCore, ControllerPorts } from "../../src/controller/index.ts";
 import { KubeError } from "../../src/common/errors.ts";
-import type { KubeClient, OpenApiResult, ResourceTarget, WatchSignal } from "../../src/kube/types.ts";
-import { assemblePlan, ChunkedTree, cutBlocks, emptyTrees, fileDigest, planFile } from "../../src/plan/index.ts";
-import type { RenderPlan } from "../../src/plan/types.ts";
-import type { RenderContext, RenderOutcome } from "../../src/render/types.ts";
-import type { KubeObject } from "../../src/stores/types.ts";
+import type { KubeClient, OpenApiResult, ResourceTarget, WatchSignal } from "../../src/adapters/kube/types.ts";
+import { assemblePlan, ChunkedTree, cutBlocks, emptyTrees, fileDigest, planFile } from "../../src/engine/plan/index.ts";
+import type { RenderPlan } from "../../src/engine/plan/types.ts";
+import type { RenderContext, RenderOutcome } from "../../src/engine/render/types.ts";
+import type { KubeObject } from "../../src/engine/stores/types.ts";
 import { settle } from "./settle.ts";
 
 export const NAMESPACE = "haptic";

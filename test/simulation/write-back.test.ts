@@ -1,8 +1,8 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { dataplaneOf, toTemplateSources } from "../../src/config/index.ts";
+import { dataplaneOf, toTemplateSources } from "../../src/engine/config/index.ts";
 import { createController } from "../../src/controller/compose.ts";
-import { createRenderService } from "../../src/render/index.ts";
+import { createRenderService } from "../../src/engine/render/index.ts";
 import { makeWorld } from "./world.ts";
 
 const variants = ["rendered", "deployed", "renderFailed", "deployFailed"].map(

@@ -1,7 +1,7 @@
 /** Locates the HAProxy binaries that the runner has found or installed. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { cacheFolder, type installableVersions } from "../../src/haproxy/binary/locate.ts";
+import { cacheFolder, type installableVersions } from "../../src/adapters/haproxy/binary/locate.ts";
 
 export type HaproxyVersion = (typeof installableVersions)[number];
 

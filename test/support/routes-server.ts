@@ -1,7 +1,7 @@
 /** A debug server whose Routes view shows a render of the bundled libraries, and a small site for it. */
 import { generateKeyPairSync } from "node:crypto";
 import { LiveRoutes, type LiveRoutesOptions } from "../../src/diagnosis/routes/live-routes.ts";
-import { type LiveFeed, LiveServer, startDebugServer } from "../../src/observe/index.ts";
+import { type LiveFeed, LiveServer, startDebugServer } from "../../src/adapters/observe/index.ts";
 import { backendRef, certificates, gateway, listener, route, rule } from "../libraries/gateway/objects.ts";
 import { withGatewayClass } from "../libraries/gateway/objects.ts";
 import { endpointSlice, ingress, issue, type Libraries, secret, service } from "../libraries/harness/index.ts";

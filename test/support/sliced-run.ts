@@ -1,5 +1,5 @@
 /** Runs a template in time slices without the render service, for engine tests and benchmarks. */
-import { watched } from "../../src/templating/index.ts";
+import { watched } from "../../src/engine/templating/index.ts";
 
 export function sliceClock(sliceMs, now) {
   let end = now() + sliceMs;

@@ -1,6 +1,6 @@
 /** The TLS library of the HAProxy under test. `HAPTIC_HAPROXY` can name a build with AWS-LC. */
-import { inspect } from "../../src/haproxy/binary/inspect.ts";
-import { usesAwsLc } from "../../src/haproxy/index.ts";
+import { inspect } from "../../src/adapters/haproxy/binary/inspect.ts";
+import { usesAwsLc } from "../../src/adapters/haproxy/index.ts";
 import { testHaproxy } from "./parts.ts";
 import { haproxyVersions } from "./tier.ts";
 

@@ -6,7 +6,7 @@ import {
   readRouteCatalog,
   type RouteCatalog,
   withBundledLibraries,
-} from "../../src/config/index.ts";
+} from "../../src/engine/config/index.ts";
 
 /** In the order of the reference page. */
 const DIALECTS = ["haptic-annotations", "nginx-ingress", "haproxytech", "haproxy-ingress"];

@@ -5,7 +5,7 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { parse, stringify } from "yaml";
-import type { Annotation, Dialect } from "../../src/config/index.ts";
+import type { Annotation, Dialect } from "../../src/engine/config/index.ts";
 import { loadCatalog, loadContext, loadCoverage } from "./annotation-coverage.ts";
 
 const NATIVE = "haptic-annotations";

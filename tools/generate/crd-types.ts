@@ -1,5 +1,5 @@
 /**
- * Writes src/config/types.ts from the CRDs in crds/, so that the schema is the one place where a field is defined.
+ * Writes src/engine/config/types.ts from the CRDs in crds/, so that the schema is the one place where a field is defined.
  * `--check` writes nothing and exits 1 when the file differs from what would be written.
  */
 import { readFileSync, writeFileSync } from "node:fs";
@@ -7,7 +7,7 @@ import { fileURLToPath } from "node:url";
 import { isDeepStrictEqual } from "node:util";
 import { compile, type JSONSchema } from "json-schema-to-typescript";
 import { format } from "oxfmt";
-import { parseYaml } from "../../src/manifest/index.ts";
+import { parseYaml } from "../../src/engine/manifest/index.ts";
 
 interface Crd {
   readonly spec: {
@@ -83,7 +83,7 @@ const FILES = [
   "crds/haproxygeneralfiles.yaml",
   "crds/haproxycrtlistfiles.yaml",
 ];
-const TARGET = "src/config/types.ts";
+const TARGET = "src/engine/config/types.ts";
 
 const interfaces = new Map<string, JSONSchema>();
 

@@ -1,18 +1,18 @@
 /**
  * Compiles the schemas of the configuration CRDs with ajv, which cannot run in HAPTIC itself because it generates code.
  *
- *     node tools/generate/crd-validator.ts            writes src/input/crd-validator.generated.ts
+ *     node tools/generate/crd-validator.ts            writes src/toolkit/input/crd-validator.generated.ts
  *     node tools/generate/crd-validator.ts --check    fails if that file is out of date
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { Ajv } from "ajv";
 import standalone from "ajv/dist/standalone/index.js";
 import { isRecord } from "../../src/common/json.ts";
-import { parseYaml } from "../../src/manifest/index.ts";
+import { parseYaml } from "../../src/engine/manifest/index.ts";
 
 type Schema = Record<string, unknown> & { readonly properties: Record<string, Schema> };
 
-/** Drops descriptions and CEL rules. src/config/structure.ts checks what the rules check. */
+/** Drops descriptions and CEL rules. src/engine/config/structure.ts checks what the rules check. */
 function readSchema(plural: string): Schema {
   const [crd] = parseYaml(readFileSync(new URL(`../../crds/${plural}.yaml`, import.meta.url), "utf8"));
   const { spec } = crd as { spec: { versions: { schema: { openAPIV3Schema: Schema } }[] } };
@@ -57,9 +57,9 @@ export const specSchemas: Readonly<Record<string, object>> = ${JSON.stringify(sc
 ${code}
 `;
 
-const target = new URL("../../src/input/crd-validator.generated.ts", import.meta.url);
+const target = new URL("../../src/toolkit/input/crd-validator.generated.ts", import.meta.url);
 if (!process.argv.includes("--check")) writeFileSync(target, text);
 else if (readFileSync(target, "utf8") !== text) {
-  console.error("src/input/crd-validator.generated.ts is out of date; run npm run generate crds");
+  console.error("src/toolkit/input/crd-validator.generated.ts is out of date; run npm run generate crds");
   process.exitCode = 1;
 }

@@ -3,8 +3,8 @@
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { providedFamilies } from "../../src/render/index.ts";
-import { functionsPage, valueMethods } from "../../src/templating/index.ts";
+import { providedFamilies } from "../../src/engine/render/index.ts";
+import { functionsPage, valueMethods } from "../../src/engine/templating/index.ts";
 
 const path = resolve(import.meta.dirname, "../../docs/reference/functions.md");
 const page = functionsPage(providedFamilies, valueMethods);

@@ -5,7 +5,7 @@
 import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 
-const TARGET = new URL("../../src/haproxy/messages/keywords.generated.ts", import.meta.url);
+const TARGET = new URL("../../src/adapters/haproxy/messages/keywords.generated.ts", import.meta.url);
 const KEYWORD = /(?<![\w%.-])[a-z](?:[a-z\d_.-]*[a-z\d])?(?![\w%])/g;
 /** Keywords that the parser of proxy sections compares directly, and that no message offers. */
 const UNLISTED = `backlog balance cookie default_backend description disabled dispatch errorfile errorloc forwardfor

@@ -4,7 +4,7 @@
  */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { Outline } from "../../src/config/interface/outline.ts";
+import { Outline } from "../../src/engine/config/interface/outline.ts";
 import { readLibraries } from "../release/names/collect.ts";
 import { readPublic } from "../release/names/public.ts";
 import { formatStableNames, STABLE_FILE } from "../release/names/stable.ts";

@@ -7,7 +7,7 @@
  */
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { RELOAD_RULES } from "../../src/plan/index.ts";
+import { RELOAD_RULES } from "../../src/engine/plan/index.ts";
 
 const page = resolve(import.meta.dirname, "../../docs/reference/reloads.md");
 const [begin, end] = ["<!-- reasons -->\n", "<!-- end of reasons -->"];
@@ -22,7 +22,7 @@ const sources = globSync("../../src/**/*.ts", { cwd: import.meta.dirname })
   .map((file) => readFileSync(resolve(import.meta.dirname, file), "utf8"));
 for (const rule of Object.keys(RELOAD_RULES)) {
   if (sources.some((text) => text.includes(`"${rule}"`))) continue;
-  console.error(`src/plan/reasons/reload-rules.ts: nothing reloads for the reason ${rule}`);
+  console.error(`src/engine/plan/reasons/reload-rules.ts: nothing reloads for the reason ${rule}`);
   process.exitCode = 1;
 }
 
@@ -35,7 +35,7 @@ if (!process.argv.includes("--check")) {
   if (after !== before) writeFileSync(page, after);
 } else if (after !== before) {
   console.error(
-    "docs/reference/reloads.md: the table of reasons is not that of src/plan/reasons/reload-rules.ts; run node tools/generate/reloads-page.ts",
+    "docs/reference/reloads.md: the table of reasons is not that of src/engine/plan/reasons/reload-rules.ts; run node tools/generate/reloads-page.ts",
   );
   process.exitCode = 1;
 }

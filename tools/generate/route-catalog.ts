@@ -5,7 +5,7 @@
 import { existsSync, globSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parse, parseDocument } from "yaml";
-import type { Setting } from "../../src/config/index.ts";
+import type { Setting } from "../../src/engine/config/index.ts";
 import { loadCatalog } from "./annotation-coverage.ts";
 
 interface Schema {

@@ -191,10 +191,10 @@ function mutantsOf(file: string, emits: boolean): Mutant[] {
 
 function listMutants(): Mutant[] {
   const folder = (name: string): string[] =>
-    readdirSync(join(root, "src/templating", name))
+    readdirSync(join(root, "src/engine/templating", name))
       .filter((file) => file.endsWith(".ts"))
       .sort()
-      .map((file) => `src/templating/${name}/${file}`);
+      .map((file) => `src/engine/templating/${name}/${file}`);
   const declarations = /(declarations|types|scope|constants|unit|code)\.ts$/;
   const excluded = /(realm|watchdog|limits|faults|budget)\.ts$/;
   return [
@@ -222,7 +222,7 @@ if (flags.list) {
 
 const copy = mkdtempSync(join(tmpdir(), "haptic-mutants-"));
 try {
-  for (const path of ["src/templating", "src/common", "test/oracle", "package.json"]) {
+  for (const path of ["src/engine/templating", "src/common", "test/oracle", "package.json"]) {
     mkdirSync(join(copy, path, ".."), { recursive: true });
     cpSync(join(root, path), join(copy, path), { recursive: true });
   }

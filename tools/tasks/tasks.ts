@@ -66,7 +66,11 @@ export const CHECKS: readonly Task[] = [
   {
     name: "types",
     summary: "the sources, the live page and the playground",
-    commands: ["tsc --noEmit", "tsc --noEmit -p src/observe/live/page", "tsc --noEmit -p src/cli/playground/page"],
+    commands: [
+      "tsc --noEmit",
+      "tsc --noEmit -p src/adapters/observe/live/page",
+      "tsc --noEmit -p src/cli/playground/page",
+    ],
   },
   ...GENERATORS.map(({ name, summary, commands }) => ({
     name,

@@ -1,5 +1,5 @@
 # `haptic migrate-check` renders this over the bundled libraries; the chart does not install it.
-# The report is migration.json, corrected by the Events of the same render. Types: src/migration/check/types.ts.
+# The report is migration.json, corrected by the Events of the same render. Types: src/toolkit/migration/check/types.ts.
 dialects: [haptic-annotations, nginx-ingress, haproxytech, haproxy-ingress]
 subject: {apiVersion: networking.k8s.io/v1, kind: Ingress, resource: ingresses}
 references:

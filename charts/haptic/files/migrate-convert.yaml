@@ -1,5 +1,5 @@
 # `haptic convert` merges this into the configuration; the chart does not install it. It reports what the libraries have
-# made of each Ingress, so that the converter parses no annotation itself. Types: src/migration/convert/types.ts.
+# made of each Ingress, so that the converter parses no annotation itself. Types: src/toolkit/migration/convert/types.ts.
 templatingSettings:
   extraContext:
     gateway:

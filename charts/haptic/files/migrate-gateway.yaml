@@ -1,5 +1,5 @@
 # What `haptic migrate-check` knows about the objects of other Gateway API implementations, by GROUP/KIND and field of
-# their spec. Its type is Catalog in src/migration/check/gateway/catalog.ts.
+# their spec. Its type is Catalog in src/toolkit/migration/check/gateway/catalog.ts.
 #   use       what replaces the field
 #   policy    the field of HAProxyRoutePolicy that replaces it
 #   filter    the filter that replaces it

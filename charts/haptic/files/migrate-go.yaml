@@ -1,4 +1,4 @@
-# What `haptic migrate-check` knows about Go HAPTIC. Its type is Catalog in src/migration/check/go/catalog.ts.
+# What `haptic migrate-check` knows about Go HAPTIC. Its type is Catalog in src/toolkit/migration/check/go/catalog.ts.
 controller: haproxy-haptic.org/controller
 
 # Annotations that mean something else here. The first entry whose `value`, a regular expression, matches applies.

@@ -1,4 +1,4 @@
-# The hosts and paths that `haptic migrate-check --compare` requests. Their type is Site in src/migration/check/probes.ts.
+# The hosts and paths that `haptic migrate-check --compare` requests. Their type is Site in src/toolkit/migration/check/probes.ts.
 files:
   migration-requests.json:
     template: |

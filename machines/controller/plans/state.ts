@@ -1,5 +1,5 @@
 /** The state that the `planStore` holds for one leadership term. Plans appear by id; their content is in the cache. */
-import type { RenderContext, RenderEffects } from "../../../src/render/types.ts";
+import type { RenderContext, RenderEffects } from "../../../src/engine/render/types.ts";
 import type { Release, Verdict } from "../events.ts";
 
 export interface ObjectName {

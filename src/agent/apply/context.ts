@@ -2,8 +2,8 @@
  * The state of one apply request, and the builders of the apply and state response bodies. An apply is a request from
  * the controller that updates the pod's HAProxy files and runtime state.
  */
-import type { OpOutcome, ReloadVerdict, WorkerInfo } from "../../haproxy/index.ts";
-import type { Op } from "../../plan/ops.ts";
+import type { OpOutcome, ReloadVerdict, WorkerInfo } from "../../adapters/haproxy/index.ts";
+import type { Op } from "../../engine/plan/ops.ts";
 import type { AgentState, AppliedMode, ApplyResult, HaproxyIdentity, Manifest, OwnReload } from "../api.ts";
 import { API_VERSION, PLAN_SCHEMA_VERSION, PRELOAD_FEATURE } from "../api.ts";
 import type { ApplyAction } from "./fencing.ts";

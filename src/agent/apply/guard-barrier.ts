@@ -1,6 +1,6 @@
 /** Starts servers only after HAProxy has accepted the map and ACL operations that precede them in an update. */
-import type { OpOutcome } from "../../haproxy/index.ts";
-import { type Op, startsServer } from "../../plan/index.ts";
+import type { OpOutcome } from "../../adapters/haproxy/index.ts";
+import { type Op, startsServer } from "../../engine/plan/index.ts";
 
 const SKIPPED: OpOutcome = { ok: false, output: "skipped: HAProxy rejected a map or ACL operation" };
 

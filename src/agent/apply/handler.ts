@@ -6,9 +6,9 @@
 import { readFileSync, rmSync } from "node:fs";
 import { AgentRequestError, messageOf } from "../../common/errors.ts";
 import type { ReloadEnd } from "../../../machines/agent/agentReload.ts";
-import { summarizeRejection } from "../../haproxy/index.ts";
-import { isTlsOp, missedOps, stopsAtCertificate } from "../../plan/index.ts";
-import type { Op } from "../../plan/ops.ts";
+import { summarizeRejection } from "../../adapters/haproxy/index.ts";
+import { isTlsOp, missedOps, stopsAtCertificate } from "../../engine/plan/index.ts";
+import type { Op } from "../../engine/plan/ops.ts";
 import type { AppliedMode, Manifest, OwnReload } from "../api.ts";
 import * as changes from "./steps.ts";
 import { admit } from "./fencing.ts";

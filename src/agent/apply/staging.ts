@@ -4,7 +4,7 @@
  * verified.
  */
 import { AgentRequestError } from "../../common/errors.ts";
-import { totalSize } from "../../plan/index.ts";
+import { totalSize } from "../../engine/plan/index.ts";
 import type { BlockRef, Manifest, ManifestFile } from "../api.ts";
 import { readSized, SLICE, yieldToEventLoop } from "../state/file-io.ts";
 import { rootDigest, sha256 } from "../state/digests.ts";
@@ -12,7 +12,7 @@ import { mayCollide } from "../state/file-index.ts";
 import type { JournalFile } from "../state/journal.ts";
 import { spliceBlocks, type StoredBlock, type StoredFile } from "../state/model.ts";
 import { isSidecarFile } from "../state/retired-files.ts";
-import { checkPathSet } from "../manifest/validate-paths.ts";
+import { checkPathSet } from "../wire/validate-paths.ts";
 
 /** A body part: in memory when small, else a staged file. */
 export type Part = { readonly size: number; readonly bytes: Buffer } | { readonly size: number; readonly path: string };

@@ -12,8 +12,8 @@ import {
   type ReloadVerdict,
   type WorkerIdentity,
   type WorkerInfo,
-} from "../../haproxy/index.ts";
-import { type MissedOp, missedOps } from "../../plan/index.ts";
+} from "../../adapters/haproxy/index.ts";
+import { type MissedOp, missedOps } from "../../engine/plan/index.ts";
 import { subjectOf } from "../worker/removal-queue.ts";
 import { LIMITS, type Conflict, type Manifest } from "../api.ts";
 import { admit, conflictOf, type ApplyAction } from "./fencing.ts";

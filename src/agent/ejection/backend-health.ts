@@ -7,8 +7,8 @@
  * without a probe, and its requests are ended.
  */
 import { exponentialBackoff } from "../../common/backoff.ts";
-import type { ServerStats } from "../../haproxy/index.ts";
-import type { Op } from "../../plan/ops.ts";
+import type { ServerStats } from "../../adapters/haproxy/index.ts";
+import type { Op } from "../../engine/plan/ops.ts";
 import type { DeadPeers } from "./dead-peers.ts";
 import type { ProbeResult } from "./probe.ts";
 import { type Sample, Samples } from "./samples.ts";

@@ -3,10 +3,10 @@
  * Each round reads the counters only of marked backends and of those with an ejected server. An ejection changes the
  * server's operational state, which plans neither set nor verify. A deployment's operations run through `deploy`.
  */
-import { readServerStats, sameWorker } from "../../haproxy/index.ts";
-import type { RuntimeSession, WorkerIdentity } from "../../haproxy/index.ts";
-import type { Op } from "../../plan/ops.ts";
-import type { Note } from "../telemetry/events.ts";
+import { readServerStats, sameWorker } from "../../adapters/haproxy/index.ts";
+import type { RuntimeSession, WorkerIdentity } from "../../adapters/haproxy/index.ts";
+import type { Op } from "../../engine/plan/ops.ts";
+import type { Note } from "../observe/events.ts";
 import { BackendHealth } from "./backend-health.ts";
 import { commandsFor, isSampledMap, MAP, NAME, samplingCommands, TCP_FAILURE } from "./commands.ts";
 import { readDeadPeers } from "./dead-peers.ts";

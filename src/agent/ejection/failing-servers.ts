@@ -2,7 +2,7 @@
  * Lists the servers that HAProxy cannot use, when the controller asks. HAProxy keeps a server in the rotation while it
  * refuses connections, and its counters do not say when they rose. So the agent connects to such a server itself.
  */
-import { readServerStats, type RuntimeSession, type ServerStats } from "../../haproxy/index.ts";
+import { readServerStats, type RuntimeSession, type ServerStats } from "../../adapters/haproxy/index.ts";
 import type { FailingServer } from "../api.ts";
 import { probeConnection } from "./probe.ts";
 

@@ -1,7 +1,7 @@
 /** Predicts how a deployment's runtime operations change the servers of one backend. */
 import { isIPv6 } from "node:net";
-import type { ServerStats } from "../../haproxy/index.ts";
-import type { Op } from "../../plan/ops.ts";
+import type { ServerStats } from "../../adapters/haproxy/index.ts";
+import type { Op } from "../../engine/plan/ops.ts";
 
 const NO_TRAFFIC = {
   isDown: false,

@@ -1,11 +1,11 @@
 /** Answers the requests of the agent's API and of its local socket. */
 import manifest from "../../../package.json" with { type: "json" };
-import { connectWorker } from "../../haproxy/index.ts";
+import { connectWorker } from "../../adapters/haproxy/index.ts";
 import type { ApplyResult } from "../api.ts";
 import { type AgentResponse, stateOf } from "../apply/context.ts";
 import { FailingServers } from "../ejection/failing-servers.ts";
 import { trackConfirmation } from "../lifecycle/confirmation.ts";
-import { checkManifest } from "../manifest/validate.ts";
+import { checkManifest } from "../wire/validate.ts";
 import { Outcomes } from "../outcomes/outcomes.ts";
 import { readReloadTimings } from "../reload/timings.ts";
 import type { AgentServices } from "../services.ts";

@@ -17,7 +17,7 @@ import {
   masterProcesses,
   oldWorkerDescriptors,
   type HaproxySockets,
-} from "../../haproxy/index.ts";
+} from "../../adapters/haproxy/index.ts";
 import { listenPlain } from "../../common/plain-server.ts";
 import { errorResponse } from "../http/server.ts";
 

@@ -5,7 +5,7 @@
 import { join } from "node:path";
 import { bootstrapModel } from "./bootstrap.ts";
 import type { StateStore } from "../state/state-store.ts";
-import { PRIVATE_DIR } from "../manifest/validate-paths.ts";
+import { PRIVATE_DIR } from "../wire/validate-paths.ts";
 
 /**
  * Checkpoints all accepted changes. If that fails, as on a full disk, HAProxy starts from the last checkpoint and the

@@ -7,7 +7,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { firstValueFrom, timer } from "rxjs";
 import { AgentTreeError } from "../../common/errors.ts";
-import { checkConfig } from "../../haproxy/index.ts";
+import { checkConfig } from "../../adapters/haproxy/index.ts";
 import { StateStore } from "../state/state-store.ts";
 import { requestAgent, LocalLock } from "../http/control-socket.ts";
 import type { AgentPaths } from "../options.ts";

@@ -1,5 +1,5 @@
 /** Reads the kinds of failure that HAProxy has noted. See charts/haptic/charts/libraries/base/outcomes.yaml. */
-import type { RuntimeSession } from "../../haproxy/index.ts";
+import type { RuntimeSession } from "../../adapters/haproxy/index.ts";
 
 const MAP = "virt@haptic-outcomes";
 const ENTRY = /^\S+ ([\w.:-]+)\/([A-Za-z-]{2})\/([0-7]) (\d{3})$/;

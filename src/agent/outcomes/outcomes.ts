@@ -8,7 +8,7 @@ import {
   type RuntimeSession,
   sameWorker,
   type WorkerIdentity,
-} from "../../haproxy/index.ts";
+} from "../../adapters/haproxy/index.ts";
 import type { Outcome, OutcomeReport, RouteOutcome } from "../api.ts";
 import { type Mark, takeMarks } from "./marks.ts";
 import { RouteCounts } from "./route-counts.ts";

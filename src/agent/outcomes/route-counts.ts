@@ -1,5 +1,5 @@
 /** Reads HAProxy's counts for each route. See charts/haptic/charts/libraries/base/outcomes.yaml. */
-import type { RuntimeSession } from "../../haproxy/index.ts";
+import type { RuntimeSession } from "../../adapters/haproxy/index.ts";
 import type { RouteEnding, RouteOutcome } from "../api.ts";
 
 const TABLE = "haptic-successes";

@@ -7,7 +7,7 @@ import { basename } from "node:path";
 import type { Logger } from "pino";
 import { type ActorRefFrom, createActor, fromPromise } from "xstate";
 import { agentOldWorkersMachine, type OldWorkerReading } from "../../../machines/agent/agentOldWorkers.ts";
-import { hasOnlyIdleConnections, masterProcesses } from "../../haproxy/index.ts";
+import { hasOnlyIdleConnections, masterProcesses } from "../../adapters/haproxy/index.ts";
 
 /** Creates the actor without starting it. */
 export function wireOldWorkers(masterSocket: string, log: Logger): ActorRefFrom<typeof agentOldWorkersMachine> {

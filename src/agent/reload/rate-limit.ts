@@ -4,7 +4,7 @@
  * with the number of old workers.
  */
 import { readFile } from "node:fs/promises";
-import { masterProcesses } from "../../haproxy/index.ts";
+import { masterProcesses } from "../../adapters/haproxy/index.ts";
 
 export interface ReloadLimits {
   /** The interval between reloads without old workers. 0 disables the rate limit. */

@@ -4,7 +4,7 @@
  */
 import { hash } from "node:crypto";
 
-export { rootDigest } from "../../plan/index.ts";
+export { rootDigest } from "../../engine/plan/index.ts";
 
 /** Lower-case hex SHA-256 of bytes. */
 export function sha256(bytes: Uint8Array): string {

@@ -2,7 +2,7 @@
  * Checksum and directories of HAProxy's set of files. They are updated with each change, so that no change has to walk
  * all files.
  */
-import { formatChecksum, checksumTerm, type ChecksumFile } from "../../plan/index.ts";
+import { formatChecksum, checksumTerm, type ChecksumFile } from "../../engine/plan/index.ts";
 
 export interface IndexedFile extends ChecksumFile {
   readonly reload_on_change: boolean;

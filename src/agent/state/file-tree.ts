@@ -30,7 +30,7 @@ import { sha256 } from "./digests.ts";
 import { snapshotOf, type StoredFile, type Model } from "./model.ts";
 import { decodeState, type StateDocument, StateEncoder } from "./state-file.ts";
 import { discard, linkTarget, readLink, replaceLink } from "./symlinks.ts";
-import { CURRENT_LINK, PRIVATE_DIR, STATE_FILE } from "../manifest/validate-paths.ts";
+import { CURRENT_LINK, PRIVATE_DIR, STATE_FILE } from "../wire/validate-paths.ts";
 import { readSized, SLICE, writeAll, writeAllSync, writePieces, yieldToEventLoop } from "./file-io.ts";
 import { carryOver } from "./retired-files.ts";
 import { checksumOfFiles, diffFiles } from "./file-index.ts";

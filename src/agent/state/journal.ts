@@ -20,9 +20,9 @@ import {
 } from "node:fs";
 import { crc32 } from "node:zlib";
 import { AgentTreeError } from "../../common/errors.ts";
-import type { WorkerIdentity } from "../../haproxy/index.ts";
-import type { FileKind } from "../../plan/types.ts";
-import type { Op } from "../../plan/ops.ts";
+import type { WorkerIdentity } from "../../adapters/haproxy/index.ts";
+import type { FileKind } from "../../engine/plan/types.ts";
+import type { Op } from "../../engine/plan/ops.ts";
 import type { Manifest, Token, WorkerRecord } from "../api.ts";
 
 /** Hex digest and size in bytes. */

@@ -3,8 +3,8 @@
  * last checkpoint's state file and the journal rebuild the same model. A checkpoint writes the journaled changes to
  * disk as a complete set of HAProxy's files. An entry is the journal record of one accepted change.
  */
-import type { WorkerIdentity } from "../../haproxy/index.ts";
-import type { FileKind } from "../../plan/types.ts";
+import type { WorkerIdentity } from "../../adapters/haproxy/index.ts";
+import type { FileKind } from "../../engine/plan/types.ts";
 import { type BlockRef, NO_TOKEN, type Token, type WorkerRecord } from "../api.ts";
 import type { EntryRecord, JournalFile, JournalRecord, ReadRecord } from "./journal.ts";
 import { notePending } from "../worker/removal-queue.ts";

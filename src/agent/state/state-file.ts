@@ -3,8 +3,8 @@
  * model) and the digests of each file's blocks (runs of whole lines).
  */
 import { crc32 } from "node:zlib";
-import type { WorkerIdentity } from "../../haproxy/index.ts";
-import type { FileKind } from "../../plan/types.ts";
+import type { WorkerIdentity } from "../../adapters/haproxy/index.ts";
+import type { FileKind } from "../../engine/plan/types.ts";
 import type { Token, WorkerRecord } from "../api.ts";
 import { diffFiles } from "./file-index.ts";
 import type { Model, StoredBlock, StoredFile } from "./model.ts";

@@ -3,7 +3,7 @@ import { lstatSync, mkdirSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { messageOf } from "../../common/errors.ts";
 import { linkTarget, replaceLink } from "./symlinks.ts";
-import { CURRENT_LINK, STATE_FILE } from "../manifest/validate-paths.ts";
+import { CURRENT_LINK, STATE_FILE } from "../wire/validate-paths.ts";
 
 /**
  * Creates the link, or returns why that failed. Each set has its own state file, so that one rename switches both files

@@ -16,8 +16,8 @@ import {
   sameWorker,
   type OpOutcome,
   type WorkerInfo,
-} from "../../haproxy/index.ts";
-import type { Op } from "../../plan/ops.ts";
+} from "../../adapters/haproxy/index.ts";
+import type { Op } from "../../engine/plan/ops.ts";
 import type { ApplyResult, WorkerRecord } from "../api.ts";
 import { ensureSet } from "../lifecycle/bootstrap.ts";
 import { emptyInventory, nameResolver, readInventory, recordOps, type Inventory } from "../worker/inventory.ts";
@@ -26,8 +26,8 @@ import { weighCommands } from "../worker/weights.ts";
 import { Journal, type EntryRecord, type JournalRecord } from "./journal.ts";
 import { RejectionCache } from "../reload/rejection-cache.ts";
 import { emptyModel, replay, applyEntry, applyRecord, type StoredFile, type Model } from "./model.ts";
-import type { AgentNote, Note } from "../telemetry/events.ts";
-import { PRIVATE_DIR } from "../manifest/validate-paths.ts";
+import type { AgentNote, Note } from "../observe/events.ts";
+import { PRIVATE_DIR } from "../wire/validate-paths.ts";
 import { changeFiles } from "./file-index.ts";
 import { expire, hasExpired } from "./retired-files.ts";
 import { Tree } from "./file-tree.ts";

@@ -1,9 +1,9 @@
 /** The files that the worker has loaded, and their names there, which may be relative or absolute. */
 import { join } from "node:path";
-import type { OpOutcome, RuntimeSession } from "../../haproxy/index.ts";
-import type { Op, OpKind } from "../../plan/ops.ts";
+import type { OpOutcome, RuntimeSession } from "../../adapters/haproxy/index.ts";
+import type { Op, OpKind } from "../../engine/plan/ops.ts";
 import type { ApplyResult, InventoryChange, RuntimeInventory } from "../api.ts";
-import { CURRENT_LINK } from "../manifest/validate-paths.ts";
+import { CURRENT_LINK } from "../wire/validate-paths.ts";
 
 export interface Inventory {
   generation: number;

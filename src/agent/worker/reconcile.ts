@@ -2,7 +2,7 @@
  * Brings the HAProxy worker up to date after the agent starts or the worker is replaced. The journal has an entry, with
  * runtime API operations, for each change since the last checkpoint, when the files were last written to disk.
  */
-import { summarizeRejection } from "../../haproxy/index.ts";
+import { summarizeRejection } from "../../adapters/haproxy/index.ts";
 import type { StateStore } from "../state/state-store.ts";
 import { adoptStarted, isReloadWanted, operateEntry } from "../apply/steps.ts";
 import { differsFrom } from "./verify.ts";

@@ -1,5 +1,5 @@
 /** Reads which key sets HAProxy wants downloaded again. */
-import type { RuntimeSession } from "../../haproxy/index.ts";
+import type { RuntimeSession } from "../../adapters/haproxy/index.ts";
 
 /** charts/haptic/charts/libraries/base/lua/route-tokens.lua fills the map. Other templates may not have it. */
 const MAP = "virt@haptic-refresh";

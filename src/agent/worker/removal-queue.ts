@@ -1,5 +1,5 @@
 /** Servers (`backend/server`) and backends that take no new traffic, and are deleted once their streams have ended. */
-import type { Op } from "../../plan/ops.ts";
+import type { Op } from "../../engine/plan/ops.ts";
 import type { Manifest } from "../api.ts";
 
 export interface Pending {

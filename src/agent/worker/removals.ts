@@ -9,8 +9,8 @@ import {
   type RuntimeSession,
   safeWord,
   unpublishBackend,
-} from "../../haproxy/index.ts";
-import type { Op } from "../../plan/ops.ts";
+} from "../../adapters/haproxy/index.ts";
+import type { Op } from "../../engine/plan/ops.ts";
 import type { Manifest } from "../api.ts";
 import type { StateStore } from "../state/state-store.ts";
 import { backendOf, isPending, isServerName, subjectOf } from "./removal-queue.ts";

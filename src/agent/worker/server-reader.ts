@@ -2,7 +2,13 @@
  * Reads single servers of large backends. HAProxy shows either all servers of a backend or the one with a numeric id, so
  * this remembers the ids from the last full read. They are only guesses: each row is identified by its name.
  */
-import { hasServers, readServers, readServersById, type RuntimeSession, type ServerRow } from "../../haproxy/index.ts";
+import {
+  hasServers,
+  readServers,
+  readServersById,
+  type RuntimeSession,
+  type ServerRow,
+} from "../../adapters/haproxy/index.ts";
 
 /** Reading one server costs about as much as this many in a list. */
 const ROWS_PER_READ = 20;

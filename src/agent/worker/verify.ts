@@ -2,10 +2,16 @@
 import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import { RuntimeError } from "../../common/errors.ts";
-import { getEntry, parseMapFile, readServers, type RuntimeSession, type ServerRow } from "../../haproxy/index.ts";
-import { pemBlocks } from "../../plan/index.ts";
-import type { Op } from "../../plan/ops.ts";
-import type { Difference } from "../telemetry/events.ts";
+import {
+  getEntry,
+  parseMapFile,
+  readServers,
+  type RuntimeSession,
+  type ServerRow,
+} from "../../adapters/haproxy/index.ts";
+import { pemBlocks } from "../../engine/plan/index.ts";
+import type { Op } from "../../engine/plan/ops.ts";
+import type { Difference } from "../observe/events.ts";
 import type { StateStore } from "../state/state-store.ts";
 import { ServerReader } from "./server-reader.ts";
 import { weighsServers } from "./weights.ts";

@@ -1,7 +1,7 @@
 /** Makes the worker's script apply the topology hints again after runtime operations. See plan/servers/hints.ts. */
-import { isWord } from "../../haproxy/index.ts";
-import { isNodeZonesMap, isServerHintsMap } from "../../plan/index.ts";
-import type { Op } from "../../plan/ops.ts";
+import { isWord } from "../../adapters/haproxy/index.ts";
+import { isNodeZonesMap, isServerHintsMap } from "../../engine/plan/index.ts";
+import type { Op } from "../../engine/plan/ops.ts";
 import type { Inventory } from "./inventory.ts";
 
 /** Whether the worker raises the default weight of its local servers. */

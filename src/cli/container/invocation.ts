@@ -2,7 +2,7 @@
 import { existsSync, realpathSync } from "node:fs";
 import { isAbsolute, relative, sep } from "node:path";
 import { UsageError } from "../../common/errors.ts";
-import { debugPort, trafficPorts } from "../../devcluster/index.ts";
+import { debugPort, trafficPorts } from "../../toolkit/devcluster/index.ts";
 import type { CommandLine } from "../program/program.ts";
 
 export interface Invocation {

@@ -1,5 +1,5 @@
 /** Turns the caller's kubeconfig context into one that needs none of the host's files or credential plugins. */
-import { type KubeConnection, selectProxy } from "../../kube/index.ts";
+import { type KubeConnection, selectProxy } from "../../adapters/kube/index.ts";
 
 const EXTRA_PREFIX = "impersonate-extra-";
 const toBase64 = (pem: string | undefined): string | undefined => pem && Buffer.from(pem).toString("base64");

@@ -15,14 +15,14 @@ import {
   resolveConfig,
   toTemplateSources,
   type WatchSpec,
-} from "../../config/index.ts";
+} from "../../engine/config/index.ts";
 import { readResourceSchemas } from "../../controller/index.ts";
 import { KubeError } from "../../common/errors.ts";
-import { PLAN_ANNOTATION } from "../../publish/index.ts";
-import { createStoreSet, type KubeObject, ObjectStore } from "../../stores/index.ts";
-import { type Cluster, getConfig, getPublished, mergeLibraries } from "../../input/cluster.ts";
-import { allWatches } from "../../input/resources.ts";
-import { assertValid } from "../../input/problems.ts";
+import { PLAN_ANNOTATION } from "../../adapters/publish/index.ts";
+import { createStoreSet, type KubeObject, ObjectStore } from "../../engine/stores/index.ts";
+import { type Cluster, getConfig, getPublished, mergeLibraries } from "../../toolkit/input/cluster.ts";
+import { allWatches } from "../../toolkit/input/resources.ts";
+import { assertValid } from "../../toolkit/input/problems.ts";
 import { RenderedSide, type Side, type SideContent } from "./rendering.ts";
 
 export class ClusterSides {

@@ -1,6 +1,6 @@
 /** Adds the file and line of their objects to the entries of a comparison. */
-import type { SourcePosition } from "../../config/index.ts";
-import type { Comparison } from "../../diagnosis/comparison/index.ts";
+import type { SourcePosition } from "../../engine/config/index.ts";
+import type { Comparison } from "../../toolkit/comparison/index.ts";
 
 type Positions = ReadonlyMap<string | undefined, SourcePosition>;
 type Lists = "changes" | "unverified" | "warnings";

@@ -3,16 +3,16 @@
  * is rendered incrementally from the first, as in the controller, so that the reason given for a reload names the
  * objects that changed.
  */
-import { PODS_ALIAS, type WatchSpec } from "../../config/index.ts";
-import { capabilitiesOf } from "../../haproxy/index.ts";
-import { canonicalJson, type RenderPlan } from "../../plan/index.ts";
-import type { ExternalSource, RenderService } from "../../render/index.ts";
-import { createStoreSet, type KubeObject, ObjectStore, type StoreSet } from "../../stores/index.ts";
-import type { Schemas } from "../../templating/index.ts";
-import { compile } from "../../input/compile.ts";
-import type { Loaded } from "../../input/loading.ts";
-import { InputError } from "../../input/input-error.ts";
-import { ofTemplate } from "../../input/problems.ts";
+import { PODS_ALIAS, type WatchSpec } from "../../engine/config/index.ts";
+import { capabilitiesOf } from "../../adapters/haproxy/index.ts";
+import { canonicalJson, type RenderPlan } from "../../engine/plan/index.ts";
+import type { ExternalSource, RenderService } from "../../engine/render/index.ts";
+import { createStoreSet, type KubeObject, ObjectStore, type StoreSet } from "../../engine/stores/index.ts";
+import type { Schemas } from "../../engine/templating/index.ts";
+import { compile } from "../../toolkit/input/compile.ts";
+import type { Loaded } from "../../toolkit/input/loading.ts";
+import { InputError } from "../../common/input-error.ts";
+import { ofTemplate } from "../../toolkit/input/problems.ts";
 
 /** One side of the comparison. */
 export interface Side {

@@ -1,6 +1,6 @@
 /** Formats the result of `haptic diff`. */
-import { type Op, redactOperations, describeCause, describeHint, describeReason } from "../../plan/index.ts";
-import type { PlanDiff, PlanFile } from "../../plan/types.ts";
+import { type Op, redactOperations, describeCause, describeHint, describeReason } from "../../engine/plan/index.ts";
+import type { PlanDiff, PlanFile } from "../../engine/plan/types.ts";
 
 /** The difference for one version of HAProxy. */
 export interface VersionDiff {

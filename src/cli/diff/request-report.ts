@@ -1,11 +1,5 @@
 /** Formats the result of `haptic diff --requests`. */
-import type {
-  Comparison,
-  Protection,
-  RouteChange,
-  SettingChange,
-  Unverified,
-} from "../../diagnosis/comparison/index.ts";
+import type { Comparison, Protection, RouteChange, SettingChange, Unverified } from "../../toolkit/comparison/index.ts";
 import type { Located, LocatedComparison } from "./positions.ts";
 import { inUsersWords } from "./user-words.ts";
 

@@ -1,10 +1,10 @@
 /** `haptic diff --requests`: shows what a change does to requests. */
-import { compareVersions, type Version } from "../../diagnosis/comparison/index.ts";
-import { renderForRequests } from "../../diagnosis/deployment/index.ts";
-import { forwardedEnvironment } from "../../haproxy/index.ts";
-import { compile } from "../../input/compile.ts";
-import { type ClusterModel, describeModel, modelVersions } from "../../input/model/cluster-model.ts";
-import { listMistakes } from "../../input/model/mistakes.ts";
+import { compareVersions, type Version } from "../../toolkit/comparison/index.ts";
+import { renderForRequests } from "../../toolkit/deployment/index.ts";
+import { forwardedEnvironment } from "../../adapters/haproxy/index.ts";
+import { compile } from "../../toolkit/input/compile.ts";
+import { type ClusterModel, describeModel, modelVersions } from "../../toolkit/input/model/cluster-model.ts";
+import { listMistakes } from "../../toolkit/input/model/mistakes.ts";
 import { findHaproxy } from "../input/haproxy.ts";
 import { httpSources } from "../input/http.ts";
 import { printJson, say } from "../output/print.ts";

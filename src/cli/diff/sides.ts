@@ -3,11 +3,11 @@ import type { AgentState } from "../../agent/api.ts";
 import { type AgentClientOptions, createAgentClient } from "../../agent/client.ts";
 import { type PodState, podStateOf } from "../../controller/index.ts";
 import { AgentClientError, messageOf, UsageError } from "../../common/errors.ts";
-import { readText } from "../../manifest/index.ts";
-import { decodePlan } from "../../plan/index.ts";
-import type { Loaded } from "../../input/loading.ts";
-import { type ClusterModel, describeModel } from "../../input/model/cluster-model.ts";
-import { allWatches, loadStores } from "../../input/resources.ts";
+import { readText } from "../../engine/manifest/index.ts";
+import { decodePlan } from "../../engine/plan/index.ts";
+import type { Loaded } from "../../toolkit/input/loading.ts";
+import { type ClusterModel, describeModel } from "../../toolkit/input/model/cluster-model.ts";
+import { allWatches, loadStores } from "../../toolkit/input/resources.ts";
 import { RenderedSide, type Side } from "./rendering.ts";
 
 /** Files that are compared with a pod, so that nothing is assumed. */

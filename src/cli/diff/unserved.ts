@@ -1,9 +1,9 @@
 /** Explains why routes are not served, such as for a variable that Flux would set. */
 import { UsageError } from "../../common/errors.ts";
-import type { Unverified, Version } from "../../diagnosis/comparison/index.ts";
+import type { Unverified, Version } from "../../toolkit/comparison/index.ts";
 import { nameOf } from "../../diagnosis/explain/index.ts";
-import { keyOf, listParents, stringsAt } from "../../input/model/references.ts";
-import type { KubeObject } from "../../stores/index.ts";
+import { keyOf, listParents, stringsAt } from "../../toolkit/input/model/references.ts";
+import type { KubeObject } from "../../engine/stores/index.ts";
 import { toOneLine } from "./request-report.ts";
 
 export const FOREIGN_CLASS = "Its class or its parent is not HAPTIC's.";

@@ -1,5 +1,5 @@
 /** Replaces the libraries' inner names in a route's change with the words that users know. JSON keeps the former. */
-import type { RouteChange } from "../../diagnosis/comparison/index.ts";
+import type { RouteChange } from "../../toolkit/comparison/index.ts";
 
 const SETTINGS: readonly (readonly [RegExp, string])[] = [
   [/^nginx (rules|access|allow|proxy)\b/, "NGINX snippet"],

@@ -2,12 +2,12 @@
 import { existsSync, realpathSync } from "node:fs";
 import { relative, sep } from "node:path";
 import { UsageError } from "../../common/errors.ts";
-import { loadRepository } from "../../config/index.ts";
-import type { Unverified } from "../../diagnosis/comparison/index.ts";
-import type { Loaded } from "../../input/loading.ts";
-import { compareUnread, type InputGap } from "../../input/unread/unread.ts";
-import { holdBack } from "../../input/untrusted/hold-back.ts";
-import { assertNoEscapingLinks } from "../../input/untrusted/links.ts";
+import { loadRepository } from "../../engine/config/index.ts";
+import type { Unverified } from "../../toolkit/comparison/index.ts";
+import type { Loaded } from "../../toolkit/input/loading.ts";
+import { compareUnread, type InputGap } from "../../toolkit/input/unread/unread.ts";
+import { holdBack } from "../../toolkit/input/untrusted/hold-back.ts";
+import { assertNoEscapingLinks } from "../../toolkit/input/untrusted/links.ts";
 import { type ApplicationFlags, loadApplication } from "../input/application.ts";
 
 interface Flags extends ApplicationFlags {

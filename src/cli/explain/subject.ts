@@ -1,16 +1,16 @@
 /** Compiles and renders the configuration that `haptic explain` examines. */
-import { checkStructure, MAIN_TEMPLATE, objectName, PODS_ALIAS } from "../../config/index.ts";
-import { createSubject, type Deployment, readDeployment } from "../../diagnosis/deployment/index.ts";
+import { checkStructure, MAIN_TEMPLATE, objectName, PODS_ALIAS } from "../../engine/config/index.ts";
+import { createSubject, type Deployment, readDeployment } from "../../toolkit/deployment/index.ts";
 import type { Subject } from "../../diagnosis/explain/index.ts";
-import { capabilitiesOf, createChecker, createSpawner, type LocatedHaproxy } from "../../haproxy/index.ts";
-import type { RenderPlan } from "../../plan/index.ts";
-import { type ExternalSource, type RenderContext, traceOrigins } from "../../render/index.ts";
+import { capabilitiesOf, createChecker, createSpawner, type LocatedHaproxy } from "../../adapters/haproxy/index.ts";
+import type { RenderPlan } from "../../engine/plan/index.ts";
+import { type ExternalSource, type RenderContext, traceOrigins } from "../../engine/render/index.ts";
 import { ClusterSides } from "../diff/cluster-sides.ts";
 import type { SideContent } from "../diff/rendering.ts";
-import { type Cluster, getConfig, listLibraries, mergeLibraries } from "../../input/cluster.ts";
-import { compile } from "../../input/compile.ts";
-import { InputError } from "../../input/input-error.ts";
-import { assertValid, ofTemplate } from "../../input/problems.ts";
+import { type Cluster, getConfig, listLibraries, mergeLibraries } from "../../toolkit/input/cluster.ts";
+import { compile } from "../../toolkit/input/compile.ts";
+import { InputError } from "../../common/input-error.ts";
+import { assertValid, ofTemplate } from "../../toolkit/input/problems.ts";
 import { shortenPath } from "../render/explain-lines.ts";
 
 export interface Content extends SideContent {

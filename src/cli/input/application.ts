@@ -1,9 +1,9 @@
 /** Loads an application's manifests together with the platform's configuration. */
-import { loadWithDefaults } from "../../input/default-libraries.ts";
+import { loadWithDefaults } from "../../toolkit/input/default-libraries.ts";
 import { UsageError } from "../../common/errors.ts";
-import { API_VERSION, type LoadedFiles, type LoadedObject, loadRepository } from "../../config/index.ts";
-import { type Loaded, loadObjects } from "../../input/loading.ts";
-import { isGatewayApi } from "../../input/model/references.ts";
+import { API_VERSION, type LoadedFiles, type LoadedObject, loadRepository } from "../../engine/config/index.ts";
+import { type Loaded, loadObjects } from "../../toolkit/input/loading.ts";
+import { isGatewayApi } from "../../toolkit/input/model/references.ts";
 import { findConfig, renderRelease } from "../preflight/release.ts";
 import type { FlagValues } from "../program/command.ts";
 import { libraryFlag, schemaDirFlag } from "../program/flags.ts";

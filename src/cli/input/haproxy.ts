@@ -1,6 +1,6 @@
 /** Provides HAProxy for a command. */
 import { HaproxyNotFoundError } from "../../common/errors.ts";
-import { type LocatedHaproxy, type LocateOptions, locateHaproxy } from "../../haproxy/index.ts";
+import { type LocatedHaproxy, type LocateOptions, locateHaproxy } from "../../adapters/haproxy/index.ts";
 import { containerHint } from "../container/hint.ts";
 import { say } from "../output/print.ts";
 

@@ -1,6 +1,6 @@
 /** Supplies the content that templates request with `http.Fetch`, for commands that render outside the controller. */
-import { AllowList, directSources, LOCAL_ALLOW_LIST } from "../../httpcontent/index.ts";
-import type { ExternalSource } from "../../render/index.ts";
+import { AllowList, directSources, LOCAL_ALLOW_LIST } from "../../adapters/httpcontent/index.ts";
+import type { ExternalSource } from "../../engine/render/index.ts";
 
 export const fetchFlag = {
   help: "Download the sources of http.Fetch and blob.Fetch, within HTTP_FETCH_ALLOW; otherwise they are empty",

@@ -8,9 +8,9 @@ import {
   problemsOf,
   type ProjectOptions,
   renderLoaded,
-} from "../../authoring/index.ts";
-import type { Loaded } from "../../input/loading.ts";
-import { openCompileCache } from "../../templating/index.ts";
+} from "../../toolkit/authoring/index.ts";
+import type { Loaded } from "../../toolkit/input/loading.ts";
+import { openCompileCache } from "../../engine/templating/index.ts";
 import { type Files, type OpenFile, toRange } from "./files.ts";
 
 /** The server downloads nothing, so this error says nothing about the template. */

@@ -3,7 +3,7 @@ import { readFileSync, statSync } from "node:fs";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { type Range, TextDocuments } from "vscode-languageserver/node";
 import { TextDocument } from "vscode-languageserver-textdocument";
-import { type Columns, normalizeText, type SourceFile } from "../../authoring/index.ts";
+import { type Columns, normalizeText, type SourceFile } from "../../toolkit/authoring/index.ts";
 
 /** Larger files are dumps of a cluster rather than examples for a template. */
 const MAX_FILE_BYTES = 2 * 1024 * 1024;

@@ -1,4 +1,4 @@
-/** Translates between the Language Server Protocol and src/authoring. */
+/** Translates between the Language Server Protocol and src/toolkit/authoring. */
 import { debounceTime, Subject, switchMap, tap } from "rxjs";
 import {
   type CodeAction,
@@ -25,7 +25,7 @@ import {
   hover,
   listFixes,
   type ProjectOptions,
-} from "../../authoring/index.ts";
+} from "../../toolkit/authoring/index.ts";
 import { messageOf } from "../../common/errors.ts";
 import { Checker } from "./checker.ts";
 import { Files, type OpenFile, toRange } from "./files.ts";

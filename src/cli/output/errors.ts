@@ -1,6 +1,6 @@
 /** Reports the error that ended a command. */
 import { HapticError } from "../../common/errors.ts";
-import { InputError } from "../../input/input-error.ts";
+import { InputError } from "../../common/input-error.ts";
 import { printJson } from "./print.ts";
 
 /** Only unexpected errors get a stack trace. System errors already name the path and the cause. */

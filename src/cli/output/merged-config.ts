@@ -5,9 +5,9 @@ import {
   GLOBAL_TEST,
   type HAProxyTemplateConfig,
   type ValidationTest,
-} from "../../config/index.ts";
-import { sameJson } from "../../stores/index.ts";
-import { mergeContext } from "../../validation/index.ts";
+} from "../../engine/config/index.ts";
+import { sameJson } from "../../engine/stores/index.ts";
+import { mergeContext } from "../../adapters/validation/index.ts";
 
 /**
  * Some library tests run in isolation: with the library's default settings instead of the user's, and with a mock for

@@ -1,5 +1,5 @@
 /** The table of template timings. */
-import type { Profile } from "../../templating/index.ts";
+import type { Profile } from "../../engine/templating/index.ts";
 
 const MAX_ROWS = 20;
 

@@ -2,23 +2,28 @@
 import { hash } from "node:crypto";
 import { LRUCache } from "lru-cache";
 import { agentOpsForVersion } from "../../agent/index.ts";
-import { listProblems, problemsOf, type Rendering, renderLoaded } from "../../authoring/index.ts";
-import { loadWithDefaults } from "../../input/default-libraries.ts";
+import { listProblems, problemsOf, type Rendering, renderLoaded } from "../../toolkit/authoring/index.ts";
+import { loadWithDefaults } from "../../toolkit/input/default-libraries.ts";
 import { HapticError, UsageError } from "../../common/errors.ts";
-import { fieldPath, parseObjects } from "../../config/index.ts";
+import { fieldPath, parseObjects } from "../../engine/config/index.ts";
 import { MAX_OPS } from "../../controller/index.ts";
-import { renderForRequests } from "../../diagnosis/deployment/index.ts";
+import { renderForRequests } from "../../toolkit/deployment/index.ts";
 import { evaluateRequests } from "../../diagnosis/requests/index.ts";
-import { type Checker, createChecker, createSpawner, type LocatedHaproxy } from "../../haproxy/index.ts";
-import { diffPlans, joinBlocks, type RenderPlan } from "../../plan/index.ts";
-import { describeErrorOrigin, type ExplainedFile, findErrorOrigins, traceOrigins } from "../../render/index.ts";
-import { type LineOrigin, openCompileCache } from "../../templating/index.ts";
-import { listTests, mockSources, runSuite, type TestResult } from "../../validation/index.ts";
+import { type Checker, createChecker, createSpawner, type LocatedHaproxy } from "../../adapters/haproxy/index.ts";
+import { diffPlans, joinBlocks, type RenderPlan } from "../../engine/plan/index.ts";
+import { describeErrorOrigin, type ExplainedFile, findErrorOrigins, traceOrigins } from "../../engine/render/index.ts";
+import { type LineOrigin, openCompileCache } from "../../engine/templating/index.ts";
+import { listTests, mockSources, runSuite, type TestResult } from "../../adapters/validation/index.ts";
 import { diffText } from "../diff/report.ts";
-import { compile } from "../../input/compile.ts";
-import { InputError } from "../../input/input-error.ts";
-import { type ClusterModel, describeModel, modelCluster, modelVersions } from "../../input/model/cluster-model.ts";
-import { type Loaded, locateField } from "../../input/loading.ts";
+import { compile } from "../../toolkit/input/compile.ts";
+import { InputError } from "../../common/input-error.ts";
+import {
+  type ClusterModel,
+  describeModel,
+  modelCluster,
+  modelVersions,
+} from "../../toolkit/input/model/cluster-model.ts";
+import { type Loaded, locateField } from "../../toolkit/input/loading.ts";
 import { listObjects, type Output, selectOutputs } from "../render/outputs.ts";
 import { formatAssertion } from "../validate/summary.ts";
 import type { EvaluateRequest, LineSource, Problem, SourceFile, TestReport, Update } from "./protocol.ts";

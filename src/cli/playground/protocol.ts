@@ -1,7 +1,7 @@
 /** The messages between the playground's page and its server. The page imports this file, so it has only types. */
-import type { Position, Problem, SourceFile } from "../../authoring/types.ts";
+import type { Position, Problem, SourceFile } from "../../toolkit/authoring/types.ts";
 
-export type { Completions, Highlight, Hover, Position, Problem, SourceFile } from "../../authoring/types.ts";
+export type { Completions, Highlight, Hover, Position, Problem, SourceFile } from "../../toolkit/authoring/types.ts";
 
 export interface Workspace {
   readonly title: string;

@@ -2,11 +2,11 @@
 import { UsageError } from "../../common/errors.ts";
 import { isRecord } from "../../common/json.ts";
 import { parseStrictTimestamp } from "../../common/timestamps.ts";
-import type { TestAssertion, TestVerdict } from "../../config/index.ts";
+import type { TestAssertion, TestVerdict } from "../../engine/config/index.ts";
 import { formatRows } from "../../diagnosis/client/index.ts";
 import { tryRequest } from "../../diagnosis/requests/index.ts";
-import { formatYaml } from "../../manifest/index.ts";
-import type { RequestSubject } from "../../validation/index.ts";
+import { formatYaml } from "../../engine/manifest/index.ts";
+import type { RequestSubject } from "../../adapters/validation/index.ts";
 import type { RequestForm, RequestResult } from "./request-protocol.ts";
 
 export type FormSubject = RequestSubject & { readonly assumed: readonly string[] };

@@ -9,7 +9,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { extname, resolve } from "node:path";
-import { complete, createCursor, type Cursor, highlight, hover } from "../../authoring/index.ts";
+import { complete, createCursor, type Cursor, highlight, hover } from "../../toolkit/authoring/index.ts";
 import { isRecord } from "../../common/json.ts";
 import { packagePath } from "../../common/package-path.ts";
 import type { Evaluator } from "./evaluator.ts";

@@ -1,8 +1,8 @@
 /** The sets of files that the playground offers. */
 import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { normalizeText } from "../../authoring/index.ts";
-import { CONFIG_KIND } from "../../config/index.ts";
+import { normalizeText } from "../../toolkit/authoring/index.ts";
+import { CONFIG_KIND } from "../../engine/config/index.ts";
 import { UsageError } from "../../common/errors.ts";
 import { packagePath } from "../../common/package-path.ts";
 import type { SaveRequest, SourceFile, Workspace } from "./protocol.ts";

@@ -1,7 +1,7 @@
 /** Rebuilds the libraries that the chart's _preflight.tpl passes as references, to keep Helm's release small. */
 import { ConfigError } from "../../common/errors.ts";
 import { isRecord } from "../../common/json.ts";
-import { findBundledSpec, LIBRARY_KIND, type LoadedFiles, type LoadedObject } from "../../config/index.ts";
+import { findBundledSpec, LIBRARY_KIND, type LoadedFiles, type LoadedObject } from "../../engine/config/index.ts";
 
 function omitPath(value: unknown, [key, ...rest]: readonly unknown[]): unknown {
   if (!isRecord(value) || typeof key !== "string" || !Object.hasOwn(value, key)) return value;

@@ -7,10 +7,10 @@ import {
   LIBRARY_KIND,
   objectName,
   type WatchedResource,
-} from "../../config/index.ts";
-import { type Cluster, getConfig } from "../../input/cluster.ts";
-import type { Loaded } from "../../input/loading.ts";
-import type { KubeObject } from "../../stores/index.ts";
+} from "../../engine/config/index.ts";
+import { type Cluster, getConfig } from "../../toolkit/input/cluster.ts";
+import type { Loaded } from "../../toolkit/input/loading.ts";
+import type { KubeObject } from "../../engine/stores/index.ts";
 import type { Installation } from "./upgrade-conditions.ts";
 import { VERSION } from "./upgrade-steps.ts";
 

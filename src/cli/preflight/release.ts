@@ -7,13 +7,13 @@ import {
   LIBRARY_KIND,
   type LoadedFiles,
   parseObjects,
-} from "../../config/index.ts";
+} from "../../engine/config/index.ts";
 import { ConfigError, UsageError } from "../../common/errors.ts";
 import { packagePath } from "../../common/package-path.ts";
-import { type Cluster, listLibraries } from "../../input/cluster.ts";
-import { decodeConfigObject } from "../../input/config-schema.ts";
-import type { LoadOptions } from "../../input/loading.ts";
-import { assertValid } from "../../input/problems.ts";
+import { type Cluster, listLibraries } from "../../toolkit/input/cluster.ts";
+import { decodeConfigObject } from "../../toolkit/input/config-schema.ts";
+import type { LoadOptions } from "../../toolkit/input/loading.ts";
+import { assertValid } from "../../toolkit/input/problems.ts";
 
 interface HelmOptions {
   readonly release: string;

@@ -1,11 +1,11 @@
 /** `haptic preflight --resources`: renders the release with the user's objects and validates the result. */
-import { PODS_ALIAS } from "../../config/index.ts";
-import { capabilitiesOf, loadsLua } from "../../haproxy/index.ts";
-import { compile } from "../../input/compile.ts";
+import { PODS_ALIAS } from "../../engine/config/index.ts";
+import { capabilitiesOf, loadsLua } from "../../adapters/haproxy/index.ts";
+import { compile } from "../../toolkit/input/compile.ts";
 import { findHaproxy } from "../input/haproxy.ts";
 import { httpSources } from "../input/http.ts";
-import type { Loaded } from "../../input/loading.ts";
-import { loadStores } from "../../input/resources.ts";
+import type { Loaded } from "../../toolkit/input/loading.ts";
+import { loadStores } from "../../toolkit/input/resources.ts";
 import { say } from "../output/print.ts";
 import { check } from "../render/check.ts";
 import { printReport } from "../render/report.ts";

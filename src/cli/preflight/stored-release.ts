@@ -3,8 +3,8 @@ import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
 import { UsageError } from "../../common/errors.ts";
 import { isRecord } from "../../common/json.ts";
-import { CONFIG_KIND, LIBRARY_KIND, type LoadedFiles, parseObjects } from "../../config/index.ts";
-import type { KubeObject } from "../../stores/index.ts";
+import { CONFIG_KIND, LIBRARY_KIND, type LoadedFiles, parseObjects } from "../../engine/config/index.ts";
+import type { KubeObject } from "../../engine/stores/index.ts";
 
 /** The chart's configuration, and every library of the release, including those in `extraObjects`. */
 const isConfiguration = ({ kind, metadata }: KubeObject): boolean =>

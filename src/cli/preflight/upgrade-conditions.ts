@@ -1,8 +1,8 @@
 /** Decides whether an upgrade step applies. docs/development/releasing.md describes the conditions. */
 import { matchesGlob } from "node:path";
 import { isRecord } from "../../common/json.ts";
-import { type HAProxyTemplateConfigSpec, type JsonMap, readRouteCatalog } from "../../config/index.ts";
-import type { KubeObject } from "../../stores/index.ts";
+import { type HAProxyTemplateConfigSpec, type JsonMap, readRouteCatalog } from "../../engine/config/index.ts";
+import type { KubeObject } from "../../engine/stores/index.ts";
 
 type Spec = Pick<HAProxyTemplateConfigSpec, "templatingSettings" | "templateSnippets">;
 

@@ -1,6 +1,6 @@
 /** The flags with which a sidecar finds Valkey. */
 import { UsageError } from "../../common/errors.ts";
-import type { StoreOptions } from "../../ratelimit/index.ts";
+import type { StoreOptions } from "../../sidecars/ratelimit/index.ts";
 
 const PASSWORD_VARIABLE = "HAPTIC_STORE_PASSWORD";
 const PRIMARY_NAME = "haptic";

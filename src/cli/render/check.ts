@@ -1,6 +1,6 @@
 /** Runs `haproxy -c` once on rendered files. */
-import { type CheckVerdict, createChecker, createSpawner, type LocatedHaproxy } from "../../haproxy/index.ts";
-import type { PlanFile } from "../../plan/types.ts";
+import { type CheckVerdict, createChecker, createSpawner, type LocatedHaproxy } from "../../adapters/haproxy/index.ts";
+import type { PlanFile } from "../../engine/plan/types.ts";
 
 export async function check(files: readonly PlanFile[], haproxy: LocatedHaproxy): Promise<CheckVerdict> {
   const spawner = createSpawner();

@@ -1,8 +1,8 @@
 /** `haptic render --explain-lines`: prints the origin of each line. */
 import { isAbsolute, relative } from "node:path";
 import { packagePath } from "../../common/package-path.ts";
-import type { ExplainedFile } from "../../render/index.ts";
-import type { ExplainedLine } from "../../templating/index.ts";
+import type { ExplainedFile } from "../../engine/render/index.ts";
+import type { ExplainedLine } from "../../engine/templating/index.ts";
 
 /** Shortens a bundled library file's path to `libraries/…`. */
 export function shortenPath(file: string): string {

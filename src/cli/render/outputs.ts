@@ -1,11 +1,11 @@
 /** The outputs of a render, in the order in which commands show them. */
-import { MAIN_TEMPLATE } from "../../config/index.ts";
+import { MAIN_TEMPLATE } from "../../engine/config/index.ts";
 import { UsageError } from "../../common/errors.ts";
-import { formatYaml } from "../../manifest/index.ts";
-import { baseName, cutBlocks } from "../../plan/index.ts";
-import type { PlanFile } from "../../plan/types.ts";
-import type { RenderResult } from "../../render/index.ts";
-import type { KubeObject } from "../../stores/index.ts";
+import { formatYaml } from "../../engine/manifest/index.ts";
+import { baseName, cutBlocks } from "../../engine/plan/index.ts";
+import type { PlanFile } from "../../engine/plan/types.ts";
+import type { RenderResult } from "../../engine/render/index.ts";
+import type { KubeObject } from "../../engine/stores/index.ts";
 import { matchWildcard } from "../program/wildcard.ts";
 
 export type Output = Pick<PlanFile, "path" | "blocks" | "size" | "secret">;

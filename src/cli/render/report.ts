@@ -1,19 +1,19 @@
 /** Prints the result of `haptic render`. */
-import type { CheckVerdict } from "../../haproxy/index.ts";
-import { joinBlocks } from "../../plan/index.ts";
-import type { PlanFile } from "../../plan/types.ts";
+import type { CheckVerdict } from "../../adapters/haproxy/index.ts";
+import { joinBlocks } from "../../engine/plan/index.ts";
+import type { PlanFile } from "../../engine/plan/types.ts";
 import {
   describeErrorOrigin,
   type ErrorOrigin,
   type ExplainedFile,
   type RenderOutcome,
   type RenderResult,
-} from "../../render/index.ts";
-import type { KubeObject } from "../../stores/index.ts";
-import type { Profile } from "../../templating/index.ts";
-import { listing } from "../../input/input-error.ts";
+} from "../../engine/render/index.ts";
+import type { KubeObject } from "../../engine/stores/index.ts";
+import type { Profile } from "../../engine/templating/index.ts";
+import { listing } from "../../common/input-error.ts";
 import { printJson, say } from "../output/print.ts";
-import { ofTemplate, type OutputForm, type ReportedProblem } from "../../input/problems.ts";
+import { ofTemplate, type OutputForm, type ReportedProblem } from "../../toolkit/input/problems.ts";
 import { formatProfile } from "../output/profile.ts";
 import { explainedText } from "./explain-lines.ts";
 import type { ObjectsOutput, Output } from "./outputs.ts";

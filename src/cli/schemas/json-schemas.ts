@@ -1,8 +1,8 @@
 /** Converts the CRDs to JSON Schemas (draft 7) that also describe the bundled libraries' settings. */
 import { readFileSync } from "node:fs";
 import { isRecord } from "../../common/json.ts";
-import { API_VERSION, CONFIG_KIND, LIBRARY_KIND, mergeAll } from "../../config/index.ts";
-import { parseYaml } from "../../manifest/index.ts";
+import { API_VERSION, CONFIG_KIND, LIBRARY_KIND, mergeAll } from "../../engine/config/index.ts";
+import { parseYaml } from "../../engine/manifest/index.ts";
 import { packagePath } from "../../common/package-path.ts";
 import { buildSettingsSchema, type JsonSchema } from "./settings-schema.ts";
 

@@ -14,7 +14,7 @@ import {
   withBundledLibraries,
   withRenamedSettings,
   settingAt,
-} from "../../config/index.ts";
+} from "../../engine/config/index.ts";
 import { editDistance } from "../../common/spelling.ts";
 
 export type JsonSchema = Readonly<Record<string, unknown>>;

@@ -1,5 +1,5 @@
 /** Measures which snippets the tests ran. */
-import type { Templates } from "../../input/loading.ts";
+import type { Templates } from "../../toolkit/input/loading.ts";
 
 export interface Coverage {
   readonly covered: number;

@@ -1,5 +1,5 @@
 /** The JUnit XML report, for CI systems. */
-import type { SuiteResult, TestResult } from "../../validation/index.ts";
+import type { SuiteResult, TestResult } from "../../adapters/validation/index.ts";
 import { formatAssertion } from "./summary.ts";
 
 /** XML 1.0 cannot represent most control characters, even as references. */

@@ -1,17 +1,17 @@
 /** Compiles a loaded configuration and runs its validation tests. */
-import { fieldPath } from "../../config/index.ts";
+import { fieldPath } from "../../engine/config/index.ts";
 import { UsageError } from "../../common/errors.ts";
 import { evaluateRequests } from "../../diagnosis/requests/index.ts";
-import { loadsLua } from "../../haproxy/index.ts";
-import type { RenderServiceOptions } from "../../render/index.ts";
+import { loadsLua } from "../../adapters/haproxy/index.ts";
+import type { RenderServiceOptions } from "../../engine/render/index.ts";
 import { nearestName } from "../../common/spelling.ts";
-import { listTests, runSuite, type SuiteOptions, type SuiteResult } from "../../validation/index.ts";
-import { type Loaded, locateField } from "../../input/loading.ts";
-import { compile } from "../../input/compile.ts";
+import { listTests, runSuite, type SuiteOptions, type SuiteResult } from "../../adapters/validation/index.ts";
+import { type Loaded, locateField } from "../../toolkit/input/loading.ts";
+import { compile } from "../../toolkit/input/compile.ts";
 import { findHaproxy } from "../input/haproxy.ts";
 import { matchWildcard } from "../program/wildcard.ts";
 import { say } from "../output/print.ts";
-import { ofTemplate, type ReportedProblem } from "../../input/problems.ts";
+import { ofTemplate, type ReportedProblem } from "../../toolkit/input/problems.ts";
 import { showProgress } from "../output/progress.ts";
 
 export interface RunOptions extends Partial<Pick<SuiteOptions, "workers" | "keepOutput" | "signal">> {

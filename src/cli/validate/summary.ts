@@ -5,7 +5,7 @@ import {
   findRepeatedFailures,
   type SuiteResult,
   type TestResult,
-} from "../../validation/index.ts";
+} from "../../adapters/validation/index.ts";
 
 const indent = (text: string, width: number): string => text.replaceAll(/^/gm, " ".repeat(width));
 const mark = (passed: boolean): string => (passed ? styleText("green", "✓") : styleText("red", "✗"));

@@ -1,10 +1,10 @@
 /** Entry point of the process that runs one suite for the controller. It exits when the IPC channel closes. */
 import { availableParallelism } from "node:os";
-import { dataplaneOf, toTemplateSources } from "../../config/index.ts";
+import { dataplaneOf, toTemplateSources } from "../../engine/config/index.ts";
 import { evaluateRequests } from "../../diagnosis/requests/index.ts";
-import { createRenderService } from "../../render/index.ts";
-import { readSchemas } from "../../templating/index.ts";
-import { type GateRequest, type GateResponse, runSuite } from "../../validation/index.ts";
+import { createRenderService } from "../../engine/render/index.ts";
+import { readSchemas } from "../../engine/templating/index.ts";
+import { type GateRequest, type GateResponse, runSuite } from "../../adapters/validation/index.ts";
 
 /** Each `haproxy -c` counts against the controller's memory limit, however many CPUs the node has. */
 const MAX_WORKERS = 2;

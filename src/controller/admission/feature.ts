@@ -7,10 +7,10 @@ import {
   findWatches,
   type PendingReview,
   reviewBatch,
-} from "../../admission/index.ts";
-import { objectId } from "../../stores/index.ts";
-import { onBus } from "../runtime/component.ts";
-import { component, type Feature } from "../runtime/feature.ts";
+} from "../../adapters/admission/index.ts";
+import { objectId } from "../../engine/stores/index.ts";
+import { onBus } from "../actors/component.ts";
+import { component, type Feature } from "../actors/feature.ts";
 import type { ControllerServices } from "../services.ts";
 import { followReviewScope } from "./scope.ts";
 

@@ -1,8 +1,8 @@
 /** Gives the admission webhook the watches, objects and validators of the active configuration. */
-import type { ReviewScope } from "../../admission/index.ts";
-import { toTemplateSources, watchSpecs } from "../../config/index.ts";
+import type { ReviewScope } from "../../adapters/admission/index.ts";
+import { toTemplateSources, watchSpecs } from "../../engine/config/index.ts";
 import type { Iteration } from "../config/iteration.ts";
-import type { CheckFiles } from "../gate/change-checker.ts";
+import type { CheckFiles } from "../validate/change-checker.ts";
 import type { ControllerServices } from "../services.ts";
 
 /**

@@ -1,7 +1,7 @@
 /** Compiles configurations against the cluster's schemas, and starts their validation tests. */
-import { toTemplateSources } from "../../config/index.ts";
-import { compileConfiguration } from "../../render/index.ts";
-import { type SuiteOptions, TestGate } from "../../validation/index.ts";
+import { toTemplateSources } from "../../engine/config/index.ts";
+import { compileConfiguration } from "../../engine/render/index.ts";
+import { type SuiteOptions, TestGate } from "../../adapters/validation/index.ts";
 import type { ControllerPorts } from "../ports.ts";
 import type { CompileConfig } from "./iteration.ts";
 import { readResourceSchemas } from "./resource-schemas.ts";

@@ -1,7 +1,7 @@
 /** Applies `spec.logging.level` of the active configuration. */
-import { logLevelOf } from "../../config/index.ts";
-import { isLogLevel } from "../../observe/index.ts";
-import type { Feature } from "../runtime/feature.ts";
+import { logLevelOf } from "../../engine/config/index.ts";
+import { isLogLevel } from "../../adapters/observe/index.ts";
+import type { Feature } from "../actors/feature.ts";
 import type { ControllerServices } from "../services.ts";
 
 export function logLevelFeature({ ports: { logLevel }, iterations, bus }: ControllerServices): Feature {

@@ -2,8 +2,8 @@
  * `haptic dev` runs pods as local processes, each in a directory of its own instead of the configured base directory.
  */
 import { posix } from "node:path";
-import { dataplaneOf, toTemplateSources } from "../../config/index.ts";
-import type { Assembled } from "../../config/index.ts";
+import { dataplaneOf, toTemplateSources } from "../../engine/config/index.ts";
+import type { Assembled } from "../../engine/config/index.ts";
 
 const DIRECTIVE = String.raw`default-path\s+origin|stats\s+socket`;
 

@@ -2,9 +2,9 @@
  * Reads the schemas of watched resources from the cluster's OpenAPI, to type-check templates. A missing schema is not
  * an error.
  */
-import { resourceTypes, type RenderSpec } from "../../render/index.ts";
-import type { KubeClient } from "../../kube/types.ts";
-import { readSchemas, type Schemas } from "../../templating/index.ts";
+import { resourceTypes, type RenderSpec } from "../../engine/render/index.ts";
+import type { KubeClient } from "../../adapters/kube/types.ts";
+import { readSchemas, type Schemas } from "../../engine/templating/index.ts";
 
 /**
  * Whether templates see the objects of a `watchedResources` entry as typed. If not, they are `any`, and `why` gives the

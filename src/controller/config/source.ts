@@ -1,16 +1,16 @@
 /** Watches the HAProxyTemplateConfig and the libraries in its namespace, and assembles them. */
 import { fromCallback } from "xstate";
 import type { AssembleReply, ConfigLoaderEvent } from "../../../machines/controller/configLoader.ts";
-import { formatProblem, assembleAndCheck } from "../../config/index.ts";
+import { formatProblem, assembleAndCheck } from "../../engine/config/index.ts";
 import type {
   Assembled,
   ConfigProblem,
   HAProxyTemplateConfig,
   HAProxyTemplateLibrary,
   Resolution,
-} from "../../config/index.ts";
-import type { KubeClient } from "../../kube/types.ts";
-import type { KubeObject } from "../../stores/types.ts";
+} from "../../engine/config/index.ts";
+import type { KubeClient } from "../../adapters/kube/types.ts";
+import type { KubeObject } from "../../engine/stores/types.ts";
 
 const API_VERSION = "haproxy-haptic.org/v1alpha1";
 

@@ -1,19 +1,19 @@
 /** Validates a new configuration while the active one keeps serving. */
 import type { TrialReply } from "../../../machines/controller/controller.ts";
 import type { RejectionReason } from "../../../machines/controller/events.ts";
-import { candidateVersions, resolveConfig } from "../../config/index.ts";
-import type { RenderPlan } from "../../plan/types.ts";
-import type { CheckPlan } from "../../render/index.ts";
-import type { TemplateProblem } from "../../templating/types.ts";
-import { type AcceptedContent, mentionsFetch } from "../http/accepted-content.ts";
-import { restoreKeySets } from "../http/stored-key-sets.ts";
+import { candidateVersions, resolveConfig } from "../../engine/config/index.ts";
+import type { RenderPlan } from "../../engine/plan/types.ts";
+import type { CheckPlan } from "../../engine/render/index.ts";
+import type { TemplateProblem } from "../../engine/templating/types.ts";
+import { type AcceptedContent, mentionsFetch } from "../fetch/accepted-content.ts";
+import { restoreKeySets } from "../fetch/stored-key-sets.ts";
 import { type FirstRender, type FirstRenderOptions, renderFirst } from "../isolation/first-render.ts";
 import { Iteration } from "./iteration.ts";
 import type { CompiledConfig, IterationDeps } from "./iteration.ts";
 import type { EffectiveConfig, LoadedConfig } from "./source.ts";
-import type { UnconfirmedChanges } from "./unconfirmed-changes.ts";
-import type { Acquired, WatchRequest } from "./watch-pool.ts";
-import { buildWatchRequests, waitForSync } from "./watch-requests.ts";
+import type { UnconfirmedChanges } from "../watch/unconfirmed-changes.ts";
+import type { Acquired, WatchRequest } from "../watch/watch-pool.ts";
+import { buildWatchRequests, waitForSync } from "../watch/watch-requests.ts";
 
 type History = Pick<FirstRenderOptions, "previous" | "wasRejected"> & {
   readonly http: AcceptedContent | undefined;

@@ -3,8 +3,8 @@
  * in the HAProxyCfg status.
  */
 import type { ApplyResult } from "../../agent/api.ts";
-import { summarizeRejection } from "../../haproxy/index.ts";
-import type { PlanFile } from "../../plan/types.ts";
+import { summarizeRejection } from "../../adapters/haproxy/index.ts";
+import type { PlanFile } from "../../engine/plan/types.ts";
 
 /**
  * Returns `STAGE: MESSAGE`. For the stages `reload` and `known_bad`, the agent's message contains HAProxy's full

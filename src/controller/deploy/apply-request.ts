@@ -12,11 +12,11 @@ import {
 } from "../../agent/api.ts";
 import type { AgentState, ApplyResult, Manifest, ManifestFile, Token, WorkerRecord } from "../../agent/api.ts";
 import { ControllerError } from "../../common/errors.ts";
-import { diffPlans, planChecksum, splices, WORKER_BEHIND } from "../../plan/index.ts";
-import type { DiffOptions } from "../../plan/index.ts";
-import type { Op } from "../../plan/ops.ts";
-import type { Block, PlanDiff, PlanFile, RenderPlan } from "../../plan/types.ts";
-import type { ApplyPart } from "../agents/port.ts";
+import { diffPlans, planChecksum, splices, WORKER_BEHIND } from "../../engine/plan/index.ts";
+import type { DiffOptions } from "../../engine/plan/index.ts";
+import type { Op } from "../../engine/plan/ops.ts";
+import type { Block, PlanDiff, PlanFile, RenderPlan } from "../../engine/plan/types.ts";
+import type { ApplyPart } from "./agents/port.ts";
 import { definitionsBetween, inPlaceChange, type KnownWorker, MAX_OPS_BYTES, partialId } from "./in-place.ts";
 import { loadedFiles, type PodInventory } from "./inventory.ts";
 import { agentReload, describeReasons } from "./reload-reasons.ts";

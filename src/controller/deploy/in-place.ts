@@ -15,7 +15,7 @@ import {
   startsServer,
   type WorkerView,
   workerView,
-} from "../../plan/index.ts";
+} from "../../engine/plan/index.ts";
 
 /** The state of a worker whose agent reports `id` as its `worker_ops_plan_id`. */
 export interface KnownWorker {

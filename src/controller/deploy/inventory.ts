@@ -1,6 +1,6 @@
 /** The controller's copy of the files that a pod's HAProxy worker has loaded. */
 import type { ApplyResult, RuntimeInventory } from "../../agent/api.ts";
-import type { LoadedFiles } from "../../plan/index.ts";
+import type { LoadedFiles } from "../../engine/plan/index.ts";
 
 export interface PodInventory extends LoadedFiles {
   generation: number;

@@ -2,7 +2,14 @@
  * Tracks a waiting worker together with agents and controllers that lack the feature `worker_record`, during an upgrade
  * or a rollback. They know the worker only from the leader's memory, and from an attachment of the plan's snapshot.
  */
-import { attachmentOf, decodeView, encodePlan, encodeView, type Pause, type RenderPlan } from "../../plan/index.ts";
+import {
+  attachmentOf,
+  decodeView,
+  encodePlan,
+  encodeView,
+  type Pause,
+  type RenderPlan,
+} from "../../engine/plan/index.ts";
 import type { KnownWorker } from "./in-place.ts";
 
 /** The attachment for the stored plan of a worker that waits for a reload, from which another leader can continue. */

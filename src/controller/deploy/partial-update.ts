@@ -12,7 +12,7 @@ import {
   treeDifferences,
   type WorkerView,
   workerView,
-} from "../../plan/index.ts";
+} from "../../engine/plan/index.ts";
 
 /** The worker without any operation of an update, and with all of them. */
 export interface WorkerChange {

@@ -2,8 +2,8 @@
 import { fromPromise } from "xstate";
 import { podApplyMachine } from "../../../machines/controller/leader/podApply.ts";
 import type { ApplyReply, BlobReport, KnownState, SendRequest } from "../../../machines/controller/leader/podApply.ts";
-import { registered } from "../runtime/component.ts";
-import type { ActorRegistry } from "../runtime/component.ts";
+import { registered } from "../actors/component.ts";
+import type { ActorRegistry } from "../actors/component.ts";
 import type { PodSessions } from "./pod-sessions.ts";
 
 interface PodAndPlan {

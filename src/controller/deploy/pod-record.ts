@@ -15,9 +15,9 @@ import {
   planChecksum,
   type RenderPlan,
   type WorkerView,
-} from "../../plan/index.ts";
-import type { AgentPort } from "../agents/port.ts";
-import type { PlanCache } from "../reconcile/plan-cache.ts";
+} from "../../engine/plan/index.ts";
+import type { AgentPort } from "./agents/port.ts";
+import type { PlanCache } from "../render/plan-cache.ts";
 import type { Delivery, PodState } from "./apply-request.ts";
 import type { KnownWorker } from "./in-place.ts";
 import { viewAfterRuntimeUpdate, viewWithout, type WorkerChange } from "./partial-update.ts";

@@ -5,11 +5,11 @@
 import type { PodRef } from "../../../machines/controller/events.ts";
 import type { AppliedMode, ApplyResult, Manifest, OwnReload, Token } from "../../agent/api.ts";
 import { AgentClientError, ControllerError } from "../../common/errors.ts";
-import { agentVersion, missedOps, REFUSED_PLAN, UNKNOWN_BASELINE, WHOLE_SET } from "../../plan/index.ts";
-import { hideSecrets } from "../../haproxy/index.ts";
-import type { PlanFile, RenderPlan } from "../../plan/types.ts";
+import { agentVersion, missedOps, REFUSED_PLAN, UNKNOWN_BASELINE, WHOLE_SET } from "../../engine/plan/index.ts";
+import { hideSecrets } from "../../adapters/haproxy/index.ts";
+import type { PlanFile, RenderPlan } from "../../engine/plan/types.ts";
 import type { ApplyForm, ApplyReply, BlobReport, KnownState } from "../../../machines/controller/leader/podApply.ts";
-import type { AgentConnect, AgentPort, ApplyPart } from "../agents/port.ts";
+import type { AgentConnect, AgentPort, ApplyPart } from "./agents/port.ts";
 import {
   assertWithinLimits,
   deltaDelivery,
@@ -21,7 +21,7 @@ import {
   reversion,
 } from "./apply-request.ts";
 import type { Delivery, PodState } from "./apply-request.ts";
-import type { PlanCache } from "../reconcile/plan-cache.ts";
+import type { PlanCache } from "../render/plan-cache.ts";
 import type { KnownWorker } from "./in-place.ts";
 import { storedWorker } from "./older-releases.ts";
 import { viewAfterRuntimeUpdate } from "./partial-update.ts";

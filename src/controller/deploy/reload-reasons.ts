@@ -1,9 +1,9 @@
 /** Describes why a pod's HAProxy was reloaded: because of the change, the pod's state, or a decision of the agent. */
 import type { ApplyResult } from "../../agent/api.ts";
-import { summarizeRejection } from "../../haproxy/index.ts";
-import { objectName, reloadReason, type ReloadReason, describeReason } from "../../plan/index.ts";
-import type { Op } from "../../plan/ops.ts";
-import type { RenderPlan } from "../../plan/types.ts";
+import { summarizeRejection } from "../../adapters/haproxy/index.ts";
+import { objectName, reloadReason, type ReloadReason, describeReason } from "../../engine/plan/index.ts";
+import type { Op } from "../../engine/plan/ops.ts";
+import type { RenderPlan } from "../../engine/plan/types.ts";
 
 export const describeReasons = (reasons: readonly ReloadReason[]): readonly string[] => reasons.map(describeReason);
 

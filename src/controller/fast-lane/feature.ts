@@ -3,8 +3,8 @@
  */
 import { fromPromise } from "xstate";
 import { fastLaneMachine, fastLaneReads } from "../../../machines/controller/leader/fastLane.ts";
-import { onBus } from "../runtime/component.ts";
-import { component, type Feature } from "../runtime/feature.ts";
+import { onBus } from "../actors/component.ts";
+import { component, type Feature } from "../actors/feature.ts";
 import type { ControllerServices } from "../services.ts";
 import { FastLanePlanner } from "./planner.ts";
 

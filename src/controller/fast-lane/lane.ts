@@ -5,10 +5,10 @@
  * the structure alone. The maps come from all changes together, because one may rely on a guard that another brings.
  * See docs/adr/0026-fast-lane.md.
  */
-import { followMaps, withMapsOf, type WorkerView, workerView } from "../../plan/index.ts";
-import type { RenderPlan } from "../../plan/types.ts";
-import type { RenderContext, TransactionSource } from "../../render/types.ts";
-import type { KubeObject, StoreSnapshot } from "../../stores/types.ts";
+import { followMaps, withMapsOf, type WorkerView, workerView } from "../../engine/plan/index.ts";
+import type { RenderPlan } from "../../engine/plan/types.ts";
+import type { RenderContext, TransactionSource } from "../../engine/render/types.ts";
+import type { KubeObject, StoreSnapshot } from "../../engine/stores/types.ts";
 import { entriesOf, exclude, findObject, type Input, type InputCatalog } from "../isolation/inputs.ts";
 import { classifyDifference } from "./structure.ts";
 

@@ -5,10 +5,10 @@
 import type { FastLaneResult } from "../../../machines/controller/leader/fastLane.ts";
 import { candidateOf, fastLaneBase, isRejected } from "../../../machines/controller/plans/queries.ts";
 import { unlessAborted } from "../../common/concurrency.ts";
-import type { RenderPlan } from "../../plan/types.ts";
-import type { StoreSnapshot } from "../../stores/types.ts";
+import type { RenderPlan } from "../../engine/plan/types.ts";
+import type { StoreSnapshot } from "../../engine/stores/types.ts";
 import type { Iteration } from "../config/iteration.ts";
-import { UnclosedQuotes } from "../gate/unclosed-quotes.ts";
+import { UnclosedQuotes } from "../validate/unclosed-quotes.ts";
 import type { ControllerServices } from "../services.ts";
 import { Lane, type LaneTarget } from "./lane.ts";
 import { classifyDifference } from "./structure.ts";

@@ -1,6 +1,6 @@
 /** Classifies the difference between two plans, to decide whether it may be deployed ahead of validation. */
-import { backendDigest, fileDigest, isServerHintsMap, treeDifferences } from "../../plan/index.ts";
-import type { PlanFile, RenderPlan } from "../../plan/types.ts";
+import { backendDigest, fileDigest, isServerHintsMap, treeDifferences } from "../../engine/plan/index.ts";
+import type { PlanFile, RenderPlan } from "../../engine/plan/types.ts";
 
 /**
  * The most that differs between two plans:

@@ -1,5 +1,5 @@
 /** Finds a base for a new leader's fast lane: inputs that render to the structure of the plan that the pods have. */
-import type { RenderPlan } from "../../plan/types.ts";
+import type { RenderPlan } from "../../engine/plan/types.ts";
 import type { Iteration } from "../config/iteration.ts";
 import { podStateOf } from "../deploy/apply-request.ts";
 import { PodRecord } from "../deploy/pod-record.ts";

@@ -4,9 +4,9 @@
  * placeholder, or omit it. The accepted inputs are the watched objects with these replacements. See
  * docs/concepts/isolation.md.
  */
-import type { CheckPlan } from "../../render/index.ts";
-import type { RenderContext, RenderOutcome, RenderService, TransactionSource } from "../../render/types.ts";
-import type { StoreSnapshot } from "../../stores/types.ts";
+import type { CheckPlan } from "../../engine/render/index.ts";
+import type { RenderContext, RenderOutcome, RenderService, TransactionSource } from "../../engine/render/types.ts";
+import type { StoreSnapshot } from "../../engine/stores/types.ts";
 import type { Rejection } from "./attribution.ts";
 import { RevisionHistory } from "./history.ts";
 import { exclude, isRetained } from "./inputs.ts";

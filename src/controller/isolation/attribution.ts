@@ -3,10 +3,10 @@
  * watched Kubernetes object. A plan is the output of one render: haproxy.cfg, its other files and a description of its
  * backends.
  */
-import { findLocations, type Location, splitDiagnostics } from "../../plan/index.ts";
-import type { PlanFile, RenderPlan } from "../../plan/types.ts";
-import type { Attribution, RenderTransaction } from "../../render/types.ts";
-import type { KubeObject, ObjectKey, StoreSnapshot } from "../../stores/types.ts";
+import { findLocations, type Location, splitDiagnostics } from "../../engine/plan/index.ts";
+import type { PlanFile, RenderPlan } from "../../engine/plan/types.ts";
+import type { Attribution, RenderTransaction } from "../../engine/render/types.ts";
+import type { KubeObject, ObjectKey, StoreSnapshot } from "../../engine/stores/types.ts";
 import { containsWord, findWord, holdsPem, lineText, quotedWords } from "./evidence.ts";
 import { byPrecedence, exclude } from "./inputs.ts";
 import type { Input, InputCatalog } from "./inputs.ts";

@@ -1,7 +1,7 @@
 /** Text matching between HAProxy's alerts, the files of a plan and the objects that may have written them. */
-import { joinBlocks, type Location } from "../../plan/index.ts";
-import type { PlanFile, RenderPlan } from "../../plan/types.ts";
-import type { KubeObject } from "../../stores/types.ts";
+import { joinBlocks, type Location } from "../../engine/plan/index.ts";
+import type { PlanFile, RenderPlan } from "../../engine/plan/types.ts";
+import type { KubeObject } from "../../engine/stores/types.ts";
 
 /** Limits the matches of a word, because finding the object that wrote a line costs a pass over its file. */
 const MAX_OCCURRENCES = 8;

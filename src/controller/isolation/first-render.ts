@@ -3,10 +3,10 @@
  * while its newest revision is kept out of renders because it breaks the configuration.
  */
 import type { RejectionReason } from "../../../machines/controller/events.ts";
-import { annotateAlerts } from "../../plan/index.ts";
-import type { RenderPlan } from "../../plan/types.ts";
-import type { CheckPlan } from "../../render/index.ts";
-import type { StoreSnapshot } from "../../stores/types.ts";
+import { annotateAlerts } from "../../engine/plan/index.ts";
+import type { RenderPlan } from "../../engine/plan/types.ts";
+import type { CheckPlan } from "../../engine/render/index.ts";
+import type { StoreSnapshot } from "../../engine/stores/types.ts";
 import type { AcceptedInputs } from "./accepted-inputs.ts";
 import type { Rejection } from "./attribution.ts";
 import { findObject } from "./inputs.ts";

@@ -4,7 +4,7 @@
  * that is already deployed. The closed form of an object is a placeholder that keeps its hosts and paths reserved but
  * serves no traffic.
  */
-import type { KubeObject, OverlayEntry, StoreSnapshot } from "../../stores/types.ts";
+import type { KubeObject, OverlayEntry, StoreSnapshot } from "../../engine/stores/types.ts";
 import { entriesOf, type Input, type InputCatalog, isRetained } from "./inputs.ts";
 import type { Quarantine } from "./quarantine.ts";
 

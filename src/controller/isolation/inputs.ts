@@ -3,8 +3,15 @@
  * one input, however many aliases (keys of `spec.watchedResources`) hold it. The closed form of an object is a
  * placeholder that keeps its hosts and paths reserved but serves no traffic.
  */
-import { allValues, closedFormOf, isClosedForm, type JsonPath, originalOf, sameJson } from "../../stores/index.ts";
-import type { KubeObject, ObjectKey, OverlayEntry, StoreSnapshot } from "../../stores/types.ts";
+import {
+  allValues,
+  closedFormOf,
+  isClosedForm,
+  type JsonPath,
+  originalOf,
+  sameJson,
+} from "../../engine/stores/index.ts";
+import type { KubeObject, ObjectKey, OverlayEntry, StoreSnapshot } from "../../engine/stores/types.ts";
 
 /** An object, and what templates see instead while it is excluded. */
 export interface Input {

@@ -2,8 +2,8 @@
  * Reads from a configuration what replaces a rejected object of each watched resource: an earlier revision, a
  * placeholder or nothing.
  */
-import { type HAProxyTemplateConfigSpec, watchSpecs } from "../../config/index.ts";
-import { parseJsonPath } from "../../stores/index.ts";
+import { type HAProxyTemplateConfigSpec, watchSpecs } from "../../engine/config/index.ts";
+import { parseJsonPath } from "../../engine/stores/index.ts";
 import { InputCatalog } from "./inputs.ts";
 
 export function createCatalog(spec: HAProxyTemplateConfigSpec): InputCatalog {

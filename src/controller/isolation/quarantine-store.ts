@@ -5,14 +5,14 @@
  */
 import { promisify } from "node:util";
 import { gunzip, gzip } from "node:zlib";
-import { API_VERSION, CONFIG_KIND } from "../../config/index.ts";
+import { API_VERSION, CONFIG_KIND } from "../../engine/config/index.ts";
 import { KubeError } from "../../common/errors.ts";
 import { isRecord } from "../../common/json.ts";
-import { summarizeRejection, usesAwsLc } from "../../haproxy/index.ts";
-import type { KubeClient, ResourceTarget } from "../../kube/types.ts";
-import { sha256 } from "../../plan/index.ts";
-import type { WatchRecord } from "../config/watch-record.ts";
-import type { StoredKeySet } from "../http/stored-key-sets.ts";
+import { summarizeRejection, usesAwsLc } from "../../adapters/haproxy/index.ts";
+import type { KubeClient, ResourceTarget } from "../../adapters/kube/types.ts";
+import { sha256 } from "../../engine/plan/index.ts";
+import type { WatchRecord } from "../watch/watch-record.ts";
+import type { StoredKeySet } from "../fetch/stored-key-sets.ts";
 import type { QuarantineRecord } from "./records.ts";
 
 export interface StoredQuarantine {

@@ -7,10 +7,10 @@ import {
   quarantineWriterMachine,
   quarantineWriterReads,
 } from "../../../machines/controller/leader/quarantineWriter.ts";
-import { recordedViews, recordWatches } from "../config/watch-record.ts";
-import { listUnreadable } from "../reconcile/awaited-reads.ts";
-import { onBus } from "../runtime/component.ts";
-import { component, type Feature } from "../runtime/feature.ts";
+import { recordedViews, recordWatches } from "../watch/watch-record.ts";
+import { listUnreadable } from "../render/awaited-reads.ts";
+import { onBus } from "../actors/component.ts";
+import { component, type Feature } from "../actors/feature.ts";
 import type { ControllerServices } from "../services.ts";
 import { toRecord } from "./records.ts";
 

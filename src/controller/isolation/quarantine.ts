@@ -3,7 +3,7 @@
  * the cluster yields the accepted inputs, in which each rejected one is replaced or left out. The closed form of an
  * object is a placeholder that keeps its hosts and paths reserved but serves no traffic.
  */
-import type { KubeObject, StoreSnapshot } from "../../stores/types.ts";
+import type { KubeObject, StoreSnapshot } from "../../engine/stores/types.ts";
 import type { Rejection } from "./attribution.ts";
 import { exclude, findObject, type InputCatalog, isRetained } from "./inputs.ts";
 

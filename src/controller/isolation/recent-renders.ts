@@ -1,7 +1,7 @@
 /** Remembers the inputs of unvalidated renders. After a failover, the pods may run the structure of any of them. */
-import type { RenderPlan } from "../../plan/types.ts";
-import type { RenderContext } from "../../render/types.ts";
-import type { StoreSnapshot } from "../../stores/types.ts";
+import type { RenderPlan } from "../../engine/plan/types.ts";
+import type { RenderContext } from "../../engine/render/types.ts";
+import type { StoreSnapshot } from "../../engine/stores/types.ts";
 import { classifyDifference } from "../fast-lane/structure.ts";
 
 export interface PlanWithInputs {

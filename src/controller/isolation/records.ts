@@ -1,6 +1,6 @@
 /** Serializes rejected objects and their replacements, so that another controller process can restore them. */
-import { canonicalJson, sha256 } from "../../plan/index.ts";
-import type { KubeObject, ObjectKey, StoreSnapshot } from "../../stores/types.ts";
+import { canonicalJson, sha256 } from "../../engine/plan/index.ts";
+import type { KubeObject, ObjectKey, StoreSnapshot } from "../../engine/stores/types.ts";
 import type { Rejection } from "./attribution.ts";
 import { entriesOf, findObject, type Input, type InputCatalog, isClosed, isRetained } from "./inputs.ts";
 import type { Attempt } from "./quarantine.ts";

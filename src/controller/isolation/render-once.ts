@@ -1,11 +1,11 @@
 /** Renders a fixed set of objects with the controller's isolation, for commands that run outside the controller. */
-import type { HAProxyTemplateConfigSpec } from "../../config/index.ts";
-import type { RenderPlan } from "../../plan/types.ts";
-import type { CheckPlan } from "../../render/index.ts";
-import type { RenderContext, RenderOutcome, RenderService } from "../../render/types.ts";
-import type { KubeObject } from "../../stores/types.ts";
-import type { CheckFiles } from "../gate/change-checker.ts";
-import { PlanChecker } from "../gate/plan-checker.ts";
+import type { HAProxyTemplateConfigSpec } from "../../engine/config/index.ts";
+import type { RenderPlan } from "../../engine/plan/types.ts";
+import type { CheckPlan } from "../../engine/render/index.ts";
+import type { RenderContext, RenderOutcome, RenderService } from "../../engine/render/types.ts";
+import type { KubeObject } from "../../engine/stores/types.ts";
+import type { CheckFiles } from "../validate/change-checker.ts";
+import { PlanChecker } from "../validate/plan-checker.ts";
 import { AcceptedInputs } from "./accepted-inputs.ts";
 import { renderFirst } from "./first-render.ts";
 import { describeRejection, type Serving, servingOf } from "./isolator.ts";

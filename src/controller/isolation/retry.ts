@@ -2,8 +2,8 @@
  * Tries quarantined objects again, and releases those that are valid now. An object is quarantined while its newest
  * revision is kept out of renders because it breaks the configuration.
  */
-import type { RenderTransaction } from "../../render/types.ts";
-import type { StoreSnapshot } from "../../stores/types.ts";
+import type { RenderTransaction } from "../../engine/render/types.ts";
+import type { StoreSnapshot } from "../../engine/stores/types.ts";
 import type { Rejection } from "./attribution.ts";
 import type { RevisionHistory } from "./history.ts";
 import type { InputCatalog } from "./inputs.ts";

@@ -2,7 +2,7 @@
  * Finds a small set of inputs without which the rest renders and passes HAProxy's check. An input is one watched
  * Kubernetes object. Excluding it replaces it with an earlier revision or a placeholder, or leaves it out.
  */
-import type { ObjectKey, OverlayEntry, StoreSnapshot } from "../../stores/types.ts";
+import type { ObjectKey, OverlayEntry, StoreSnapshot } from "../../engine/stores/types.ts";
 import { attribute } from "./attribution.ts";
 import type { Rejection } from "./attribution.ts";
 import type { RevisionHistory } from "./history.ts";

@@ -2,8 +2,8 @@
  * Decides which objects to exclude from renders (quarantine) when snippets that run once per object fail. A snippet's
  * earlier output is never served instead, because it may rest on access that has since been revoked.
  */
-import type { IsolatedFault } from "../../render/types.ts";
-import type { ObjectKey, StoreSnapshot } from "../../stores/types.ts";
+import type { IsolatedFault } from "../../engine/render/types.ts";
+import type { ObjectKey, StoreSnapshot } from "../../engine/stores/types.ts";
 import type { Rejection } from "./attribution.ts";
 import type { RevisionHistory } from "./history.ts";
 import { exclude, type Input, type InputCatalog } from "./inputs.ts";

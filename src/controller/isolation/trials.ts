@@ -1,9 +1,9 @@
 /**
  * Renders sets of watched objects and checks the output with HAProxy, without deploying it. Each attempt is a trial.
  */
-import { type CheckPlan, dryRun } from "../../render/index.ts";
-import type { RenderContext, RenderTransaction, TransactionSource } from "../../render/types.ts";
-import type { StoreSnapshot } from "../../stores/types.ts";
+import { type CheckPlan, dryRun } from "../../engine/render/index.ts";
+import type { RenderContext, RenderTransaction, TransactionSource } from "../../engine/render/types.ts";
+import type { StoreSnapshot } from "../../engine/stores/types.ts";
 
 export interface Failure {
   /** Also the reason of the Event. */

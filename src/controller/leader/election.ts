@@ -12,14 +12,14 @@ import type {
   LeaseView,
   RenewReply,
 } from "../../../machines/controller/leaderElection.ts";
-import { electionTimings, leaseNameOf } from "../../config/index.ts";
-import type { HAProxyTemplateConfigSpec } from "../../config/index.ts";
+import { electionTimings, leaseNameOf } from "../../engine/config/index.ts";
+import type { HAProxyTemplateConfigSpec } from "../../engine/config/index.ts";
 import { ControllerError } from "../../common/errors.ts";
-import { claimLease, isHeldBy, releaseLease, renewLease, watchLease } from "../../kube/index.ts";
-import type { Candidate, LeaseRecord } from "../../kube/index.ts";
-import type { Bus } from "../runtime/bus.ts";
-import { onBus } from "../runtime/component.ts";
-import type { ActorRegistry } from "../runtime/component.ts";
+import { claimLease, isHeldBy, releaseLease, renewLease, watchLease } from "../../adapters/kube/index.ts";
+import type { Candidate, LeaseRecord } from "../../adapters/kube/index.ts";
+import type { Bus } from "../actors/bus.ts";
+import { onBus } from "../actors/component.ts";
+import type { ActorRegistry } from "../actors/component.ts";
 import type { ConfigSource } from "../config/source.ts";
 import type { ControllerPorts } from "../ports.ts";
 import type { Term } from "./term.ts";

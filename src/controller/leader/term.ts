@@ -1,6 +1,6 @@
 import type { RenderDetails } from "../../../machines/controller/plans/state.ts";
 import { ControllerError } from "../../common/errors.ts";
-import type { WatchRecord } from "../config/watch-record.ts";
+import type { WatchRecord } from "../watch/watch-record.ts";
 
 type RenderOutput = Pick<RenderDetails, "inputs" | "effects" | "withheld">;
 

@@ -1,7 +1,7 @@
 /** Notices a certificate that is served without the intermediate that issued it. */
 import { X509Certificate } from "node:crypto";
 import { rootCertificates } from "node:tls";
-import type { KubeObject } from "../../stores/index.ts";
+import type { KubeObject } from "../../engine/stores/index.ts";
 import type { Finding } from "../findings/index.ts";
 
 /** A hint that affects no health and no exit code, because the setup may be intended. */

@@ -1,5 +1,5 @@
 /** Reads the names that the bundled libraries give certificate files, in ssl/certificates.yaml and ssl/frontend.yaml. */
-import { baseName } from "../../plan/index.ts";
+import { baseName } from "../../engine/plan/index.ts";
 
 /** The part of `extraContext` that names the default certificate. */
 export interface CertificateSettings {

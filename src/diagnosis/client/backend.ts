@@ -1,5 +1,5 @@
 /** Explains what can go wrong between a rule and its pods. */
-import type { KubeObject } from "../../stores/index.ts";
+import type { KubeObject } from "../../engine/stores/index.ts";
 import { type Explanation, nameOf, type Subject } from "../explain/index.ts";
 import { error, type Finding, formatSelector, fromWarning, type Selector } from "../findings/index.ts";
 

@@ -1,7 +1,7 @@
 /** Validates the certificate that a request was offered. */
 import { STAND_IN_ISSUER } from "../../common/stand-in-issuer.ts";
-import { baseName } from "../../plan/index.ts";
-import type { KubeObject } from "../../stores/index.ts";
+import { baseName } from "../../engine/plan/index.ts";
+import type { KubeObject } from "../../engine/stores/index.ts";
 import { checkCertificate, isValidForHost, type Note, noteMissingIssuer } from "../certificates/index.ts";
 import { type Explanation, nameOf } from "../explain/index.ts";
 import { type Finding, fromWarning, UNUSABLE_SECRET } from "../findings/index.ts";

@@ -1,5 +1,5 @@
 /** Checks that the Service in front of the Ingress listeners leads to HAProxy. */
-import type { KubeObject } from "../../stores/index.ts";
+import type { KubeObject } from "../../engine/stores/index.ts";
 import { nameOf } from "../explain/index.ts";
 import { type Finding, type Selector, selects, selectsNoHaproxyPod } from "../findings/index.ts";
 

@@ -1,5 +1,5 @@
 /** Finds rules that were probably meant for a request, and did not get it. */
-import type { KubeObject } from "../../stores/index.ts";
+import type { KubeObject } from "../../engine/stores/index.ts";
 import { declaredHosts, EXACT_ONLY, type Explanation, nameOf, namesHost, type Subject } from "../explain/index.ts";
 import { error, type Finding, fromWarning } from "../findings/index.ts";
 

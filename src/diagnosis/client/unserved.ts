@@ -1,5 +1,5 @@
 /** Finds the object that should have served a request, and the reason why it has no route or no listener. */
-import type { KubeObject } from "../../stores/index.ts";
+import type { KubeObject } from "../../engine/stores/index.ts";
 import {
   declaredHosts,
   declaredPorts,

@@ -1,5 +1,5 @@
 /** Adds what the private HAProxy cannot know to an explanation: the quarantine, and the states of the real servers. */
-import type { BackendFinding, FailingBackend } from "../../config/index.ts";
+import type { BackendFinding, FailingBackend } from "../../engine/config/index.ts";
 import type { QuarantinedObject } from "../../controller/index.ts";
 import { adviceFor } from "../findings/index.ts";
 import type { Cause } from "./causes.ts";

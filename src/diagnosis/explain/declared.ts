@@ -1,5 +1,5 @@
 /** Reads the hosts and ports that an Ingress or a Gateway API object asks for, whether or not it got a route. */
-import type { KubeObject } from "../../stores/index.ts";
+import type { KubeObject } from "../../engine/stores/index.ts";
 
 interface Spec {
   readonly rules?: readonly ({ readonly host?: unknown } | null)[];

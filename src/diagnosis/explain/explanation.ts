@@ -2,9 +2,9 @@
  * Sends a request to a sandboxed HAProxy, and explains the result from the rendered files that it runs. A step is one
  * action of a route, such as checking a password or setting a header.
  */
-import type { RenderPlan } from "../../plan/index.ts";
-import type { RenderOutcome } from "../../render/index.ts";
-import type { KubeObject } from "../../stores/index.ts";
+import type { RenderPlan } from "../../engine/plan/index.ts";
+import type { RenderOutcome } from "../../engine/render/index.ts";
+import type { KubeObject } from "../../engine/stores/index.ts";
 import { type Facts, type ServerFailure, withFacts } from "./basis.ts";
 import { type Cause, findCause, listConditions } from "./causes.ts";
 import type { Endpoint, Protocol } from "./isolate.ts";

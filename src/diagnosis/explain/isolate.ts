@@ -1,6 +1,6 @@
 /** Rewrites haproxy.cfg so that it routes as before, but listens and connects only on Unix sockets in its directory. */
 import { ConfigError } from "../../common/errors.ts";
-import { blockOf, joinBlocks, type PlanFile, sectionKeyword } from "../../plan/index.ts";
+import { blockOf, joinBlocks, type PlanFile, sectionKeyword } from "../../engine/plan/index.ts";
 import { isLoader, PROBE } from "./lua.ts";
 
 export interface Bind {

@@ -1,7 +1,7 @@
 /** Replaces private keys with throwaway ones, so that the real keys are never written to disk. */
 import { X509Certificate } from "node:crypto";
 import { LRUCache } from "lru-cache";
-import type { Authority } from "../../devcluster/host/certificates.ts";
+import type { Authority } from "../../adapters/pki/index.ts";
 import { type CertificateDetails, readCertificate } from "../certificates/index.ts";
 
 export interface Certificate extends CertificateDetails {
@@ -27,7 +27,7 @@ export async function replaceKeys(
     const id = [path, ...names].join(" ");
     if (!replacements.has(id)) {
       // That module is large, and many configurations have no key.
-      authority ??= await (await import("../../devcluster/index.ts")).createAuthority("haptic-explain", now);
+      authority ??= await (await import("../../adapters/pki/index.ts")).createAuthority("haptic-explain", now);
       const { certificate, key } = await authority.issue(names, "server");
       replacements.set(id, {
         pem: `${certificate}\n${key}\n`,

@@ -1,6 +1,6 @@
 /** Finds the HAProxy binds that a URL's port leads to. */
 import { UsageError } from "../../common/errors.ts";
-import type { RenderResult } from "../../render/index.ts";
+import type { RenderResult } from "../../engine/render/index.ts";
 import { RouteData } from "../route-maps/route-data.ts";
 import { listSharedGateways } from "../route-maps/shared-hosts.ts";
 import type { Bind } from "./isolate.ts";

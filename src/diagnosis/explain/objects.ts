@@ -1,6 +1,6 @@
 /** Finds the Kubernetes object that a route comes from, and the warnings about such objects. */
-import type { RenderOutcome } from "../../render/index.ts";
-import type { KubeObject } from "../../stores/index.ts";
+import type { RenderOutcome } from "../../engine/render/index.ts";
+import type { KubeObject } from "../../engine/stores/index.ts";
 import { namesHost } from "./declared.ts";
 
 export interface Warning {

@@ -3,8 +3,8 @@
  *
  * A step is one action of a route, such as checking a password or setting a header.
  */
-import type { RenderPlan } from "../../plan/index.ts";
-import type { KubeObject } from "../../stores/index.ts";
+import type { RenderPlan } from "../../engine/plan/index.ts";
+import type { KubeObject } from "../../engine/stores/index.ts";
 import { nameOf } from "./objects.ts";
 import { RouteData, type Step } from "../route-maps/route-data.ts";
 

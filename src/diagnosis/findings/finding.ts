@@ -1,5 +1,5 @@
 /** The one description of a problem, shared by `explain`, the Routes view, `doctor` and Events. */
-import type { KubeObject } from "../../stores/index.ts";
+import type { KubeObject } from "../../engine/stores/index.ts";
 
 /** An `error` makes requests or changes fail. With a `warning` they succeed, though maybe not as intended. */
 export type Severity = "error" | "warning";

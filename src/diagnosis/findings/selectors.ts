@@ -1,5 +1,5 @@
 /** Label selectors of Services. */
-import type { KubeObject } from "../../stores/index.ts";
+import type { KubeObject } from "../../engine/stores/index.ts";
 import { error, type Finding } from "./finding.ts";
 
 export type Selector = Readonly<Record<string, string>>;

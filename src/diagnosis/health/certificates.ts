@@ -1,5 +1,5 @@
 /** The table of certificates: those that the routes' hosts get. */
-import type { SortColumn } from "../../observe/index.ts";
+import type { SortColumn } from "../../adapters/observe/index.ts";
 import type { Note } from "../certificates/index.ts";
 import { bySeverity, distinctFindings } from "../findings/index.ts";
 import { forEachSliced } from "../routes/plan-text.ts";

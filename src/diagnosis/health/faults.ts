@@ -1,5 +1,5 @@
 /** Describes the controller's own faults without their messages, which can quote templates and their output. */
-import type { Fault } from "../../observe/index.ts";
+import type { Fault } from "../../adapters/observe/index.ts";
 import { type Finding, fromWarning } from "../findings/index.ts";
 
 export interface FaultFinding extends Finding {

@@ -1,5 +1,5 @@
 /** Searches, sorts and pages one table of the live page, without blocking the controller's event loop. */
-import type { Health, TableQuery } from "../../observe/index.ts";
+import type { Health, TableQuery } from "../../adapters/observe/index.ts";
 import type { Finding } from "../findings/index.ts";
 import { forEachSliced } from "../routes/plan-text.ts";
 

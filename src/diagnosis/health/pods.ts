@@ -1,6 +1,6 @@
 /** The table of HAProxy pods. */
 import type { ControllerStatus } from "../../controller/index.ts";
-import type { SortColumn } from "../../observe/index.ts";
+import type { SortColumn } from "../../adapters/observe/index.ts";
 import { error, type Finding, warning } from "../findings/index.ts";
 import { describeFault } from "./faults.ts";
 import { type Assessed, healthOfFindings, Listing, toEntry } from "./listing.ts";

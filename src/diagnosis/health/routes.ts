@@ -1,7 +1,7 @@
 /** Gives each row of the route table its id, health and findings. */
 import { hash } from "node:crypto";
 import type { DeployedRender } from "../../controller/index.ts";
-import type { Health, SortColumn } from "../../observe/index.ts";
+import type { Health, SortColumn } from "../../adapters/observe/index.ts";
 import { bySeverity, error, type Finding, fromWarning } from "../findings/index.ts";
 import { hasStepTrait } from "../route-maps/step-descriptions.ts";
 import { forEachSliced } from "../routes/plan-text.ts";

@@ -1,6 +1,6 @@
 /** The data of the live page's views: health, the three tables and one route. */
 import type { ControllerStatus, DeployedRender } from "../../controller/index.ts";
-import { failure, type RouteReply, type ViewQuery } from "../../observe/index.ts";
+import { failure, type RouteReply, type ViewQuery } from "../../adapters/observe/index.ts";
 import { stepDescription, stepLabel } from "../route-maps/step-descriptions.ts";
 import { listServers, type ServerRow } from "../routes/servers.ts";
 import type { RouteTable } from "../routes/table.ts";

@@ -1,5 +1,5 @@
 /** Gives the rules of a private HAProxy the stated verdicts of SPOP agents, such as the WAF. No agent is contacted. */
-import type { TestVerdict } from "../../config/index.ts";
+import type { TestVerdict } from "../../engine/config/index.ts";
 
 /** The SPOE engine of the bundled WAF library, which tests call `waf`. */
 const WAF_ENGINE = "spoa-hub";

@@ -1,6 +1,6 @@
 /** Checks the request, the verdicts and the expectations that a test describes. */
 import { UsageError } from "../../common/errors.ts";
-import type { TestAssertion, TestRequest, TestVerdict } from "../../config/index.ts";
+import type { TestAssertion, TestRequest, TestVerdict } from "../../engine/config/index.ts";
 import { parseClient, parseHeader, parseMethod, parseRequest, type Probe } from "../explain/index.ts";
 
 const STATUS_RANGES = { allow: [200, 299], deny: [300, 499], unavailable: [500, 599] } as const;

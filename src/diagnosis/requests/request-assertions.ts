@@ -1,7 +1,7 @@
 /** Evaluates the `request` assertions of one validation test. */
 import { ConfigError, UsageError } from "../../common/errors.ts";
-import type { TestAssertion, TestExpectation } from "../../config/index.ts";
-import type { Failure, RequestSubject } from "../../validation/index.ts";
+import type { TestAssertion, TestExpectation } from "../../engine/config/index.ts";
+import type { Failure, RequestSubject } from "../../adapters/validation/index.ts";
 import { checkAssertion } from "./definition.ts";
 import { type Exchange, RequestSession } from "./request-session.ts";
 import { describeError, formatTrace } from "./trace.ts";

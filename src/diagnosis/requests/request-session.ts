@@ -1,8 +1,8 @@
 /** Sends the requests of one test, or of the playground, to a private HAProxy with a fixed clock and stated verdicts. */
 import { decodeStep } from "../../common/route-format.ts";
-import type { TestRequest, TestVerdict } from "../../config/index.ts";
-import { objectId, originalOf } from "../../stores/index.ts";
-import type { RequestSubject } from "../../validation/index.ts";
+import type { TestRequest, TestVerdict } from "../../engine/config/index.ts";
+import { objectId, originalOf } from "../../engine/stores/index.ts";
+import type { RequestSubject } from "../../adapters/validation/index.ts";
 import {
   type Bind,
   explain,

@@ -1,7 +1,7 @@
 /** Stands in for every server of a private HAProxy: pods answer 200, and auth services give their stated verdicts. */
 import type { IncomingMessage, ServerResponse } from "node:http";
-import type { TestVerdict } from "../../config/index.ts";
-import type { RenderPlan } from "../../plan/index.ts";
+import type { TestVerdict } from "../../engine/config/index.ts";
+import type { RenderPlan } from "../../engine/plan/index.ts";
 import { BACKEND_HEADER, type Observation, STUB_HEADERS } from "../explain/index.ts";
 
 /** Marks the requests that the bundled Lua sends: `auth`, or `other` for an error page. */

@@ -2,7 +2,7 @@
  * Reads the routes in the path maps, for `haptic explain` and the Routes view. The bundled templates base/routing.yaml
  * and gateway/haproxy/maps.yaml define the keys and values.
  */
-import type { MapEntry } from "../../plan/index.ts";
+import type { MapEntry } from "../../engine/plan/index.ts";
 import type { RouteData, Step } from "./route-data.ts";
 
 export interface MapRoute {

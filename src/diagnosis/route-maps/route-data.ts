@@ -3,7 +3,7 @@
  * route has a chain of steps separated by "!"; a step is one action or condition, such as setting a header.
  */
 import { decodeChain, findRoutes, parseStepFields, type StepField } from "../../common/route-format.ts";
-import { joinBlocks, type RenderPlan } from "../../plan/index.ts";
+import { joinBlocks, type RenderPlan } from "../../engine/plan/index.ts";
 import { isPublicField } from "./step-descriptions.ts";
 
 export interface Step {

@@ -1,7 +1,7 @@
 /** Describes route actions (steps) for operators, from the step catalog of the base library. */
 import { readFileSync } from "node:fs";
 import { packagePath } from "../../common/package-path.ts";
-import { parseYaml } from "../../manifest/index.ts";
+import { parseYaml } from "../../engine/manifest/index.ts";
 
 type StepTrait =
   | "guard"

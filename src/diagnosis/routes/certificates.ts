@@ -1,6 +1,6 @@
 /** Finds the certificate that the rendered crt-lists offer for a host. */
-import { baseName, joinBlocks, type PlanFile, type RenderPlan } from "../../plan/index.ts";
-import type { KubeObject, StoreSnapshot } from "../../stores/index.ts";
+import { baseName, joinBlocks, type PlanFile, type RenderPlan } from "../../engine/plan/index.ts";
+import type { KubeObject, StoreSnapshot } from "../../engine/stores/index.ts";
 import {
   type CertificateDetails,
   type CertificateSettings,

@@ -7,7 +7,7 @@ import {
   isEncodedRoute,
   parseStepFields,
 } from "../../common/route-format.ts";
-import type { RenderPlan } from "../../plan/index.ts";
+import type { RenderPlan } from "../../engine/plan/index.ts";
 import { RouteData, type Step } from "../route-maps/route-data.ts";
 import { stepFormat } from "../route-maps/step-descriptions.ts";
 import { listEntries } from "./entries.ts";

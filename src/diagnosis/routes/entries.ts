@@ -1,6 +1,6 @@
 /** Lists the routes in the rendered map files, without blocking the controller. */
 import { isEncodedRoute } from "../../common/route-format.ts";
-import { baseName, type PlanFile, type RenderPlan } from "../../plan/index.ts";
+import { baseName, type PlanFile, type RenderPlan } from "../../engine/plan/index.ts";
 import { patternOf, type RouteData, type Step } from "../route-maps/route-data.ts";
 import { hostOfScope, readMapRoutes } from "../route-maps/map-routes.ts";
 import { serverOfSocket } from "../route-maps/shared-hosts.ts";

@@ -3,7 +3,7 @@
  * channel closes.
  */
 import { ConfigError, UsageError } from "../../common/errors.ts";
-import { assemblePlan, blockOf, ChunkedTree, emptyTrees, fileDigest, planFile } from "../../plan/index.ts";
+import { assemblePlan, blockOf, ChunkedTree, emptyTrees, fileDigest, planFile } from "../../engine/plan/index.ts";
 import { explainForClient } from "../client/index.ts";
 import { startSandbox } from "../explain/sandbox.ts";
 import type { FilePart, Job, JobResult } from "./messages.ts";

@@ -1,3 +1,9 @@
 /** The data of the live page's Routes view, and of the alerts that follow from it. */
 export { findProblems } from "../health/problems.ts";
 export { LiveRoutes } from "./live-routes.ts";
+export { buildTable, type Row } from "./table.ts";
+export { findUnusedBackends } from "./choices.ts";
+export { partialOutcome } from "./partial-result.ts";
+export { describeCondition } from "./policies.ts";
+export { listEntries, type RouteEntry } from "./entries.ts";
+export { filtersFor } from "./plan-text.ts";

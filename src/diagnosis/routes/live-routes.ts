@@ -5,8 +5,14 @@
 import { debounceTime, Subject } from "rxjs";
 import type { ControllerStatus, DeployedRender } from "../../controller/index.ts";
 import { UsageError } from "../../common/errors.ts";
-import { type ExplainQuery, failure, type RouteReply, type RouteSource, type ViewQuery } from "../../observe/index.ts";
-import type { RenderEffects } from "../../render/types.ts";
+import {
+  type ExplainQuery,
+  failure,
+  type RouteReply,
+  type RouteSource,
+  type ViewQuery,
+} from "../../adapters/observe/index.ts";
+import type { RenderEffects } from "../../engine/render/types.ts";
 import { pickClientSettings } from "../client/index.ts";
 import { parseRequest } from "../explain/request.ts";
 import { type AssessedRender, assessTable, NO_PLAN, readView } from "../health/views.ts";

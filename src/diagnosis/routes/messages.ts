@@ -1,7 +1,7 @@
 /** The IPC messages between the controller and the process that explains one request. */
-import type { FileKind } from "../../plan/index.ts";
-import type { RenderedResource, TemplateEvent } from "../../render/types.ts";
-import type { KubeObject } from "../../stores/index.ts";
+import type { FileKind } from "../../engine/plan/index.ts";
+import type { RenderedResource, TemplateEvent } from "../../engine/render/types.ts";
+import type { KubeObject } from "../../engine/stores/index.ts";
 import type { ClientExplanation, ClientSettings } from "../client/index.ts";
 import type { Facts } from "../explain/basis.ts";
 import type { Probe } from "../explain/sandbox.ts";

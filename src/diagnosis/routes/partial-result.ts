@@ -1,7 +1,7 @@
 /** Lets the functions of `haptic explain`, which expect a whole render, work on parts of one. */
-import type { RenderPlan } from "../../plan/index.ts";
-import type { RenderOutcome } from "../../render/index.ts";
-import type { RenderedResource, StatusPatch, TemplateEvent } from "../../render/types.ts";
+import type { RenderPlan } from "../../engine/plan/index.ts";
+import type { RenderOutcome } from "../../engine/render/index.ts";
+import type { RenderedResource, StatusPatch, TemplateEvent } from "../../engine/render/types.ts";
 
 interface Effects {
   readonly events?: readonly TemplateEvent[];

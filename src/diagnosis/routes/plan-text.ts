@@ -7,7 +7,7 @@ import {
   type PlanFile,
   splitCrtList,
   textOf,
-} from "../../plan/index.ts";
+} from "../../engine/plan/index.ts";
 
 const SLICE_MS = 4;
 

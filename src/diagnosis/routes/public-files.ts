@@ -10,7 +10,7 @@ import {
   type RenderPlan,
   sectionKeyword,
   wrapJwtKey,
-} from "../../plan/index.ts";
+} from "../../engine/plan/index.ts";
 import { crtListLines, filtersFor, forEachSliced } from "./plan-text.ts";
 
 export interface PublicFile extends Pick<PlanFile, "path" | "kind"> {

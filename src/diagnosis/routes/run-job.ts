@@ -6,7 +6,7 @@ import { type ChildProcess, fork } from "node:child_process";
 import { addAbortListener } from "node:events";
 import { setPriority, tmpdir } from "node:os";
 import { setImmediate } from "node:timers/promises";
-import { claimScratch } from "../../haproxy/index.ts";
+import { claimScratch } from "../../adapters/haproxy/index.ts";
 import { packagePath } from "../../common/package-path.ts";
 import type { FilePart, Job, JobResult } from "./messages.ts";
 import type { PublicFile } from "./public-files.ts";

@@ -1,5 +1,5 @@
 /** The states of a backend's servers for the Routes view. */
-import type { FailingBackend } from "../../config/index.ts";
+import type { FailingBackend } from "../../engine/config/index.ts";
 import type { DeployedRender } from "../../controller/index.ts";
 import type { ServerFailure } from "../explain/basis.ts";
 import { type Finding, fromWarning } from "../findings/index.ts";

@@ -1,7 +1,7 @@
 /** The rows of the route table on the controller's debug web page, built from one render. */
 import type { DeployedRender } from "../../controller/index.ts";
-import type { RenderPlan } from "../../plan/index.ts";
-import type { RenderEffects } from "../../render/types.ts";
+import type { RenderPlan } from "../../engine/plan/index.ts";
+import type { RenderEffects } from "../../engine/render/types.ts";
 import { declaredHosts, declaredTlsHosts } from "../explain/declared.ts";
 import { fromWarning, UNUSABLE_SECRET } from "../findings/index.ts";
 import { decodeRoute, isEncodedRoute, isImplicitRoute } from "../../common/route-format.ts";

@@ -1,6 +1,6 @@
 /** Selects what the explaining process needs to know about objects that may have no route for a request. */
-import type { TemplateEvent } from "../../render/types.ts";
-import type { KubeObject } from "../../stores/index.ts";
+import type { TemplateEvent } from "../../engine/render/types.ts";
+import type { KubeObject } from "../../engine/stores/index.ts";
 import { declaredPorts, inheritsHosts, namesHost } from "../explain/declared.ts";
 import type { Job } from "./messages.ts";
 import type { ObjectWarnings } from "./warnings.ts";

@@ -3,8 +3,8 @@
  * (faults).
  */
 import type { DeployedRender } from "../../controller/index.ts";
-import type { RenderEffects } from "../../render/types.ts";
-import type { KubeObject } from "../../stores/index.ts";
+import type { RenderEffects } from "../../engine/render/types.ts";
+import type { KubeObject } from "../../engine/stores/index.ts";
 import { toDeclaration } from "../explain/declared.ts";
 import { listWarnings, type Warning } from "../explain/objects.ts";
 import { formatObject, mergeRepeats } from "../findings/index.ts";

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { locateHaproxy } from "../../../src/haproxy/index.ts";
+import { locateHaproxy } from "../../../src/adapters/haproxy/index.ts";
 import { crdFiles } from "../../conformance/cluster.ts";
 import { missingIsolatedPlane, startIsolatedPlane } from "../../cluster/kube/real-plane.ts";
 import { CONTROL_PLANE, programPath, providePrograms } from "../../parts/index.ts";

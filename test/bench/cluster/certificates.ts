@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { createAuthority, type Identity } from "../../../src/devcluster/host/certificates.ts";
+import { createAuthority, type Identity } from "../../../src/adapters/pki/authority.ts";
 import { copiesOf, PLACEHOLDER } from "../certificate-copies.ts";
 import { options } from "./options.ts";
 import { folder } from "./processes.ts";

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { existsSync, mkdirSync } from "node:fs";
 import { get } from "node:https";
 import { delimiter, dirname, join, resolve } from "node:path";
-import { writeIdentity } from "../../../src/devcluster/host/certificates.ts";
+import { writeIdentity } from "../../../src/adapters/pki/authority.ts";
 import { haproxyCommand } from "../../support/haproxy.ts";
 import { GLIBC_MALLOC } from "../requests/peers.ts";
 import { create, patch, remove } from "./api.ts";

@@ -17,7 +17,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { text as readText } from "node:stream/consumers";
 import { promisify } from "node:util";
-import { takeAddresses } from "../../../src/devcluster/host/addresses.ts";
+import { takeAddresses } from "../../../src/toolkit/devcluster/host/addresses.ts";
 import { programPath } from "../../parts/index.ts";
 import { findNginx } from "../../parts/nginx.ts";
 import { haproxyCommand } from "../../support/haproxy.ts";

@@ -1,5 +1,5 @@
 /** Generates 10,000 lines of templates: hundreds of numbered snippets that use the same features as the libraries. */
-import type { TemplateSource } from "../../../src/templating/index.ts";
+import type { TemplateSource } from "../../../src/engine/templating/index.ts";
 
 const SNIPPETS = 400;
 

@@ -7,7 +7,7 @@ import {
   type EngineOptions,
   hostObject,
   type TemplateSource,
-} from "../../../src/templating/index.ts";
+} from "../../../src/engine/templating/index.ts";
 
 interface Item {
   readonly metadata: {

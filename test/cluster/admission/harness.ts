@@ -1,6 +1,6 @@
 /** Controllers with their webhooks registered on an API server. HAProxy checks their output; there are no pods. */
 import { Agent, request } from "undici";
-import { EMPTY_CONFIG, withBundledLibraries } from "../../../src/config/index.ts";
+import { EMPTY_CONFIG, withBundledLibraries } from "../../../src/engine/config/index.ts";
 import { InProcessCluster } from "../../e2e/harness/in-process.ts";
 import { until } from "../../support/poll.ts";
 import { startRealPlane } from "../kube/real-plane.ts";

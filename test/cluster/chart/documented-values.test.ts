@@ -3,11 +3,11 @@
 // runner: needs helm, haproxy
 import assert from "node:assert/strict";
 import { test as base } from "uvu";
-import { loadObjects } from "../../../src/input/loading.ts";
+import { loadObjects } from "../../../src/toolkit/input/loading.ts";
 import { runTests } from "../../../src/cli/validate/run-tests.ts";
 import { formatSummary } from "../../../src/cli/validate/summary.ts";
-import { CONFIG_KIND, parseObjects } from "../../../src/config/index.ts";
-import { CompileCache } from "../../../src/templating/index.ts";
+import { CONFIG_KIND, parseObjects } from "../../../src/engine/config/index.ts";
+import { CompileCache } from "../../../src/engine/templating/index.ts";
 import { missingPrograms } from "../../parts/index.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";

@@ -1,7 +1,7 @@
 /** `helm template`, as Argo CD runs it: without a cluster to look into. */
 import assert from "node:assert/strict";
 import { test as base } from "uvu";
-import { mergeAll } from "../../../src/config/index.ts";
+import { mergeAll } from "../../../src/engine/config/index.ts";
 import { missingPrograms } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
 import { argoValues, targetingPolicies } from "./gitops-guide.ts";

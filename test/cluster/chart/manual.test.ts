@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test as base } from "uvu";
 import { parse } from "yaml";
-import { mergeAll } from "../../../src/config/index.ts";
+import { mergeAll } from "../../../src/engine/config/index.ts";
 import { missingPrograms } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
 import { documented } from "./gitops-guide.ts";

@@ -11,7 +11,7 @@ import { join } from "node:path";
 import { test as base } from "uvu";
 import { parse } from "yaml";
 import { resolveBundledReferences } from "../../../src/cli/preflight/bundled-references.ts";
-import { parseObjects, withBundledLibraries } from "../../../src/config/index.ts";
+import { parseObjects, withBundledLibraries } from "../../../src/engine/config/index.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { HelmCluster, HELMS, missingParts } from "./helm-cluster.ts";

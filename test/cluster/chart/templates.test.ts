@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test as base } from "uvu";
-import { withoutComments } from "../../../src/config/bundled.ts";
-import { withBundledLibraries } from "../../../src/config/bundled.ts";
+import { withoutComments } from "../../../src/engine/config/bundled.ts";
+import { withBundledLibraries } from "../../../src/engine/config/bundled.ts";
 import { missingPrograms } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
 import { allLibraries, catalog, renderChart } from "./render.ts";

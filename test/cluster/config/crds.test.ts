@@ -7,14 +7,14 @@ import { request as requestHttps } from "node:https";
 import { suite, type Test } from "uvu";
 import * as assert from "uvu/assert";
 import { parse } from "yaml";
-import { loadFiles } from "../../../src/config/index.ts";
-import { startEmbeddedApi } from "../../../src/devcluster/api/index.ts";
+import { loadFiles } from "../../../src/engine/config/index.ts";
+import { startEmbeddedApi } from "../../../src/toolkit/devcluster/api/index.ts";
 import { needing } from "../../support/skip.ts";
 import { missingRealPlane, startRealPlane } from "../kube/real-plane.ts";
 import { isFullTier } from "../../support/tier.ts";
 
 const root = new URL("../../../", import.meta.url);
-const EXAMPLES = new URL("test/unit/config/reference-examples/", root);
+const EXAMPLES = new URL("test/unit/engine/config/reference-examples/", root);
 
 interface Api {
   readonly url: string;

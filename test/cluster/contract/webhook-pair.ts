@@ -4,7 +4,7 @@ import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import type { RealPlane } from "../kube/real-plane.ts";
 import type { Place } from "./command.ts";
 import { HOOK_ADDRESS, HOOK_PORT, HOOK_SERVICE, HOOK_STRANGER } from "./webhooks.ts";

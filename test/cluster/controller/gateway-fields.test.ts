@@ -6,7 +6,7 @@ import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import { EMPTY_CONFIG, withBundledLibraries } from "../../../src/config/index.ts";
+import { EMPTY_CONFIG, withBundledLibraries } from "../../../src/engine/config/index.ts";
 import { CONFIG } from "../../e2e/harness/configuration.ts";
 import { InProcessCluster, readObjects } from "../../e2e/harness/in-process.ts";
 import { backendRef, filter, gateway, listener } from "../../libraries/gateway/objects.ts";

@@ -1,5 +1,5 @@
 /** Controllers, an agent and a real HAProxy against an API server. On kube-apiserver the controllers are subject to RBAC. */
-import { ignoreNotFound } from "../../../src/kube/index.ts";
+import { ignoreNotFound } from "../../../src/adapters/kube/index.ts";
 import { InProcessCluster, POD_LABELS } from "../../e2e/harness/in-process.ts";
 import { until } from "../../support/poll.ts";
 import type { Plane } from "../kube/plane.ts";

@@ -1,4 +1,4 @@
-/** Tests of the API server behavior that src/kube relies on. They run against both the embedded API and a real one. */
+/** Tests of the API server behavior that src/adapters/kube relies on. They run against both the embedded API and a real one. */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Subscription } from "rxjs";
 import type { Test } from "uvu";
@@ -21,9 +21,9 @@ import {
   type KubeClientDeps,
   type WatchOptions,
   type WatchSignal,
-} from "../../../src/kube/index.ts";
-import { createStoreSet, ObjectStore, type KubeObject } from "../../../src/stores/index.ts";
-import { readSchemas } from "../../../src/templating/index.ts";
+} from "../../../src/adapters/kube/index.ts";
+import { createStoreSet, ObjectStore, type KubeObject } from "../../../src/engine/stores/index.ts";
+import { readSchemas } from "../../../src/engine/templating/index.ts";
 import { until } from "../../support/poll.ts";
 import { definition, fieldsOf, GROUP_VERSION, PLURAL } from "./definition.ts";
 import type { Plane } from "./plane.ts";

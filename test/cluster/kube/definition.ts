@@ -1,6 +1,6 @@
 /** A CRD whose schema uses every construct that affects a field's type. */
-import type { KubeObject } from "../../../src/stores/types.ts";
-import type { ObjectType } from "../../../src/templating/index.ts";
+import type { KubeObject } from "../../../src/engine/stores/types.ts";
+import type { ObjectType } from "../../../src/engine/templating/index.ts";
 
 export const GROUP_VERSION = "typed.example.org/v1";
 export const PLURAL = "ploughs";

@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { startEmbeddedApi } from "../../../src/devcluster/api/index.ts";
-import { createKubeClient, directConnection } from "../../../src/kube/index.ts";
-import { ObjectStore } from "../../../src/stores/index.ts";
+import { startEmbeddedApi } from "../../../src/toolkit/devcluster/api/index.ts";
+import { createKubeClient, directConnection } from "../../../src/adapters/kube/index.ts";
+import { ObjectStore } from "../../../src/engine/stores/index.ts";
 import { kubeContract } from "./contract.ts";
 
 kubeContract(test, async () => {

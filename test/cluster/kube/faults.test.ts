@@ -2,12 +2,12 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { startEmbeddedApi } from "../../../src/devcluster/api/index.ts";
-import type { EmbeddedApi } from "../../../src/devcluster/api/index.ts";
+import { startEmbeddedApi } from "../../../src/toolkit/devcluster/api/index.ts";
+import type { EmbeddedApi } from "../../../src/toolkit/devcluster/api/index.ts";
 import { KubeError } from "../../../src/common/errors.ts";
-import { createKubeClient, directConnection } from "../../../src/kube/index.ts";
-import type { KubeClient } from "../../../src/kube/index.ts";
-import { ObjectStore } from "../../../src/stores/index.ts";
+import { createKubeClient, directConnection } from "../../../src/adapters/kube/index.ts";
+import type { KubeClient } from "../../../src/adapters/kube/index.ts";
+import { ObjectStore } from "../../../src/engine/stores/index.ts";
 
 type Rule = Parameters<EmbeddedApi["faults"]["add"]>[0];
 

@@ -11,15 +11,22 @@ import { join } from "node:path";
 import { suite, type Test } from "uvu";
 import * as assert from "uvu/assert";
 import { parse } from "yaml";
-import type { HAProxyCfg } from "../../../src/config/index.ts";
-import { startEmbeddedApi } from "../../../src/devcluster/api/index.ts";
+import type { HAProxyCfg } from "../../../src/engine/config/index.ts";
+import { startEmbeddedApi } from "../../../src/toolkit/devcluster/api/index.ts";
 import type { KubeError } from "../../../src/common/errors.ts";
-import { createKubeClient, directConnection, type KubeClient } from "../../../src/kube/index.ts";
-import { assemblePlan, ChunkedTree, cutBlocks, emptyTrees, fileDigest, planFile } from "../../../src/plan/index.ts";
-import type { FileKind, RenderPlan } from "../../../src/plan/index.ts";
-import { MAX_SECRET_BYTES, MAX_STORED_BYTES } from "../../../src/publish/content.ts";
-import { Publisher } from "../../../src/publish/index.ts";
-import type { KubeObject } from "../../../src/stores/types.ts";
+import { createKubeClient, directConnection, type KubeClient } from "../../../src/adapters/kube/index.ts";
+import {
+  assemblePlan,
+  ChunkedTree,
+  cutBlocks,
+  emptyTrees,
+  fileDigest,
+  planFile,
+} from "../../../src/engine/plan/index.ts";
+import type { FileKind, RenderPlan } from "../../../src/engine/plan/index.ts";
+import { MAX_SECRET_BYTES, MAX_STORED_BYTES } from "../../../src/adapters/publish/content.ts";
+import { Publisher } from "../../../src/adapters/publish/index.ts";
+import type { KubeObject } from "../../../src/engine/stores/types.ts";
 import { kubernetesFolder } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
 import { missingRealPlane, startRealPlane } from "../kube/real-plane.ts";

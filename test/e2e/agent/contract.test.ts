@@ -12,7 +12,7 @@ import { StateStore } from "../../../src/agent/state/state-store.ts";
 import { agentPaths } from "../../../src/agent/options.ts";
 import { differsFrom } from "../../../src/agent/worker/verify.ts";
 import { podStateOf, promotion } from "../../../src/controller/deploy/apply-request.ts";
-import type { Op } from "../../../src/plan/ops.ts";
+import type { Op } from "../../../src/engine/plan/ops.ts";
 import { missingHaproxy, testHaproxy, type HaproxyVersion } from "../../support/parts.ts";
 import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";

@@ -1,7 +1,7 @@
 /** A minimal controller for tests. It sends file sets to one agent and remembers which set the agent has. */
 import type { AgentClient, ApplyOutcome } from "../../../src/agent/client.ts";
 import type { ApplyResult, Conflict, Manifest } from "../../../src/agent/api.ts";
-import type { Op } from "../../../src/plan/ops.ts";
+import type { Op } from "../../../src/engine/plan/ops.ts";
 import { deltaShipment, fullShipment, setOf, type TestSet } from "./harness.ts";
 
 export class TestController {

@@ -6,7 +6,7 @@ import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { drain } from "../../../src/agent/index.ts";
 import { startDrain } from "../../../src/agent/lifecycle/drain.ts";
-import { RuntimeSession } from "../../../src/haproxy/index.ts";
+import { RuntimeSession } from "../../../src/adapters/haproxy/index.ts";
 import { startHaproxy } from "../../support/haproxy.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { until } from "../../support/poll.ts";

@@ -8,12 +8,12 @@ import { pino } from "pino";
 import type { Manifest, ManifestFile, Token } from "../../../src/agent/api.ts";
 import { createAgentClient, type AgentClient, type BasicCredentials } from "../../../src/agent/client.ts";
 import { agentPaths, prepareStart, runAgent, type AgentOptions, type RunningAgent } from "../../../src/agent/index.ts";
-import { createAuthority, writeIdentity, type Authority } from "../../../src/devcluster/host/certificates.ts";
-import { selectMasterProgram } from "../../../src/haproxy/binary/master-program.ts";
-import { RuntimeSession } from "../../../src/haproxy/runtime/runtime.ts";
-import { blockOf, cutBytes, rootDigest, splices, totalSize } from "../../../src/plan/tree/chunks.ts";
-import type { Op } from "../../../src/plan/ops.ts";
-import type { Block, FileKind } from "../../../src/plan/types.ts";
+import { createAuthority, writeIdentity, type Authority } from "../../../src/adapters/pki/authority.ts";
+import { selectMasterProgram } from "../../../src/adapters/haproxy/binary/master-program.ts";
+import { RuntimeSession } from "../../../src/adapters/haproxy/runtime/runtime.ts";
+import { blockOf, cutBytes, rootDigest, splices, totalSize } from "../../../src/engine/plan/tree/chunks.ts";
+import type { Op } from "../../../src/engine/plan/ops.ts";
+import type { Block, FileKind } from "../../../src/engine/plan/types.ts";
 import { type Haproxy, spawnHaproxy } from "../../support/haproxy.ts";
 import { until } from "../../support/poll.ts";
 

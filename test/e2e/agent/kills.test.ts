@@ -10,7 +10,7 @@ import * as assert from "uvu/assert";
 import type { AgentState } from "../../../src/agent/api.ts";
 import { agentPaths, requestAgent } from "../../../src/agent/index.ts";
 import type { ApplyOutcome } from "../../../src/agent/client.ts";
-import type { Op } from "../../../src/plan/ops.ts";
+import type { Op } from "../../../src/engine/plan/ops.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { until } from "../../support/poll.ts";
 import { generator } from "../../support/random.ts";

@@ -2,8 +2,8 @@
 import { connect } from "node:tls";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
-import type { Op } from "../../../src/plan/ops.ts";
+import { createAuthority } from "../../../src/adapters/pki/authority.ts";
+import type { Op } from "../../../src/engine/plan/ops.ts";
 import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
 import { testHaproxy } from "../../support/parts.ts";

@@ -9,7 +9,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { createAgentClient, type AgentClient } from "../../../src/agent/client.ts";
 import { runAgent } from "../../../src/agent/index.ts";
-import { createAuthority, type Authority } from "../../../src/devcluster/host/certificates.ts";
+import { createAuthority, type Authority } from "../../../src/adapters/pki/authority.ts";
 import type { AgentClientError } from "../../../src/common/errors.ts";
 import { CLIENT_NAME, removeScratch, scratch, SERVER_NAME } from "./harness.ts";
 

@@ -5,7 +5,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { type ClientTls, createAgentClient } from "../../../src/agent/client.ts";
 import { agentPaths, requestAgent, prepareStart } from "../../../src/agent/index.ts";
-import { createAuthority, writeIdentity } from "../../../src/devcluster/host/certificates.ts";
+import { createAuthority, writeIdentity } from "../../../src/adapters/pki/authority.ts";
 import { AgentClientError } from "../../../src/common/errors.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { until } from "../../support/poll.ts";

@@ -10,7 +10,7 @@ import { ingress, service } from "../../libraries/harness/objects.ts";
 import { missingPrograms, programPath } from "../../parts/index.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
-import { config, toYaml } from "../../unit/validation/suite.ts";
+import { config, toYaml } from "../../unit/adapters/validation/suite.ts";
 import { Folder } from "./harness.ts";
 
 const test = needing(suite("an application's files"), missingPrograms("helm"));

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { config, HEAD, toYaml, watch } from "../../unit/validation/suite.ts";
+import { config, HEAD, toYaml, watch } from "../../unit/adapters/validation/suite.ts";
 import { Folder } from "./harness.ts";
 
 const folder = new Folder();

@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { test } from "uvu";
 import { parseAllDocuments } from "yaml";
-import { EMPTY_CONFIG, withBundledLibraries } from "../../../src/config/index.ts";
+import { EMPTY_CONFIG, withBundledLibraries } from "../../../src/engine/config/index.ts";
 import { missingRealPlane, startRealPlane } from "../../cluster/kube/real-plane.ts";
 import { crdFiles } from "../../conformance/cluster.ts";
 import { ingress, issue, secret } from "../../libraries/harness/objects.ts";

@@ -11,7 +11,7 @@ import { X509Certificate } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { test } from "uvu";
-import { EMPTY_CONFIG, withBundledLibraries } from "../../../src/config/index.ts";
+import { EMPTY_CONFIG, withBundledLibraries } from "../../../src/engine/config/index.ts";
 import { missingRealPlane, startRealPlane } from "../../cluster/kube/real-plane.ts";
 import { crdFiles } from "../../conformance/cluster.ts";
 import { startIssuer } from "../../libraries/acme/issuer.ts";

@@ -3,7 +3,7 @@
 // runner: limit 400 s
 import assert from "node:assert/strict";
 import { suite, test } from "uvu";
-import { EMPTY_CONFIG } from "../../../src/config/index.ts";
+import { EMPTY_CONFIG } from "../../../src/engine/config/index.ts";
 import { ingress } from "../../libraries/harness/objects.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { asList, CONVERTIBLE, native, nginx, references } from "./convert/site.ts";

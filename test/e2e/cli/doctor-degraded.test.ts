@@ -4,10 +4,10 @@
 /** The agent's metrics and `haptic doctor` for a release whose store, cache and WAF do not run. */
 import assert from "node:assert/strict";
 import { test as base } from "uvu";
-import { Release } from "../../../src/diagnosis/doctor/release.ts";
-import { diagnose } from "../../../src/diagnosis/doctor/report.ts";
-import { AGENT_METRICS_PORT } from "../../../src/devcluster/workloads/haproxy-pods.ts";
-import { createKubeClient, findConnection } from "../../../src/kube/index.ts";
+import { Release } from "../../../src/toolkit/doctor/release.ts";
+import { diagnose } from "../../../src/toolkit/doctor/report.ts";
+import { AGENT_METRICS_PORT } from "../../../src/toolkit/devcluster/workloads/haproxy-pods.ts";
+import { createKubeClient, findConnection } from "../../../src/adapters/kube/index.ts";
 import { send } from "../../libraries/harness/proxy.ts";
 import { missingPrograms } from "../../parts/index.ts";
 import { eventually } from "../../support/poll.ts";

@@ -5,9 +5,9 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test as base } from "uvu";
-import { Release } from "../../../src/diagnosis/doctor/release.ts";
-import { diagnose } from "../../../src/diagnosis/doctor/report.ts";
-import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { Release } from "../../../src/toolkit/doctor/release.ts";
+import { diagnose } from "../../../src/toolkit/doctor/report.ts";
+import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { missingPrograms } from "../../parts/index.ts";
 import { eventually } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";

@@ -1,4 +1,4 @@
-// `haptic lsp` over its protocol. test/unit/authoring has the cases of each feature.
+// `haptic lsp` over its protocol. test/unit/toolkit/authoring has the cases of each feature.
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { test } from "uvu";

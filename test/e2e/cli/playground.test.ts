@@ -7,7 +7,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { evaluateFiles, startPlayground } from "../../browser/playground.ts";
 import { ingress } from "../../libraries/harness/objects.ts";
-import { config, toYaml } from "../../unit/validation/suite.ts";
+import { config, toYaml } from "../../unit/adapters/validation/suite.ts";
 import { Folder, root } from "./harness.ts";
 
 const folder = new Folder().write({

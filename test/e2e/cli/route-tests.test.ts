@@ -8,7 +8,7 @@ import { test } from "uvu";
 import { route, rule } from "../../libraries/gateway/objects.ts";
 import { ingress } from "../../libraries/harness/objects.ts";
 import { testHaproxy } from "../../support/parts.ts";
-import { config } from "../../unit/validation/suite.ts";
+import { config } from "../../unit/adapters/validation/suite.ts";
 import { Folder, root } from "./harness.ts";
 
 const guide = readFileSync(`${root}/docs/guides/test-your-routes.md`, "utf8");

@@ -4,7 +4,7 @@
 import { spawnSync } from "node:child_process";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { config, library, toYaml } from "../../unit/validation/suite.ts";
+import { config, library, toYaml } from "../../unit/adapters/validation/suite.ts";
 import { Folder, root } from "./harness.ts";
 
 const folder = new Folder().write({

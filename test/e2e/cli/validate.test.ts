@@ -5,8 +5,8 @@ import { readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { parseYaml } from "../../../src/manifest/index.ts";
-import { config, HEAD, toYaml } from "../../unit/validation/suite.ts";
+import { parseYaml } from "../../../src/engine/manifest/index.ts";
+import { config, HEAD, toYaml } from "../../unit/adapters/validation/suite.ts";
 import { Folder, root } from "./harness.ts";
 
 const guide = readFileSync(join(root, "docs/guides/validation-tests.md"), "utf8");

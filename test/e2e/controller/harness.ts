@@ -1,8 +1,8 @@
 /** One in-process controller with the bundled libraries and real HAProxy pods, and Ingresses for it to serve. */
 import { createServer, type Server } from "node:http";
 import type { BasicCredentials } from "../../../src/agent/client.ts";
-import type { EmbeddedApi } from "../../../src/devcluster/api/index.ts";
-import { AllowList } from "../../../src/httpcontent/index.ts";
+import type { EmbeddedApi } from "../../../src/toolkit/devcluster/api/index.ts";
+import { AllowList } from "../../../src/adapters/httpcontent/index.ts";
 import { ingress, service, slice } from "../../unit/examples/objects.ts";
 import type { Pod } from "../agent/harness.ts";
 import { emptyConfig, exampleConfig, withLibraries } from "../harness/configuration.ts";

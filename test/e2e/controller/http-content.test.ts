@@ -7,7 +7,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { parse } from "yaml";
 import { until } from "../../support/poll.ts";
-import { startSource } from "../../unit/httpcontent/server.ts";
+import { startSource } from "../../unit/adapters/httpcontent/server.ts";
 import { get } from "../agent/harness.ts";
 import { CONFIG_NAME, startStage } from "./harness.ts";
 

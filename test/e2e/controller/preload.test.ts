@@ -6,7 +6,7 @@ import { get as getTls } from "node:https";
 import { join } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { takeAddresses } from "../../../src/devcluster/host/addresses.ts";
+import { takeAddresses } from "../../../src/toolkit/devcluster/host/addresses.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { eventually, until } from "../../support/poll.ts";
 import { writeScript } from "../../support/scripts.ts";

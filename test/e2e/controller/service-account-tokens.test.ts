@@ -4,9 +4,9 @@
 import { Agent, request } from "undici";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import { EMPTY_CONFIG, withBundledLibraries } from "../../../src/config/index.ts";
-import { takeAddresses } from "../../../src/devcluster/host/addresses.ts";
-import { AllowList } from "../../../src/httpcontent/index.ts";
+import { EMPTY_CONFIG, withBundledLibraries } from "../../../src/engine/config/index.ts";
+import { takeAddresses } from "../../../src/toolkit/devcluster/host/addresses.ts";
+import { AllowList } from "../../../src/adapters/httpcontent/index.ts";
 import { missingRealPlane, startRealPlane } from "../../cluster/kube/real-plane.ts";
 import { send } from "../../libraries/harness/index.ts";
 import { missingHaproxy } from "../../support/parts.ts";

@@ -2,7 +2,7 @@
 import { resolve } from "node:path";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import { startDevCluster } from "../../../src/devcluster/cluster.ts";
+import { startDevCluster } from "../../../src/toolkit/devcluster/cluster.ts";
 import { haproxyIngress, native, nginx, opaque, site, withTls } from "../../libraries/annotations/fixtures.ts";
 import { ingress, issue, send, startBackend, workload } from "../../libraries/harness/index.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";

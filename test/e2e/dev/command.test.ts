@@ -9,7 +9,7 @@ import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import type { SmokeTestResult } from "../../../src/devcluster/smoke/smoke-test.ts";
+import type { SmokeTestResult } from "../../../src/toolkit/devcluster/smoke/smoke-test.ts";
 import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
 import { testHaproxy } from "../../support/parts.ts";

@@ -2,9 +2,9 @@
 import { join, resolve } from "node:path";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import { type DevCluster, startDevCluster } from "../../../src/devcluster/cluster.ts";
-import { type LoadGenerator, startLane } from "../../../src/devcluster/smoke/load/index.ts";
-import type { ContainerName } from "../../../src/devcluster/workloads/haproxy-pods.ts";
+import { type DevCluster, startDevCluster } from "../../../src/toolkit/devcluster/cluster.ts";
+import { type LoadGenerator, startLane } from "../../../src/toolkit/devcluster/smoke/load/index.ts";
+import type { ContainerName } from "../../../src/toolkit/devcluster/workloads/haproxy-pods.ts";
 import { until as poll } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
 import { testHaproxy } from "../../support/parts.ts";

@@ -6,7 +6,7 @@ import { connect } from "node:net";
 import { resolve } from "node:path";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import { startDevCluster } from "../../../src/devcluster/cluster.ts";
+import { startDevCluster } from "../../../src/toolkit/devcluster/cluster.ts";
 import { endpointSlice, ingress, issue, secret, send, startBackend, workload } from "../../libraries/harness/index.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
 import { until } from "../../support/poll.ts";

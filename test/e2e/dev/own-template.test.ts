@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import { startDevCluster } from "../../../src/devcluster/cluster.ts";
+import { startDevCluster } from "../../../src/toolkit/devcluster/cluster.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
 import { until } from "../../support/poll.ts";
 import { missingRoot, needing } from "../../support/skip.ts";
@@ -79,7 +79,7 @@ needing(base, missingHaproxy("3.4"))(
 needing(base, missingHaproxy("3.4") ?? missingRoot())(
   "`haptic dev` serves the basic example although it binds port 80, and applies edits to its files",
   () =>
-    run("test/unit/config/reference-examples/01-minimal-config.yaml", 80, async (dev) => {
+    run("test/unit/engine/config/reference-examples/01-minimal-config.yaml", 80, async (dev) => {
       dev.edit("config.yaml", "bind *:80", "bind *:80\n          mode http\n          http-request return status 418");
       await dev.expect("any", 418);
     }),

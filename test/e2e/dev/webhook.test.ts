@@ -3,8 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { EMPTY_CONFIG } from "../../../src/config/index.ts";
-import { startDevCluster } from "../../../src/devcluster/index.ts";
+import { EMPTY_CONFIG } from "../../../src/engine/config/index.ts";
+import { startDevCluster } from "../../../src/toolkit/devcluster/index.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { route, spec } from "../../unit/controller/isolation/config.ts";
 

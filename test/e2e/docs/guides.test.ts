@@ -12,7 +12,7 @@ import { basename, join } from "node:path";
 import { runInNewContext } from "node:vm";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import { runSignIn } from "../../../src/signin/index.ts";
+import { runSignIn } from "../../../src/sidecars/signin/index.ts";
 import { withGatewayClass } from "../../libraries/gateway/objects.ts";
 import { endpointSlice, startBackend } from "../../libraries/harness/index.ts";
 import { missingPrograms } from "../../parts/index.ts";

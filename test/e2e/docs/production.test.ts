@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test as base } from "uvu";
 import { parse } from "yaml";
-import { deepMerge } from "../../../src/config/merge.ts";
+import { deepMerge } from "../../../src/engine/config/merge.ts";
 import { chart, renderChart } from "../../cluster/chart/render.ts";
 import { podPort, serviceOf, withGatewayClass } from "../../libraries/gateway/objects.ts";
 import { endpointSlice, issue, secret, service, startBackend } from "../../libraries/harness/index.ts";

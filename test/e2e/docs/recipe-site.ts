@@ -7,7 +7,7 @@ import { promisify } from "node:util";
 import { pino } from "pino";
 import * as assert from "uvu/assert";
 import { parse, parseAllDocuments } from "yaml";
-import type { runSignIn as runSidecar } from "../../../src/signin/index.ts";
+import type { runSignIn as runSidecar } from "../../../src/sidecars/signin/index.ts";
 import { podPort, type withGatewayClass as createLibraries } from "../../libraries/gateway/objects.ts";
 import { service } from "../../libraries/harness/index.ts";
 import { serve } from "../../libraries/harness/proxy.ts";

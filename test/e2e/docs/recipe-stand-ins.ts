@@ -6,7 +6,7 @@ import { createServer } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { WebSocketServer } from "ws";
-import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { solverIngress, solverRoute } from "../../libraries/acme/solvers.ts";
 import { startMcpServer } from "../../libraries/gateway/mcp-server.ts";
 import { endpointSlice, secret, startBackend, startDns } from "../../libraries/harness/index.ts";

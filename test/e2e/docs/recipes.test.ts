@@ -10,7 +10,7 @@
  */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import { runSignIn } from "../../../src/signin/index.ts";
+import { runSignIn } from "../../../src/sidecars/signin/index.ts";
 import { withGatewayClass } from "../../libraries/gateway/objects.ts";
 import { missingPrograms } from "../../parts/index.ts";
 import { missingXdsProtos } from "../../parts/xds-protos.ts";

@@ -1,7 +1,7 @@
 /**
  * The controllers of an election: the cluster's own and a second one. Each can be queried, frozen, killed and stopped.
  */
-import type { RunningProcess } from "../../../src/devcluster/host/process-supervisor.ts";
+import type { RunningProcess } from "../../../src/toolkit/devcluster/host/process-supervisor.ts";
 import { eventually } from "../../support/poll.ts";
 import { type Cluster } from "../harness/cluster.ts";
 

@@ -13,7 +13,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { requestAgent } from "../../../src/agent/index.ts";
-import type { KubeObject } from "../../../src/stores/types.ts";
+import type { KubeObject } from "../../../src/engine/stores/types.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { eventually } from "../../support/poll.ts";
 import { generator } from "../../support/random.ts";

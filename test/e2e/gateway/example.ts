@@ -1,7 +1,7 @@
 /** Runs examples/gateway under `haptic dev`. */
 import { join } from "node:path";
-import { startDevCluster } from "../../../src/devcluster/cluster.ts";
-import type { DevSession } from "../../../src/devcluster/session.ts";
+import { startDevCluster } from "../../../src/toolkit/devcluster/cluster.ts";
+import type { DevSession } from "../../../src/toolkit/devcluster/session.ts";
 import { testHaproxy } from "../../support/parts.ts";
 
 export const GATEWAY_PORT = 8000;

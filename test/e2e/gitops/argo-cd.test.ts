@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { cpSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test as base } from "uvu";
-import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { documented, targetingPolicies } from "../../cluster/chart/gitops-guide.ts";
 import { releaseSource } from "../../parts/images.ts";
 import { CONTROL_PLANE, missingPrograms } from "../../parts/programs.ts";

@@ -1,5 +1,5 @@
 /** Runs the embedded API server in its own process, so that a busy test does not slow it down. Arguments: HOST PORT. */
-import { startEmbeddedApi } from "../../../src/devcluster/api/index.ts";
+import { startEmbeddedApi } from "../../../src/toolkit/devcluster/api/index.ts";
 
 export type ApiOrder =
   /** Closes all connections and refuses new ones for `ms` milliseconds. */

@@ -4,7 +4,7 @@
  * removal, a listener takes over the address for a minute and records late connections.
  */
 import { createServer } from "node:net";
-import { type EchoBackend, startSample } from "../../../src/devcluster/workloads/echo-backend.ts";
+import { type EchoBackend, startSample } from "../../../src/toolkit/devcluster/workloads/echo-backend.ts";
 
 export type BackendOrder =
   | { readonly id: number; readonly do: "start"; readonly address: string; readonly name: string }

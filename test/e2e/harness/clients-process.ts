@@ -5,7 +5,7 @@
  */
 import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type LanePlan, startLane } from "../../../src/devcluster/smoke/load/index.ts";
+import { type LanePlan, startLane } from "../../../src/toolkit/devcluster/smoke/load/index.ts";
 import { type BulkPlan, type BulkReport, runBulk } from "./bulk.ts";
 
 export interface ClientsPlan {

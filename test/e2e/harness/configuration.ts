@@ -2,8 +2,8 @@
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parse } from "yaml";
-import { candidateVersions, EMPTY_CONFIG, withBundledLibraries } from "../../../src/config/index.ts";
-import type { Authority } from "../../../src/devcluster/host/certificates.ts";
+import { candidateVersions, EMPTY_CONFIG, withBundledLibraries } from "../../../src/engine/config/index.ts";
+import type { Authority } from "../../../src/adapters/pki/authority.ts";
 import { tlsSecret } from "../../unit/examples/objects.ts";
 
 export const ROOT = resolve(import.meta.dirname, "../../..");

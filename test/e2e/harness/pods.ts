@@ -5,7 +5,7 @@ import {
   DevPod,
   type PodDeps,
   type PodSpec,
-} from "../../../src/devcluster/workloads/haproxy-pods.ts";
+} from "../../../src/toolkit/devcluster/workloads/haproxy-pods.ts";
 import { favour } from "./isolation.ts";
 
 const CONTAINERS: readonly ContainerName[] = ["agent", "haproxy"];

@@ -2,8 +2,8 @@
 import { createServer } from "node:https";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
-import { createKubeClient, findConnection } from "../../../src/kube/index.ts";
+import { createAuthority } from "../../../src/adapters/pki/authority.ts";
+import { createKubeClient, findConnection } from "../../../src/adapters/kube/index.ts";
 import { userKubeconfig } from "../../cluster/kube/real-plane.ts";
 
 const USER = "haptic-controller";

@@ -1,5 +1,5 @@
 /** A stand-in for cert-manager's CA issuer and CA injector. */
-import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { until } from "./release.ts";
 import { defineForeignKinds } from "./variants.ts";
 

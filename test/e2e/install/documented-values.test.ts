@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test as base } from "uvu";
-import { mergeAll } from "../../../src/config/index.ts";
+import { mergeAll } from "../../../src/engine/config/index.ts";
 import { examples, switches } from "../../cluster/chart/documented-values.ts";
 import { crdFiles } from "../../conformance/cluster.ts";
 import { gateway, listener, route, rule } from "../../libraries/gateway/objects.ts";

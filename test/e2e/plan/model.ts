@@ -3,7 +3,7 @@
  */
 import type { Alias } from "./templates.ts";
 import { objectOf } from "./templates.ts";
-import type { KubeObject } from "../../../src/stores/index.ts";
+import type { KubeObject } from "../../../src/engine/stores/index.ts";
 
 export interface ModelServer {
   address: string;

@@ -1,5 +1,5 @@
 /** The initial model of this folder's tests, with its certificates and profiles (shared `defaults` sections). */
-import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import type { Model, ModelProfile, ModelServer } from "./model.ts";
 
 export interface Targets {

@@ -2,8 +2,8 @@
  * The configuration of this folder's tests: templates as a user would write them, over objects that describe the
  * routes.
  */
-import { createRenderService, type RenderService } from "../../../src/render/index.ts";
-import { createStoreSet, type KubeObject, ObjectStore, type StoreSet } from "../../../src/stores/index.ts";
+import { createRenderService, type RenderService } from "../../../src/engine/render/index.ts";
+import { createStoreSet, type KubeObject, ObjectStore, type StoreSet } from "../../../src/engine/stores/index.ts";
 
 export const MAPS = {
   host: "maps/host.map",

@@ -1,5 +1,5 @@
 /** Creates many hosts, each with its own Service and HAProxy backend. They all share the same few endpoints. */
-import type { KubeObject } from "../../../src/stores/types.ts";
+import type { KubeObject } from "../../../src/engine/stores/types.ts";
 import type { Cluster } from "../harness/cluster.ts";
 import { hostObjects } from "../harness/hosts.ts";
 

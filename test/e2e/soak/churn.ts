@@ -1,5 +1,5 @@
 /** The seeded random changes of the soak test. All kinds run concurrently, each at its own pace. */
-import type { KubeObject } from "../../../src/stores/types.ts";
+import type { KubeObject } from "../../../src/engine/stores/types.ts";
 import { tlsSecret } from "../../unit/examples/objects.ts";
 import type { Cluster } from "../harness/cluster.ts";
 import { hostObjects } from "../harness/hosts.ts";

@@ -3,8 +3,8 @@
 /** Failing routes and expiring certificates reach metrics, alerts and Events, without the telemetry sidecar. */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import { Release } from "../../../src/diagnosis/doctor/release.ts";
-import { checkBackends } from "../../../src/diagnosis/doctor/checks/reported.ts";
+import { Release } from "../../../src/toolkit/doctor/release.ts";
+import { checkBackends } from "../../../src/toolkit/doctor/checks/reported.ts";
 import { findProblems } from "../../../src/diagnosis/routes/index.ts";
 import { issue, send, startBackend } from "../../libraries/harness/index.ts";
 import { missingHaproxy } from "../../support/parts.ts";

@@ -5,8 +5,8 @@
 import { createHash } from "node:crypto";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import { joinBlocks } from "../../../src/plan/index.ts";
-import { readPublishedMap } from "../../../src/publish/index.ts";
+import { joinBlocks } from "../../../src/engine/plan/index.ts";
+import { readPublishedMap } from "../../../src/adapters/publish/index.ts";
 import { rule } from "../../libraries/gateway/objects.ts";
 import { handingOver, sharedGateway, sharedRoute } from "../../libraries/gateway/shared-objects.ts";
 import {

@@ -4,7 +4,7 @@
 import { once } from "node:events";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import { AllowList } from "../../../src/httpcontent/index.ts";
+import { AllowList } from "../../../src/adapters/httpcontent/index.ts";
 import { send } from "../../libraries/harness/index.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";

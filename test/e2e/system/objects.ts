@@ -1,7 +1,7 @@
 /** Builders for the objects that tenants create. Each tenant has a namespace and the host `NAMESPACE.test`. */
 import "reflect-metadata";
 import { BasicConstraintsExtension, X509CertificateGenerator } from "@peculiar/x509";
-import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { serviceBackend, startBackend } from "../../libraries/harness/index.ts";
 
 export const backends = { blue: await startBackend("blue"), green: await startBackend("green") };

@@ -2,7 +2,7 @@
 /** Rejected objects fail closed, and restarts change no response. The tests share one system, with a tenant each. */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { send } from "../../libraries/harness/index.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";

@@ -5,13 +5,13 @@
  */
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { EMPTY_CONFIG, withBundledLibraries } from "../../../src/config/index.ts";
+import { EMPTY_CONFIG, withBundledLibraries } from "../../../src/engine/config/index.ts";
 import type { ControllerHandle } from "../../../src/controller/index.ts";
-import type { EmbeddedApi } from "../../../src/devcluster/api/index.ts";
-import { type AddressBlock, takeAddresses } from "../../../src/devcluster/host/addresses.ts";
-import { WebhookRegistration } from "../../../src/devcluster/workloads/webhook-registration.ts";
-import { AllowList } from "../../../src/httpcontent/index.ts";
-import type { KubeClient } from "../../../src/kube/index.ts";
+import type { EmbeddedApi } from "../../../src/toolkit/devcluster/api/index.ts";
+import { type AddressBlock, takeAddresses } from "../../../src/toolkit/devcluster/host/addresses.ts";
+import { WebhookRegistration } from "../../../src/toolkit/devcluster/workloads/webhook-registration.ts";
+import { AllowList } from "../../../src/adapters/httpcontent/index.ts";
+import type { KubeClient } from "../../../src/adapters/kube/index.ts";
 import { send } from "../../libraries/harness/index.ts";
 import { signInContext } from "../../libraries/routes/sessions.ts";
 import { type HaproxyVersion, testHaproxy } from "../../support/parts.ts";

@@ -10,7 +10,7 @@ import * as assert from "uvu/assert";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
 import { eventually } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
-import { library } from "../../unit/validation/suite.ts";
+import { library } from "../../unit/adapters/validation/suite.ts";
 import { Folder } from "../cli/harness.ts";
 import { Cluster, CONFIG } from "../harness/cluster.ts";
 import { served } from "../harness/hosts.ts";

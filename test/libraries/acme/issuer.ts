@@ -3,7 +3,7 @@ import "reflect-metadata";
 import { createHash, generateKeyPairSync, KeyObject, sign } from "node:crypto";
 import { Pkcs10CertificateRequestGenerator, SubjectAlternativeNameExtension } from "@peculiar/x509";
 import { Agent, fetch } from "undici";
-import { takeAddresses } from "../../../src/devcluster/host/addresses.ts";
+import { takeAddresses } from "../../../src/toolkit/devcluster/host/addresses.ts";
 import { startPebble } from "../../parts/pebble.ts";
 import { eventually, until } from "../../support/poll.ts";
 import { issue, startBackend, startDns } from "../harness/index.ts";

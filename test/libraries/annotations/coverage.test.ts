@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import { withBundledLibraries } from "../../../src/config/index.ts";
+import { withBundledLibraries } from "../../../src/engine/config/index.ts";
 import { loadCoverage } from "../../../tools/generate/annotation-coverage.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";

@@ -2,7 +2,12 @@
 /** A user's annotation that has the name of a bundled setting. */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import { assembleAndCheck, EMPTY_CONFIG, toTemplateSources, withBundledLibraries } from "../../../src/config/index.ts";
+import {
+  assembleAndCheck,
+  EMPTY_CONFIG,
+  toTemplateSources,
+  withBundledLibraries,
+} from "../../../src/engine/config/index.ts";
 import { startBackend, trafficSuite, workload } from "../harness/index.ts";
 import { annotated, onBothApis, site, withEdge } from "../routes/site.ts";
 

@@ -4,7 +4,7 @@ import { resolve } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { parse } from "yaml";
-import { withBundledLibraries } from "../../../src/config/index.ts";
+import { withBundledLibraries } from "../../../src/engine/config/index.ts";
 import { ingress, service } from "../harness/index.ts";
 import { allDialects, opaque, withTls } from "./fixtures.ts";
 

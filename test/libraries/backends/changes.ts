@@ -1,6 +1,6 @@
 import * as assert from "uvu/assert";
 import { agentOpsForVersion } from "../../../src/agent/capabilities.ts";
-import { diffPlans } from "../../../src/plan/index.ts";
+import { diffPlans } from "../../../src/engine/plan/index.ts";
 
 /** What a running HAProxy needs to get from one render to the next. */
 export const diff = (before, after) =>

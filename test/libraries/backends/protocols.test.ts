@@ -7,7 +7,7 @@ import { connect as connectTcp, createServer as createTcpServer } from "node:net
 import { setTimeout as sleep } from "node:timers/promises";
 import { test as plain } from "uvu";
 import * as assert from "uvu/assert";
-import { closedFormOf } from "../../../src/stores/index.ts";
+import { closedFormOf } from "../../../src/engine/stores/index.ts";
 import { haproxyIngress, haproxytech, native, nginx, opaque, site } from "../annotations/fixtures.ts";
 import {
   backendRef,

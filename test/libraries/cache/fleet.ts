@@ -8,7 +8,7 @@ import { join, resolve } from "node:path";
 import { text } from "node:stream/consumers";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { takeAddresses } from "../../../src/devcluster/host/addresses.ts";
+import { takeAddresses } from "../../../src/toolkit/devcluster/host/addresses.ts";
 import { missingVarnish, varnishEnvironment } from "../../parts/varnish.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { eventually } from "../../support/poll.ts";

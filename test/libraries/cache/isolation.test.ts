@@ -1,6 +1,6 @@
 /** Which clients may get which cached response, and which may connect to Varnish and to HAProxy's origin port. */
 import * as assert from "uvu/assert";
-import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { native, opaque, withTls } from "../annotations/fixtures.ts";
 import { ingress, send, startBackend, startGrpcAuth, workload } from "../harness/index.ts";
 import { serve } from "../harness/proxy.ts";

@@ -1,6 +1,6 @@
 /** Generates valid and invalid changes to a cluster that runs the bundled libraries. */
 import { execFileSync } from "node:child_process";
-import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { whole } from "../../support/random.ts";
 import { writeScript } from "../../support/scripts.ts";
 import { certificates, gateway, listener, route, rule } from "../gateway/objects.ts";

@@ -6,9 +6,9 @@
  */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { ChangeChecker } from "../../../src/controller/gate/change-checker.ts";
-import { createChecker, createSpawner } from "../../../src/haproxy/index.ts";
-import { joinBlocks } from "../../../src/plan/index.ts";
+import { ChangeChecker } from "../../../src/controller/validate/change-checker.ts";
+import { createChecker, createSpawner } from "../../../src/adapters/haproxy/index.ts";
+import { joinBlocks } from "../../../src/engine/plan/index.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { generator } from "../../support/random.ts";
 import { isFullTier, testSeed } from "../../support/tier.ts";

@@ -2,8 +2,8 @@
 /** Checks the table of edits without HAProxy. `features.test.ts` compares every form with requests. */
 import assert from "node:assert/strict";
 import { test } from "uvu";
-import { listRules } from "../../../src/diagnosis/comparison/rules/rules.ts";
-import { compareSettings, worstOf } from "../../../src/diagnosis/comparison/rules/setting-changes.ts";
+import { listRules } from "../../../src/toolkit/comparison/rules/rules.ts";
+import { compareSettings, worstOf } from "../../../src/toolkit/comparison/rules/setting-changes.ts";
 import { placementsOf } from "../features/features.ts";
 import { guards } from "../features/guards.ts";
 import { featureOptions, objectsOf, sitesOf } from "../features/routes.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "uvu";
-import { createAuthority } from "../../../src/devcluster/index.ts";
+import { createAuthority } from "../../../src/adapters/pki/index.ts";
 import { native } from "../annotations/fixtures.ts";
 import { backendRef, caBundle, certificates, filter, gateway, listener, route, rule } from "../gateway/objects.ts";
 import { ingress, issue, secret } from "../harness/index.ts";

@@ -1,5 +1,5 @@
 /** Renders sets of objects with the bundled libraries, and compares them. */
-import { compareVersions } from "../../../src/diagnosis/comparison/index.ts";
+import { compareVersions } from "../../../src/toolkit/comparison/index.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { clusterVersion as version } from "../../support/tier.ts";
 import { withGatewayClass } from "../gateway/objects.ts";

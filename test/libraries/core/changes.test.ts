@@ -2,7 +2,7 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { agentOpsForVersion } from "../../../src/agent/capabilities.ts";
-import { diffPlans } from "../../../src/plan/index.ts";
+import { diffPlans } from "../../../src/engine/plan/index.ts";
 import { endpointSlice, ingress, issue, Libraries, reasons, secret, service } from "../harness/index.ts";
 
 const [first, second] = [await issue(["first"]), await issue(["second"])];

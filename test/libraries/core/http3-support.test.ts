@@ -1,7 +1,7 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { locateHaproxy } from "../../../src/haproxy/index.ts";
-import { parseHaproxyBuild } from "../../../src/haproxy/binary/version.ts";
+import { locateHaproxy } from "../../../src/adapters/haproxy/index.ts";
+import { parseHaproxyBuild } from "../../../src/adapters/haproxy/binary/version.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { Libraries } from "../harness/index.ts";

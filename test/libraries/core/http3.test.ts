@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import * as assert from "uvu/assert";
-import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { aioquicPython, missingAioquic } from "../../parts/aioquic.ts";
 import { needing } from "../../support/skip.ts";
 import { isAwsLc } from "../../support/tls-library.ts";

@@ -4,7 +4,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { isolateConfig } from "../../../src/diagnosis/explain/isolate.ts";
 import { findForeignScripts } from "../../../src/diagnosis/explain/lua.ts";
-import { sectionKeyword } from "../../../src/plan/index.ts";
+import { sectionKeyword } from "../../../src/engine/plan/index.ts";
 import { startBackend, trafficSuite, workload } from "../harness/index.ts";
 import { clientOf, site, withEdge } from "../routes/site.ts";
 

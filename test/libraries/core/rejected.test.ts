@@ -3,7 +3,7 @@
  * and answers 503.
  */
 import * as assert from "uvu/assert";
-import { closedFormOf } from "../../../src/stores/index.ts";
+import { closedFormOf } from "../../../src/engine/stores/index.ts";
 import { native } from "../annotations/fixtures.ts";
 import { gateway, listener, podPort, route, routeProblems, rule, withGatewayClass } from "../gateway/objects.ts";
 import { assertRoutes, ingress, issue, secret, startBackend, explainedSuite, workload } from "../harness/index.ts";

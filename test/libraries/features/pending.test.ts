@@ -3,7 +3,7 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { agentOpsForVersion } from "../../../src/agent/index.ts";
-import { diffInPlace, workerView } from "../../../src/plan/index.ts";
+import { diffInPlace, workerView } from "../../../src/engine/plan/index.ts";
 import { withGatewayClass } from "../gateway/objects.ts";
 import { ingress } from "../harness/index.ts";
 import { features, isOnGateway, placementsOf } from "./features.ts";

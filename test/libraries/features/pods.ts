@@ -1,6 +1,6 @@
 /** The pods and Secrets behind the table of features. Headers select a pod's behavior, because routes rewrite paths. */
 import { EventEmitter, once } from "node:events";
-import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { startBackend, startGrpcAuth } from "../harness/index.ts";
 import { immutable, issuer, serviceOf } from "../policies/fixtures.ts";
 import { BCRYPT } from "../routes/site.ts";

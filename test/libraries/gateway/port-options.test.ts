@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { connect as connectHttp2 } from "node:http2";
 import * as assert from "uvu/assert";
-import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { explainForClient } from "../../../src/diagnosis/client/index.ts";
 import { parseRequest } from "../../../src/diagnosis/explain/index.ts";
 import { startSandbox } from "../../../src/diagnosis/explain/sandbox.ts";

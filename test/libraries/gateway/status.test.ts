@@ -1,7 +1,7 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { agentOpsForVersion } from "../../../src/agent/capabilities.ts";
-import { diffPlans } from "../../../src/plan/index.ts";
+import { diffPlans } from "../../../src/engine/plan/index.ts";
 import { endpointSlice, issue, reasons, secret, service } from "../harness/index.ts";
 import {
   backendRef,

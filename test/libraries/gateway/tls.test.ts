@@ -1,5 +1,5 @@
 import * as assert from "uvu/assert";
-import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { secret, startBackend, trafficSuite, workload } from "../harness/index.ts";
 import {
   backendRef,

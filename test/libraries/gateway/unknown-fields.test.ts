@@ -2,7 +2,7 @@
 /** A Gateway API field that the library does not know closes what it may protect, and any other gets an Event. */
 import { test as plainTest } from "uvu";
 import * as assert from "uvu/assert";
-import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { reasons, secret, startBackend, trafficSuite, workload } from "../harness/index.ts";
 import {
   backendRef,

@@ -1,5 +1,5 @@
 /** A cluster in which routes of every kind use shared objects of every kind that the bundled libraries watch. */
-import { readCatalog } from "../../../src/config/index.ts";
+import { readCatalog } from "../../../src/engine/config/index.ts";
 import { configMap, haproxytech, native, nginx, opaque, site } from "../annotations/fixtures.ts";
 import { backendRef, caBundle, certificates, gateway, listener, resource, route, rule } from "../gateway/objects.ts";
 import { everyNamespace, sharedGateway, sharedRoute } from "../gateway/shared-objects.ts";

@@ -1,5 +1,5 @@
 /** Kubernetes objects for tests. An id is `name` or `namespace/name`. */
-import { createAuthority, type Identity } from "../../../src/devcluster/host/certificates.ts";
+import { createAuthority, type Identity } from "../../../src/adapters/pki/authority.ts";
 import type { Backend } from "./backend.ts";
 
 let created = 0;

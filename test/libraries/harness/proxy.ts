@@ -7,7 +7,7 @@ import type { Readable, Writable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connect as connectTls, type ConnectionOptions, TLSSocket } from "node:tls";
-import { takeAddresses } from "../../../src/devcluster/host/addresses.ts";
+import { takeAddresses } from "../../../src/toolkit/devcluster/host/addresses.ts";
 import { startHaproxy } from "../../support/haproxy.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { until } from "../../support/poll.ts";

@@ -1,6 +1,6 @@
 /** Renders the bundled libraries in process, over real stores. */
-import { type Decision, reviewBatch } from "../../../src/admission/index.ts";
-import { loadOfflineApi } from "../../../src/input/schemas.ts";
+import { type Decision, reviewBatch } from "../../../src/adapters/admission/index.ts";
+import { loadOfflineApi } from "../../../src/toolkit/input/schemas.ts";
 import {
   assertUsable,
   dataplaneOf,
@@ -11,18 +11,18 @@ import {
   toTemplateSources,
   watchSpecs,
   withBundledLibraries,
-} from "../../../src/config/index.ts";
-import { capabilitiesOf } from "../../../src/haproxy/index.ts";
-import { joinBlocks } from "../../../src/plan/index.ts";
+} from "../../../src/engine/config/index.ts";
+import { capabilitiesOf } from "../../../src/adapters/haproxy/index.ts";
+import { joinBlocks } from "../../../src/engine/plan/index.ts";
 import {
   createRenderService,
   type DeployedState,
   deployedStateFromPlan,
   type RenderResult,
   type RenderService,
-} from "../../../src/render/index.ts";
-import { createStoreSet, type KubeObject, ObjectStore, type ChangeTracker } from "../../../src/stores/index.ts";
-import { mockHttp } from "../../../src/validation/http-mocks.ts";
+} from "../../../src/engine/render/index.ts";
+import { createStoreSet, type KubeObject, ObjectStore, type ChangeTracker } from "../../../src/engine/stores/index.ts";
+import { mockHttp } from "../../../src/adapters/validation/http-mocks.ts";
 import type { HaproxyVersion } from "../../support/parts.ts";
 import { cache, schemas } from "../../support/shared/libraries.ts";
 

@@ -4,7 +4,7 @@ import { connect } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as assert from "uvu/assert";
 import { agentPaths } from "../../../src/agent/index.ts";
-import { masterProcesses } from "../../../src/haproxy/index.ts";
+import { masterProcesses } from "../../../src/adapters/haproxy/index.ts";
 import { until } from "../../support/poll.ts";
 import { isFullTier } from "../../support/tier.ts";
 import { native } from "../annotations/fixtures.ts";

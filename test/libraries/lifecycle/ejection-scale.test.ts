@@ -4,7 +4,7 @@
 import * as assert from "uvu/assert";
 import { Ejector } from "../../../src/agent/ejection/ejector.ts";
 import { agentPaths } from "../../../src/agent/index.ts";
-import { connectWorker } from "../../../src/haproxy/index.ts";
+import { connectWorker } from "../../../src/adapters/haproxy/index.ts";
 import { ingress } from "../harness/index.ts";
 import { podSuite } from "./pod.ts";
 import { serving, startApps } from "./services.ts";

@@ -5,7 +5,7 @@ import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connect, type ConnectionOptions, type TLSSocket } from "node:tls";
 import * as assert from "uvu/assert";
-import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { isAwsLc } from "../../support/tls-library.ts";
 import { allDialects } from "../annotations/fixtures.ts";
 import { caBundle, certificates, gateway, listener, podPort, route, rule } from "../gateway/objects.ts";

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import * as assert from "uvu/assert";
 import { agentPaths } from "../../../src/agent/index.ts";
 import { drain } from "../../../src/agent/lifecycle/drain.ts";
-import { masterProcesses } from "../../../src/haproxy/index.ts";
+import { masterProcesses } from "../../../src/adapters/haproxy/index.ts";
 import { until } from "../../support/poll.ts";
 import { ingress, startGrpcAuth } from "../harness/index.ts";
 import { keepAlive, reload } from "./keep-alive.ts";

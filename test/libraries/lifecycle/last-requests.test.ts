@@ -3,7 +3,7 @@
 /** An idle connection's last request to an old worker, after its route's backend or pods have changed. */
 import { readFileSync } from "node:fs";
 import * as assert from "uvu/assert";
-import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { until } from "../../support/poll.ts";
 import { isFullTier } from "../../support/tier.ts";
 import { native, nginx } from "../annotations/fixtures.ts";

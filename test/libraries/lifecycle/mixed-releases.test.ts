@@ -30,8 +30,8 @@ async function load(root: string) {
     "agent/run",
     "agent/state/state-store",
     "controller/deploy/pod-sessions",
-    "controller/agents/connection",
-    "controller/servers/server-states",
+    root === ROOT ? "controller/deploy/agents/connection" : "controller/agents/connection",
+    root === ROOT ? "controller/report/traffic/server-states" : "controller/servers/server-states",
   ];
   return Object.assign({}, ...(await Promise.all(files.map((file) => import(`${root}/src/${file}.ts`)))));
 }

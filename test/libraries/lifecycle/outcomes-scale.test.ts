@@ -7,8 +7,8 @@ import * as assert from "uvu/assert";
 import { agentPaths } from "../../../src/agent/index.ts";
 import { Outcomes } from "../../../src/agent/outcomes/outcomes.ts";
 import { mapConcurrently } from "../../../src/common/concurrency.ts";
-import { RequestOutcomes } from "../../../src/controller/servers/request-outcomes.ts";
-import { connectWorker } from "../../../src/haproxy/index.ts";
+import { RequestOutcomes } from "../../../src/controller/report/traffic/request-outcomes.ts";
+import { connectWorker } from "../../../src/adapters/haproxy/index.ts";
 import { podSuite } from "./pod.ts";
 import { startApps } from "./services.ts";
 

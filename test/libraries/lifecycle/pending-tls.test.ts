@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { connect } from "node:tls";
 import * as assert from "uvu/assert";
-import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { caBundle, certificates, gateway, listener, podPort, resource, route, rule } from "../gateway/objects.ts";
 import { ingress, issue, secret, service, startBackend, workload } from "../harness/index.ts";
 import { agent, annotated, defer, PASSWORD_HASHES, passwords } from "./pending.ts";

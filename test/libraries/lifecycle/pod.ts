@@ -6,10 +6,10 @@ import { join } from "node:path";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { agentPaths } from "../../../src/agent/index.ts";
-import { connectAgents } from "../../../src/controller/agents/connection.ts";
+import { connectAgents } from "../../../src/controller/deploy/agents/connection.ts";
 import { type ApplyRecord, PodSessions } from "../../../src/controller/deploy/pod-sessions.ts";
-import { PlanCache } from "../../../src/controller/reconcile/plan-cache.ts";
-import { takeAddresses } from "../../../src/devcluster/host/addresses.ts";
+import { PlanCache } from "../../../src/controller/render/plan-cache.ts";
+import { takeAddresses } from "../../../src/toolkit/devcluster/host/addresses.ts";
 import {
   makeIdentities,
   type PodOptions,

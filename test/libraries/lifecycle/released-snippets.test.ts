@@ -7,15 +7,15 @@
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { runTests } from "../../../src/cli/validate/run-tests.ts";
-import { readCatalog } from "../../../src/config/index.ts";
-import { isStable } from "../../../src/config/interface/stable-names.ts";
+import { readCatalog } from "../../../src/engine/config/index.ts";
+import { isStable } from "../../../src/engine/config/interface/stable-names.ts";
 import { readLibraries } from "../../../tools/release/names/collect.ts";
 import { ROOT } from "../../e2e/harness/configuration.ts";
 import { releaseSource } from "../../parts/images.ts";
 import { COMPATIBLE_RELEASES, LAST_RELEASE } from "../../support/last-release.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
-import { config, failures, loadText, toYaml } from "../../unit/validation/suite.ts";
+import { config, failures, loadText, toYaml } from "../../unit/adapters/validation/suite.ts";
 import { startBackend, workload } from "../harness/index.ts";
 import { serve } from "../harness/proxy.ts";
 import { APIS, clientOf, outcomes, site, withEdge } from "../routes/site.ts";

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { agentOpsForVersion } from "../../../src/agent/capabilities.ts";
-import { diffPlans } from "../../../src/plan/index.ts";
+import { diffPlans } from "../../../src/engine/plan/index.ts";
 import { opaque } from "../annotations/fixtures.ts";
 import { backendRef, filter, routeProblems } from "../gateway/objects.ts";
 import { issue, service } from "../harness/index.ts";

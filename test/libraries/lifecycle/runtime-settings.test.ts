@@ -6,7 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { test as plain } from "uvu";
 import * as assert from "uvu/assert";
 import { agentOpsForVersion } from "../../../src/agent/capabilities.ts";
-import { diffPlans } from "../../../src/plan/index.ts";
+import { diffPlans } from "../../../src/engine/plan/index.ts";
 import { native, opaque, repeat } from "../annotations/fixtures.ts";
 import { gateway, listener, withGatewayClass } from "../gateway/objects.ts";
 import { ingress, Libraries, service, startBackend, workload } from "../harness/index.ts";

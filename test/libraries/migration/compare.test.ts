@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test as plainTest } from "uvu";
-import { parseAddress } from "../../../src/migration/check/replay.ts";
+import { parseAddress } from "../../../src/toolkit/migration/check/replay.ts";
 import { Folder } from "../../e2e/cli/harness.ts";
 import { allDialects, nginx, site } from "../annotations/fixtures.ts";
 import { ingress, issue, startBackend, trafficSuite, workload } from "../harness/index.ts";

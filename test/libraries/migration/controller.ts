@@ -1,7 +1,7 @@
 /** The objects of an ingress-nginx installation. */
-import { checkMigration } from "../../../src/migration/check/check.ts";
-import { fromFiles, loadRules } from "../../../src/migration/check/input.ts";
-import { parseObjects } from "../../../src/config/index.ts";
+import { checkMigration } from "../../../src/toolkit/migration/check/check.ts";
+import { fromFiles, loadRules } from "../../../src/toolkit/migration/check/input.ts";
+import { parseObjects } from "../../../src/engine/config/index.ts";
 
 export const settings = (name, data) => ({
   apiVersion: "v1",

@@ -2,7 +2,7 @@
 /** migrate-check names what Gateways and routes of other implementations would lose. */
 import assert from "node:assert/strict";
 import { test } from "uvu";
-import { formatReport } from "../../../src/migration/check/format.ts";
+import { formatReport } from "../../../src/toolkit/migration/check/format.ts";
 import { backendRef, certificates, filter, gateway, listener, resource, route, rule } from "../gateway/objects.ts";
 import { ingress, service } from "../harness/objects.ts";
 import { check } from "./controller.ts";

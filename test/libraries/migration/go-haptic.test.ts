@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { test } from "uvu";
 import { packagePath } from "../../../src/common/package-path.ts";
-import { loadGoCatalog } from "../../../src/migration/check/go/catalog.ts";
-import { translateGoValues } from "../../../src/migration/check/go/values.ts";
-import { readSettings, settingsOf } from "../../../src/migration/check/values.ts";
+import { loadGoCatalog } from "../../../src/toolkit/migration/check/go/catalog.ts";
+import { translateGoValues } from "../../../src/toolkit/migration/check/go/values.ts";
+import { readSettings, settingsOf } from "../../../src/toolkit/migration/check/values.ts";
 import { native } from "../annotations/fixtures.ts";
 import { ingress, service } from "../harness/objects.ts";
 import { check, findingsOf } from "./controller.ts";

@@ -2,7 +2,7 @@
 /** migrate-check translates the installations of the two HAProxy controllers. */
 import assert from "node:assert/strict";
 import { test } from "uvu";
-import { settingsOf } from "../../../src/migration/check/values.ts";
+import { settingsOf } from "../../../src/toolkit/migration/check/values.ts";
 import { client, haproxyIngress, haproxytech, nginx, opaque, site, withTls } from "../annotations/fixtures.ts";
 import { ingress, issue, Libraries, secret, service, startBackend, trafficSuite, workload } from "../harness/index.ts";
 import { BCRYPT } from "../routes/site.ts";

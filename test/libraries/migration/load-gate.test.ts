@@ -5,7 +5,7 @@ import { test as plainTest } from "uvu";
 import { runTests } from "../../../src/cli/validate/run-tests.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
-import { config, failures, loadText, toYaml } from "../../unit/validation/suite.ts";
+import { config, failures, loadText, toYaml } from "../../unit/adapters/validation/suite.ts";
 import { nginx, site } from "../annotations/fixtures.ts";
 import { check, settings } from "./controller.ts";
 

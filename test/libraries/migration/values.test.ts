@@ -1,7 +1,7 @@
 // runner: tier ci
 import assert from "node:assert/strict";
 import { test as plainTest } from "uvu";
-import { formatHelmValues } from "../../../src/migration/check/format.ts";
+import { formatHelmValues } from "../../../src/toolkit/migration/check/format.ts";
 import { client, nginx, site, withTls } from "../annotations/fixtures.ts";
 import { issue, Libraries, secret, service, startBackend, trafficSuite, workload } from "../harness/index.ts";
 import { check, deployment, settings } from "./controller.ts";

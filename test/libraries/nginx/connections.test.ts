@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { createServer } from "node:net";
 import * as assert from "uvu/assert";
-import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { nginx, opaque, site } from "../annotations/fixtures.ts";
 import { issue, secret, service, startBackend, workload } from "../harness/index.ts";
 import { oracleSuite } from "./oracle.ts";

@@ -1,7 +1,7 @@
 /** Compares what ingress-nginx's template implies with NGINX: the location /, decoded paths and the order of headers. */
 import * as assert from "uvu/assert";
 import { buildTable } from "../../../src/diagnosis/routes/table.ts";
-import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { nginx, opaque, site } from "../annotations/fixtures.ts";
 import { ingress, issue, reasons, secret, service, startBackend, workload } from "../harness/index.ts";
 import { basic } from "../routes/site.ts";

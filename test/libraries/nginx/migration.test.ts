@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { connect } from "node:http2";
 import * as assert from "uvu/assert";
-import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { allDialects, client, nginx, opaque, site, withTls } from "../annotations/fixtures.ts";
 import { ingress, reasons, service, startBackend, trafficSuite, workload } from "../harness/index.ts";
 import { basic, outcomes } from "../routes/site.ts";

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as assert from "uvu/assert";
-import { takeAddresses } from "../../../src/devcluster/host/addresses.ts";
+import { takeAddresses } from "../../../src/toolkit/devcluster/host/addresses.ts";
 import { findNginx, missingNginx } from "../../parts/nginx.ts";
 import { needing } from "../../support/skip.ts";
 import { issue, Libraries, secret, send, trafficSuite } from "../harness/index.ts";

@@ -1,8 +1,8 @@
 /** Asks the live page, `doctor` and `explain` about the routes of a pod, with what its agent reports. */
 import * as assert from "uvu/assert";
-import { RequestOutcomes } from "../../../src/controller/servers/request-outcomes.ts";
+import { RequestOutcomes } from "../../../src/controller/report/traffic/request-outcomes.ts";
 import { explainForClient } from "../../../src/diagnosis/client/index.ts";
-import { checkBackends } from "../../../src/diagnosis/doctor/checks/reported.ts";
+import { checkBackends } from "../../../src/toolkit/doctor/checks/reported.ts";
 import { parseRequest, startSandbox } from "../../../src/diagnosis/explain/index.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { eventually } from "../../support/poll.ts";

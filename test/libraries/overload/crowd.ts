@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { connect as connectHttp2 } from "node:http2";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { connect as connectTls, createSecureContext } from "node:tls";
-import { parseStats } from "../../../src/haproxy/runtime/stats.ts";
+import { parseStats } from "../../../src/adapters/haproxy/runtime/stats.ts";
 import { until } from "../../support/poll.ts";
 import { startBackend, workload } from "../harness/index.ts";
 import type { Proxy } from "../harness/proxy.ts";

@@ -3,7 +3,7 @@
 /** Crowds fill a pod to its connection limit. The full tier uses the chart's limits, and prints the memory. */
 import { readFileSync } from "node:fs";
 import * as assert from "uvu/assert";
-import { parseStats } from "../../../src/haproxy/runtime/stats.ts";
+import { parseStats } from "../../../src/adapters/haproxy/runtime/stats.ts";
 import { isFullTier } from "../../support/tier.ts";
 import { podPort } from "../gateway/objects.ts";
 import { trafficSuite } from "../harness/index.ts";

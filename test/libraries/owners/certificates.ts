@@ -1,6 +1,6 @@
 /** Certificates and clients for real handshakes. A certificate's common name is its Secret's id, with a hyphen. */
 import { execFileSync } from "node:child_process";
-import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { opaque } from "../annotations/fixtures.ts";
 import { issue, secret } from "../harness/index.ts";
 

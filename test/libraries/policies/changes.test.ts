@@ -3,7 +3,7 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { agentOpsForVersion } from "../../../src/agent/capabilities.ts";
-import { diffPlans } from "../../../src/plan/index.ts";
+import { diffPlans } from "../../../src/engine/plan/index.ts";
 import { native } from "../annotations/fixtures.ts";
 import { routeProblems } from "../gateway/objects.ts";
 import { ingress } from "../harness/index.ts";

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import * as assert from "uvu/assert";
-import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { caBundle, certificates, gateway, listener } from "../gateway/objects.ts";
 import { trafficSuite } from "../harness/index.ts";
 import { serve } from "../harness/proxy.ts";

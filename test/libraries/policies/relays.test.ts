@@ -6,7 +6,7 @@ import { connect, createServer } from "node:net";
 import { pipeline } from "node:stream";
 import { setTimeout } from "node:timers/promises";
 import * as assert from "uvu/assert";
-import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { untilEqual } from "../../support/poll.ts";
 import { repeat } from "../annotations/fixtures.ts";
 import { backendRef, caBundle, filter, grant, resource } from "../gateway/objects.ts";

@@ -6,7 +6,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { createAuthority, writeIdentity } from "../../../src/devcluster/host/certificates.ts";
+import { createAuthority, writeIdentity } from "../../../src/adapters/pki/authority.ts";
 import { missingPrograms, programPath } from "../../parts/programs.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { until } from "../../support/poll.ts";

@@ -6,7 +6,7 @@
  */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import { mergeAll } from "../../../src/config/index.ts";
+import { mergeAll } from "../../../src/engine/config/index.ts";
 import { COMPATIBLE_RELEASES, importFrom } from "../../support/last-release.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
@@ -16,7 +16,10 @@ import { listCopies, listExamples } from "./own-configurations.ts";
 import { PRODUCT_FILES, recordSite, runLoadGate } from "./own-site.ts";
 
 const test = needing(base, missingHaproxy("3.4"));
-const today = Object.assign({}, ...(await Promise.all(PRODUCT_FILES.map((path) => import(`../../../${path}`)))));
+const today = Object.assign(
+  {},
+  ...(await Promise.all(Object.keys(PRODUCT_FILES).map((path) => import(`../../../${path}`)))),
+);
 
 /** It denies every client of the tests, and so would hide the other examples. */
 const DENIES_ALL = "backend-directives-100-office";
@@ -26,7 +29,7 @@ const GUARDS_OF_ALL_ROUTES = [DENIES_ALL, "ingress-route-900-badge", "annotation
 const hasOneOf = ({ templateSnippets }, names) => names.some((name) => name in templateSnippets);
 
 for (const release of COMPATIBLE_RELEASES) {
-  const released = await importFrom(release, ...PRODUCT_FILES);
+  const released = await importFrom(release, ...Object.values(PRODUCT_FILES));
   const configurations = [...(await listExamples(release)), ...(await listCopies(release))];
   const mergeWithout = (names) => mergeAll(configurations.flatMap(([, spec]) => (hasOneOf(spec, names) ? [] : spec)));
 

@@ -1,6 +1,6 @@
 /** Loads a user's configuration with some release's code, and records what a few routes do with it. */
 import { testHaproxy } from "../../support/parts.ts";
-import { config, failures, toYaml } from "../../unit/validation/suite.ts";
+import { config, failures, toYaml } from "../../unit/adapters/validation/suite.ts";
 import { podPort, resource } from "../gateway/objects.ts";
 import { startBackend, workload } from "../harness/index.ts";
 import { serve } from "../harness/proxy.ts";
@@ -8,13 +8,14 @@ import { bearer, immutable, issuer } from "../policies/fixtures.ts";
 import { annotated, APIS, basic, BCRYPT, defaultCertificate, edge, site } from "../routes/site.ts";
 import { mask, type Recording } from "./compare.ts";
 
-export const PRODUCT_FILES = [
-  "test/unit/validation/suite.ts",
-  "src/cli/validate/run-tests.ts",
-  "src/authoring/rendering.ts",
-  "src/templating/index.ts",
-  "src/plan/index.ts",
-];
+/** Each file's path today, and its path up to 0.6.0. */
+export const PRODUCT_FILES = {
+  "test/unit/adapters/validation/suite.ts": "test/unit/validation/suite.ts",
+  "src/cli/validate/run-tests.ts": "src/cli/validate/run-tests.ts",
+  "src/toolkit/authoring/rendering.ts": "src/authoring/rendering.ts",
+  "src/engine/templating/index.ts": "src/templating/index.ts",
+  "src/engine/plan/index.ts": "src/plan/index.ts",
+};
 
 const own = (name, annotations) => site(name).map((route) => annotated(route, annotations));
 const controllerName = "haproxy-haptic.org/controller";

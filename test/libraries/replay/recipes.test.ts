@@ -5,7 +5,7 @@
 /** The last release's recipes give the same results today. CI leaves out the commands that wait or count. */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import { runSignIn } from "../../../src/signin/index.ts";
+import { runSignIn } from "../../../src/sidecars/signin/index.ts";
 import { prepareCluster, readPages, serveRecipes } from "../../e2e/docs/recipe-site.ts";
 import { missingPrograms } from "../../parts/index.ts";
 import { missingXdsProtos } from "../../parts/xds-protos.ts";

@@ -2,7 +2,7 @@
 import { test as plain } from "uvu";
 import * as assert from "uvu/assert";
 import { agentOpsForVersion } from "../../../src/agent/capabilities.ts";
-import { diffPlans } from "../../../src/plan/index.ts";
+import { diffPlans } from "../../../src/engine/plan/index.ts";
 import { until } from "../../support/poll.ts";
 import { native, repeat } from "../annotations/fixtures.ts";
 import { route, rule } from "../gateway/objects.ts";

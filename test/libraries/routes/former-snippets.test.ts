@@ -1,6 +1,6 @@
 /** Replacements of snippets under the names of earlier releases. Most are that release's text with one edit. */
 import * as assert from "uvu/assert";
-import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { snippetsOf } from "../../support/released-snippets.ts";
 import { client, site as ingressSite, native, repeat } from "../annotations/fixtures.ts";
 import { rule } from "../gateway/objects.ts";

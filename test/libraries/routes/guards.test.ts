@@ -9,7 +9,7 @@ import { createServer } from "node:net";
 import { gzipSync } from "node:zlib";
 import { test as plain } from "uvu";
 import * as assert from "uvu/assert";
-import { closedFormOf } from "../../../src/stores/index.ts";
+import { closedFormOf } from "../../../src/engine/stores/index.ts";
 import { native, opaque, repeat } from "../annotations/fixtures.ts";
 import { backendRef, gateway, listener, podPort, route, routeProblems, rule } from "../gateway/objects.ts";
 import { ingress, Libraries, reasons, service, startBackend, trafficSuite, workload } from "../harness/index.ts";

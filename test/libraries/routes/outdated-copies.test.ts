@@ -3,10 +3,10 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { checkStrict, runTests } from "../../../src/cli/validate/run-tests.ts";
-import { assembleAndCheck, EMPTY_CONFIG, withBundledLibraries } from "../../../src/config/index.ts";
+import { assembleAndCheck, EMPTY_CONFIG, withBundledLibraries } from "../../../src/engine/config/index.ts";
 import { snippetsOf, toSnippets } from "../../support/released-snippets.ts";
 import { isFullTier } from "../../support/tier.ts";
-import { config, failures, loadText, toYaml } from "../../unit/validation/suite.ts";
+import { config, failures, loadText, toYaml } from "../../unit/adapters/validation/suite.ts";
 import { repeat } from "../annotations/fixtures.ts";
 import { rule } from "../gateway/objects.ts";
 import { reasons, startBackend, trafficSuite, workload } from "../harness/index.ts";

@@ -2,7 +2,7 @@
 import { connect } from "node:http2";
 import { json } from "node:stream/consumers";
 import * as assert from "uvu/assert";
-import { closedFormOf } from "../../../src/stores/index.ts";
+import { closedFormOf } from "../../../src/engine/stores/index.ts";
 import { haproxyIngress, haproxytech, native, nginx, repeat } from "../annotations/fixtures.ts";
 import { filter, podPort, route, routeProblems, rule } from "../gateway/objects.ts";
 import { ingress, issue, reasons, secret, startBackend, explainedSuite, workload } from "../harness/index.ts";

@@ -7,7 +7,7 @@ import { runTests } from "../../../src/cli/validate/run-tests.ts";
 import { formatSummary } from "../../../src/cli/validate/summary.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { haproxyVersions } from "../../support/tier.ts";
-import { config, failures, loadText, toYaml } from "../../unit/validation/suite.ts";
+import { config, failures, loadText, toYaml } from "../../unit/adapters/validation/suite.ts";
 import { backendRef, filter, gateway, listener, route, rule } from "../gateway/objects.ts";
 import { endpointSlice, ingress, issue, secret, service } from "../harness/index.ts";
 

@@ -8,7 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { connect as connectTls } from "node:tls";
 import * as assert from "uvu/assert";
 import { WebSocket, WebSocketServer } from "ws";
-import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { until } from "../../support/poll.ts";
 import { native, nginx, site } from "../annotations/fixtures.ts";
 import { caBundle, certificates, gateway, listener, podPort, resource, rule } from "../gateway/objects.ts";

@@ -6,7 +6,7 @@ import * as assert from "uvu/assert";
 import { explain } from "../../../src/diagnosis/explain/explanation.ts";
 import { formatExplanation } from "../../../src/diagnosis/client/report.ts";
 import { startSandbox } from "../../../src/diagnosis/explain/sandbox.ts";
-import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { native } from "../annotations/fixtures.ts";
 import { ingress, reasons, startBackend, trafficSuite, workload } from "../harness/index.ts";

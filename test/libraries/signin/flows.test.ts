@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { pino } from "pino";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import { runSignIn } from "../../../src/signin/index.ts";
+import { runSignIn } from "../../../src/sidecars/signin/index.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pino } from "pino";
-import { runSignIn } from "../../../src/signin/index.ts";
+import { runSignIn } from "../../../src/sidecars/signin/index.ts";
 import { serve } from "../harness/proxy.ts";
 import { createVisitor } from "./visitor.ts";
 

@@ -11,7 +11,7 @@ import { pipeline } from "node:stream";
 import { decodeJwt } from "jose";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import { revokesTokens } from "../../../src/signin/sign-out.ts";
+import { revokesTokens } from "../../../src/sidecars/signin/sign-out.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { issue, reasons, startBackend, workload } from "../harness/index.ts";

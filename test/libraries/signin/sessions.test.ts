@@ -69,7 +69,7 @@ async function loadRelease() {
   ]);
   execFileSync("tar", ["-xf", "all.tar"], { cwd: folder });
   // The release has the metrics library under its former name.
-  execFileSync("cp", [join(ROOT, "src/signin/metrics.ts"), join(folder, "src/signin")]);
+  execFileSync("cp", [join(ROOT, "src/sidecars/signin/metrics.ts"), join(folder, "src/signin")]);
   symlinkSync(join(ROOT, "node_modules"), join(folder, "node_modules"));
   return (await import(join(folder, "src/signin/index.ts"))).runSignIn;
 }

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "uvu";
 import { agentOpsForVersion } from "../../../src/agent/capabilities.ts";
-import { diffPlans } from "../../../src/plan/index.ts";
+import { diffPlans } from "../../../src/engine/plan/index.ts";
 import { ingress, Libraries, service } from "../harness/index.ts";
 
 const build = (spoaHub) => new Libraries({ libraries: ["spoa-hub"], extraContext: { spoaHub } });

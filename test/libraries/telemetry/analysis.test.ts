@@ -5,7 +5,7 @@
 /** A real Prometheus evaluates the canary guide's queries, and the chart's dashboard, alerts and recording rules. */
 import assert from "node:assert/strict";
 import { runInNewContext } from "node:vm";
-import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { renderChart } from "../../cluster/chart/render.ts";
 import { missingPrograms } from "../../parts/index.ts";
 import { providePrometheus } from "../../parts/promtool.ts";

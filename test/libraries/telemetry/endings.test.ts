@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { get } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as assert from "uvu/assert";
-import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { caBundle, podPort, resource, rule } from "../gateway/objects.ts";
 import { startBackend, trafficSuite, workload } from "../harness/index.ts";
 import { httpRoute, site, withEdge } from "../routes/site.ts";

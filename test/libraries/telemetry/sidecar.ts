@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { pino } from "pino";
 import { SimulatedClock } from "xstate";
-import { runTelemetry } from "../../../src/telemetry/index.ts";
+import { runTelemetry } from "../../../src/sidecars/telemetry/index.ts";
 import { until } from "../../support/poll.ts";
 
 export async function startSidecar(port: number, options = {}) {

@@ -6,7 +6,7 @@ import { hash } from "node:crypto";
 import { appendFileSync, existsSync, mkdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { cacheFolder } from "../../../src/haproxy/binary/locate.ts";
+import { cacheFolder } from "../../../src/adapters/haproxy/binary/locate.ts";
 import type { Dependencies } from "./affected.ts";
 import { listDifferences, readCommit, readModificationTimes } from "./changes.ts";
 import type { Tier } from "./directives.ts";

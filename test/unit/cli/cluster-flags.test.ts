@@ -3,10 +3,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { withCluster } from "../../../src/input/cluster.ts";
+import { withCluster } from "../../../src/toolkit/input/cluster.ts";
 import { commands } from "../../../src/cli/program/commands.ts";
 import { buildProgram, commandPath } from "../../../src/cli/program/program.ts";
-import { findConnection } from "../../../src/kube/index.ts";
+import { findConnection } from "../../../src/adapters/kube/index.ts";
 
 const home = mkdtempSync(join(tmpdir(), "haptic-context-"));
 const kubeconfig = join(home, ".kube", "config");

@@ -1,14 +1,14 @@
 /** What the commands assume around a user's files. */
 import assert from "node:assert/strict";
 import { test } from "uvu";
-import { parseObjects } from "../../../src/config/index.ts";
-import { type Loaded, loadObjects } from "../../../src/input/loading.ts";
+import { parseObjects } from "../../../src/engine/config/index.ts";
+import { type Loaded, loadObjects } from "../../../src/toolkit/input/loading.ts";
 import {
   type ClusterModel,
   describeModel,
   modelCluster,
   modelVersions,
-} from "../../../src/input/model/cluster-model.ts";
+} from "../../../src/toolkit/input/model/cluster-model.ts";
 import { gateway, listener, route, rule } from "../../libraries/gateway/objects.ts";
 import { endpointSlice, ingress, service } from "../../libraries/harness/objects.ts";
 

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "uvu";
-import { Renewals } from "../../../src/migration/convert/move/certificates.ts";
-import { kubectl } from "../../../src/migration/convert/move/commands.ts";
-import { routeAnnotationsOf } from "../../../src/migration/convert/move/dns.ts";
-import { HAND_OVER, planConsents, planMove } from "../../../src/migration/convert/move/hosts.ts";
-import { parentSelectors } from "../../../src/migration/convert/move/procedure.ts";
+import { Renewals } from "../../../src/toolkit/migration/convert/move/certificates.ts";
+import { kubectl } from "../../../src/toolkit/migration/convert/move/commands.ts";
+import { routeAnnotationsOf } from "../../../src/toolkit/migration/convert/move/dns.ts";
+import { HAND_OVER, planConsents, planMove } from "../../../src/toolkit/migration/convert/move/hosts.ts";
+import { parentSelectors } from "../../../src/toolkit/migration/convert/move/procedure.ts";
 import { ingress } from "../../libraries/harness/objects.ts";
 
 const state = (id: string, host: string, { isComplete = true, state = "converted" } = {}) => ({

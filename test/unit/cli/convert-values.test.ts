@@ -1,6 +1,6 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { PolicySchema } from "../../../src/migration/convert/values.ts";
+import { PolicySchema } from "../../../src/toolkit/migration/convert/values.ts";
 
 test("convert writes JWT providers and claim values as a policy's objects", () => {
   const schema = new PolicySchema();

@@ -7,12 +7,12 @@ import { stringify } from "yaml";
 import { foldNotes } from "../../../src/cli/diff/notes.ts";
 import { describeNoRoutes, FOREIGN_CLASS } from "../../../src/cli/diff/unserved.ts";
 import { loadVersions } from "../../../src/cli/diff/versions.ts";
-import { loadRepository } from "../../../src/config/index.ts";
+import { loadRepository } from "../../../src/engine/config/index.ts";
 import { loadApplication } from "../../../src/cli/input/application.ts";
-import { describeModel, modelCluster } from "../../../src/input/model/cluster-model.ts";
-import { compareUnread } from "../../../src/input/unread/unread.ts";
-import { holdBack } from "../../../src/input/untrusted/hold-back.ts";
-import { assertNoEscapingLinks } from "../../../src/input/untrusted/links.ts";
+import { describeModel, modelCluster } from "../../../src/toolkit/input/model/cluster-model.ts";
+import { compareUnread } from "../../../src/toolkit/input/unread/unread.ts";
+import { holdBack } from "../../../src/toolkit/input/untrusted/hold-back.ts";
+import { assertNoEscapingLinks } from "../../../src/toolkit/input/untrusted/links.ts";
 import { Folder } from "../../e2e/cli/harness.ts";
 
 const folder = new Folder();

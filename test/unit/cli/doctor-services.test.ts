@@ -1,6 +1,6 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { findBreak } from "../../../src/diagnosis/doctor/checks/services.ts";
+import { findBreak } from "../../../src/toolkit/doctor/checks/services.ts";
 
 const pod = {
   metadata: { namespace: "new", name: "haproxy", labels: { release: "new" } },

@@ -1,10 +1,10 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { parseObjects, PODS_ALIAS } from "../../../src/config/index.ts";
-import { capabilitiesOf } from "../../../src/haproxy/index.ts";
-import { compile } from "../../../src/input/compile.ts";
-import { loadObjects } from "../../../src/input/loading.ts";
-import { loadStores } from "../../../src/input/resources.ts";
+import { parseObjects, PODS_ALIAS } from "../../../src/engine/config/index.ts";
+import { capabilitiesOf } from "../../../src/adapters/haproxy/index.ts";
+import { compile } from "../../../src/toolkit/input/compile.ts";
+import { loadObjects } from "../../../src/toolkit/input/loading.ts";
+import { loadStores } from "../../../src/toolkit/input/resources.ts";
 
 function loadSnippet(name, ...lines) {
   const text = `apiVersion: haproxy-haptic.org/v1alpha1

@@ -1,7 +1,7 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { loadStores } from "../../../src/input/resources.ts";
-import { config, loadText, toYaml, watch } from "../validation/suite.ts";
+import { loadStores } from "../../../src/toolkit/input/resources.ts";
+import { config, loadText, toYaml, watch } from "../adapters/validation/suite.ts";
 
 function errorOf(text) {
   try {

@@ -3,7 +3,7 @@ import { Ajv } from "ajv";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { buildJsonSchemas } from "../../../src/cli/schemas/json-schemas.ts";
-import { EMPTY_CONFIG, loadFiles, withBundledLibraries } from "../../../src/config/index.ts";
+import { EMPTY_CONFIG, loadFiles, withBundledLibraries } from "../../../src/engine/config/index.ts";
 
 const schemas = buildJsonSchemas();
 const ajv = new Ajv({ strict: false, allErrors: true });

@@ -1,10 +1,10 @@
 // runner: tier ci
 import assert from "node:assert/strict";
 import { test } from "uvu";
-import { checkMigration } from "../../../src/migration/check/check.ts";
-import { formatReport } from "../../../src/migration/check/format.ts";
-import { fromFiles, loadRules } from "../../../src/migration/check/input.ts";
-import { parseObjects } from "../../../src/config/index.ts";
+import { checkMigration } from "../../../src/toolkit/migration/check/check.ts";
+import { formatReport } from "../../../src/toolkit/migration/check/format.ts";
+import { fromFiles, loadRules } from "../../../src/toolkit/migration/check/input.ts";
+import { parseObjects } from "../../../src/engine/config/index.ts";
 import { ingress, service } from "../../libraries/harness/objects.ts";
 
 const NGINX = "nginx.ingress.kubernetes.io/";

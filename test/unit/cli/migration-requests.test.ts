@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "uvu";
-import { isExposed } from "../../../src/diagnosis/comparison/traffic/exposure.ts";
-import { examplePaths, snippetPaths } from "../../../src/diagnosis/comparison/traffic/requests.ts";
+import { isExposed } from "../../../src/toolkit/comparison/traffic/exposure.ts";
+import { examplePaths, snippetPaths } from "../../../src/toolkit/comparison/traffic/requests.ts";
 
 test("an expression has a matching example for each alternative", () => {
   for (const [pattern, paths] of Object.entries({

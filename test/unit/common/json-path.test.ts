@@ -1,8 +1,8 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { evaluateJsonPath, jsonPathKeys } from "../../../src/devcluster/api/resources/json-path.ts";
-import { allValues, parseJsonPath } from "../../../src/stores/index.ts";
-import { jsonPath } from "../../../src/templating/functions/jsonpath.ts";
+import { evaluateJsonPath, jsonPathKeys } from "../../../src/toolkit/devcluster/api/resources/json-path.ts";
+import { allValues, parseJsonPath } from "../../../src/engine/stores/index.ts";
+import { jsonPath } from "../../../src/engine/templating/functions/jsonpath.ts";
 
 const object = {
   list: [

@@ -4,7 +4,7 @@ import * as assert from "uvu/assert";
 import { mergeRepeats } from "../../../src/diagnosis/findings/index.ts";
 import { Listing, toEntry } from "../../../src/diagnosis/health/listing.ts";
 import { assessRoutes } from "../../../src/diagnosis/health/routes.ts";
-import { parseViewQuery } from "../../../src/observe/live/view-query.ts";
+import { parseViewQuery } from "../../../src/adapters/observe/live/view-query.ts";
 
 const listingOf = (objects: (string | undefined)[]) =>
   new Listing(

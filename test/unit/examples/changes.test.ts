@@ -2,7 +2,7 @@
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { agentOpsForVersion } from "../../../src/agent/capabilities.ts";
-import { diffPlans, type OpKind, type PlanDiff } from "../../../src/plan/index.ts";
+import { diffPlans, type OpKind, type PlanDiff } from "../../../src/engine/plan/index.ts";
 import { ingress, service, slice, tlsSecret } from "./objects.ts";
 import { Example, objectsOf } from "./rendering.ts";
 

@@ -3,7 +3,7 @@ import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { parseObjects } from "../../../src/config/index.ts";
+import { parseObjects } from "../../../src/engine/config/index.ts";
 import { closeCheckers, Example, installedVersions, objectsOf, verdict } from "./rendering.ts";
 
 const GOLDEN = fileURLToPath(new URL("../../golden/examples", import.meta.url));

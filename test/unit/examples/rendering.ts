@@ -8,11 +8,11 @@ import {
   loadFiles,
   toTemplateSources,
   watchSpecs,
-} from "../../../src/config/index.ts";
-import { capabilitiesOf, type Checker, createChecker, createSpawner } from "../../../src/haproxy/index.ts";
-import { joinBlocks } from "../../../src/plan/index.ts";
-import { createRenderService, type RenderOutcome, type RenderService } from "../../../src/render/index.ts";
-import { createStoreSet, type KubeObject, ObjectStore, type StoreSet } from "../../../src/stores/index.ts";
+} from "../../../src/engine/config/index.ts";
+import { capabilitiesOf, type Checker, createChecker, createSpawner } from "../../../src/adapters/haproxy/index.ts";
+import { joinBlocks } from "../../../src/engine/plan/index.ts";
+import { createRenderService, type RenderOutcome, type RenderService } from "../../../src/engine/render/index.ts";
+import { createStoreSet, type KubeObject, ObjectStore, type StoreSet } from "../../../src/engine/stores/index.ts";
 import { type HaproxyVersion, testHaproxy } from "../../support/parts.ts";
 import { haproxyVersions } from "../../support/tier.ts";
 

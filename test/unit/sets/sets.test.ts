@@ -9,7 +9,7 @@ import { dirname, join, resolve } from "node:path";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { parse } from "yaml";
-import { fillStores } from "../../../src/input/resources.ts";
+import { fillStores } from "../../../src/toolkit/input/resources.ts";
 import {
   assertUsable,
   dataplaneOf,
@@ -19,12 +19,12 @@ import {
   loadFiles,
   toTemplateSources,
   watchSpecs,
-} from "../../../src/config/index.ts";
-import { capabilitiesOf, createChecker, createSpawner } from "../../../src/haproxy/index.ts";
-import { joinBlocks } from "../../../src/plan/index.ts";
-import type { PlanFile } from "../../../src/plan/types.ts";
-import { createRenderService, type RenderOutcome, type RenderService } from "../../../src/render/index.ts";
-import type { KubeObject, StoreSet } from "../../../src/stores/index.ts";
+} from "../../../src/engine/config/index.ts";
+import { capabilitiesOf, createChecker, createSpawner } from "../../../src/adapters/haproxy/index.ts";
+import { joinBlocks } from "../../../src/engine/plan/index.ts";
+import type { PlanFile } from "../../../src/engine/plan/types.ts";
+import { createRenderService, type RenderOutcome, type RenderService } from "../../../src/engine/render/index.ts";
+import type { KubeObject, StoreSet } from "../../../src/engine/stores/index.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 

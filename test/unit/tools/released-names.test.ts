@@ -5,7 +5,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync }
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { test } from "uvu";
-import { mergeAll } from "../../../src/config/index.ts";
+import { mergeAll } from "../../../src/engine/config/index.ts";
 import { checkReleasedNames } from "../../../tools/release/names/check.ts";
 import { readLibraries } from "../../../tools/release/names/collect.ts";
 import { LIST } from "../../../tools/release/names/list.ts";

@@ -1,5 +1,5 @@
 /** The field names that the libraries use, but that come from elsewhere. Check a name at its source before you add it. */
-import { capabilitiesOf } from "../../../src/haproxy/index.ts";
+import { capabilitiesOf } from "../../../src/adapters/haproxy/index.ts";
 
 const words = (text: string): string[] => text.trim().split(/\s+/);
 

@@ -1,6 +1,6 @@
 /** Finds the field names in the templates of a library file. */
-import { parseTemplate } from "../../../src/templating/syntax/parser.ts";
-import type { Expression, Statement, TypeNode } from "../../../src/templating/syntax/tree.ts";
+import { parseTemplate } from "../../../src/engine/templating/syntax/parser.ts";
+import type { Expression, Statement, TypeNode } from "../../../src/engine/templating/syntax/tree.ts";
 import { type LibraryFile, lineAt, objectsIn, perFile, type Template } from "./sources.ts";
 
 export interface FieldUse {

@@ -1,7 +1,7 @@
 /** Compares today's names with the released and the public ones. */
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { HAProxyTemplateConfigSpec } from "../../../src/config/index.ts";
+import type { HAProxyTemplateConfigSpec } from "../../../src/engine/config/index.ts";
 import { collectNames, readLibraries } from "./collect.ts";
 import { EXCEPTIONS } from "./exceptions.ts";
 import { readReleased } from "./list.ts";

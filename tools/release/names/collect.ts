@@ -2,13 +2,13 @@
 import { globSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { isRecord } from "../../../src/common/json.ts";
-import { findAclNames } from "../../../src/config/acl-names.ts";
-import { mergeAll } from "../../../src/config/bundled.ts";
-import type { HAProxyTemplateConfigSpec } from "../../../src/config/index.ts";
-import { DECLARATIONS } from "../../../src/config/setting-rules.ts";
-import { parseYaml } from "../../../src/manifest/index.ts";
-import { parseTemplate } from "../../../src/templating/syntax/parser.ts";
-import type { Expression, Param, Statement } from "../../../src/templating/syntax/tree.ts";
+import { findAclNames } from "../../../src/engine/config/acl-names.ts";
+import { mergeAll } from "../../../src/engine/config/bundled.ts";
+import type { HAProxyTemplateConfigSpec } from "../../../src/engine/config/index.ts";
+import { DECLARATIONS } from "../../../src/engine/config/setting-rules.ts";
+import { parseYaml } from "../../../src/engine/manifest/index.ts";
+import { parseTemplate } from "../../../src/engine/templating/syntax/parser.ts";
+import type { Expression, Param, Statement } from "../../../src/engine/templating/syntax/tree.ts";
 import { objectsIn } from "../../lint/libraries/sources.ts";
 
 /** Settings in which libraries describe themselves. Their content is not a list of settings. */
@@ -117,7 +117,9 @@ export function collectNames(root: string, libraries = readLibraries(root)): Set
   const read = (pattern: string): string[] => readFiles(root, pattern).map(({ text }) => text);
   // The page has the computed names too, and a test compares it with the registered metrics.
   const metrics = [
-    ...read("src/{**/*metric*,telemetry/*}.ts").flatMap((text) => text.match(/(?<=")haptic_\w*[a-z](?=")/g) ?? []),
+    ...read("src/{**/*metric*,telemetry/*,sidecars/telemetry/*}.ts").flatMap(
+      (text) => text.match(/(?<=")haptic_\w*[a-z](?=")/g) ?? [],
+    ),
     ...read("docs/{,reference/}metrics.md").flatMap((text) => text.match(/(?<=^\| `)haptic_\w+/gm) ?? []),
   ];
   const values = read("charts/haptic/values.yaml").flatMap((text) => listPaths(parseYaml(text)[0]));

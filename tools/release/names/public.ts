@@ -1,5 +1,5 @@
 /** The public interface that the libraries declare under the key `_public`. All other new names are internal. */
-import type { HAProxyTemplateConfigSpec } from "../../../src/config/index.ts";
+import type { HAProxyTemplateConfigSpec } from "../../../src/engine/config/index.ts";
 
 interface PublicInterface {
   /** What each snippet does. Users may replace or render it. */

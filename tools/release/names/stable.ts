@@ -1,9 +1,9 @@
 /** Formats the released and public names for the product, which warns about all others. */
-import type { HAProxyTemplateConfigSpec } from "../../../src/config/index.ts";
+import type { HAProxyTemplateConfigSpec } from "../../../src/engine/config/index.ts";
 import { readReleased } from "./list.ts";
 import { listPublicNames, withoutArity } from "./public.ts";
 
-export const STABLE_FILE = "src/config/interface/stable-names.generated.ts";
+export const STABLE_FILE = "src/engine/config/interface/stable-names.generated.ts";
 
 export function formatStableNames(root: string, libraries: HAProxyTemplateConfigSpec): string {
   const releases = new Map<string, string>();

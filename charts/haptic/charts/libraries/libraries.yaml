@@ -1,4 +1,4 @@
-# The bundled template libraries, in merge order. Read by the Helm chart and by src/config/bundled.ts.
+# The bundled template libraries, in merge order. Read by the Helm chart and by src/engine/config/bundled.ts.
 #
 # name       folder that holds the library's files
 # valuesKey  key below controller.templateLibraries

@@ -1,4 +1,4 @@
-# Chooses the old controller and writes migration-values.json. Its type is Translation in src/migration/check/types.ts.
+# Chooses the old controller and writes migration-values.json. Its type is Translation in src/toolkit/migration/check/types.ts.
 # The migration-step-* snippets see the variables that this template declares.
 files:
   migration-values.json:

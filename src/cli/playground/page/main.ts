@@ -1,5 +1,5 @@
 /** Connects the editor, the output viewer and the results to the server. */
-import { toggleTheme } from "../../../observe/live/page/theme.js";
+import { toggleTheme } from "../../../adapters/observe/live/page/theme.js";
 import type { Position, SourceFile, Update, Workspace } from "../protocol.ts";
 import { evaluate, fetchWorkspaces } from "./client.ts";
 import { element } from "./dom.ts";

@@ -8,8 +8,8 @@ import { once } from "node:events";
 import { createServer } from "node:https";
 import { json } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
-import { createAuthority } from "../../../../src/devcluster/host/certificates.ts";
-import { createKubeClient, findConnection } from "../../../../src/kube/index.ts";
+import { createAuthority } from "../../../../src/adapters/pki/authority.ts";
+import { createKubeClient, findConnection } from "../../../../src/adapters/kube/index.ts";
 import { type Endpoint, PLATFORMS, TargetGroup } from "./target-group.ts";
 
 const [platformName, namespace, kubeconfig] = process.argv.slice(2);

@@ -2,10 +2,10 @@
  * The default installation on a real kube-apiserver: the bundled libraries without their validation tests, the webhook,
  * two HAProxy pods, and two controllers that each reach the API through a `FaultProxy`.
  */
-import { EMPTY_CONFIG, withBundledLibraries } from "../../../../src/config/index.ts";
-import { type AddressBlock, takeAddresses } from "../../../../src/devcluster/host/addresses.ts";
-import { Release } from "../../../../src/diagnosis/doctor/release.ts";
-import { diagnose } from "../../../../src/diagnosis/doctor/report.ts";
+import { EMPTY_CONFIG, withBundledLibraries } from "../../../../src/engine/config/index.ts";
+import { type AddressBlock, takeAddresses } from "../../../../src/toolkit/devcluster/host/addresses.ts";
+import { Release } from "../../../../src/toolkit/doctor/release.ts";
+import { diagnose } from "../../../../src/toolkit/doctor/report.ts";
 import { startRealPlane } from "../../../cluster/kube/real-plane.ts";
 import { send } from "../../../libraries/harness/index.ts";
 import type { Pod } from "../../agent/harness.ts";

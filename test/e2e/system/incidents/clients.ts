@@ -1,5 +1,5 @@
 /** Incidents between a client and HAProxy: certificates, and a load balancer in front. */
-import { createAuthority } from "../../../../src/devcluster/host/certificates.ts";
+import { createAuthority } from "../../../../src/adapters/pki/authority.ts";
 import { certificates, gateway, listener } from "../../../libraries/gateway/objects.ts";
 import { secret } from "../../../libraries/harness/index.ts";
 import { type Incident, site } from "./incident.ts";

@@ -1,5 +1,5 @@
 /** A tenant that requires client certificates, on an Ingress and on a Gateway of its own. */
-import { createAuthority } from "../../../../src/devcluster/host/certificates.ts";
+import { createAuthority } from "../../../../src/adapters/pki/authority.ts";
 import { caBundle, certificates, gateway, listener, route, rule } from "../../../libraries/gateway/objects.ts";
 import { ingress, secret, tlsSecret, WITH_TLS } from "../objects.ts";
 import type { Probe } from "./probes.ts";

@@ -6,8 +6,8 @@ import { emptyModel, replay, applyEntry, type StoredFile, type Model } from "../
 import { decodeRecords, encodeRecord, type EntryRecord } from "../../../../src/agent/state/journal.ts";
 import { stage, type Part } from "../../../../src/agent/apply/staging.ts";
 import { AgentRequestError } from "../../../../src/common/errors.ts";
-import { blockOf, rootDigest, splices, totalSize } from "../../../../src/plan/index.ts";
-import type { Block } from "../../../../src/plan/types.ts";
+import { blockOf, rootDigest, splices, totalSize } from "../../../../src/engine/plan/index.ts";
+import type { Block } from "../../../../src/engine/plan/types.ts";
 
 const blocksOf = (texts: readonly string[]): Block[] => texts.map((text) => blockOf(Buffer.from(`${text}\n`)));
 

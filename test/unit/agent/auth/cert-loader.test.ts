@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { CredentialDirectory } from "../../../../src/agent/auth/cert-loader.ts";
-import { createAuthority, writeIdentity } from "../../../../src/devcluster/host/certificates.ts";
+import { createAuthority, writeIdentity } from "../../../../src/adapters/pki/authority.ts";
 
 const FILES = ["tls.crt", "tls.key", "ca.crt"];
 const base = mkdtempSync(join(tmpdir(), "haptic-credentials-"));

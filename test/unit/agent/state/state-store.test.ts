@@ -22,7 +22,7 @@ import { bootstrapModel } from "../../../../src/agent/lifecycle/bootstrap.ts";
 import { StateStore } from "../../../../src/agent/state/state-store.ts";
 import type { EntryRecord } from "../../../../src/agent/state/journal.ts";
 import type { StoredFile } from "../../../../src/agent/state/model.ts";
-import { blockOf, totalSize } from "../../../../src/plan/tree/chunks.ts";
+import { blockOf, totalSize } from "../../../../src/engine/plan/tree/chunks.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "haptic-holding-"));
 test.after(() => rmSync(dir, { recursive: true, force: true }));

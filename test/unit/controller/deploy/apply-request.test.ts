@@ -19,9 +19,9 @@ import {
   planFile,
   planChecksum,
   rootDigest,
-} from "../../../../src/plan/index.ts";
-import type { RenderPlan } from "../../../../src/plan/types.ts";
-import { plan as worldPlan } from "../../plan/worlds.ts";
+} from "../../../../src/engine/plan/index.ts";
+import type { RenderPlan } from "../../../../src/engine/plan/types.ts";
+import { plan as worldPlan } from "../../engine/plan/worlds.ts";
 
 const token = { leader_epoch: 3, render_seq: 9 };
 const planWith = (files: Readonly<Record<string, string>>): RenderPlan =>

@@ -1,8 +1,8 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { viewAfterRuntimeUpdate } from "../../../../src/controller/deploy/partial-update.ts";
-import { diffInPlace, diffPlans, missedOps } from "../../../../src/plan/index.ts";
-import { OPTIONS, plan, server } from "../../plan/worlds.ts";
+import { diffInPlace, diffPlans, missedOps } from "../../../../src/engine/plan/index.ts";
+import { OPTIONS, plan, server } from "../../engine/plan/worlds.ts";
 
 const KEYS = "maps/keys.map";
 const before = plan({ backends: { app: { servers: [server("old")] } }, maps: { [KEYS]: "revoked 1\nchanged 1\n" } });

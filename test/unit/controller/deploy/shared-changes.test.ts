@@ -3,9 +3,9 @@ import * as assert from "uvu/assert";
 import { deltaDelivery, podStateOf } from "../../../../src/controller/deploy/apply-request.ts";
 import { loadedFiles } from "../../../../src/controller/deploy/inventory.ts";
 import { SharedChanges, SharedSnapshot } from "../../../../src/controller/deploy/shared-changes.ts";
-import { decodeChain, diffPlans } from "../../../../src/plan/index.ts";
+import { decodeChain, diffPlans } from "../../../../src/engine/plan/index.ts";
 import { FakeAgent } from "../../../simulation/world.ts";
-import { ALL_OPS, OPTIONS, plan, server } from "../../plan/worlds.ts";
+import { ALL_OPS, OPTIONS, plan, server } from "../../engine/plan/worlds.ts";
 
 const MAP = "maps/host.map";
 const planFor = (address: string) =>

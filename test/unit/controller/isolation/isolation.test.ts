@@ -3,15 +3,15 @@
 /** Tests the isolation of objects that break the configuration, with the real renderer and a real `haproxy -c`. */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import { dataplaneOf, assembleAndCheck, toTemplateSources, watchSpecs } from "../../../../src/config/index.ts";
+import { dataplaneOf, assembleAndCheck, toTemplateSources, watchSpecs } from "../../../../src/engine/config/index.ts";
 import { findBase } from "../../../../src/controller/fast-lane/takeover.ts";
 import { AcceptedInputs } from "../../../../src/controller/isolation/accepted-inputs.ts";
 import { isInconclusive, renderFirst } from "../../../../src/controller/isolation/first-render.ts";
 import { InputCatalog } from "../../../../src/controller/isolation/inputs.ts";
 import { toRecord } from "../../../../src/controller/isolation/records.ts";
-import { createChecker, createSpawner } from "../../../../src/haproxy/index.ts";
-import { createRenderService } from "../../../../src/render/index.ts";
-import { createStoreSet, ObjectStore } from "../../../../src/stores/index.ts";
+import { createChecker, createSpawner } from "../../../../src/adapters/haproxy/index.ts";
+import { createRenderService } from "../../../../src/engine/render/index.ts";
+import { createStoreSet, ObjectStore } from "../../../../src/engine/stores/index.ts";
 import { missingHaproxy, testHaproxy } from "../../../support/parts.ts";
 import { needing } from "../../../support/skip.ts";
 import { route, spec } from "./config.ts";

@@ -4,10 +4,10 @@ import { setImmediate } from "node:timers/promises";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { parse } from "yaml";
-import { API_VERSION, CONFIG_KIND } from "../../../../src/config/index.ts";
+import { API_VERSION, CONFIG_KIND } from "../../../../src/engine/config/index.ts";
 import { QuarantineStore } from "../../../../src/controller/isolation/quarantine-store.ts";
-import { startEmbeddedApi } from "../../../../src/devcluster/api/index.ts";
-import { createKubeClient, directConnection } from "../../../../src/kube/index.ts";
+import { startEmbeddedApi } from "../../../../src/toolkit/devcluster/api/index.ts";
+import { createKubeClient, directConnection } from "../../../../src/adapters/kube/index.ts";
 import { spec } from "./config.ts";
 
 const { signal } = new AbortController();

@@ -28,7 +28,7 @@
 {{- range $enabled }}{{ include "haptic.addLibrary" (list $ . (dig .valuesKey "tests" true $switches)) }}{{ end -}}
 {{- end -}}
 
-{{/* (list . CATALOG_ENTRY WITH_TESTS). Reads the files as src/config/bundled.ts does. */}}
+{{/* (list . CATALOG_ENTRY WITH_TESTS). Reads the files as src/engine/config/bundled.ts does. */}}
 {{- define "haptic.addLibrary" -}}
 {{- $root := first . -}}
 {{- $library := index . 1 -}}

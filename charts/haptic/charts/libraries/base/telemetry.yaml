@@ -30,7 +30,7 @@ templateSnippets:
           return regexp(directive).ReplaceAll(text, "${0}" + item)
         }
 
-        // src/telemetry/record.ts reads it. Client input comes last, where it cannot shift another field.
+        // src/sidecars/telemetry/record.ts reads it. Client input comes last, where it cannot shift another field.
         // Older sidecars skip what follows the backend's name.
         var Record = func() string {
           backend := "%[var(txn.backend_name)]|%ts|%Td|%[var(txn.haptic_body)]" + strip(render_glob "telemetry-relay-*")

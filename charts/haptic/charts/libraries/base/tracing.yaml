@@ -92,7 +92,7 @@ templateSnippets:
       %(trace_id)[var(txn.trace_id)]
       {% end %}
 
-  # The end of a telemetry record. src/telemetry/trace-fields.ts reads it.
+  # The end of a telemetry record. src/sidecars/telemetry/trace-fields.ts reads it.
   telemetry-trace-fields:
     template: |
       {%- import "util-tracing" for ExportsSpans -%}

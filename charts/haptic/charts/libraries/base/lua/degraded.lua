@@ -1,4 +1,4 @@
--- Counts degraded requests in a variable, as words FEATURE/MODE/COUNT/TIME. src/agent/telemetry/degraded.ts reads it.
+-- Counts degraded requests in a variable, as words FEATURE/MODE/COUNT/TIME. src/agent/observe/degraded.ts reads it.
 
 local counts, words = {}, {}
 

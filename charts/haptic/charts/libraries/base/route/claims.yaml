@@ -1,5 +1,5 @@
 # Who serves which requests. The webhook compares these cells with and without a proposed object, and so finds the
-# requests that it takes from another namespace. src/admission/takeovers.ts reads them.
+# requests that it takes from another namespace. src/adapters/admission/takeovers.ts reads them.
 #   routes: request-claims  each match, with the route that wins it
 #   takeovers: losses       the requests of a winning match that go elsewhere
 #   takeovers: handshakes   what other namespaces contribute to a host's TLS

@@ -1,0 +1,117 @@
+/**
+ * Finds the served requests that a proposed object takes from other namespaces, by comparing what the templates publish
+ * with and without it. The base library's route/claims.yaml describes the values.
+ */
+import type { RenderTransaction } from "../../engine/render/types.ts";
+import type { Proposal } from "./proposal.ts";
+import type { Trial } from "./trial.ts";
+
+/** Requests that a namespace serves. Without a path, it stands for the handshake of the host. */
+interface Claim {
+  readonly namespace: string;
+  readonly host: string;
+  readonly path?: string;
+  readonly exactPath?: string;
+  readonly guards?: readonly string[] | null;
+  /** The namespaces that may take them, or `*`. */
+  readonly consents?: readonly string[] | null;
+  /** `KIND/NAMESPACE/NAME` of the objects that may withdraw them. */
+  readonly parents?: readonly string[];
+  /** Taking them is no takeover. */
+  readonly yields?: boolean;
+  /** Taking them needs consent. */
+  readonly isProtected?: boolean;
+  readonly isTLSOnly?: boolean;
+}
+
+interface Loss extends Claim {
+  /** The key of the claim that loses. */
+  readonly claim: string;
+  /** The keys of the losses that would include this one. */
+  readonly within: readonly string[];
+}
+
+interface Handshake extends Claim {
+  readonly value: string;
+}
+
+export interface Takeovers {
+  readonly warnings: readonly string[];
+  readonly denial: string | undefined;
+}
+
+const MAX_HOSTS = 4;
+const MAX_PATHS = 5;
+const consentOf = (namespace = ""): string =>
+  `The object that serves it can consent by listing ${namespace} in its annotation hosts.haproxy-haptic.org/allow-takeover.`;
+
+const claimIn = (state: RenderTransaction, key: string): Claim | undefined =>
+  state.published("routes", "request-claims", key) as Claim | undefined;
+const lossIn = (state: RenderTransaction, key: string): Loss | undefined =>
+  state.published("takeovers", "losses", key) as Loss | undefined;
+
+/** What was served before the trial, and now goes elsewhere or has another handshake. */
+export function listLostClaims({ base, transaction }: Trial): Claim[] {
+  const replaced = transaction.changedKeys("routes", "request-claims").flatMap((key) => {
+    const before = claimIn(base, key);
+    if (before === undefined || lossIn(base, `${before.namespace} ${key}`) !== undefined) return [];
+    return claimIn(transaction, key)?.namespace === before.namespace ? [] : before;
+  });
+  const narrowed = transaction.changedKeys("takeovers", "losses").flatMap((key) => {
+    const loss = lossIn(transaction, key);
+    if (loss === undefined || claimIn(base, loss.claim)?.namespace !== loss.namespace) return [];
+    return [key, ...loss.within].some((each) => lossIn(base, each) !== undefined) ? [] : loss;
+  });
+  const handshakes = transaction.changedKeys("takeovers", "handshakes").flatMap((key) => {
+    const [before, after] = [base, transaction].map(
+      (state) => state.published("takeovers", "handshakes", key) as Handshake | undefined,
+    );
+    if (before?.value === after?.value) return [];
+    return { ...(after ?? before)!, isProtected: after?.isProtected === true && before?.isProtected !== true };
+  });
+  return [...replaced, ...narrowed, ...handshakes].filter(({ yields }) => yields !== true);
+}
+
+function abridge(items: readonly string[], limit: number): string {
+  const distinct = [...new Set(items)];
+  return distinct.slice(0, limit).join(", ") + (distinct.length > limit ? ` and ${distinct.length - limit} more` : "");
+}
+
+/** Names no object of another namespace, and no value of a guard. */
+function describeHost(host: string, claims: readonly Claim[]): string {
+  const requests = claims.filter(({ path }) => path !== undefined);
+  const handshake = "a different certificate or different TLS settings";
+  if (requests.length === 0) return `This change gives another namespace's host "${host}" ${handshake}.`;
+  const paths = requests.map(({ path = "", exactPath }) => exactPath || path.replace(/(?<=.)\/$/, ""));
+  const guards = [...new Set(requests.flatMap((claim) => claim.guards ?? []))];
+  const subject = requests.every(({ isTLSOnly }) => isTLSOnly) ? "the TLS connections for " : "";
+  const effect = guards.length > 0 ? ` These guards stop applying: ${guards.join(", ")}.` : "";
+  const also = requests.length < claims.length ? ` The host also gets ${handshake}.` : "";
+  return `This change takes ${subject}${abridge(paths, MAX_PATHS)} on "${host}" from another namespace.${effect}${also}`;
+}
+
+function describe(claims: readonly Claim[]): string[] {
+  const weight = ({ guards, path }: Claim): number => (guards?.length ? 2 : Number(path !== undefined));
+  const worstFirst = claims.toSorted((a, b) => weight(b) - weight(a));
+  const hosts = [...Map.groupBy(worstFirst, ({ host }) => host)];
+  const rest = hosts.slice(MAX_HOSTS).map(([host]) => host);
+  return [
+    ...hosts.slice(0, MAX_HOSTS).map(([host, lost]) => describeHost(host, lost)),
+    ...(rest.length > 0 ? [`It also affects ${abridge(rest, MAX_HOSTS)}.`] : []),
+  ];
+}
+
+/** The trial must hold no other proposal. */
+export function findTakeovers({ request: { object } }: Proposal, trial: Trial): Takeovers {
+  const { namespace, name } = object.metadata;
+  const lost = listLostClaims(trial).filter((claim) => claim.namespace !== namespace);
+  const isAllowed = ({ isProtected, consents, parents }: Claim): boolean =>
+    isProtected !== true ||
+    consents?.some((each) => each === "*" || each === namespace) === true ||
+    parents?.includes(`${object.kind}/${namespace}/${name}`) === true;
+  const refused = lost.filter((claim) => !isAllowed(claim));
+  return {
+    warnings: describe(lost).map((text) => `Takeover: ${text}`),
+    denial: refused.length > 0 ? [...describe(refused), consentOf(namespace)].join("\n") : undefined,
+  };
+}

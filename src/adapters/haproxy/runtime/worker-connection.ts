@@ -1,0 +1,38 @@
+/**
+ * Chooses how to reach the current worker: its own stats socket, or the master socket, which no template can remove.
+ */
+import { RuntimeError } from "../../../common/errors.ts";
+import { masterCommand, masterProcesses } from "./master.ts";
+import { RuntimeSession } from "./runtime.ts";
+
+export interface HaproxySockets {
+  readonly workerSocket: string;
+  readonly masterSocket: string;
+}
+
+const MASTER_TIMEOUT_MS = 5_000;
+
+/**
+ * Prefers the worker's socket, because the master relays one command at a time.
+ * @throws RuntimeError or MasterError while HAProxy is not running.
+ */
+export async function connectWorker(sockets: HaproxySockets, timeoutMs?: number): Promise<RuntimeSession> {
+  const direct = (): Promise<RuntimeSession> => RuntimeSession.connect(sockets.workerSocket, timeoutMs);
+  try {
+    return await direct();
+  } catch {
+    const processes = await masterProcesses(sockets.masterSocket, timeoutMs ?? MASTER_TIMEOUT_MS);
+    // After a failed reload the serving worker is listed as an old one; the newest has seen the fewest reloads.
+    const [worker] = processes.filter(({ type }) => type !== "master").sort((a, b) => a.reloads - b.reloads);
+    if (worker === undefined) throw new RuntimeError("HAProxy has no worker process");
+    // The master lists a worker that is still loading its configuration, but does not relay to it.
+    const version = await masterCommand(
+      sockets.masterSocket,
+      `@!${worker.pid} show version`,
+      timeoutMs ?? MASTER_TIMEOUT_MS,
+    );
+    if (!/^\d/.test(version)) throw new RuntimeError("the HAProxy worker is still starting");
+    // The first attempt may have come before the worker had bound its socket.
+    return direct().catch(() => RuntimeSession.connect(sockets.masterSocket, timeoutMs, worker.pid));
+  }
+}

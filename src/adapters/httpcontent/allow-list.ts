@@ -1,0 +1,77 @@
+/** Decides which destinations templates may fetch from. No I/O. */
+import { BlockList, isIP } from "node:net";
+import { UsageError } from "../../common/errors.ts";
+
+/** The default on a developer's machine, where sources often listen on loopback. */
+export const LOCAL_ALLOW_LIST = "*,127.0.0.0/8,::1";
+
+const family = (address: string): "ipv4" | "ipv6" => (isIP(address) === 6 ? "ipv6" : "ipv4");
+
+function parseNetwork(text: string): BlockList | undefined {
+  const [, address = "", prefix] = /^([^/%]+)(?:\/(\d+))?$/.exec(text) ?? [];
+  const bits = isIP(address) === 6 ? 128 : 32;
+  if (isIP(address) === 0 || Number(prefix ?? bits) > bits) return undefined;
+  const network = new BlockList();
+  network.addSubnet(address, Number(prefix ?? bits), family(address));
+  return network;
+}
+
+/** The controller's own debug port and cloud metadata services trust whoever can reach them. */
+const RESTRICTED = [
+  "0.0.0.0/8",
+  "127.0.0.0/8",
+  "169.254.0.0/16",
+  "100.100.100.200",
+  "::/127",
+  "fe80::/10",
+  "fd00:ec2::/32",
+].map((text) => parseNetwork(text)!);
+
+interface Rule {
+  /** A name pattern or a network. */
+  readonly host: string | BlockList;
+  readonly port: number | undefined;
+}
+
+function parseRule(entry: string): Rule {
+  const [, text = entry, port] = /^\[(.+)\](?::(\d+))?$/.exec(entry) ?? /^([^:]+):(\d+)$/.exec(entry) ?? [];
+  const isName = /^(\*|(\*\.)?([\w-]+\.)*[\w-]+)$/.test(text) && !/^[\d.]+$/.test(text);
+  const host = isName ? text.toLowerCase() : parseNetwork(text);
+  if (host === undefined || Number(port) < 1 || Number(port) > 65_535)
+    throw new UsageError(
+      `invalid HTTP allow-list entry ${JSON.stringify(entry)}`,
+      "Use a host name, *.domain, *, an IP address or a CIDR range, each with an optional :port.",
+    );
+  return { host, port: port === undefined ? undefined : Number(port) };
+}
+
+export class AllowList {
+  readonly #rules: readonly Rule[];
+
+  /** Entries are separated by commas; none means `*`. Throws UsageError. */
+  constructor(list = "") {
+    const entries = list.split(/[\s,]+/).filter((entry) => entry !== "");
+    this.#rules = (entries.length === 0 ? ["*"] : entries).map(parseRule);
+  }
+
+  /** Whether `url` may be fetched from `address`. Without an address: whether its name is worth resolving. */
+  allows(url: URL, address?: string): boolean {
+    return this.#matching(url, address).length > 0;
+  }
+
+  /** Whether an entry allows the URL by its name, for a request whose address only a proxy knows. */
+  allowsName(url: URL): boolean {
+    return this.#matching(url).some(({ host }) => typeof host === "string");
+  }
+
+  #matching(url: URL, address?: string): Rule[] {
+    const name = url.hostname.replace(/\.$/, "");
+    const urlPort = Number(url.port || (url.protocol === "https:" ? 443 : 80));
+    const contains = (network: BlockList): boolean => address !== undefined && network.check(address, family(address));
+    return this.#rules.filter(({ host, port = urlPort }) => {
+      if (port !== urlPort) return false;
+      if (typeof host !== "string") return address === undefined || contains(host);
+      return (host.startsWith("*") ? name.endsWith(host.slice(1)) : name === host) && !RESTRICTED.some(contains);
+    });
+  }
+}

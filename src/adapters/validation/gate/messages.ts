@@ -1,0 +1,16 @@
+/** The messages between the controller and its test process. */
+import type { Assembled } from "../../../engine/config/index.ts";
+import type { SuiteResult } from "../types.ts";
+
+export interface GateRequest {
+  readonly assembled: Assembled;
+  /** OpenAPI documents of the watched resources. */
+  readonly documents: readonly unknown[];
+  readonly haproxy: {
+    readonly path: string;
+    readonly version: string;
+    readonly features?: readonly string[] | undefined;
+  };
+}
+
+export type GateResponse = { readonly result: SuiteResult } | { readonly error: string };

@@ -1,0 +1,240 @@
+/**
+ * Decides which response of each HTTP source a configuration renders. A source is a URL that templates fetch, together
+ * with its credentials. Its newest response is a candidate until a trial render with it passes validation; then it is
+ * promoted to accepted content. An object is quarantined while its newest revision is kept out of renders because it
+ * breaks the configuration. See docs/adr/0016-accept-http-content-beside-reconciliation.md.
+ */
+import type { Contents, ContentStore } from "../../adapters/httpcontent/index.ts";
+import type { RenderPlan } from "../../engine/plan/types.ts";
+import type { HttpRequest, RenderEffects, RenderResult, RenderTransaction } from "../../engine/render/index.ts";
+import type { StoreSnapshot } from "../../engine/stores/types.ts";
+import type { FirstRender } from "../isolation/first-render.ts";
+import { findObject } from "../isolation/inputs.ts";
+import type { HttpSources } from "./sources.ts";
+import { keySetsOf, type StoredKeySet } from "./stored-key-sets.ts";
+import { ContentTrials, requestsOf, type TrialDeps } from "./trials.ts";
+
+export interface AcceptedContentDeps extends TrialDeps {
+  readonly sources: HttpSources;
+  /** The watched objects, quarantined ones included. */
+  readonly observed: () => StoreSnapshot;
+}
+
+interface Rejection {
+  readonly reason: "HTTPContentRejected" | "HTTPContentRevoked";
+  readonly message: string;
+}
+
+/** How long a new configuration waits for sources that it can render without. */
+const PRELOAD_MS = 5_000;
+/**
+ * Preloading takes several rounds, because a template stops at its first missing critical source, and content can name
+ * further URLs.
+ */
+const PRELOAD_ROUNDS = 32;
+
+export const mentionsFetch = (spec: object): boolean => /(?:http|blob)\.Fetch/.test(JSON.stringify(spec));
+
+const sourcesOf = (requests: Iterable<HttpRequest>): Set<string> => new Set([...requests].map(({ source }) => source));
+const readBy = (transaction: RenderTransaction): Set<string> => sourcesOf(requestsOf(transaction.externalReads()));
+const pick = (contents: Contents, keep: (source: string) => boolean): Contents =>
+  new Map([...contents].filter(([source]) => keep(source)));
+
+export class AcceptedContent {
+  readonly store: ContentStore;
+  /**
+   * Why each source's newest response (its candidate) was rejected. Only meaningful while the source has a candidate.
+   */
+  readonly rejections = new Map<string, Rejection>();
+  readonly #deps: AcceptedContentDeps;
+  readonly #rendered = new WeakMap<RenderPlan, Contents>();
+  /** The fetched content of the last plan that passed validation. */
+  #confirmed: Contents | undefined;
+  #reads: RenderEffects["externalReads"] | undefined;
+  /** The result of `#openRequests()` at the last promotion. */
+  #decided = new Map<HttpRequest, string>();
+
+  constructor(deps: AcceptedContentDeps) {
+    this.#deps = deps;
+    this.store = deps.sources.open();
+  }
+
+  close(): void {
+    this.#deps.sources.close(this.store);
+  }
+
+  noteRendered({ plan, effects: { externalReads } }: RenderResult, contents: Contents): void {
+    this.#rendered.set(plan, contents);
+    for (const { before, after } of externalReads.changesSince(this.#reads)) {
+      for (const { key } of requestsOf(before === undefined ? [] : [before])) this.store.used.delete(key);
+      for (const request of requestsOf(after === undefined ? [] : [after])) {
+        this.store.request(request);
+        this.store.used.set(request.key, request);
+      }
+    }
+    this.#reads = externalReads;
+  }
+
+  notePassed(plan: RenderPlan): void {
+    this.#confirmed = this.#rendered.get(plan) ?? this.#confirmed;
+  }
+
+  get keySets(): StoredKeySet[] {
+    return keySetsOf(this.store, this.#reads !== undefined);
+  }
+
+  get isPromotionDue(): boolean {
+    return [...this.#openRequests()].some(([request, state]) => this.#decided.get(request) !== state);
+  }
+
+  /** Fetches before a configuration's first render, so that a restart does not deploy empty lists. */
+  async load(renderFirst: () => Promise<FirstRender>, signal: AbortSignal): Promise<FirstRender> {
+    await this.#preload(signal);
+    const outcome = await renderFirst();
+    const { accepted } = this.store;
+    // Bad objects may have kept candidates from being validated. They are quarantined now.
+    if ("plan" in outcome) await this.promote(signal);
+    return this.store.accepted === accepted ? outcome : renderFirst();
+  }
+
+  async #preload(signal: AbortSignal): Promise<void> {
+    const { sources, service, inputs } = this.#deps;
+    let deadline: AbortSignal | undefined;
+    for (let round = 0; round < PRELOAD_ROUNDS; round++) {
+      const before = this.store.accepted;
+      const transaction = await service.begin(inputs.context(), signal);
+      transaction.commit();
+      const needed = requestsOf(transaction.externalReads("failed")).filter(({ source }) => !before.has(source));
+      // Tenants choose the key sets, and one tenant's issuer must not delay a configuration.
+      const awaited = requestsOf(transaction.externalReads()).filter(({ call }) => call !== "http.KeySet");
+      const recent = [...sourcesOf(awaited)].filter(
+        (source) => (sources.downloads.get(source)?.createdAt ?? Infinity) > sources.now() - PRELOAD_MS,
+      );
+      deadline ??= AbortSignal.timeout(PRELOAD_MS);
+      await sources.waitFor(recent, AbortSignal.any([signal, deadline]));
+      const critical = needed.filter((request) => request.critical);
+      if (transaction.outcome.result === undefined) await sources.waitFor([...sourcesOf(critical)], signal);
+      // Accept the first content of required sources without a trial, because no valid render exists to compare with.
+      // The configuration's own check validates it.
+      this.#accept(this.#candidates(critical));
+      if (this.store.accepted === before) await this.promote(signal);
+      if (this.store.accepted === before && critical.length === 0) this.#accept(this.#candidates(needed));
+      if (this.store.accepted === before) return;
+    }
+  }
+
+  /**
+   * Accepts the candidates that are valid, and drops the fetches that no template still makes. Throws when a check
+   * cannot run.
+   */
+  async promote(signal: AbortSignal): Promise<void> {
+    const { inputs, sources, observed } = this.#deps;
+    const open = this.#openRequests();
+    const due = sourcesOf(open.keys().filter((request) => this.#decided.get(request) !== open.get(request)));
+    if (due.size === 0) return;
+    const candidates = this.#candidates(open.keys());
+    const trials = new ContentTrials(this.#deps, this.store, signal);
+    const baseline = await trials.render(this.store.accepted);
+    const read = readBy(baseline);
+    // The render with the accepted content does not read these candidates. Only a quarantined object or another
+    // candidate can need them, so include them in every trial.
+    const unread = pick(candidates, (source) => !read.has(source));
+    const hasNewUnread = [...due].some((source) => !read.has(source));
+
+    const attempt = async (group: Contents, snapshot?: StoreSnapshot): Promise<void> => {
+      const offered = new Map([...unread, ...group]);
+      const transaction = await trials.render(new Map([...this.store.accepted, ...offered]), snapshot);
+      const reads = readBy(transaction);
+      const tried = pick(
+        offered,
+        (source) => reads.has(source) && this.store.accepted.get(source) !== offered.get(source),
+      );
+      if (tried.size === 0) return;
+      const message = await trials.findProblem(transaction);
+      if (message === undefined) return this.#accept(tried);
+      // If the render fails without the candidates too, an object is to blame. They are tried again once it is
+      // quarantined.
+      if ((await trials.findProblem(baseline)) !== undefined) return;
+      if (group.size > 1) {
+        await attempt(new Map([...group].slice(0, group.size >> 1)));
+        return attempt(new Map([...group].slice(group.size >> 1)));
+      }
+      const missing = requestsOf(transaction.externalReads("failed"));
+      if (missing.some(({ source, critical }) => critical && sources.downloads.isLoading(source))) return;
+      for (const source of tried.keys())
+        this.rejections.set(source, { reason: this.rejections.get(source)?.reason ?? "HTTPContentRejected", message });
+    };
+
+    await attempt(pick(candidates, (source) => read.has(source) && (hasNewUnread || due.has(source))));
+    if (hasNewUnread)
+      for (const rejection of inputs.quarantine.list())
+        await attempt(new Map(), inputs.quarantine.apply(observed(), [rejection]));
+    this.#decided = open;
+    // Keep all requests after a failed render, which may have stopped before it made them.
+    if (baseline.outcome.result === undefined) return;
+    const unused = [...open.keys()].filter(({ key, source }) => due.has(source) && !trials.requested.has(key));
+    this.store.drop(
+      unused.map(({ key }) => key),
+      sources.now(),
+    );
+    for (const source of this.rejections.keys())
+      if (!sources.hasCandidate(this.store, source)) this.rejections.delete(source);
+  }
+
+  /**
+   * Reverts to the content of the last validated render if newer content makes the render invalid. Objects can change
+   * between a trial and the deployment; if an object and the content fail only in combination, no object is blamed.
+   */
+  async revoke(signal: AbortSignal): Promise<void> {
+    const [confirmed, { accepted }] = [this.#confirmed, this.store];
+    if (confirmed === undefined || confirmed === accepted) return;
+    const trials = new ContentTrials(this.#deps, this.store, signal);
+    const message = await trials.findProblem(await trials.render(accepted));
+    if (message === undefined) {
+      this.#confirmed = accepted;
+      return;
+    }
+    if ((await trials.findProblem(await trials.render(confirmed))) !== undefined) return;
+    if (this.store.accepted !== accepted) return;
+    const revoked = pick(accepted, (source) => accepted.get(source) !== confirmed.get(source));
+    for (const source of revoked.keys()) this.rejections.set(source, { reason: "HTTPContentRevoked", message });
+    this.store.accepted = confirmed;
+    this.#decided.clear();
+    this.#deps.sources.emit("revoked", revoked.size);
+  }
+
+  /** Requests that have a candidate or are not in use, each with a summary of what a decision on it depends on. */
+  #openRequests(): Map<HttpRequest, string> {
+    const { sources, inputs, observed } = this.#deps;
+    const { requests, used } = this.store;
+    const open = [...requests.values()].filter(
+      ({ key, source }) => !used.has(key) || sources.hasCandidate(this.store, source),
+    );
+    if (open.length === 0) return new Map();
+    const snapshot = observed();
+    const quarantined = inputs.quarantine
+      .list()
+      .map(({ input }) => `${input.key}@${findObject(snapshot, input.fallback)?.metadata.resourceVersion}`)
+      .join();
+    return new Map(
+      open.map((request) => [
+        request,
+        `${sources.downloads.get(request.source)?.attempts ?? 0} ${used.has(request.key)} ${quarantined}`,
+      ]),
+    );
+  }
+
+  #candidates(requests: Iterable<HttpRequest>): Contents {
+    const { sources } = this.#deps;
+    return new Map(
+      [...requests]
+        .filter(({ source }) => sources.hasCandidate(this.store, source))
+        .map(({ source, url }) => [source, { url, body: sources.downloads.get(source)!.latest!.body }]),
+    );
+  }
+
+  #accept(contents: Contents): void {
+    if (contents.size > 0) this.store.accepted = new Map([...this.store.accepted, ...contents]);
+    for (const source of contents.keys()) this.rejections.delete(source);
+  }
+}

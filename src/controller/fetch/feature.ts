@@ -1,0 +1,129 @@
+/** Wires the `httpContent` state machine, and reports the state of each URL that templates fetch. */
+import { fromCallback, fromPromise } from "xstate";
+import { httpContentMachine, httpContentReads } from "../../../machines/controller/httpContent.ts";
+import { type HttpRequest, redactUrl } from "../../engine/render/index.ts";
+import { onBus } from "../actors/component.ts";
+import { component, type Feature } from "../actors/feature.ts";
+import type { ControllerServices } from "../services.ts";
+import { RefreshRequests } from "./refresh-requests.ts";
+
+const REASONS = ["HTTPFetchFailed", "HTTPContentRejected", "HTTPContentRevoked"];
+/** Maximum number of sources that one Event names. */
+const LISTED = 5;
+
+interface SourceStatus {
+  readonly url: string;
+  readonly accepted: boolean;
+  readonly attempts: number;
+  readonly reason?: string;
+  readonly message?: string;
+}
+
+function listSources({ http, iterations }: ControllerServices): SourceStatus[] {
+  const content = iterations.serving?.http;
+  const urls = new Map(
+    [...http.stores].flatMap(({ requests }) => [...requests.values()].map(({ source, url }) => [source, url])),
+  );
+  return Array.from(urls, ([source, url]) => {
+    const { error, attempts = 0 } = http.downloads.get(source) ?? {};
+    return {
+      url: redactUrl(url),
+      accepted: content?.store.accepted.has(source) === true,
+      attempts,
+      ...(content !== undefined && http.hasCandidate(content.store, source) && content.rejections.get(source)),
+      ...(error !== undefined && { reason: "HTTPFetchFailed", message: error }),
+    };
+  });
+}
+
+function report(services: ControllerServices): void {
+  const byReason = Map.groupBy(listSources(services), ({ reason }) => reason);
+  for (const reason of REASONS) {
+    const lines = (byReason.get(reason) ?? []).map(({ url, message }) => `${url}: ${message}`);
+    if (lines.length > LISTED) lines.splice(LISTED, Infinity, "See /debug/vars/httpSources for more.");
+    services.faultReporter.warnOnConfig(reason, reason, lines.length === 0 ? undefined : lines.join("\n"));
+  }
+}
+
+function connectToBus(services: ControllerServices): void {
+  const { bus, http, iterations, plans, planChecker } = services;
+  bus.subscribe("httpConfirmation", ["PLAN.PASSED", "GRAPH.WARMED"], (event) => {
+    const plan = planChecker.of(event.planId)?.passed === true ? plans.get(event.planId) : undefined;
+    if (plan !== undefined) iterations.serving?.http.notePassed(plan);
+  });
+  http.on("fetched", (source, result) => {
+    report(services);
+    bus.publish({ type: "HTTP.FETCHED", result }, "httpContent");
+    const isAwaited = [...http.stores].some(
+      (store) =>
+        store !== iterations.serving?.http.store &&
+        http.hasCandidate(store, source) &&
+        store.requests.values().some((request) => request.source === source),
+    );
+    if (isAwaited && result !== "failed") bus.publish({ type: "HTTP.OFFERED" }, "httpContent");
+  });
+  http.on("revoked", (revoked) => {
+    report(services);
+    bus.publish({ type: "HTTP.CHANGED", revoked }, "httpContent");
+    http.notify();
+  });
+}
+
+async function promote(services: ControllerServices, signal: AbortSignal): Promise<number> {
+  const { bus, http, iterations } = services;
+  const content = iterations.serving?.http;
+  const [started, before] = [http.now(), content?.store.accepted];
+  try {
+    await content?.promote(signal);
+    return http.now() - started;
+  } finally {
+    report(services);
+    bus.publish({ type: "HTTP.VALIDATED" }, "httpContent");
+    if (content?.store.accepted !== before) bus.publish({ type: "HTTP.CHANGED", revoked: 0 }, "httpContent");
+    http.notify();
+  }
+}
+
+export function httpContentFeature(services: ControllerServices): Feature {
+  const { ports, bus, actors, http, iterations, sessions } = services;
+  connectToBus(services);
+  const refreshRequests = new RefreshRequests(ports.connect, http);
+  const keySets = (): HttpRequest[] =>
+    [...(iterations.serving?.http.store.used.values() ?? [])].filter(({ call }) => call === "http.KeySet");
+  const machine = httpContentMachine.provide({
+    actors: {
+      sources: fromCallback(({ sendBack }) => {
+        const notify = (): void => sendBack({ type: "SOURCES.CHANGED" });
+        http.on("changed", notify);
+        return () => http.off("changed", notify);
+      }),
+      schedule: fromPromise(() =>
+        Promise.resolve().then(() => {
+          report(services);
+          return http.schedule(iterations.serving?.http.store);
+        }),
+      ),
+      promote: fromPromise(({ signal }) => promote(services, signal)),
+    },
+    actions: {
+      pollRefreshRequests: () =>
+        refreshRequests.poll(
+          sessions.view().map(({ address }) => address),
+          keySets(),
+        ),
+      disconnectAgents: () => refreshRequests.disconnect(),
+      logError: (_, { error }) =>
+        ports.log.warn({ event: "http.error", err: error }, "Failed to update HTTP content; retrying"),
+    },
+  });
+  const isPromotionDue = (): boolean => iterations.serving?.http.isPromotionDue === true;
+  const wired = onBus(machine, httpContentReads, bus, actors, { deferred: httpContentReads });
+  return {
+    components: [component("process", wired, () => ({ isPromotionDue, usesKeySets: () => keySets().length > 0 }))],
+    variables: { httpSources: () => listSources(services) },
+    close: () => {
+      refreshRequests.disconnect();
+      http.downloads.schedule([], () => false);
+    },
+  };
+}

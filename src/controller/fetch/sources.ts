@@ -1,0 +1,83 @@
+/**
+ * Downloads the URLs that templates fetch, for the active configuration and any that is being tested. A source is a URL
+ * that templates fetch, together with its credentials.
+ */
+import { EventEmitter, once } from "node:events";
+import { AllowList, ContentStore, download, Downloads } from "../../adapters/httpcontent/index.ts";
+
+interface SourceEvents {
+  /** A request was added or removed, or a download finished. */
+  changed: [];
+  fetched: [source: string, result: "changed" | "unchanged" | "failed"];
+  revoked: [count: number];
+}
+
+export class HttpSources extends EventEmitter<SourceEvents> {
+  readonly downloads: Downloads;
+  readonly stores = new Set<ContentStore>();
+  readonly now: () => number;
+  #isNotifying = false;
+
+  constructor(
+    now: () => number,
+    allowList = new AllowList(),
+    wallClock = now,
+    readClusterKeys?: (signal: AbortSignal) => Promise<string>,
+  ) {
+    super();
+    this.now = now;
+    this.downloads = new Downloads({
+      now,
+      async download(request, previous, signal) {
+        const next = await download(request, { allowList, readClusterKeys, previous, signal });
+        return request.call === "http.KeySet" ? { ...next, body: { ...next.body, fetchedAt: wallClock() } } : next;
+      },
+      onFinished: (source, result) => {
+        this.emit("fetched", source, result);
+        this.notify();
+      },
+    });
+  }
+
+  open(): ContentStore {
+    const store = new ContentStore(() => this.notify());
+    this.stores.add(store);
+    return store;
+  }
+
+  close(store: ContentStore): void {
+    if (this.stores.delete(store) && store.requests.size > 0) this.notify();
+  }
+
+  /** Emits `changed` in a microtask, because requests arrive from inside a running template. */
+  notify(): void {
+    if (this.#isNotifying) return;
+    queueMicrotask(() => {
+      this.#isNotifying = false;
+      this.emit("changed");
+    });
+    this.#isNotifying = true;
+  }
+
+  /** Whether the latest response differs from what `store` has accepted. */
+  hasCandidate(store: ContentStore, source: string): boolean {
+    const latest = this.downloads.get(source)?.latest;
+    return latest !== undefined && latest.body.digest !== store.accepted.get(source)?.body.digest;
+  }
+
+  /** Starts the downloads that are due. Returns the milliseconds until the next one, or Infinity. */
+  schedule(serving: ContentStore | undefined): number {
+    const used = new Set(serving?.used.values().map(({ source }) => source));
+    return this.downloads.schedule(
+      // Of equally frequent requests for a source, the last one counts. That must not be a rejected configuration's.
+      [...[...this.stores].flatMap(({ requests }) => [...requests.values()]), ...(serving?.used.values() ?? [])],
+      (source) => used.has(source) && !this.hasCandidate(serving!, source),
+    );
+  }
+
+  /** Resolves when none of the sources is loading, or when `signal` aborts. */
+  async waitFor(sources: readonly string[], signal: AbortSignal): Promise<void> {
+    while (!signal.aborted && sources.some((source) => this.downloads.isLoading(source)))
+      await once(this, "changed", { signal }).catch(() => {});
+  }
+}

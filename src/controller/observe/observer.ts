@@ -1,0 +1,200 @@
+/**
+ * Feeds bus events to the event history, correlation, render traces, metrics, logs and the live page.
+ *
+ * Events on a change's path to the pods are only timestamped and queued. They are processed two event loop turns later,
+ * so that telemetry never delays a deployment. Any other event, such as a fault or a loss of leadership, flushes the
+ * queue and is processed at once, so that it is logged even if the process dies. Order is preserved.
+ */
+import {
+  ActorStates,
+  Commentator,
+  ControllerMetrics,
+  Correlator,
+  EventHistory,
+  LiveFeed,
+  RenderTraces,
+} from "../../adapters/observe/index.ts";
+import type { ApplyNote, MetricSources, PastEvent, RenderMetrics } from "../../adapters/observe/index.ts";
+import type { Bus } from "../actors/bus.ts";
+import type { ControllerPorts, Log } from "../ports.ts";
+import type { RunningActors } from "../actors/actor-registry.ts";
+
+export interface ControllerObserverDeps {
+  readonly ports: Pick<ControllerPorts, "clock" | "wallClock" | "log" | "haproxyVersion" | "version">;
+  readonly actors: RunningActors;
+  readonly metrics: Omit<MetricSources, "bus" | "live" | "version" | "haproxyVersion" | "wallClock">;
+  /** Describes this controller for the live page. */
+  readonly about: () => object;
+  /** Returns the data for the live page's panels. */
+  readonly panels: () => object;
+}
+
+export interface LastApply {
+  readonly mode: string;
+  readonly ok: boolean;
+  readonly tookMs: number;
+  /** Wall-clock milliseconds. */
+  readonly at: number;
+}
+
+/** The events between a change and the start of its deployment to the pods. Their processing is deferred. */
+const ON_THE_WAY: ReadonlySet<string> = new Set([
+  "RESOURCES.CHANGED",
+  "RECONCILE.TRIGGERED",
+  "PLAN.RENDERED",
+  "PLAN.RELEASED",
+  "CHECK.SELECTED",
+  // If HAProxy has checked the same output before, this event comes before the deployment.
+  "PLAN.PASSED",
+  "DEPLOYMENT.SCHEDULED",
+]);
+
+/** When an event occurred, in monotonic and wall-clock milliseconds. */
+interface Moment {
+  readonly now: number;
+  readonly wall: number;
+}
+
+export class ControllerObserver {
+  readonly history = new EventHistory();
+  readonly traces: RenderTraces;
+  readonly feed: LiveFeed;
+  readonly metrics: ControllerMetrics;
+  /** By pod id. */
+  readonly lastApplies = new Map<string, LastApply>();
+  readonly #correlator: Correlator;
+  readonly #commentator: Commentator;
+  readonly #log: Log;
+  readonly #moment: () => Moment;
+  /** Deferred telemetry work, oldest first. */
+  #seen: { readonly at: Moment; readonly takeChanges: () => void }[] = [];
+  /** The time of the event that is being processed. */
+  #at: Moment;
+
+  constructor({ ports, actors, metrics, about, panels }: ControllerObserverDeps, bus: Bus) {
+    const { clock, wallClock, log, haproxyVersion, version = "" } = ports;
+    this.#log = log;
+    this.#moment = () => ({ now: clock.now(), wall: wallClock() });
+    this.#at = this.#moment();
+    this.#commentator = new Commentator(log);
+    this.#correlator = new Correlator(Math.floor(wallClock()).toString(36).slice(-5));
+    const times = { now: () => this.#at.now, wallClock: () => this.#at.wall };
+    this.traces = new RenderTraces(times, (trace) => {
+      this.metrics.ended(trace);
+      this.#commentator.ended(trace);
+    });
+    this.feed = new LiveFeed({
+      history: this.history,
+      traces: this.traces,
+      wallClock,
+      actorStates: new ActorStates(actors),
+      about,
+      panels,
+    });
+    this.metrics = new ControllerMetrics({
+      ...metrics,
+      bus: () => bus.metrics(),
+      live: () => ({ pages: this.feed.pages, summarized: this.feed.summarized }),
+      version,
+      haproxyVersion,
+      wallClock,
+    });
+    bus.observe("observation", (event, { source, cause }) => {
+      const takeChanges = (): void => {
+        const id = this.#correlator.note(event, cause);
+        this.history.add(this.#at.wall, event, source, id);
+        this.traces.note(event, id);
+        this.metrics.note(event);
+        this.#commentator.note(event, source, id);
+      };
+      if (ON_THE_WAY.has(event.type)) this.#later(takeChanges);
+      else this.#atOnce(takeChanges);
+    });
+  }
+
+  #atOnce(takeChanges: () => void): void {
+    this.#look();
+    this.#runAt(this.#moment(), takeChanges);
+  }
+
+  #runAt(at: Moment, takeChanges: () => void): void {
+    this.#at = at;
+    try {
+      takeChanges();
+    } catch (error) {
+      this.#log.error({ event: "telemetry.failed", err: error }, "Failed to record telemetry");
+    }
+  }
+
+  #later(takeChanges: () => void): void {
+    this.#seen.push({ at: this.#moment(), takeChanges });
+    if (this.#seen.length > 1) return;
+    setImmediate(() => {
+      setImmediate(() => {
+        this.#look();
+      });
+    });
+  }
+
+  #look(): void {
+    const seen = this.#seen;
+    this.#seen = [];
+    for (const { at, takeChanges } of seen) this.#runAt(at, takeChanges);
+  }
+
+  /**
+   * Returns the recent events, newest first. With an id, returns only that change's events, including those of the
+   * render it was merged into.
+   */
+  events(limit: number, correlationId: string | undefined): readonly PastEvent[] {
+    this.#look();
+    if (correlationId === undefined) return this.history.last(limit);
+    const ids = new Set([correlationId, this.#correlator.resolve(correlationId)]);
+    return this.history.last(limit, ({ correlation }) => ids.has(correlation));
+  }
+
+  renderStarted(): void {
+    this.#later(() => {
+      const { id, merged } = this.#correlator.renderStarted();
+      this.traces.renderStarted(id, merged);
+    });
+  }
+
+  renderMeasured(figures: RenderMetrics): void {
+    this.#later(() => {
+      this.traces.renderMeasured(figures);
+      this.metrics.renderMeasured(figures.cacheState);
+    });
+  }
+
+  applied(note: ApplyNote): void {
+    this.#atOnce(() => {
+      this.traces.applied(note);
+      this.metrics.applied(note);
+      // A request that changed nothing, such as one that only sets the rollback target, must not hide the last real
+      // update.
+      if (note.mode === "noop" && this.lastApplies.has(note.pod)) return;
+      this.lastApplies.set(note.pod, { mode: note.mode, ok: note.ok, tookMs: note.tookMs, at: this.#at.wall });
+    });
+  }
+
+  reloadedItself(pod: string): void {
+    this.metrics.reloadedItself(pod);
+  }
+
+  /** Drops the last apply of each pod that is gone. */
+  follow(pods: readonly { readonly id: string }[]): void {
+    const known = new Set(pods.map(({ id }) => id));
+    for (const id of this.lastApplies.keys()) if (!known.has(id)) this.lastApplies.delete(id);
+  }
+
+  checked(tookMs: number): void {
+    this.metrics.checked(tookMs);
+  }
+
+  close(): void {
+    this.#look();
+    this.feed.close();
+    this.metrics.registry.clear();
+  }
+}

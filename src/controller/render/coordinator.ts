@@ -1,0 +1,210 @@
+/** Wires the `coordinator` machine to render the active configuration. */
+import { fromPromise } from "xstate";
+import { coordinatorMachine, coordinatorReads } from "../../../machines/controller/leader/coordinator.ts";
+import type { RenderReply, RenderRequest } from "../../../machines/controller/leader/coordinator.ts";
+import { unlessAborted } from "../../common/concurrency.ts";
+import { ControllerError, ValidatorError } from "../../common/errors.ts";
+import type { RenderOutcome } from "../../engine/render/index.ts";
+import type { Bus } from "../actors/bus.ts";
+import { onBus } from "../actors/component.ts";
+import type { ActorRegistry } from "../actors/component.ts";
+import type { IterationManager } from "../config/iteration-manager.ts";
+import { findOutdated } from "../watch/watch-record.ts";
+import type { HttpSources } from "../fetch/sources.ts";
+import { restoreKeySets } from "../fetch/stored-key-sets.ts";
+import { isRetained } from "../isolation/inputs.ts";
+import type { QuarantineStore } from "../isolation/quarantine-store.ts";
+import type { RunningActors } from "../actors/actor-registry.ts";
+import { findAwaited, settleReads } from "./awaited-reads.ts";
+import type { PlanCache } from "./plan-cache.ts";
+import type { ControllerObserver } from "../observe/observer.ts";
+import type { Log } from "../ports.ts";
+import type { FaultReporter } from "../report/status/fault-reporter.ts";
+import type { Term } from "../leader/term.ts";
+
+/**
+ * The timeout for reading the previous leader's rejected objects. It is short, because the first render and all
+ * endpoint updates wait for this read.
+ */
+const RESTORE_MS = 2_000;
+
+/**
+ * Renders for `timeHasPassed` start only at multiples of this, so that objects with many timestamps cannot keep the
+ * controller busy. Whole minutes are not delayed.
+ */
+const TIME_STEP_MS = 10_000;
+/** Timers may fire slightly early by the wall clock. */
+const TIME_MARGIN_MS = 20;
+/** A timer does not follow steps of the wall clock, and overflows after 24 days. */
+const MAX_WAIT_MS = 3_600_000;
+
+export interface CoordinatorDeps {
+  readonly wallClock: () => number;
+  readonly pause: () => Promise<void>;
+  readonly iterations: IterationManager;
+  readonly term: Term;
+  readonly actors: RunningActors;
+  readonly quarantineStore: QuarantineStore;
+  readonly http: HttpSources;
+  readonly plans: PlanCache;
+  readonly faultReporter: FaultReporter;
+  readonly observation: Pick<ControllerObserver, "renderStarted" | "renderMeasured">;
+  readonly log: Log;
+}
+
+/**
+ * Loads the objects that the previous leader rejected, with the earlier revisions that it served instead. This replica
+ * lacks such a revision if it started after the object broke. The same goes for the keys of an issuer that is down.
+ */
+async function restoreQuarantine(deps: CoordinatorDeps, signal: AbortSignal): Promise<void> {
+  try {
+    const {
+      records,
+      keySets = [],
+      watches,
+      unreadable,
+    } = await deps.quarantineStore.read(AbortSignal.any([signal, AbortSignal.timeout(RESTORE_MS)]));
+    deps.iterations.serving?.inputs.restore(records);
+    restoreKeySets(deps.http, keySets);
+    deps.term.previousWatches = watches;
+    deps.term.unreadableBefore = new Set(unreadable);
+    deps.term.isRestored = true;
+  } catch (error) {
+    signal.throwIfAborted();
+    deps.log.warn({ event: "quarantine.read_failed", err: error }, "Failed to read the stored quarantine");
+  }
+}
+
+/** A new leader deploys nothing while the pods may have newer objects than its stale watches. */
+async function findDeferral(
+  { term, pause, faultReporter }: CoordinatorDeps,
+  serving: FinishedRender["serving"],
+  signal: AbortSignal,
+): Promise<RenderReply | undefined> {
+  if (term.isCaughtUp) return undefined;
+  const aliases = await findOutdated(serving, term.previousWatches, pause);
+  signal.throwIfAborted();
+  const message = `the new leader cannot watch ${aliases.join(", ")}, and the pods may have newer objects. No change is deployed until it can`;
+  faultReporter.term.warnOnConfig("deferred", "DeploymentsPaused", aliases.length > 0 ? message : undefined);
+  return aliases.length > 0 ? { type: "RENDER.DEFERRED", aliases } : undefined;
+}
+
+function reportAwaited({ faultReporter }: CoordinatorDeps, objects: readonly string[]): void {
+  const names = objects.slice(0, 3).join(", ") + (objects.length > 3 ? ` and ${objects.length - 3} more` : "");
+  const message = `the new leader cannot read ${names}. Changes wait for up to a minute, so that their routes stay served`;
+  faultReporter.term.warnOnConfig("deferred", "DeploymentsPaused", objects.length > 0 ? message : undefined);
+}
+
+/** Renders after each batch of reads, because their content may lead the templates to further objects. */
+async function awaitReads({ actors, term, iterations }: CoordinatorDeps, signal: AbortSignal): Promise<void> {
+  for (;;) {
+    const awaited = findAwaited(actors, term.unreadableBefore);
+    if (awaited.size === 0) return;
+    await settleReads(awaited.values(), signal);
+    signal.throwIfAborted();
+    await iterations.serving?.render(signal);
+  }
+}
+
+function delayUntil(time: number, now: number): number {
+  const step = Math.ceil(time / TIME_STEP_MS) * TIME_STEP_MS;
+  return Math.min(Math.max(step - now, 0) + TIME_MARGIN_MS, MAX_WAIT_MS);
+}
+
+export async function renderServing(
+  deps: CoordinatorDeps,
+  signal: AbortSignal,
+  mayAwaitReads = false,
+): Promise<RenderReply> {
+  const { iterations, term, observation } = deps;
+  const { serving, count } = iterations;
+  if (serving === undefined) throw new ControllerError("no configuration is active");
+  if (!term.isRestored) await restoreQuarantine(deps, signal);
+  const deferral = await findDeferral(deps, serving, signal);
+  if (deferral !== undefined) return deferral;
+  observation.renderStarted();
+  const first = await serving.render(signal);
+  if (!term.isCaughtUp && !serving.changes.isEmpty) {
+    // The previous leader may already serve the changes that this replica has yet to confirm.
+    await unlessAborted(serving.changes.awaitReads(), signal);
+    const unconfirmed = await findDeferral(deps, serving, signal);
+    if (unconfirmed !== undefined) return unconfirmed;
+  }
+  signal.throwIfAborted();
+  term.isCaughtUp = true;
+  // A failed read of the stored quarantine is repeated only while renders are deferred.
+  term.isRestored = true;
+  // The first render has left out the routes whose policies arrived meanwhile.
+  const outcome = serving.changes.hasConfirmed ? await serving.render(signal) : first;
+  const objects = mayAwaitReads ? [...findAwaited(deps.actors, term.unreadableBefore).keys()] : [];
+  if (term.seq === 0) reportAwaited(deps, objects);
+  if (objects.length > 0) return { type: "RENDER.DEFERRED", aliases: [], objects };
+  const reply = await recordRender(deps, { serving, count, outcome }, signal);
+  const { nextTime } = outcome;
+  return nextTime === undefined ? reply : { ...reply, renderAgainInMs: delayUntil(nextTime, deps.wallClock()) };
+}
+
+interface FinishedRender {
+  readonly serving: NonNullable<IterationManager["serving"]>;
+  readonly count: number;
+  readonly outcome: RenderOutcome;
+}
+
+async function recordRender(
+  { term, plans, faultReporter, observation, log }: CoordinatorDeps,
+  { serving, count, outcome: { result, problems } }: FinishedRender,
+  signal: AbortSignal,
+): Promise<Exclude<RenderReply, { type: "RENDER.DEFERRED" }>> {
+  if (result === undefined) {
+    return { type: "RENDER.FAILED", iteration: count, message: problems.map((problem) => problem.text).join("\n") };
+  }
+  const { plan, cacheState, stats } = result;
+  const inputs = serving.inputs.attempted;
+  // Run the validator sidecars before announcing the plan, because it may then be deployed before `haproxy -c` has
+  // finished.
+  if (!serving.validators.isEmpty) {
+    const verdict = await serving.validators.check(plan, signal).catch((error: unknown) => {
+      if (error instanceof ValidatorError) return error;
+      throw error;
+    });
+    const failure = { type: "RENDER.FAILED", iteration: count, message: verdict.message } as const;
+    if (verdict instanceof ValidatorError) return { ...failure, cause: "validatorUnavailable" };
+    if (!verdict.passed) return { ...failure, cause: "validatorRejected" };
+    const { warnings = [] } = verdict;
+    faultReporter.term.warnOnConfig(
+      "validatorWarnings",
+      "ValidatorWarning",
+      warnings.slice(0, 10).join("\n") || undefined,
+    );
+  }
+  signal.throwIfAborted();
+  const withheld = serving.inputs.quarantine
+    .list()
+    .filter(({ input }) => !isRetained(input))
+    .map(({ input: { object } }) => ({
+      kind: object.kind,
+      namespace: object.metadata.namespace ?? "",
+      name: object.metadata.name,
+    }));
+  const seq = term.addRender({ inputs, effects: result.effects, withheld });
+  plans.put(plan);
+  faultReporter.objects?.setEvents(result.effects.events);
+  observation.renderMeasured({ cacheState, components: stats.components, executed: stats.executed });
+  log.debug({ event: "render.completed", plan: plan.id.slice(0, 12), seq, cacheState, ...stats }, "Rendered");
+  return { type: "PLAN.RENDERED", planId: plan.id, seq, iteration: count };
+}
+
+export const wireCoordinator = (deps: CoordinatorDeps, bus: Bus, registry: ActorRegistry) =>
+  onBus(
+    coordinatorMachine.provide({
+      actors: {
+        render: fromPromise<RenderReply, RenderRequest>(({ input, signal }) =>
+          renderServing(deps, signal, input.mayAwaitReads),
+        ),
+        awaitReads: fromPromise(({ signal }) => awaitReads(deps, signal)),
+      },
+    }),
+    coordinatorReads,
+    bus,
+    registry,
+  );

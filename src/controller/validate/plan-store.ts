@@ -1,0 +1,30 @@
+/** Connects the `planStore` machine to the renders, the plan cache and the pods. */
+import type { PlanStorePorts } from "../../../machines/controller/leader/planStore.ts";
+import type { ListedPod } from "../../../machines/controller/plans/state.ts";
+import type { KubeObject } from "../../engine/stores/types.ts";
+import { UnclosedQuotes } from "./unclosed-quotes.ts";
+import type { ControllerServices } from "../services.ts";
+import { getPath } from "../report/writeback/fields.ts";
+import { readinessOf } from "../report/writeback/pod-endpoints.ts";
+
+const toListedPod = (pod: KubeObject): ListedPod => ({
+  name: `${pod.metadata.namespace ?? ""}/${pod.metadata.name}`,
+  isReady: getPath(pod, "status", "conditions") === undefined ? undefined : readinessOf(pod).ready,
+  isTerminating: readinessOf(pod).terminating,
+});
+
+export function planStorePorts({ ports, iterations, term, plans, planChecker }: ControllerServices): PlanStorePorts {
+  const quotes = new UnclosedQuotes();
+  return {
+    describeRender: (planId) => {
+      const plan = plans.get(planId);
+      const mayCrashHAProxy = plan !== undefined && quotes.of(plan);
+      return { ...term.takeRender(), mayCrashHAProxy, verdict: planChecker.of(planId) };
+    },
+    attemptedInputs: () => iterations.serving?.inputs.attempted,
+    isCached: (planId) => plans.has(planId),
+    listPods: () => iterations.serving?.pods()?.list().map(toListedPod) ?? [],
+    now: () => ports.clock.now(),
+    wallClock: ports.wallClock,
+  };
+}

@@ -1,4 +1,0 @@
-/** What a cluster really runs, or would run: the deployed files, the quarantine and the servers' states. */
-export { type Deployment, readDeployment } from "./read.ts";
-export { createSubject } from "./subject.ts";
-export { renderForRequests } from "./request-subject.ts";

@@ -1,0 +1,2 @@
+/** Rates the health of routes. */
+export { describeFixedError } from "./routes.ts";

@@ -1,0 +1,134 @@
+/**
+ * Warns about misspelled names in the literal arguments of library functions, by the rules in
+ * `extraContext.argumentRules`. It reads the templates' text, so it also covers code that no test runs. Computed names
+ * are not checked.
+ */
+import { describeChoices } from "../../common/spelling.ts";
+import type { Assembled } from "./assemble.ts";
+import type { JsonMap } from "./merge.ts";
+import type { ConfigProblem } from "./problems.ts";
+import { readDeclaration } from "./setting-rules.ts";
+import { type ConfigTemplate, toTemplateSources } from "./sources.ts";
+import { blankComments } from "./template-comments.ts";
+
+interface ArgumentRule {
+  /** Limits the rule to snippets whose names start with this. */
+  readonly prefix?: string;
+  /** The function whose calls are checked. `argument` is the index of the argument to check. */
+  readonly call?: string;
+  readonly argument?: number;
+  /** Instead of a call's argument, checks the keys that a snippet assigns to the map variable of this name. */
+  readonly variable?: string;
+  /** The valid strings, or the valid keys of a map. */
+  readonly values?: readonly string[];
+  readonly keys?: readonly string[];
+  /**
+   * The argument is a name under which a value is published for other templates, so some template must read that name.
+   */
+  readonly published?: boolean;
+}
+
+interface Span {
+  readonly text: string;
+  readonly offset: number;
+}
+
+const TOKEN = /"(?:[^"\\\n]|\\.)*"|`[^`]*`|'(?:[^'\\\n]|\\.)+'|[()[\]{},]/g;
+const MAP_LITERAL = String.raw`map\[string\]\w+\{`;
+
+/** The comma-separated items from `start` to the closing bracket. */
+function splitItems(text: string, start: number): Span[] {
+  const items: Span[] = [];
+  let [depth, from] = [0, start];
+  for (const { 0: token, index } of text.slice(start).matchAll(TOKEN)) {
+    if ("([{".includes(token)) depth++;
+    else if (")]}".includes(token)) depth--;
+    if (depth >= 0 && (depth > 0 || token !== ",")) continue;
+    const item = text.slice(from, start + index);
+    items.push({ text: item.trim(), offset: from + item.length - item.trimStart().length });
+    if (depth < 0) break;
+    from = start + index + 1;
+  }
+  return items;
+}
+
+const capture = (pattern: RegExp, { text, offset }: Span): Span[] =>
+  pattern.test(text) ? [{ text: pattern.exec(text)![1]!, offset }] : [];
+
+const stringOf = (item: Span): Span[] => capture(/^["`]([^"`]*)["`]$/, item);
+
+const literalKeys = (text: string, start: number): Span[] =>
+  splitItems(text, start).flatMap((item) => capture(/^"([^"]*)"\s*:/, item));
+
+/** The keys of a map literal, or those that the template assigns to a variable. */
+function keysOf(text: string, item: Span): Span[] {
+  const literal = new RegExp(`^${MAP_LITERAL}`).exec(item.text);
+  if (literal !== null) return literalKeys(text, item.offset + literal[0].length);
+  if (!/^\w+$/.test(item.text)) return [];
+  const name = String.raw`(?<![\w.])${item.text}`;
+  const literals = [...text.matchAll(new RegExp(String.raw`${name}\s*:?=\s*${MAP_LITERAL}`, "g"))];
+  const assigned = [...text.matchAll(new RegExp(String.raw`${name}\["([^"]*)"\]\s*=(?!=)`, "g"))];
+  return [
+    ...literals.flatMap((match) => literalKeys(text, match.index + match[0].length)),
+    ...assigned.map((match) => ({ text: match[1]!, offset: match.index })),
+  ];
+}
+
+function findArguments(text: string, { call, argument = 0, variable }: ArgumentRule): Span[] {
+  if (variable !== undefined) return [{ text: variable, offset: 0 }];
+  if (call === undefined || !/^\w+$/.test(call) || !text.includes(call)) return [];
+  if (new RegExp(String.raw`\b${call}\s*:?=\s*func|macro ${call}\b`).test(text)) return [];
+  return [...text.matchAll(new RegExp(String.raw`(?<![\w.])${call}\(`, "g"))].flatMap(
+    (match) => splitItems(text, match.index + match[0].length)[argument] ?? [],
+  );
+}
+
+/** The quoted names in all templates, apart from the arguments that publish them. */
+function findReadNames(sources: readonly ConfigTemplate[], call: string): string[] {
+  const texts = sources.map(({ text }) => text.replaceAll(call + '("', "(").replaceAll(call + "(`", "("));
+  return [...new Set(texts.flatMap((text) => text.match(/(?<=["`])[-\w./]+(?=["`])/g) ?? []))];
+}
+
+/** Checks the templates of all objects except `skipped`. */
+export function checkArguments(assembled: Assembled, skipped: ReadonlySet<string>): ConfigProblem[] {
+  const settings = assembled.spec.templatingSettings?.extraContext as JsonMap | undefined;
+  const rules = readDeclaration<ArgumentRule>(settings, "argumentRules").map(([, rule]) => rule);
+  const sources = toTemplateSources(assembled);
+
+  function findMistakes(text: string, rule: ArgumentRule): Span[] {
+    const { call = "", variable, values, keys, published } = rule;
+    const names = findArguments(text, rule).flatMap((item) => (keys ? keysOf(text, item) : stringOf(item)));
+    if (names.length === 0) return [];
+    const valid = published === true ? findReadNames(sources, call) : (keys ?? values);
+    if (!Array.isArray(valid)) return [];
+    const describe = (name: string): string => {
+      if (published !== true) return `unknown option "${name}"; ${describeChoices(name, valid)}`;
+      // Of two names that are equally near, the first wins: host.map rather than hsts.map for hosts.map.
+      const sharesStart = (other: string): number => Number(other.startsWith(name.slice(0, 3)));
+      const similar = (valid as string[])
+        .filter((other) => other.split(".").at(-1) === name.split(".").at(-1))
+        .sort((a, b) => sharesStart(b) - sharesStart(a));
+      const advice = describeChoices(
+        name,
+        similar,
+        "a name that a template passes to incremental_ranked_text_fragment",
+      );
+      return `no template renders "${name}"${similar.length === 0 ? "" : `; ${advice}`}`;
+    };
+    return names
+      .filter((name) => !valid.includes(name.text))
+      .map((name) => ({ text: `${variable ?? call}: ${describe(name.text)}`, offset: name.offset }));
+  }
+
+  return sources
+    .filter(({ origin }) => !skipped.has(origin.object))
+    .flatMap(({ name, text, origin: { object, field } }) => {
+      const code = blankComments(text);
+      return rules
+        .filter(({ prefix = "" }) => name.startsWith(prefix))
+        .flatMap((rule) => findMistakes(code, rule))
+        .map(({ text: message, offset }): ConfigProblem => {
+          return { kind: "ignored", object, field, message, templateLine: text.slice(0, offset).split("\n").length };
+        });
+    });
+}

@@ -1,0 +1,122 @@
+/**
+ * Warns about the user's settings and snippets that were probably meant for a library, but have no effect because the
+ * library expects another name or value.
+ */
+import { nearestName } from "../../common/spelling.ts";
+import { sameJson } from "../stores/index.ts";
+import { hasIsolatedTests } from "./assemble.ts";
+import { deepMerge, isMap, type JsonMap } from "./merge.ts";
+import { type ConfigProblem, fieldPath, objectName } from "./problems.ts";
+import { readRenamedSettings, settingAt } from "./renamed-settings.ts";
+import { checkSettings, type Finding } from "./setting-checks.ts";
+import type { HAProxyTemplateConfig, HAProxyTemplateLibrary } from "./types.ts";
+
+type Member = HAProxyTemplateConfig | HAProxyTemplateLibrary;
+/** Without a kind, a finding is a warning. */
+type KindedFinding = Finding & Partial<Pick<ConfigProblem, "kind">>;
+
+const settingsOf = ({ spec }: Member): JsonMap => (spec.templatingSettings?.extraContext ?? {}) as JsonMap;
+const mergeSettings = (members: readonly Member[]): JsonMap =>
+  members.map(settingsOf).reduce((merged, next) => deepMerge(merged, next) as JsonMap, {});
+
+function templateText({ spec }: Member): string {
+  const groups = [spec.templateSnippets, spec.maps, spec.files, spec.sslCertificates, spec.k8sResources];
+  const entries = groups.flatMap((group) => Object.values<{ readonly template?: string }>(group ?? {}));
+  return [spec.haproxyConfig, ...entries].map((entry) => entry?.template).join("\n");
+}
+
+/**
+ * Warns about a setting that is given under both its former and its current name, and about one that has no effect
+ * unless the user's own templates read it.
+ */
+function checkRenamedSettings(
+  own: JsonMap,
+  defaults: JsonMap,
+  bundledDefaults: JsonMap,
+  ownText: string,
+): KindedFinding[] {
+  const read = new Set(ownText.match(/(?<=extraContext\W{1,4}(?:dig\W{1,2})?)\w+/g));
+  return readRenamedSettings(defaults).flatMap(([path, entry]): KindedFinding | [] => {
+    const { to, alias, hint, protects, accepts = [] } = entry;
+    const value = settingAt(own, path) ?? undefined;
+    const keys = path.split(".");
+    if (value === undefined || alias === true) return [];
+    const field = fieldPath("spec", "templatingSettings", "extraContext", ...keys);
+    if (to !== undefined)
+      return settingAt(own, to) === undefined ? [] : { field, message: `${to} is also set and takes precedence` };
+    // An enabled library has a default for this setting, so it does implement it.
+    if (settingAt(bundledDefaults, path) !== undefined) return [];
+    if (read.has(keys[0]!) || accepts.some((accepted) => sameJson(accepted, value))) return [];
+    if (protects === true) return { kind: "structure", field, message: `this setting is not supported; ${hint}` };
+    return { field, message: `this setting has no effect; ${hint}` };
+  });
+}
+
+/**
+ * Warns about snippets that no template uses. Searches all template text for name patterns, because a pattern can also
+ * reach `render_glob` or `glob_match` through a variable.
+ */
+function checkSnippets(names: readonly string[], text: string): Finding[] {
+  const prefixes = [...new Set(text.match(/(?<=["`])\w[\w./-]*(?=[*?[])/g))];
+  const isUsed = (name: string): boolean =>
+    prefixes.some((prefix) => name.startsWith(prefix)) || text.includes(`"${name}"`) || text.includes(`\`${name}\``);
+  return names
+    .filter((name) => !isUsed(name))
+    .map((name) => {
+      const suggestion = nearestName(name.replace(/\d.*|[^-]*$/, ""), prefixes);
+      return {
+        field: fieldPath("spec", "templateSnippets", name),
+        message: `no template refers to this snippet${suggestion === undefined ? "" : `; should its name start with "${suggestion}"?`}`,
+      };
+    });
+}
+
+/** Warns about replacements of the snippets in `extraContext.removedSnippets`, which maps each to its successor. */
+function checkRemovedSnippets({ spec }: Member, successors: JsonMap): Finding[] {
+  return Object.keys(spec.templateSnippets ?? {}).flatMap((name) => {
+    const successor = successors[name];
+    if (typeof successor !== "string") return [];
+    return {
+      field: fieldPath("spec", "templateSnippets", name),
+      message: `the libraries no longer have this snippet, so it replaces nothing; move your change to its successor ${successor}`,
+    };
+  });
+}
+
+export function checkOverrides(
+  config: HAProxyTemplateConfig,
+  available: readonly HAProxyTemplateLibrary[],
+): ConfigProblem[] {
+  const libraries = (config.spec.libraryRefs ?? []).flatMap(
+    ({ name }) =>
+      available.findLast(
+        ({ metadata }) => metadata.name === name && metadata.namespace === config.metadata.namespace,
+      ) ?? [],
+  );
+  if (libraries.length === 0) return [];
+  const defaults = mergeSettings(libraries);
+  const bundledDefaults = mergeSettings(libraries.filter(hasIsolatedTests));
+  const own = [config, ...libraries.filter((library) => !hasIsolatedTests(library))];
+  const ownText = own.map(templateText).join("\n");
+  const successors = isMap(defaults["removedSnippets"]) ? defaults["removedSnippets"] : {};
+  const toProblems = (member: Member, findings: readonly KindedFinding[]): ConfigProblem[] =>
+    findings.map((finding) => ({ kind: "ignored", object: objectName(member), ...finding }));
+  return [
+    ...own.flatMap((member) =>
+      toProblems(member, checkRenamedSettings(settingsOf(member), defaults, bundledDefaults, ownText)),
+    ),
+    ...own.flatMap((member) => {
+      // A user's library may define new settings, so check its settings only against the bundled libraries' defaults.
+      const context = { defaults: member === config ? defaults : bundledDefaults, bundledDefaults, ownText };
+      return toProblems(member, checkSettings(settingsOf(member), context));
+    }),
+    ...own.flatMap((member) => toProblems(member, checkRemovedSnippets(member, successors))),
+    ...toProblems(
+      config,
+      checkSnippets(
+        Object.keys(config.spec.templateSnippets ?? {}).filter((name) => !Object.hasOwn(successors, name)),
+        [config, ...libraries].map(templateText).join("\n"),
+      ),
+    ),
+  ];
+}

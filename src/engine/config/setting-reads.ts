@@ -1,0 +1,53 @@
+/** Warns about templates that read a setting which does not exist, but resembles one that does. */
+import { nearestName } from "../../common/spelling.ts";
+import type { Assembled } from "./assemble.ts";
+import { deepMerge, isMap, type Json } from "./merge.ts";
+import type { ConfigProblem } from "./problems.ts";
+import { toTemplateSources } from "./sources.ts";
+
+const STEP = String.raw`\.\w+|\["[^"\n]*"\]`;
+/** `extraContext.a["b"]`, `dig(extraContext, "a", "b")` and `extraContext | dig("a", "b")`. */
+const READ = new RegExp(
+  String.raw`\bextraContext((?:${STEP})+)(\s*=(?!=))?|(?:\bdig\(extraContext,|\bextraContext\s*\|\s*dig\()((?:\s*"[^"\n]*",?)+)`,
+  "g",
+);
+
+const keysOf = (access: string): string[] => [...access.matchAll(/"([^"]*)"|\w+/g)].map((key) => key[1] ?? key[0]);
+
+function findMisspelling(keys: readonly string[], settings: Json | undefined): string | undefined {
+  let value = settings;
+  for (const [index, key] of keys.entries()) {
+    if (!isMap(value)) return undefined;
+    if (!Object.hasOwn(value, key)) {
+      const suggestion = nearestName(key, Object.keys(value));
+      const path = ["extraContext", ...keys.slice(0, index + 1)].join(".");
+      return suggestion && `${path} is not set; did you mean "${suggestion}"?`;
+    }
+    value = value[key];
+  }
+  return undefined;
+}
+
+/**
+ * Checks the templates of all objects except `skipped`. A setting that a test or a template sets counts as existing.
+ */
+export function checkSettingReads(assembled: Assembled, skipped: ReadonlySet<string>): ConfigProblem[] {
+  const { templatingSettings, validationTests = {} } = assembled.spec;
+  const reads = toTemplateSources(assembled)
+    .filter(({ origin }) => !skipped.has(origin.object))
+    .flatMap(({ text, origin }) => [...text.matchAll(READ)].map((match) => ({ text, origin, match })));
+  const assigned = reads
+    .filter(({ match }) => match[2] !== undefined)
+    .map(({ match }) => keysOf(match[1]!).reduceRight<Json>((inner, key) => ({ [key]: inner }), null));
+  const settings = [
+    ...assigned,
+    ...Object.values(validationTests).map(({ extraContext }) => extraContext),
+    templatingSettings?.testExtraContext,
+    templatingSettings?.extraContext,
+  ].reduce<Json | undefined>((merged, layer) => deepMerge(merged, layer as Json), {});
+  return reads.flatMap(({ text, origin: { object, field }, match }) => {
+    const message = findMisspelling(keysOf(match[1] ?? match[3]!), settings);
+    if (message === undefined) return [];
+    return { kind: "ignored", object, field, message, templateLine: text.slice(0, match.index).split("\n").length };
+  });
+}

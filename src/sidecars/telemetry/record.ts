@@ -1,0 +1,58 @@
+/** Parses the record that the snippet `telemetry-log` makes HAProxy send for each request. */
+import { classifyDelivery, type Delivery } from "../../common/request-ending.ts";
+
+export interface RequestRecord {
+  /** KIND/NAMESPACE/NAME, or "" if no route matched. */
+  readonly route: string;
+  readonly service: string;
+  /** Why HAProxy answered itself, or "". */
+  readonly reason: string;
+  /** As logged, which means nothing without a delivery. */
+  readonly status: number;
+  /** HAProxy's termination state. */
+  readonly state: string;
+  readonly delivery: Delivery;
+  readonly durationMs: number;
+  /** The duration, without the body of a WebSocket, an event stream or a gRPC call. */
+  readonly latencyMs: number;
+  readonly requestBytes: number;
+  readonly responseBytes: number;
+  /** The rest of the datagram, which starts with the trace fields, or with "-". */
+  readonly rest: string;
+}
+
+const RECORD = /^<\d+>1 (?:\S+ ){5}haptic1 (\S+) (\S+) (\S+) (-?\d+) \+?(-?\d+) (\d+) \+?(\d+) /;
+const ROUTE = /^[\w.-]+\/[\w.-]*\/[\w.-]+/;
+/** The libraries name a backend NAMESPACE_SERVICE_PORT, with an optional suffix. A deadline's relay adds a prefix. */
+const SERVICE = /^(?:gateway-relay-\w+\.)?[a-z\d-]+_([a-z\d-]+)_/;
+const REASON = /^\w{1,64}$/;
+
+/** Whether this is one of HAProxy's own messages, such as "Proxy http stopped", which have no structured data. */
+export const isNotice = (datagram: string): boolean => /^<\d+>1 (?:\S+ ){5}- /.test(datagram);
+
+export function parseRecord(datagram: string): RequestRecord | undefined {
+  const fields = RECORD.exec(datagram);
+  if (fields === null) return undefined;
+  const route = ROUTE.exec(fields[1]!)?.[0] ?? "";
+  // The configuration of an older release sends only the backend.
+  const [backend = "", state = "--", bodyMs = "-1", body = "-", behindRelay = "-"] = fields[2]!.split("|");
+  const status = Number(fields[4]);
+  const durationMs = Math.max(0, Number(fields[5]));
+  // txn.haptic_body is 0 for a known stream, and 1 for another body without a length. With a reason, it is not set.
+  const mayBeStream = body !== "-" || fields[3] !== "-";
+  const hasServerResponse = Number(bodyMs) >= 0;
+  const isStream = hasServerResponse && (body === "0" || status === 101);
+  return {
+    route,
+    service: route === "" ? "" : (SERVICE.exec(behindRelay === "-" ? backend : behindRelay)?.[1] ?? ""),
+    reason: REASON.test(fields[3]!) ? fields[3]! : "",
+    status,
+    state,
+    delivery: classifyDelivery({ state, status, hasServerResponse, mayBeStream }),
+    durationMs,
+    latencyMs: isStream ? Math.max(0, durationMs - Number(bodyMs)) : durationMs,
+    requestBytes: Number(fields[6]),
+    responseBytes: Number(fields[7]),
+    rest: datagram.slice(fields[0].length),
+  };
+}

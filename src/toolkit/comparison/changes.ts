@@ -1,0 +1,168 @@
+/** Collects the differences between the rules that get the same requests, as one change for each route. */
+import { nameOf } from "../../diagnosis/explain/index.ts";
+import type { ExposureChanges } from "./exposure/changes.ts";
+import { gatewayOf, isGuarded, keyOfListener, type Rule, type RuleIndex } from "./rules/rules.ts";
+import { compareSettings, PROTECTIONS, worstOf } from "./rules/setting-changes.ts";
+import { type Setting, valueOf } from "./rules/setting.ts";
+import type { Side } from "./sides.ts";
+import type { RequestDifference } from "./traffic/differences.ts";
+import type { Listener, Probe } from "./traffic/probe.ts";
+import type { Protection, RouteChange, SettingChange } from "./types.ts";
+
+/** The rules that get a request which was made for `source`. */
+export interface Pair {
+  readonly source: Rule;
+  readonly before: Rule | undefined;
+  readonly after: Rule | undefined;
+}
+
+interface Draft extends Pick<RouteChange, "route" | "host" | "before" | "after"> {
+  readonly matcher: string;
+  readonly listeners: Map<string, Listener>;
+  readonly gateways: Set<string>;
+  readonly settings: Map<string, SettingChange>;
+  readonly requests: Map<string, RequestDifference>;
+  isBroken: boolean;
+}
+
+const rankOf = ({ protection }: { readonly protection: Protection }): number => PROTECTIONS.indexOf(protection);
+const allSettings = (rule: Rule): Rule["settings"] => [...rule.settings, ...rule.handshake];
+const changeOfRoute = (change: SettingChange["change"]): SettingChange => ({
+  kind: "route",
+  setting: "route",
+  change,
+  protection: "kept",
+  fields: [],
+});
+
+/** A redirect, an error or a missing route is no protection. The settings tell whether a redirect was a guard's. */
+const wasRefused = (status = "", rule: Rule | undefined): boolean =>
+  rule === undefined || rule.isImplicit
+    ? /^40[13]$/.test(status)
+    : status.startsWith("4") || (status === "no response" && isGuarded(rule));
+
+/** Examples cannot show that an expression or a condition still matches all that the former rule did. */
+function mayEscapeGuards(before: Rule, after: Rule): boolean {
+  if (before.conditions.length > 0 || before.match === "regex" || after.match === "regex") return isGuarded(before);
+  const selectsClients = ({ kind, isGuard }: Setting): boolean => isGuard && !/^(hsts|https_redirect)$/.test(kind);
+  return after.conditions.length > 0 && before.settings.some(selectsClients);
+}
+
+const lacksPods = ({ settings }: Rule): boolean =>
+  settings.some((each) => each.kind === "pods" && valueOf(each, "pod port") === "");
+
+export class Changes {
+  readonly #before: RuleIndex;
+  readonly #after: RuleIndex;
+  readonly #exposure: ExposureChanges;
+  readonly #unserved: ReadonlySet<string>;
+  readonly #drafts = new Map<string, Draft>();
+  readonly #exposed = new Set<string>();
+  readonly #compared = new Set<string>();
+
+  constructor(before: Side, after: Side, exposure: ExposureChanges) {
+    this.#before = before.rules;
+    this.#after = after.rules;
+    this.#exposure = exposure;
+    const served = new Set(after.rules.all.map(({ object }) => object));
+    this.#unserved = new Set(after.version.objects.map(nameOf)).difference(served);
+  }
+
+  #draftOf({ source, before, after }: Pair): Draft {
+    // The change belongs to the rule that came or went, and not to the one that gets its requests otherwise.
+    const isGone = before !== undefined && !this.#after.byKey.has(before.key);
+    const { matcher, route, host } = (isGone ? before : (after ?? before)) ?? source;
+    const key = JSON.stringify([matcher, before?.object, after?.object]);
+    const lists = { listeners: new Map(), gateways: new Set<string>(), settings: new Map(), requests: new Map() };
+    const draft = this.#drafts.get(key) ?? {
+      matcher,
+      route,
+      host,
+      before: before?.object,
+      after: after?.object,
+      isBroken: false,
+      ...lists,
+    };
+    this.#drafts.set(key, draft);
+    draft.listeners.set(keyOfListener(source.listener), source.listener);
+    for (const gateway of [before, after].map((rule) => rule && gatewayOf(rule)))
+      if (gateway) draft.gateways.add(gateway);
+    return draft;
+  }
+
+  #compareRules(before: Rule | undefined, after: Rule | undefined): SettingChange[] {
+    if (after === undefined) return before === undefined ? [] : [changeOfRoute("removed")];
+    const isNew = !this.#before.byKey.has(after.key);
+    const isSafe = after.alwaysAnswers || after.isClosed || after.isImplicit;
+    const wasServedHere = before?.host === after.host && !before.isImplicit && !before.alwaysAnswers;
+    const inherited = (isNew && !isSafe && !wasServedHere ? this.#exposure.listPredecessors(after) : [])
+      .flatMap((old) => compareSettings(allSettings(old), allSettings(after)))
+      .filter(
+        ({ protection, setting }) =>
+          protection !== "kept" && !(setting === "HTTPS redirect" && after.listener.scheme === "https"),
+      );
+    if (before === undefined || (before.isImplicit && !after.isImplicit)) return [changeOfRoute("added"), ...inherited];
+    if (before.isClosed || after.isClosed) return [];
+    const changes = [...compareSettings(allSettings(before), allSettings(after)), ...inherited];
+    const isGone = !this.#after.byKey.has(before.key);
+    if (isGone && isNew) {
+      const protection = mayEscapeGuards(before, after) ? "unverified" : "kept";
+      changes.push({
+        ...changeOfRoute("changed"),
+        protection,
+        fields: [{ name: "match", before: before.route, after: after.route }],
+      });
+    } else if (isGone || isNew) changes.push(changeOfRoute(isGone ? "removed" : "added"));
+    return isSafe ? changes.map((change) => ({ ...change, protection: "kept" })) : changes;
+  }
+
+  addSettings(pair: Pair): void {
+    const { before, after } = pair;
+    const key = JSON.stringify([before?.key, before?.id, after?.key, after?.id]);
+    if (this.#compared.has(key)) return;
+    this.#compared.add(key);
+    for (const change of this.#compareRules(before, after))
+      this.#draftOf(pair).settings.set(JSON.stringify(change), change);
+  }
+
+  /** Whether a request that a pod answered now fails, although its route was not deleted or given a fixed response. */
+  #breaks({ before, after }: Pair, { field, before: old, after: now = "" }: RequestDifference): boolean {
+    if (field !== "status" || old !== "200" || before === undefined) return false;
+    if (after === undefined || after.isImplicit) return this.#unserved.has(before.object);
+    if (after.isClosed) return true;
+    return !after.alwaysAnswers && (now.startsWith("5") || (now === "no response" && lacksPods(after)));
+  }
+
+  /** Keeps the first example for each field, and the first that exposes a pod or fails. */
+  addRequest(pair: Pair, probe: Probe, difference: RequestDifference): void {
+    const isExposed = difference.isExposed && wasRefused(difference.before, pair.before);
+    if (isExposed) this.#exposed.add(pair.source.key);
+    const isBroken = !probe.withoutPods && this.#breaks(pair, difference);
+    const draft = this.#draftOf(pair);
+    draft.isBroken ||= isBroken;
+    const { requests } = draft;
+    const key = `${difference.field} ${isExposed} ${isBroken}`;
+    if (!requests.has(key)) requests.set(key, { ...difference, isExposed });
+  }
+
+  isExposed({ key }: Rule): boolean {
+    return this.#exposed.has(key);
+  }
+
+  get matchers(): Set<string> {
+    return new Set(this.#drafts.values().map(({ matcher }) => matcher));
+  }
+
+  list(): RouteChange[] {
+    const changes = this.#drafts.values().map((draft): RouteChange => {
+      const { route, host, before, after, isBroken } = draft;
+      const settings = [...draft.settings.values()].sort((a, b) => rankOf(a) - rankOf(b));
+      const requests = [...draft.requests.values()].sort((a, b) => Number(b.isExposed) - Number(a.isExposed));
+      const protection = requests[0]?.isExposed ? "lost" : worstOf(settings);
+      const listeners = [...draft.listeners.values()];
+      const gateways = [...draft.gateways];
+      return { route, host, protection, isBroken, before, after, listeners, gateways, settings, requests };
+    });
+    return [...changes].sort((a, b) => rankOf(a) - rankOf(b) || a.route.localeCompare(b.route, "en"));
+  }
+}

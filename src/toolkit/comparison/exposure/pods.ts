@@ -1,0 +1,82 @@
+/** Identifies the pods and the port behind a Service, because several Services can lead to the same ones. */
+import { podsOf, resolveTargetPort, selects, type WorkloadPods } from "../../../common/workloads.ts";
+import { isService } from "../../input/model/pods.ts";
+import { integerAt, stringsAt, valuesAt } from "../../input/model/references.ts";
+import { SERVICE_LABEL } from "../../input/model/stand-ins.ts";
+import type { KubeObject } from "../../../engine/stores/index.ts";
+import { nameOf } from "../../../diagnosis/explain/index.ts";
+
+type Labels = WorkloadPods["labels"];
+
+const selectorOf = ({ spec }: KubeObject): Labels => (valuesAt(spec, "selector")[0] ?? {}) as Labels;
+const idOf = ({ metadata }: KubeObject): string => `${metadata.namespace}/${metadata.name}`;
+const namespaceOf = ({ metadata }: KubeObject): string | undefined => metadata.namespace;
+
+export class PodIndex {
+  readonly #services: ReadonlyMap<string, KubeObject>;
+  readonly #workloads: ReadonlyMap<string | undefined, readonly KubeObject[]>;
+  readonly #slices: ReadonlyMap<string, readonly KubeObject[]>;
+  readonly #formerServices: ReadonlyMap<string | undefined, readonly KubeObject[]>;
+  readonly #keys = new Map<string, readonly string[]>();
+
+  /** Where the files lack the workloads, the selectors of the Services in `former` stand for them. */
+  constructor(objects: readonly KubeObject[], former: readonly KubeObject[]) {
+    this.#services = new Map(objects.filter(isService).map((service) => [idOf(service), service]));
+    this.#workloads = Map.groupBy(objects.filter(podsOf), namespaceOf);
+    this.#slices = Map.groupBy(
+      objects.filter(({ kind }) => kind === "EndpointSlice"),
+      ({ metadata }) => `${metadata.namespace}/${metadata.labels?.[SERVICE_LABEL]}`,
+    );
+    this.#formerServices = Map.groupBy(former.filter(isService), namespaceOf);
+  }
+
+  #findPort(id: string, port: number | string): unknown {
+    const ports = valuesAt(this.#services.get(id)?.spec, "ports");
+    return ports.find((each) => integerAt(each, "port") === port || stringsAt(each, "name")[0] === port);
+  }
+
+  /** Returns `namespace/name:number`, or undefined if the Service or its port does not exist. */
+  resolve(id: string, port: number | string): string | undefined {
+    const number = integerAt(this.#findPort(id, port), "port");
+    return number === undefined ? undefined : `${id}:${number}`;
+  }
+
+  /** Whether the Service exists, but without this port. */
+  lacksPort(id: string, port: number | string): boolean {
+    return this.#services.has(id) && this.#findPort(id, port) === undefined;
+  }
+
+  /** Takes `namespace/name:number`. Two Services that share a key lead to the same port of some pods. */
+  keysOf(backend: string): readonly string[] {
+    if (!this.#keys.has(backend)) this.#keys.set(backend, [backend, ...this.#listPods(backend)]);
+    return this.#keys.get(backend)!;
+  }
+
+  #listPods(backend: string): string[] {
+    const [id = "", number] = backend.split(":");
+    const service = this.#services.get(id);
+    if (service === undefined) return [];
+    const port = Number(number);
+    const entry = this.#findPort(id, port);
+    const [targetPort = port] = valuesAt(entry, "targetPort");
+    const [host] = stringsAt(service.spec, "externalName");
+    if (host !== undefined) return [`${host.replace(/^([^.]+)\.([^.]+)\.svc\b.*/, "$2/$1")}:${String(targetPort)}`];
+    const selector = selectorOf(service);
+    if (Object.keys(selector).length === 0) return this.#listAddresses(id, stringsAt(entry, "name")[0]);
+    const namespace = namespaceOf(service);
+    const selected = (this.#workloads.get(namespace) ?? []).filter((each) => selects(selector, podsOf(each)!.labels));
+    if (selected.length > 0)
+      return selected.map((each) => `${nameOf(each)}:${resolveTargetPort({ port, targetPort }, podsOf(each)!)}`);
+    return (this.#formerServices.get(namespace) ?? [])
+      .filter((each) => selects(selector, selectorOf(each)) || selects(selectorOf(each), selector))
+      .map((each) => `pods of ${idOf(each)}:${String(targetPort)}`);
+  }
+
+  #listAddresses(id: string, portName: string | undefined): string[] {
+    return (this.#slices.get(id) ?? []).flatMap((slice) =>
+      valuesAt(slice, "ports")
+        .filter((each) => stringsAt(each, "name")[0] === portName)
+        .flatMap((each) => stringsAt(slice, "endpoints.addresses").map((ip) => `${ip}:${integerAt(each, "port")}`)),
+    );
+  }
+}

@@ -1,0 +1,225 @@
+/** Finds the parts of two versions about which neither requests nor the routes' settings say anything. */
+import { matchesGlob } from "node:path/posix";
+import { isDeepStrictEqual } from "node:util";
+import { listBackends, listParents, keyOf } from "../input/model/references.ts";
+import { baseName, type PlanFile, type RenderPlan } from "../../engine/plan/index.ts";
+import type { KubeObject } from "../../engine/stores/index.ts";
+import { listWarnings, nameOf, needsCluster, type Warning } from "../../diagnosis/explain/index.ts";
+import { bundledRouteMaps } from "../../diagnosis/route-maps/index.ts";
+import { PodIndex } from "./exposure/pods.ts";
+import { readFile } from "./rules/connection-settings.ts";
+import { coversHost, coversPath, type Rule } from "./rules/rules.ts";
+import type { Unverified, Version } from "./types.ts";
+
+const ROUTING_KIND = /^Ingress$|Route$|Policy$/;
+/** A route can inherit guards from these. */
+const PARENT_NAME = /^(\w*Policy|Gateway|ListenerSet) /;
+
+const planOf = ({ outcome }: Version): RenderPlan => outcome.result!.plan;
+
+const toGap = (gap: Omit<Unverified, "protection">): Unverified => ({
+  ...gap,
+  protection: gap.isAffected ? "unverified" : "kept",
+});
+
+function listDifferentKeys(before: ReadonlyMap<string, unknown>, after: ReadonlyMap<string, unknown>): string[] {
+  return [...new Set([...before.keys(), ...after.keys()])].filter(
+    (key) => !isDeepStrictEqual(before.get(key), after.get(key)),
+  );
+}
+
+/** By object, the lines of its annotations that appear in the sections which all routes share. */
+function indexRawLines(version: Version): Map<string, string[]> {
+  const split = (text: string): string[] => text.split("\n").map((line) => line.trim());
+  const sections = readFile(planOf(version), "haproxy.cfg").split(/^(?=[a-z])/m);
+  const shared = new Set(sections.filter((text) => !text.startsWith("backend ")).flatMap(split));
+  const entries = version.objects.map((object): [string, string[]] => {
+    const lines = Object.values(object.metadata.annotations ?? {})
+      .map(String)
+      .sort()
+      .flatMap(split);
+    return [nameOf(object), lines.filter((line) => /^[^#].* /.test(line) && shared.has(line))];
+  });
+  return new Map(entries.filter(([, lines]) => lines.length > 0));
+}
+
+function findMissingTarget({ spec, metadata }: KubeObject, names: ReadonlySet<string>): string | undefined {
+  const { targetRefs } = (spec ?? {}) as { targetRefs?: readonly ({ kind?: string; name?: string } | null)[] };
+  const targets = [targetRefs ?? []].flat().map((each) => `${each?.kind} ${metadata.namespace}/${each?.name}`);
+  const missing = targets.find((name) => !names.has(name));
+  return missing && `Its target ${missing} is not in the input.`;
+}
+
+function describeWithoutPorts({ metadata, spec }: KubeObject): unknown {
+  const omitPort = (key: string, value: unknown): unknown =>
+    key === "port" ? undefined : key === "parentRefs" ? JSON.stringify(value) : value;
+  return [metadata.annotations ?? {}, JSON.parse(JSON.stringify(spec ?? {}, omitPort))];
+}
+
+/** Whether the rule takes requests from a wider one, so that its errors may be meant as a guard. */
+const hidesOthers = (rule: Rule, rules: readonly Rule[]): boolean =>
+  rules.some(
+    (each) =>
+      !each.isClosed &&
+      !each.isImplicit &&
+      coversHost(each.host, rule.host) &&
+      (each.path === rule.path || coversPath(each, rule.path) || [each, rule].some(({ match }) => match === "regex")),
+  );
+
+export class Gaps {
+  /** Differences that may concern every route. */
+  readonly shared: readonly Unverified[];
+  readonly #before: Version;
+  readonly #after: Version;
+  readonly #changedObjects: ReadonlySet<string>;
+  readonly #warnings = new Map<Version, Warning[]>();
+
+  constructor(before: Version, after: Version) {
+    this.#before = before;
+    this.#after = after;
+    for (const version of [before, after])
+      this.#warnings.set(version, [
+        ...listWarnings(version.outcome, new Set(version.objects.map(nameOf).sort())),
+        ...(version.warnings ?? []),
+      ]);
+    const index = ({ objects }: Version): Map<string, unknown> =>
+      new Map(objects.map((each) => [nameOf(each), [each.metadata.annotations ?? {}, each.spec]]));
+    this.#changedObjects = new Set(listDifferentKeys(index(before), index(after)));
+
+    const isSameConfiguration = planOf(before).origins?.configuration.id === planOf(after).origins?.configuration.id;
+    const routeMaps = (after.extraContext.routeMaps ?? bundledRouteMaps()).split(/\s+/);
+    const followsRoutes = (path: string): boolean =>
+      path.endsWith(".lua") || routeMaps.some((name) => matchesGlob(baseName(path), `${name}.map`));
+    const files = [
+      ...(isSameConfiguration || !this.#hasOtherSections ? [] : ["haproxy.cfg"]),
+      ...this.#listChangedFiles(({ kind, path }) => /^(map|general)$/.test(kind) && !followsRoutes(path)),
+      ...(isSameConfiguration ? [] : this.#listChangedFiles(({ path }) => path.endsWith(".lua"))),
+    ];
+    const subjects = [...files, ...listDifferentKeys(indexRawLines(before), indexRawLines(after))];
+    this.shared = subjects.map((subject) => toGap({ cause: "configuration", subject, isAffected: true }));
+  }
+
+  get #hasOtherSections(): boolean {
+    return planOf(this.#before).structure.digest !== planOf(this.#after).structure.digest;
+  }
+
+  #listChangedFiles(test: (file: PlanFile) => boolean): string[] {
+    const index = (version: Version): Map<string, string> =>
+      new Map([...planOf(version).files.values()].filter(test).map(({ path, digest }) => [path, digest]));
+    return listDifferentKeys(index(this.#before), index(this.#after)).filter(
+      (path) => !this.#after.ignoredFiles?.includes(path),
+    );
+  }
+
+  /** For versions in which no route differs, so that no route accounts for other rules in haproxy.cfg. */
+  listUnexplained(): Unverified[] {
+    if (!this.#hasOtherSections || this.shared.length > 0) return [];
+    return [toGap({ cause: "configuration", subject: "haproxy.cfg", isAffected: true })];
+  }
+
+  /** A Gateway's Service decides who can connect, as with the annotation for an internal load balancer. */
+  listChangedServices(): Unverified[] {
+    const index = ({ outcome }: Version): Map<string, unknown> => {
+      const objects = outcome.result!.effects.resources.values().map(({ object }) => object);
+      const services = objects.filter(({ kind }) => kind === "Service");
+      return new Map(
+        services.map((each) => [nameOf(each), [each.metadata.annotations, { ...(each.spec as object), ports: [] }]]),
+      );
+    };
+    const [before, after] = [index(this.#before), index(this.#after)];
+    return listDifferentKeys(before, after)
+      .filter((name) => before.has(name) && after.has(name))
+      .map((subject) => toGap({ cause: "configuration", subject, isAffected: true }));
+  }
+
+  /** The objects with annotations of a library that is off here, but may be on in the cluster. */
+  listIgnored(rules: readonly Rule[], isNearChange: (rule: Rule) => boolean): Unverified[] {
+    const byObject = Map.groupBy(rules, ({ object }) => object);
+    return [this.#before, this.#after]
+      .flatMap((version) => (version.assumesLibraries ? this.#warnings.get(version)! : []))
+      .filter(({ reason }) => reason === "AnnotationLibraryDisabled")
+      .map(({ object: subject, message: detail }) => {
+        const isAffected = this.#changedObjects.has(subject) || (byObject.get(subject) ?? []).some(isNearChange);
+        return toGap({ cause: "ignored", subject, detail, isAffected });
+      });
+  }
+
+  get newWarnings(): Warning[] {
+    const known = new Set(this.#warnings.get(this.#before)!.map((each) => JSON.stringify(each)));
+    return this.#warnings.get(this.#after)!.filter((each) => !needsCluster(each) && !known.has(JSON.stringify(each)));
+  }
+
+  /** Whether only a conflict between listeners kept the old version from serving a route, whose guards are the same. */
+  #isRepaired(route: KubeObject): boolean {
+    const parents = new Set(listParents(route).map((parent) => keyOf(parent.kind, parent)));
+    const countConflicts = (version: Version): number =>
+      this.#warnings.get(version)!.filter(({ object, reason }) => parents.has(object) && reason.endsWith("Conflict"))
+        .length;
+    const hasSameGuards = !this.#changedObjects.has(nameOf(route)) && this.#inheritsSameGuards(route);
+    return hasSameGuards && countConflicts(this.#before) > countConflicts(this.#after);
+  }
+
+  #inheritsSameGuards(route: KubeObject): boolean {
+    const namespaces = new Set([route.metadata, ...listParents(route)].map(({ namespace }) => namespace));
+    const isNearPolicy = (name: string): boolean => namespaces.has(/^\w*Policy (.*)\//.exec(name)?.[1]);
+    return this.shared.length === 0 && !this.#changedObjects.values().some(isNearPolicy);
+  }
+
+  /** The routes that named a port which their Service lacked, and that differ in nothing but ports. */
+  #listWrongPorts(): Set<string> {
+    const { objects } = this.#before;
+    const services = new PodIndex(objects, objects);
+    const edited = new Map(this.#after.objects.map((each) => [nameOf(each), each]));
+    const routes = objects.filter((route) => {
+      const now = edited.get(nameOf(route));
+      return (
+        now !== undefined &&
+        listBackends(route).some(({ namespace, name, port }) => services.lacksPort(`${namespace}/${name}`, port)) &&
+        isDeepStrictEqual(describeWithoutPorts(route), describeWithoutPorts(now)) &&
+        this.#inheritsSameGuards(route)
+      );
+    });
+    return new Set(routes.map(nameOf));
+  }
+
+  /** The version's closed rules, and its routes and policies that have no rule. */
+  listInactive(version: Version, rules: readonly Rule[], hasChanged: (rule: Rule) => boolean): Unverified[] {
+    const warnings = Map.groupBy(this.#warnings.get(version)!, ({ object }) => object);
+    const reasons = new Map(version.unserved?.map(({ object, reason }) => [nameOf(object), reason]));
+    const explain = (name: string): string | undefined => {
+      const own = warnings.get(name) ?? [];
+      return reasons.get(name) ?? (own.find(({ severity }) => severity === "error") ?? own[0])?.message;
+    };
+    const hasOtherParents = this.#changedObjects.values().some((name) => PARENT_NAME.test(name));
+    const isAffected = (name: string): boolean =>
+      this.#changedObjects.has(name) || this.shared.length > 0 || (hasOtherParents && !name.startsWith("Ingress "));
+    // The new version reports such a rule itself if it is still closed.
+    const wrongPorts = version === this.#before ? this.#listWrongPorts() : new Set();
+    const gaps = rules
+      .filter(({ isClosed, isImplicit }) => isClosed && !isImplicit)
+      .filter((rule) => !wrongPorts.has(rule.object) || hidesOthers(rule, rules))
+      .map((rule) => {
+        const { route: subject, object } = rule;
+        return toGap({
+          cause: "closed",
+          subject,
+          object,
+          detail: explain(object),
+          isAffected: isAffected(object) || hasChanged(rule),
+        });
+      });
+    const served = new Set(rules.map(({ object }) => object));
+    const names = new Set(version.objects.map(nameOf));
+    for (const object of version.objects) {
+      const subject = nameOf(object);
+      if (served.has(subject) || !(reasons.has(subject) || ROUTING_KIND.test(object.kind))) continue;
+      if (version === this.#before && !reasons.has(subject) && this.#isRepaired(object)) continue;
+      const isPolicy = object.kind.endsWith("Policy");
+      const detail = isPolicy ? (reasons.get(subject) ?? findMissingTarget(object, names)) : explain(subject);
+      // A canary Ingress and a policy act through the rules of other objects.
+      if (detail !== undefined || object.kind.endsWith("Route"))
+        gaps.push(toGap({ cause: "unserved", subject, detail, isAffected: isAffected(subject) }));
+    }
+    return gaps;
+  }
+}

@@ -1,0 +1,66 @@
+/** Keeps credentials out of a comparison's result. */
+import type { KubeObject } from "../../engine/stores/index.ts";
+import type { RequestDifference } from "./traffic/differences.ts";
+import type { Comparison, SettingChange } from "./types.ts";
+
+/** Shorter values would match ordinary text. They are masked only where they are a whole value. */
+const MIN_LENGTH = 4;
+/** A client never sees the headers that a pod gets, so a route may put a credential in any of them. */
+const PRIVATE_FIELD = /^upstream header (?!(host|connection|x-real-ip|x-forwarded-(for|host|port|proto|prefix))$)/;
+/** These hold only numbers and the names of objects. */
+const PLAIN_FIELD = /^(status|(upstream )?Service|Secret)$/;
+
+function listSecretTexts(objects: readonly KubeObject[]): string[] {
+  const valuesOf = (data: unknown): string[] => Object.values(data ?? {}).map(String);
+  const values = objects
+    .filter(({ kind }) => kind === "Secret")
+    .flatMap(({ data, stringData }) => [
+      ...valuesOf(data).map((value) => Buffer.from(value, "base64").toString()),
+      ...valuesOf(stringData),
+    ]);
+  const forms = values.flatMap((value) => [
+    Buffer.from(value).toString("base64"),
+    encodeURIComponent(value.toWellFormed()),
+    ...value.split("\n").map((line) => line.trim()),
+  ]);
+  return [...new Set(forms)].filter(Boolean).sort((a, b) => b.length - a.length);
+}
+
+export function maskComparison(comparison: Comparison, objects: readonly KubeObject[]): Comparison {
+  const secrets = listSecretTexts(objects);
+  const mask = (text: string): string =>
+    secrets.reduce(
+      (rest, secret) => (secret.length >= MIN_LENGTH || secret === rest ? rest.replaceAll(secret, "***") : rest),
+      text,
+    );
+  const maskField = (field: string, value: string): string => {
+    if (PLAIN_FIELD.test(field)) return value;
+    if (PRIVATE_FIELD.test(field)) return "***";
+    if (field.endsWith(" set-cookie")) return mask(value.replaceAll(/(?<=(^|, )[^=;]+=)[^;,]*/g, "***"));
+    return mask(field === "upstream request" ? value.replace(/\?.+/, "?***") : value);
+  };
+  const maskRequest = ({ field, before, after, ...rest }: RequestDifference): RequestDifference => ({
+    ...rest,
+    field,
+    before: before && maskField(field, before),
+    after: after && maskField(field, after),
+  });
+  const maskSetting = (setting: SettingChange): SettingChange => ({
+    ...setting,
+    fields: setting.fields.map(({ name, before, after }) => ({
+      name,
+      before: maskField(name, before),
+      after: maskField(name, after),
+    })),
+  });
+  return {
+    ...comparison,
+    changes: comparison.changes.map((change) => ({
+      ...change,
+      settings: change.settings.map(maskSetting),
+      requests: change.requests.map(maskRequest),
+    })),
+    unverified: comparison.unverified.map((each) => ({ ...each, detail: each.detail && mask(each.detail) })),
+    warnings: comparison.warnings.map((each) => ({ ...each, message: mask(each.message) })),
+  };
+}

@@ -1,0 +1,133 @@
+/** Reads a route's flags and steps as settings. Generated ids are replaced with the content that they stand for. */
+import { unescape } from "node:querystring";
+import { decodeStep, parseStepFields, type RouteValue, type StepField } from "../../../common/route-format.ts";
+import type { RouteData, Step } from "../../../diagnosis/route-maps/route-data.ts";
+import { impliedLooser, type StepEntry } from "../../../diagnosis/route-maps/index.ts";
+import { readNetworks, toCidr } from "./addresses.ts";
+import type { ConnectionSettings } from "./connection-settings.ts";
+import { type Field, hidden, ifSet, type Setting, shown, valueOf } from "./setting.ts";
+
+/** These follow from other settings. */
+const IMPLIED_FLAG = /^(|hsts|implicit|external-auth|nginx-snippet|waf[-=].*)$/;
+const IMPLIED_STEP = /^(authorize|service|groups|grpc_backend)$/;
+/** A template may check any other flag in a rule of its own. */
+const HARMLESS_FLAG = /^(silent|nginx|nginx-underscores)$/;
+
+type Entries = ReadonlyMap<string, readonly (readonly [string, string])[]>;
+
+export class RouteSettings {
+  readonly #data: RouteData;
+  readonly #catalog: Readonly<Record<string, StepEntry>>;
+  readonly #connections: ConnectionSettings;
+  readonly #addresses = new Map<string, Field>();
+  readonly #credentials: Entries;
+
+  constructor(data: RouteData, catalog: Readonly<Record<string, StepEntry>>, connections: ConnectionSettings) {
+    this.#data = data;
+    this.#catalog = catalog;
+    this.#connections = connections;
+    this.#credentials = Map.groupBy(data.readMap("annotation-credentials"), ([key]) => key.split("/")[0]!);
+    for (const [id, entries] of Map.groupBy(data.readMap("address-lists"), ([key]) => `${key.split(".")[0]}.`)) {
+      const networks = readNetworks(entries.map(([key, value]) => [key.slice(id.length), value]));
+      this.#addresses.set(id, { items: networks.map(toCidr), isPublic: true, networks });
+    }
+  }
+
+  ofRoute(route: RouteValue): Setting[] {
+    return [
+      ...this.#ofFlags(route),
+      ...this.#ofChain(route.chain),
+      ...this.#connections.ofBackend(route.backend, "backend"),
+    ];
+  }
+
+  #ofFlags({ id, flags: text }: RouteValue): Setting[] {
+    const flags = text.split(",");
+    const header = flags.includes("hsts") ? unescape(this.#data.readMap("hsts").get(id) ?? "") : "";
+    const [age = "", ...directives] = header.split("; ");
+    const hsts = { "max-age": shown(age.split("=")[1]), directives: shown(...directives) };
+    const waf = {
+      policy: shown(/,waf=([^=]*)/.exec(text)?.[1]),
+      exceptions: shown(...flags.filter((flag) => flag.startsWith("waf-"))),
+    };
+    return [
+      ...ifSet({ kind: "hsts", label: "HSTS header", isGuard: true, fields: hsts }),
+      ...ifSet({ kind: "waf", label: "WAF", isGuard: true, fields: waf }),
+      ...flags
+        .filter((flag) => !IMPLIED_FLAG.test(flag))
+        .map((flag) =>
+          flag === "https-redirect"
+            ? { kind: "https_redirect", label: "HTTPS redirect", isGuard: true, fields: {}, looser: "*:never" }
+            : { kind: "flag", label: `flag ${flag}`, isGuard: !HARMLESS_FLAG.test(flag), fields: {} },
+        ),
+    ];
+  }
+
+  #ofChain(chain: string): Setting[] {
+    const settings: Setting[] = [];
+    let checks: string[] = [];
+    for (const step of this.#data.steps(chain)) {
+      const own = this.ofStep(step);
+      if (!IMPLIED_STEP.test(step.name)) settings.push(...own);
+      if (this.#catalog[step.name]?.check) checks.push(own[0].label);
+      if (step.name !== "authorize") continue;
+      if (valueOf(own[0], "satisfy") === "any" && checks.length > 1)
+        settings.push({
+          kind: "any",
+          label: "choice of checks",
+          isGuard: false,
+          fields: { "any of": shown(...checks) },
+        });
+      checks = [];
+    }
+    return settings;
+  }
+
+  /** The step's own setting, and then those of its backends and nested steps. */
+  ofStep({ name: kind, text, fields: masked }: Step): [Setting, ...Setting[]] {
+    const entry = this.#catalog[kind];
+    const { values } = decodeStep(text);
+    const words = kind.replaceAll("_", " ");
+    const label = entry?.label === "headers" ? `${words} ${masked["name"] ?? ""}`.trim() : entry?.label || words;
+    const fields: Record<string, Field> = {};
+    const nested: Setting[] = [];
+    for (const [index, field] of parseStepFields(entry?.fields).entries()) {
+      const value = values[index] ?? "";
+      if (field.type === "backend") nested.push(...this.#connections.ofBackend(value, `${label} backend`));
+      if (field.type !== "rest") fields[field.name] = this.#readField(field, value, masked[field.name] === value);
+      else if (entry?.choice) fields[field.name] = this.#readChoices(entry.choice, values.slice(index), nested);
+      else fields[field.name] = { items: values.slice(index), isPublic: false };
+    }
+    const looser = entry?.looser ?? impliedLooser(kind);
+    if (kind === "redirect" && masked["scheme"] === "https" && masked["host"] === undefined)
+      return [{ kind, label: "HTTPS redirect", isGuard: true, fields, looser }];
+    // A fixed response protects only if it refuses.
+    const isGuard = entry?.guard === true && (!entry.alwaysAnswers || masked["status"]?.startsWith("4") === true);
+    return [{ kind, label, isGuard, fields, looser }, ...nested];
+  }
+
+  #readField({ name, type }: StepField, value: string, isPublic: boolean): Field {
+    if (name === "table") return hidden();
+    if (type === "backend") return shown(this.#connections.serviceOf(value));
+    if (type === "credentials") {
+      const entries = this.#credentials.get(value) ?? [];
+      return { items: entries.map((each) => each.join(" ").slice(value.length)), isPublic: false };
+    }
+    const client = name === "client" ? this.#data.readMap("annotation-sign-in").get(value) : undefined;
+    return this.#addresses.get(value) ?? (isPublic ? shown(value) : hidden(client ?? value));
+  }
+
+  /** Adds the settings of each choice to `nested`. */
+  #readChoices(declaration: string, values: readonly string[], nested: Setting[]): Field {
+    const names = parseStepFields(declaration).map(({ name }) => name);
+    const items: string[] = [];
+    for (let start = 0; start < values.length; start += names.length) {
+      const read = (name: string): string => (names.includes(name) ? (values[start + names.indexOf(name)] ?? "") : "");
+      const service = this.#connections.serviceOf(read("backend"));
+      const own = [...this.#ofChain(read("steps")), ...this.#connections.ofBackend(read("backend"), "backend")];
+      nested.push(...own.map((setting) => ({ ...setting, label: `${setting.label} for ${service || "a share"}` })));
+      items.push(`${service} with weight ${read("weight")}`.trim());
+    }
+    return shown(...items);
+  }
+}

@@ -1,0 +1,83 @@
+/** Renders objects from files as the controller would, to send requests through the result. */
+import { ConfigError } from "../../common/errors.ts";
+import { PODS_ALIAS } from "../../engine/config/index.ts";
+import { type QuarantinedObject, renderOnce } from "../../controller/index.ts";
+import { capabilitiesOf, createChecker, createSpawner, type LocatedHaproxy } from "../../adapters/haproxy/index.ts";
+import { compile } from "../input/compile.ts";
+import { InputError } from "../../common/input-error.ts";
+import type { Loaded } from "../input/loading.ts";
+import { ofTemplate } from "../input/problems.ts";
+import type { ExternalSource, RenderProgram } from "../../engine/render/index.ts";
+import type { StoreSet } from "../../engine/stores/index.ts";
+import type { RequestSubject } from "../../adapters/validation/index.ts";
+import { isolateFiles } from "../../diagnosis/explain/index.ts";
+import { loadsForeignCode, toFault } from "./subject.ts";
+
+interface Options {
+  readonly loaded: Loaded;
+  readonly stores: StoreSet;
+  readonly haproxy: LocatedHaproxy;
+  /** Milliseconds since 1970. */
+  readonly now: number;
+  readonly external: Record<string, ExternalSource>;
+  /** The compiled templates of `loaded`. */
+  readonly program?: RenderProgram | undefined;
+  /** HAProxy's check gets only these variables, and the sandbox's form of the files, in which it resolves no server. */
+  readonly confinedTo?: NodeJS.ProcessEnv | undefined;
+}
+
+/** Throws InputError or ConfigError if a controller would deploy nothing. */
+export async function renderForRequests(
+  { loaded, stores, haproxy, now, external, program, confinedTo }: Options,
+  signal: AbortSignal,
+): Promise<RequestSubject & { readonly quarantined: readonly QuarantinedObject[] }> {
+  const { spec } = loaded;
+  const service = (program ?? (await compile(loaded))).createService();
+  const snapshot = stores.snapshot();
+  const capabilities = capabilitiesOf(haproxy.version, haproxy.features);
+  const spawner = createSpawner(confinedTo && { ...confinedTo, HAPTIC_WORKER_SOCKET: "worker" });
+  const checker = createChecker({ binary: haproxy.path, spawner });
+  try {
+    const { outcome, context, quarantined, failure } = await renderOnce(
+      {
+        spec,
+        service,
+        context: {
+          snapshot,
+          haproxyPods: snapshot.alias(PODS_ALIAS),
+          capabilities,
+          renderMode: "reconcile",
+          now,
+          external,
+        },
+        records: [],
+        check: (files) => checker.check(confinedTo ? isolateFiles(files) : files, signal),
+        // The check would run that code unconfined.
+        needsCheck: (plan) => !loadsForeignCode(plan),
+      },
+      signal,
+    );
+    if (outcome.result === undefined) throw new InputError(outcome.problems.map(ofTemplate));
+    if (failure !== undefined)
+      throw new ConfigError(
+        `a controller would reject the configuration: ${failure}`,
+        [],
+        "Find the template with `haptic render --check`.",
+      );
+    return {
+      outcome: { ...outcome, isolated: quarantined.map(toFault) },
+      context,
+      service,
+      quarantined,
+      aliases: Object.keys(spec.watchedResources ?? {}),
+      extraContext: spec.templatingSettings?.extraContext ?? {},
+      now,
+      haproxy: haproxy.path,
+      masksInput: false,
+      signal,
+    };
+  } finally {
+    await checker.close();
+    await spawner.close();
+  }
+}

@@ -1,0 +1,174 @@
+/**
+ * Fault injection for the embedded API. Rules (rules.ts) affect new requests; the other methods act at once on open
+ * watches or stored history.
+ */
+import type { Database } from "../storage/database.ts";
+import type { StatusError } from "../../../../engine/schema/index.ts";
+import { ruleApplies, statusError } from "./rules.ts";
+import type { ActiveRule, Fault, FaultRule, Subject } from "./rules.ts";
+
+/** The controls that fault injection has over open watches. */
+interface Watches {
+  release(rule: ActiveRule["id"]): void;
+  drop(): void;
+  stall(on: boolean): void;
+}
+
+export type { FaultRule } from "./rules.ts";
+
+/** Shorthand for a rule that fails a number of requests. */
+export interface FailureRule {
+  /** The HTTP status to return, or 0 to close the connection. */
+  readonly status: number;
+  /** Only requests whose `METHOD /path?query` matches; default: all. */
+  readonly match?: RegExp | string;
+  /** The number of requests to fail; default 1. */
+  readonly count?: number;
+  readonly reason?: string;
+  readonly message?: string;
+  /** Seconds of `Retry-After`. */
+  readonly retryAfter?: number;
+}
+
+/** The faults to inject into one request. */
+export interface RequestFaults {
+  readonly delayMs: number;
+  /** Return this error, or close the connection, without executing the request. */
+  readonly failure: StatusError | "cut" | undefined;
+  /** Execute the request, but send no response. */
+  readonly lost: boolean;
+  /** Serve a read from this many revisions ago. */
+  readonly behind: number;
+  /** The ID of the rule that stalls the watch. */
+  readonly stalledBy: number | undefined;
+  readonly dropAfterMs: number | undefined;
+}
+
+/** No faults. */
+const noFaults: RequestFaults = {
+  delayMs: 0,
+  failure: undefined,
+  lost: false,
+  behind: 0,
+  stalledBy: undefined,
+  dropAfterMs: undefined,
+};
+
+/** An active rule, as `list` returns it. */
+export interface ListedRule extends FaultRule {
+  readonly id: number;
+  readonly hits: number;
+}
+
+export class Faults {
+  readonly #watches: Watches;
+  readonly #database: Database;
+  #rules: ActiveRule[] = [];
+  #next = 1;
+  #slow: number | undefined;
+  #state = 1;
+
+  constructor(watches: Watches, database: Database) {
+    this.#watches = watches;
+    this.#database = database;
+  }
+
+  /** Activates a rule, and returns its ID for remove(). */
+  add(rule: FaultRule): number {
+    const id = this.#next++;
+    this.#rules.push({ id, rule, hits: 0 });
+    return id;
+  }
+
+  /** Deactivates a rule. */
+  remove(id: number): void {
+    this.#rules = this.#rules.filter((active) => active.id !== id);
+    this.#watches.release(id);
+  }
+
+  /** The active rules, oldest first, with their hit counts. */
+  list(): readonly ListedRule[] {
+    return this.#rules.map(({ id, rule, hits }) => ({ id, hits, ...rule }));
+  }
+
+  /** Seeds the random numbers behind `probability`, so that the same requests get the same faults. */
+  seed(seed: number): void {
+    this.#state = seed | 0 || 1;
+  }
+
+  /** Closes all watch connections abruptly. */
+  dropWatches(): void {
+    this.#watches.drop();
+  }
+
+  /** Discards the change history, so that older resourceVersions and continue tokens get 410 Gone. */
+  expireHistory(): void {
+    this.#database.expireHistory();
+  }
+
+  /** While on, buffers all watch events, including bookmarks. The connections stay open. */
+  stallWatches(on: boolean): void {
+    this.#watches.stall(on);
+  }
+
+  /** The next matching requests fail. */
+  failNext(rule: FailureRule): void {
+    const { status, match, count = 1, reason = "", message = `injected failure ${status}`, retryAfter } = rule;
+    const fault: Fault =
+      status === 0
+        ? { type: "cut" }
+        : { type: "status", code: status, reason, message, ...(retryAfter === undefined ? {} : { retryAfter }) };
+    this.add({ fault, count, ...(match === undefined ? {} : { match }) });
+  }
+
+  /** Delays each matching response. 0 removes the delay. */
+  slow(ms: number, match?: RegExp | string): void {
+    if (this.#slow !== undefined) this.remove(this.#slow);
+    this.#slow =
+      ms > 0 ? this.add({ fault: { type: "slow", ms }, ...(match === undefined ? {} : { match }) }) : undefined;
+  }
+
+  /** Removes all faults. Stalled watches receive their buffered events. */
+  clear(): void {
+    for (const { id } of this.#rules) this.#watches.release(id);
+    this.#rules = [];
+    this.#slow = undefined;
+    this.stallWatches(false);
+  }
+
+  /** Selects the faults for a request and counts the hits. The oldest rule's failure wins; delays add up. */
+  due(describe: () => Subject): RequestFaults {
+    if (this.#rules.length === 0) return noFaults;
+    const subject = describe();
+    const hits = this.#rules.filter(({ rule }) => ruleApplies(rule, subject) && this.#chance(rule.probability));
+    let delayMs = 0;
+    let failure: RequestFaults["failure"];
+    let lost = false;
+    let behind = 0;
+    let stalledBy: number | undefined;
+    let dropAfterMs: number | undefined;
+    for (const active of hits) {
+      const { fault } = active.rule;
+      if (failure !== undefined && fault.type !== "slow") continue;
+      if (fault.type === "slow") delayMs += fault.ms;
+      else if (fault.type === "status") failure = statusError(fault, subject);
+      else if (fault.type === "cut") failure = "cut";
+      else if (fault.type === "lost") lost = true;
+      else if (fault.type === "stale") behind = Math.max(behind, fault.behind);
+      else if (fault.type === "stall") stalledBy = active.id;
+      else dropAfterMs = fault.afterMs;
+      active.hits++;
+    }
+    this.#rules = this.#rules.filter(({ rule, hits: done }) => done < (rule.count ?? Number.POSITIVE_INFINITY));
+    return { delayMs, failure, lost, behind, stalledBy, dropAfterMs };
+  }
+
+  /** xorshift32, which gives the same sequence for a seed on every machine. */
+  #chance(probability: number | undefined): boolean {
+    if (probability === undefined) return true;
+    this.#state ^= this.#state << 13;
+    this.#state ^= this.#state >>> 17;
+    this.#state ^= this.#state << 5;
+    return (this.#state >>> 0) / 2 ** 32 < probability;
+  }
+}

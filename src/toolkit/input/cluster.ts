@@ -1,0 +1,78 @@
+/** Reads a configuration from a cluster. */
+import {
+  API_VERSION,
+  type Assembled,
+  assemble,
+  CONFIG_KIND,
+  type HAProxyTemplateConfig,
+  type HAProxyTemplateLibrary,
+} from "../../engine/config/index.ts";
+import { ConfigError } from "../../common/errors.ts";
+import { createKubeClient, findConnection, type KubeClient, type ResourceTarget } from "../../adapters/kube/index.ts";
+import { CONFIG_LABEL } from "../../adapters/publish/index.ts";
+import type { KubeObject } from "../../engine/stores/index.ts";
+import { assertValid } from "./problems.ts";
+
+export interface Cluster {
+  readonly kube: KubeClient;
+  readonly namespace: string;
+}
+
+/** The values of `clusterFlags`. */
+interface ClusterOptions {
+  readonly kubeconfig: string | undefined;
+  readonly context?: string | undefined;
+  readonly namespace?: string | undefined;
+}
+
+/** Connects, runs `use` and closes the connection. */
+export async function withCluster<T>(
+  { kubeconfig, context, namespace }: ClusterOptions,
+  use: (cluster: Cluster) => Promise<T>,
+): Promise<T> {
+  const connection = await findConnection({ kubeconfig, context });
+  const kube = createKubeClient(connection, { env: process.env });
+  try {
+    return await use({ kube, namespace: namespace ?? connection.namespace });
+  } finally {
+    await kube.close();
+  }
+}
+
+function hapticTarget({ namespace }: Cluster, resource: string): ResourceTarget {
+  return { apiVersion: API_VERSION, resource, namespace };
+}
+
+/** Without a name, the namespace must have exactly one configuration. */
+export async function getConfig(cluster: Cluster, name: string | undefined): Promise<HAProxyTemplateConfig> {
+  const target = hapticTarget(cluster, "haproxytemplateconfigs");
+  if (name !== undefined) return (await cluster.kube.get(target, name)) as HAProxyTemplateConfig;
+  const { items } = await cluster.kube.list(target);
+  if (items.length === 1) return items[0] as HAProxyTemplateConfig;
+  const hint =
+    items.length === 0
+      ? "Select another namespace with --namespace."
+      : `Select one with --crd-name: ${items.map(({ metadata }) => metadata.name).join(", ")}.`;
+  throw new ConfigError(`namespace ${cluster.namespace} has ${items.length} ${CONFIG_KIND} objects`, [], hint);
+}
+
+export async function listLibraries(cluster: Cluster): Promise<readonly HAProxyTemplateLibrary[]> {
+  const { items } = await cluster.kube.list(hapticTarget(cluster, "haproxytemplatelibraries"));
+  return items as HAProxyTemplateLibrary[];
+}
+
+/** Throws when a library is missing or the objects conflict. */
+export function mergeLibraries(config: HAProxyTemplateConfig, libraries: readonly HAProxyTemplateLibrary[]): Assembled {
+  const merged = assemble(config, libraries);
+  if (merged.state === "hold") throw new ConfigError(merged.message, [merged.message]);
+  assertValid(merged.problems);
+  return merged;
+}
+
+/** The HAProxyCfg object in which the controller published a configuration's rendered output, if there is one. */
+export async function getPublished(cluster: Cluster, name: string): Promise<KubeObject | undefined> {
+  const { items } = await cluster.kube.list(hapticTarget(cluster, "haproxycfgs"), {
+    labelSelector: `${CONFIG_LABEL}=${name}`,
+  });
+  return items[0];
+}

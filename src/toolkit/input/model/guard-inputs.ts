@@ -1,0 +1,136 @@
+/** Stands in for what guards need and a repository never holds: the content of Secrets, and other teams' auth Services. */
+import { createHash, generateKeyPairSync } from "node:crypto";
+import { isRecord } from "../../../common/json.ts";
+import { STAND_IN_ISSUER } from "../../../common/stand-in-issuer.ts";
+import type { HAProxyTemplateConfigSpec } from "../../../engine/config/index.ts";
+import { canonicalJson } from "../../../engine/plan/index.ts";
+import type { KubeObject } from "../../../engine/stores/index.ts";
+import {
+  type BackendReference,
+  type CertificateReference,
+  GATEWAY_GROUP,
+  isGatewayApi,
+  keyOf,
+  listServicesAt,
+  stringsAt,
+  valuesAt,
+} from "./references.ts";
+import type { SecretSource } from "./secret-sources.ts";
+import { createCertificates } from "./stand-ins.ts";
+
+type Entries = Record<string, string>;
+
+const USUAL_ENTRIES = ["auth", "keys", "pubkey.pem", "ca.crt", "tls.crt", "tls.key", "client-id"];
+/** The hosts that ingress-annotations-compat/urls.yaml always takes for a Service. */
+const SERVICE_URL = /^(\w+):\/\/([-a-z\d]+)(?:\.([-a-z\d]+)\.svc(?:\.[-.a-z\d]*local)?\.?)?(?::([-\w]+))?(?:[/?$]|$)/;
+
+function parseServiceUrl(url: string, ownNamespace: string | undefined): BackendReference[] {
+  const plain = url.trim().replace(/^(?:svc|service):\/\/([-\w]+)\/([-\w]+):/, "http://$2.$1.svc:");
+  const [, scheme = "", name, namespace = ownNamespace, written] = SERVICE_URL.exec(plain.toLowerCase()) ?? [];
+  if (name === undefined || namespace === undefined) return [];
+  const port = written ?? (/^(https|grpcs)$/.test(scheme) ? "443" : "80");
+  return [{ namespace, name, port: /^\d+$/.test(port) ? Number(port) : port }];
+}
+
+const AUTH_FILTER = "rules.filters.externalAuth.backendRef";
+
+/** The Services of ExternalAuth filters, and those in the `auth-url` of any dialect or of the platform's `routeDefaults`. */
+export function listAuthServices(objects: readonly KubeObject[], spec: HAProxyTemplateConfigSpec): BackendReference[] {
+  const read = (settings: unknown, namespace?: string): BackendReference[] =>
+    Object.entries(isRecord(settings) ? settings : {})
+      .filter(([name]) => /(^|\/)auth-url$/.test(name))
+      .flatMap(([, url]) => parseServiceUrl(String(url), namespace));
+  return [
+    ...objects.filter(isGatewayApi).flatMap((route) => listServicesAt(route, AUTH_FILTER)),
+    ...objects.flatMap(({ metadata }) => read(metadata.annotations, metadata.namespace)),
+    ...valuesAt(spec.templatingSettings?.extraContext, "routeDefaults").flatMap((defaults) => read(defaults)),
+  ];
+}
+
+/** The grant for an ExternalAuth filter is in the namespace of its Service, so it is assumed with that Service. */
+export function createAuthGrants(objects: readonly KubeObject[], assumed: ReadonlySet<string>): KubeObject[] {
+  const grants = objects.filter(isGatewayApi).flatMap((route) =>
+    listServicesAt(route, AUTH_FILTER)
+      .filter((service) => service.namespace !== route.metadata.namespace && assumed.has(keyOf("Service", service)))
+      .map(({ namespace, name }) => ({
+        apiVersion: `${GATEWAY_GROUP}/v1`,
+        kind: "ReferenceGrant",
+        metadata: { namespace, name: `${name}-for-${route.metadata.namespace}-${route.kind.toLowerCase()}s` },
+        spec: {
+          from: [{ group: GATEWAY_GROUP, kind: route.kind, namespace: route.metadata.namespace }],
+          to: [{ group: "", kind: "Service", name }],
+        },
+      })),
+  );
+  return [...new Map(grants.map((grant) => [keyOf(grant.kind, grant.metadata), grant])).values()];
+}
+
+/** One key for each family of JWT algorithms. */
+function createPublicKeys(): string {
+  const pairs = [
+    generateKeyPairSync("rsa", { modulusLength: 2048 }),
+    generateKeyPairSync("ed25519"),
+    ...["P-256", "P-384", "P-521"].map((namedCurve) => generateKeyPairSync("ec", { namedCurve })),
+  ];
+  return pairs.map(({ publicKey }) => String(publicKey.export({ type: "spki", format: "pem" }))).join("");
+}
+
+/** Makes up the content of Secrets. Equal sources get equal content, so that only a changed source shows as a change. */
+export class SecretStandIns {
+  readonly #contents = new Map<string, Promise<Entries>>();
+  readonly #certificates: ReadonlyMap<string, readonly CertificateReference[]>;
+  readonly #extraContext: unknown;
+  readonly #now: Date;
+
+  constructor(certificates: readonly CertificateReference[], extraContext: unknown, now: Date) {
+    this.#certificates = Map.groupBy(certificates, (each) => keyOf("Secret", each));
+    this.#extraContext = extraContext;
+    this.#now = now;
+  }
+
+  /** A Secret that nothing refers to gets no content. */
+  async create(source: SecretSource, isNeeded: boolean): Promise<KubeObject> {
+    const { metadata, origin, isImmutable } = source;
+    const key = keyOf("Secret", metadata);
+    const digest = createHash("sha256")
+      .update(canonicalJson([key, origin]))
+      .digest("hex");
+    if (isNeeded && !this.#contents.has(digest)) this.#contents.set(digest, this.#createEntries(source, digest));
+    const entries = Object.entries((await this.#contents.get(digest)) ?? {});
+    const data = Object.fromEntries(entries.map(([name, text]) => [name, Buffer.from(text).toString("base64")]));
+    const type = this.#certificates.has(key) ? "kubernetes.io/tls" : (source.type ?? "Opaque");
+    return { apiVersion: "v1", kind: "Secret", metadata, type, data, ...(isImmutable && { immutable: true }) };
+  }
+
+  #createClient({ entries }: SecretSource, digest: string): Entries {
+    const [issuer] = stringsAt(this.#extraContext, "ssoAuth.allowedIssuers");
+    const [provider = ""] = valuesAt(this.#extraContext, "identityProviders").filter(isRecord).flatMap(Object.keys);
+    const hasProvider = ["issuer", "discovery-url", "provider"].some((name) => entries.get(name) !== undefined);
+    const client = { "client-id": digest, "client-secret": digest, "cookie-secret": digest };
+    return hasProvider ? client : { ...client, ...(issuer === undefined ? { provider } : { issuer }) };
+  }
+
+  async #createEntries(source: SecretSource, digest: string): Promise<Entries> {
+    const { namespace = "", name } = source.metadata;
+    const references = this.#certificates.get(keyOf("Secret", source.metadata)) ?? [];
+    const names = new Set([...source.entries.keys(), ...(source.hasUnnamedEntries ? USUAL_ENTRIES : [])]);
+    if (references.length > 0) names.add("tls.crt").add("tls.key");
+    const isClient = names.has("client-id");
+    const entries = isClient ? this.#createClient(source, digest) : {};
+    let identity: Entries | undefined;
+    for (const entry of names) {
+      if (/^(tls\.(crt|key)|ca\.crt)$/.test(entry)) {
+        identity ??= (await createCertificates([{ namespace, name, hosts: [] }, ...references], this.#now))[0]![
+          "data"
+        ] as Entries;
+        entries[entry] = atob(identity[entry] ?? identity["tls.crt"]!);
+      } else if (entry === "pubkey.pem" || entry === "jwks.json") entries[entry] = createPublicKeys();
+      else if (entry === "auth") entries[entry] = `${STAND_IN_ISSUER}:{PLAIN}${digest}`;
+      // This is valid as an API key, and as the password of the user that the entry names.
+      else if (entry === "keys" || !(isClient || entry === "ca.crl")) entries[entry] = `{PLAIN}${digest}`;
+    }
+    for (const [entry, text] of source.entries)
+      if (text !== undefined && !(identity && entry.startsWith("tls."))) entries[entry] = text;
+    return entries;
+  }
+}

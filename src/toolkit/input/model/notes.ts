@@ -1,0 +1,57 @@
+/** Words what the model assumed and what it left out. */
+import type { LoadedObject } from "../../../engine/config/index.ts";
+import type { KubeObject } from "../../../engine/stores/index.ts";
+import type { Unserved } from "./classes.ts";
+import { describeListeners } from "./gateways.ts";
+import { describeObject, keyOf } from "./references.ts";
+import type { SecretSource } from "./secret-sources.ts";
+
+const MAX_NAMED = 5;
+
+const nameSome = (names: readonly string[]): string =>
+  names.slice(0, MAX_NAMED).join(", ") + (names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : "");
+
+/** Each line completes "assuming …". */
+export function describeAssumed(objects: readonly KubeObject[]): string[] {
+  return [...Map.groupBy(objects, ({ kind }) => kind)].flatMap(([kind, same]) => {
+    if (kind === "Gateway")
+      return same.map((each) => `the ${describeObject(each)}, with ${describeListeners(each)} and no policies`);
+    const names = nameSome(same.map((each) => describeObject(each).slice(kind.length + 1)));
+    const plural = kind.endsWith("s") ? "es" : "s";
+    const suffix = `${same.length > 1 ? plural : ""} ${names}`;
+    if (kind === "EndpointSlice") return `a ready pod for the Service${suffix}`;
+    if (kind === "Secret") return `a valid certificate in the Secret${suffix}`;
+    return `the ${kind}${suffix}, ${kind === "Namespace" ? "without labels" : "which the files do not contain"}`;
+  });
+}
+
+/** Each line completes "assuming …". */
+export const describeAuthServices = (services: readonly KubeObject[]): string[] =>
+  services.map((service) => `that the ${describeObject(service)} exists, and checks the requests that guards send it`);
+
+/** Completes "assuming …". */
+export function describeSource({ object, metadata }: SecretSource, { data }: KubeObject): string {
+  if (object.kind === "Secret" && Object.keys(data as object).length === 0)
+    return `unknown content in the encrypted ${keyOf("Secret", metadata)}`;
+  const origin =
+    object.kind === "Secret" ? "SOPS has encrypted" : `the ${object.kind} ${object.metadata.name} provides`;
+  return `valid content in the ${keyOf("Secret", metadata)}, which ${origin}`;
+}
+
+export function describeUnserved(unserved: readonly Unserved[]): string[] {
+  return [...Map.groupBy(unserved, ({ reason }) => reason)].map(
+    ([reason, same]) => `${nameSome(same.map(({ object }) => describeObject(object)))}: ${reason}`,
+  );
+}
+
+/** `objects` are those of `resources`, with their namespaces. */
+export function describeDuplicates(resources: readonly LoadedObject[], objects: readonly KubeObject[]): string[] {
+  const where = ({ position }: LoadedObject): string => `${position.file}:${position.line}`;
+  const groups = Map.groupBy(
+    resources,
+    ({ object }, index) => `${describeObject(objects[index]!)} of ${object.apiVersion}`,
+  );
+  return [...groups].flatMap(([key, same]) =>
+    same.slice(0, -1).map((each) => `${where(each)}: ${key} is defined again in ${where(same.at(-1)!)}`),
+  );
+}

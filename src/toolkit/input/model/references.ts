@@ -1,0 +1,108 @@
+/** Reads what Ingresses and Gateway API objects refer to. They are not validated yet, so a field may hold anything. */
+import { isRecord } from "../../../common/json.ts";
+import type { KubeObject } from "../../../engine/stores/index.ts";
+
+export const GATEWAY_GROUP = "gateway.networking.k8s.io";
+
+type Reference = {
+  readonly namespace: string;
+  readonly name: string;
+};
+
+export interface BackendReference extends Reference {
+  readonly port: number | string;
+}
+
+export interface CertificateReference extends Reference {
+  readonly hosts: readonly string[];
+}
+
+export interface ParentReference extends Reference {
+  readonly kind: string;
+  readonly sectionName: string | undefined;
+  readonly port: number | undefined;
+  readonly child: KubeObject;
+}
+
+/** The values at a dotted path, through any lists on the way. */
+export const valuesAt = (root: unknown, path: string): unknown[] =>
+  path
+    .split(".")
+    .reduce<unknown[]>((values, key) => values.filter(isRecord).flatMap((each) => each[key] ?? []), [root]);
+
+export const stringsAt = (root: unknown, path: string): string[] =>
+  valuesAt(root, path).filter((each): each is string => typeof each === "string" && each !== "");
+
+export const integerAt = (root: unknown, path: string): number | undefined =>
+  valuesAt(root, path).find((each): each is number => Number.isInteger(each));
+
+/** `Kind namespace/name`. */
+export const keyOf = (kind: string, { namespace, name }: Pick<KubeObject["metadata"], "namespace" | "name">): string =>
+  `${kind} ${namespace === undefined ? "" : `${namespace}/`}${name}`;
+
+export const describeObject = ({ kind, metadata }: KubeObject): string => keyOf(kind, metadata);
+
+export const isGatewayApi = ({ apiVersion }: KubeObject): boolean => apiVersion.startsWith("gateway.networking.");
+
+/** Groups the references to the same object. The order of the input does not affect that of the groups. */
+export function groupByTarget<T extends Reference>(references: readonly T[]): [Reference, T[]][] {
+  return [...Map.groupBy(references, ({ namespace, name }) => `${namespace}/${name}`)]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([, same]) => [{ namespace: same[0]!.namespace, name: same[0]!.name }, same]);
+}
+
+/** Empty if the reference has no name, or names another kind. */
+function resolve(reference: unknown, kind: string, { metadata }: KubeObject): Reference[] {
+  if (stringsAt(reference, "kind").some((each) => each !== kind)) return [];
+  const [namespace = metadata.namespace ?? ""] = stringsAt(reference, "namespace");
+  return stringsAt(reference, "name").map((name) => ({ namespace, name }));
+}
+
+/** The Services that are named at a path of the object's spec. */
+export function listServicesAt(object: KubeObject, path: string): BackendReference[] {
+  return valuesAt(object.spec, path).flatMap((backend) => {
+    const port = integerAt(backend, "port") ?? integerAt(backend, "port.number") ?? stringsAt(backend, "port.name")[0];
+    return port === undefined ? [] : resolve(backend, "Service", object).map((target) => ({ ...target, port }));
+  });
+}
+
+export function listBackends(object: KubeObject): BackendReference[] {
+  const ofIngress = ["defaultBackend.service", "rules.http.paths.backend.service"];
+  const ofRoute = ["backendRefs", "filters.requestMirror.backendRef", "filters.externalAuth.backendRef"];
+  if (object.kind !== "Ingress" && !isGatewayApi(object)) return [];
+  const paths = object.kind === "Ingress" ? ofIngress : ofRoute.map((path) => `rules.${path}`);
+  return paths.flatMap((path) => listServicesAt(object, path));
+}
+
+export function listParents(child: KubeObject): ParentReference[] {
+  if (!isGatewayApi(child)) return [];
+  return [...valuesAt(child.spec, "parentRefs"), ...valuesAt(child.spec, "parentRef")].flatMap((parent) => {
+    const [kind = "Gateway"] = stringsAt(parent, "kind");
+    const details = { kind, child, sectionName: stringsAt(parent, "sectionName")[0], port: integerAt(parent, "port") };
+    return resolve(parent, kind, child).map((target) => ({ ...target, ...details }));
+  });
+}
+
+function listIngressCertificates({ spec, metadata: { namespace = "" } }: KubeObject): CertificateReference[] {
+  return valuesAt(spec, "tls").flatMap((entry) => {
+    const named = stringsAt(entry, "hosts");
+    const hosts = named.length > 0 ? named : stringsAt(spec, "rules.host");
+    return stringsAt(entry, "secretName").map((name) => ({ namespace, name, hosts }));
+  });
+}
+
+/** A listener without a hostname needs a certificate for the hosts of its routes. */
+export function listCertificates(objects: readonly KubeObject[]): CertificateReference[] {
+  const attached = Map.groupBy(objects.flatMap(listParents), (parent) => keyOf(parent.kind, parent));
+  const routeHostsOf = (parent: KubeObject): string[] =>
+    (attached.get(describeObject(parent)) ?? []).flatMap(({ child }) => stringsAt(child.spec, "hostnames"));
+  return objects.flatMap((object) => {
+    if (object.kind === "Ingress") return listIngressCertificates(object);
+    return (isGatewayApi(object) ? valuesAt(object.spec, "listeners") : []).flatMap((listener) => {
+      const named = stringsAt(listener, "hostname");
+      return valuesAt(listener, "tls.certificateRefs")
+        .flatMap((reference) => resolve(reference, "Secret", object))
+        .map((target) => ({ ...target, hosts: named.length > 0 ? named : routeHostsOf(object) }));
+    });
+  });
+}

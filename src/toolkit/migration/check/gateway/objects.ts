@@ -1,0 +1,108 @@
+/** Reads Gateway API objects and their references. They have not been validated, so any field may have any type. */
+import { isRecord } from "../../../../common/json.ts";
+import type { KubeObject } from "../../../../engine/stores/index.ts";
+
+export const GATEWAY_GROUP = "gateway.networking.k8s.io";
+export const POLICY_TYPE = "haproxy-haptic.org/HAProxyRoutePolicy";
+export const ROUTE_KINDS = ["HTTPRoute", "GRPCRoute", "TLSRoute", "TCPRoute", "UDPRoute"];
+
+export type Fields = Readonly<Record<string, unknown>>;
+
+export interface Reference {
+  /** `GROUP/KIND`. */
+  readonly type: string;
+  readonly kind: string;
+  readonly namespace: string;
+  readonly name: string;
+  readonly sectionName: string;
+}
+
+export const dig = (value: unknown, ...path: readonly string[]): unknown =>
+  path.reduce((parent, key) => (isRecord(parent) ? parent[key] : undefined), value);
+
+export const textAt = (value: unknown, ...path: readonly string[]): string => {
+  const found = dig(value, ...path);
+  return typeof found === "string" ? found : "";
+};
+
+/** The maps in a list, or the one map at the path. */
+export const itemsAt = (value: unknown, ...path: readonly string[]): Fields[] =>
+  [dig(value, ...path)].flat().filter(isRecord);
+
+export const groupOf = ({ apiVersion }: KubeObject): string => apiVersion.replace(/\/?[^/]*$/, "");
+
+export const typeOf = (object: KubeObject): string => `${groupOf(object)}/${object.kind}`;
+
+export const idOf = ({ kind, metadata: { namespace = "", name } }: KubeObject): string =>
+  `${kind} ${namespace}/${name}`;
+
+export const isKind = (object: KubeObject, ...kinds: readonly string[]): boolean =>
+  kinds.includes(object.kind) && [GATEWAY_GROUP, "gateway.networking.x-k8s.io"].includes(groupOf(object));
+
+/** `defaultType` is the `GROUP/KIND` of a reference without these fields. */
+export function referenceOf(fields: Fields, { metadata }: KubeObject, defaultType: string): Reference {
+  const [defaultGroup = "", defaultKind = ""] = defaultType.split("/");
+  const kind = textAt(fields, "kind") || defaultKind;
+  const group = typeof fields["group"] === "string" ? fields["group"] : kind === "Service" ? "" : defaultGroup;
+  return {
+    type: `${group === "core" ? "" : group}/${kind}`,
+    kind,
+    namespace: kind === "GatewayClass" ? "" : textAt(fields, "namespace") || (metadata.namespace ?? ""),
+    name: textAt(fields, "name"),
+    sectionName: textAt(fields, "sectionName"),
+  };
+}
+
+export const describeReference = ({ kind, namespace, name }: Reference): string => `${kind} ${namespace}/${name}`;
+
+export const parentsOf = (object: KubeObject): Reference[] =>
+  [...itemsAt(object, "spec", "parentRefs"), ...itemsAt(object, "spec", "parentRef")].map((each) =>
+    referenceOf(each, object, `${GATEWAY_GROUP}/Gateway`),
+  );
+
+export const targetsOf = (policy: KubeObject): Reference[] =>
+  [...itemsAt(policy, "spec", "targetRefs"), ...itemsAt(policy, "spec", "targetRef")].map((each) =>
+    referenceOf(each, policy, `${GATEWAY_GROUP}/`),
+  );
+
+export const rulesOf = (route: KubeObject): Fields[] => itemsAt(route, "spec", "rules");
+
+export const filtersOf = (rule: Fields): Fields[] =>
+  [rule, ...itemsAt(rule, "backendRefs")].flatMap((each) => itemsAt(each, "filters"));
+
+export const backendsOf = (route: KubeObject): Reference[] =>
+  rulesOf(route)
+    .flatMap((rule) => itemsAt(rule, "backendRefs"))
+    .map((each) => referenceOf(each, route, "/Service"));
+
+export class ObjectIndex {
+  readonly all: readonly KubeObject[];
+  readonly #byId: ReadonlyMap<string, KubeObject>;
+  readonly #byType: ReadonlyMap<string, KubeObject[]>;
+
+  constructor(objects: readonly KubeObject[]) {
+    this.all = objects;
+    this.#byId = new Map(
+      objects.map((each) => [`${typeOf(each)} ${each.metadata.namespace ?? ""}/${each.metadata.name}`, each]),
+    );
+    this.#byType = Map.groupBy(objects, typeOf);
+  }
+
+  find({ type, namespace, name }: Pick<Reference, "type" | "namespace" | "name">): KubeObject | undefined {
+    return this.#byId.get(`${type} ${namespace}/${name}`);
+  }
+
+  ofType(type: string): readonly KubeObject[] {
+    return this.#byType.get(type) ?? [];
+  }
+
+  classOf(gateway: KubeObject): KubeObject | undefined {
+    const name = textAt(gateway, "spec", "gatewayClassName");
+    return this.find({ type: `${GATEWAY_GROUP}/GatewayClass`, namespace: "", name });
+  }
+
+  /** The name of a Gateway's class and that of its controller. */
+  implementationOf(gateway: KubeObject): string {
+    return `${textAt(gateway, "spec", "gatewayClassName")} ${textAt(this.classOf(gateway), "spec", "controllerName")}`;
+  }
+}

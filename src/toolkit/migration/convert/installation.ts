@@ -1,0 +1,295 @@
+/** The configuration that serves both forms, and their renders. */
+import { readFileSync } from "node:fs";
+import { UsageError } from "../../../common/errors.ts";
+import { HELM_SETTINGS } from "../../../common/setting-paths.ts";
+import { packagePath } from "../../../common/package-path.ts";
+import {
+  CONFIG_KIND,
+  EMPTY_CONFIG,
+  type JsonMap,
+  type LoadedObject,
+  mergeAll,
+  PODS_ALIAS,
+} from "../../../engine/config/index.ts";
+import type { Version } from "../../comparison/index.ts";
+import { capabilitiesOf, type LocatedHaproxy } from "../../../adapters/haproxy/index.ts";
+import { parseYaml } from "../../../engine/manifest/index.ts";
+import { joinBlocks } from "../../../engine/plan/index.ts";
+import type { RenderProgram } from "../../../engine/render/index.ts";
+import type { KubeObject } from "../../../engine/stores/index.ts";
+import { compile } from "../../input/compile.ts";
+import { type Loaded, loadObjects } from "../../input/loading.ts";
+import { createClass } from "../../input/model/classes.ts";
+import { describeAssumed } from "../../input/model/notes.ts";
+import { describeObject, keyOf, listBackends, listCertificates } from "../../input/model/references.ts";
+import { createCertificates, createNamespaces, createServices, createSlice } from "../../input/model/stand-ins.ts";
+import { allWatches, decodeResources, loadStores } from "../../input/resources.ts";
+import { classOf, nothingFound } from "../check/input.ts";
+import { asLoaded } from "../check/input.ts";
+import type { Settings } from "../check/values.ts";
+import { InputError } from "../../../common/input-error.ts";
+import { ofTemplate } from "../../input/problems.ts";
+import { Existing, isSolver, objectKey } from "./existing.ts";
+import type { Source } from "./input.ts";
+import { assumeLabelsMatch } from "./namespaces.ts";
+import { findNeighbors, type Neighbors } from "./neighbors.ts";
+import { idOf, portsOf } from "./objects.ts";
+import { chooseTarget, type Target, type TargetFlags } from "./target.ts";
+import type { ConversionContext, Inventory, Reference } from "./types.ts";
+
+export interface InstallationOptions extends Source, TargetFlags {
+  /** Files may lack objects that the cluster has. */
+  readonly isFromFiles: boolean;
+  /** Configures the bundled libraries if there are no `members`. */
+  readonly settings: Settings;
+  readonly classes: readonly string[];
+  /** For objects without a namespace. */
+  readonly namespace: string;
+  readonly haproxy: LocatedHaproxy;
+}
+
+export interface Rendered extends Version {
+  readonly inventory: Inventory;
+}
+
+const generated = (object: KubeObject): LoadedObject => asLoaded(object, "haptic convert");
+
+interface ClassValues {
+  readonly ingressClass?: { readonly name?: string };
+  readonly gatewayClass?: { readonly name?: string };
+  readonly sharedAddress?: { readonly className?: string; readonly namespaces?: readonly string[] };
+}
+
+/** What the chart derives from the Helm values for its GatewayClasses. */
+function classSettings({ values = {} }: Settings): Settings {
+  const { ingressClass, gatewayClass, sharedAddress } = values as ClassValues;
+  const name = gatewayClass?.name || ingressClass?.name;
+  const namespaces = sharedAddress?.namespaces ?? [];
+  const className = sharedAddress?.className || (name && `${name}-shared`);
+  const isShared = namespaces.length > 0;
+  return {
+    libraries: isShared ? ["shared-address"] : [],
+    extraContext: {
+      ...(name && { gatewayClass: { name } }),
+      ...(isShared && { sharedAddress: { namespaces, ...(className && { className }) } }),
+    },
+  };
+}
+
+function loadConfiguration({ members, settings, namespace }: InstallationOptions): Loaded {
+  const overlay = parseYaml(readFileSync(packagePath("charts/haptic/files/migrate-convert.yaml"), "utf8"))[0] as object;
+  const own = members.find(({ object }) => object.kind === CONFIG_KIND) ?? generated(EMPTY_CONFIG);
+  const classes = classSettings(settings);
+  const spec = mergeAll([
+    { templatingSettings: { extraContext: { ...classes.extraContext, settingsPath: HELM_SETTINGS } } },
+    { templatingSettings: { extraContext: settings.extraContext } },
+    own.object.spec ?? {},
+    overlay,
+    // Only the selected Ingresses are rendered, so one without a class is always among them.
+    { templatingSettings: { extraContext: { classlessIngresses: "serve" } } },
+  ]);
+  const config = { ...own, object: { ...own.object, spec }, locate: (field: string) => own.locate(field) };
+  const objects = [...members.filter((member) => member !== own), config];
+  const loaded = loadObjects({ objects, problems: [], notes: [] }, "the input", {
+    bundled: [...new Set([...settings.libraries, ...classes.libraries])],
+    namespace,
+  });
+  const missing = ["ingresses", "gateways", "routePolicies"].filter((alias) => !loaded.spec.watchedResources?.[alias]);
+  if (missing.length === 0) return loaded;
+  throw new UsageError(
+    `the configuration does not watch ${missing.join(" and ")}`,
+    "Enable the libraries ingress, gateway and haptic-annotations. For a configuration in a file, add --library default.",
+  );
+}
+
+function selectIngresses(
+  all: readonly LoadedObject[],
+  classes: readonly string[],
+  notes: readonly string[],
+): LoadedObject[] {
+  const selected = all.filter(({ object }) => classes.length === 0 || classes.includes(classOf(object)));
+  if (selected.length === 0) throw nothingFound({ objects: all, notes });
+  const found = [...new Set(all.map(({ object }) => classOf(object)))].sort();
+  if (classes.length > 0 || found.length === 1) return selected;
+  throw new UsageError(
+    `the Ingresses have the classes ${JSON.stringify(found)}, and one Gateway would publish them all`,
+    "Name the classes that belong together with --class.",
+  );
+}
+
+export class Installation {
+  readonly context: ConversionContext & JsonMap;
+  readonly ingresses: readonly KubeObject[];
+  /** The Ingresses of other classes and namespaces. */
+  readonly skipped: readonly KubeObject[];
+  readonly neighbors: Neighbors;
+  readonly target: Target;
+  readonly existing: Existing;
+  readonly knowsCertificates: boolean;
+  readonly hasDefaultCertificate: boolean;
+  readonly isFromFiles: boolean;
+  /** The stand-ins for objects that the files lack. They never appear in the output. */
+  readonly assumed: string[] = [];
+  readonly #options: InstallationOptions;
+  readonly #loaded: Loaded;
+  readonly #sources: readonly LoadedObject[];
+  readonly #others: LoadedObject[];
+  readonly #startedAt = new Date().toISOString().replace(/\.\d+/, "");
+  #byId = new Map<string, KubeObject>();
+  #program!: RenderProgram;
+
+  /** Throws UsageError or InputError. */
+  static async open(options: InstallationOptions): Promise<Installation> {
+    const installation = new Installation(options);
+    await installation.#prepare();
+    return installation;
+  }
+
+  private constructor(options: InstallationOptions) {
+    this.#options = options;
+    this.isFromFiles = options.isFromFiles;
+    const objects = options.input.objects.map((each): LoadedObject => {
+      const metadata = { namespace: options.namespace, ...each.object.metadata };
+      return { ...each, object: { ...each.object, metadata }, locate: (field) => each.locate(field) };
+    });
+    const ofKind = (...kinds: string[]): LoadedObject[] => objects.filter(({ object }) => kinds.includes(object.kind));
+    const ingresses = ofKind("Ingress").filter(({ object }) => !isSolver(object));
+    const sources = selectIngresses(ingresses, options.classes, options.input.notes);
+    this.#loaded = loadConfiguration(options);
+    this.#sources = decodeResources(sources, this.#loaded.api);
+    this.#others = [...decodeResources(ofKind("Service"), this.#loaded.api), ...ofKind("Secret", "ConfigMap")];
+    this.context = this.#loaded.spec.templatingSettings!.extraContext as ConversionContext & JsonMap;
+    this.ingresses = this.#sources.map(({ object }) => object);
+    const selected = new Set(sources.map(({ object }) => object));
+    this.skipped = [...ingresses.map(({ object }) => object), ...options.existing].filter(
+      (each) => each.kind === "Ingress" && !selected.has(each) && !isSolver(each),
+    );
+    const classes = ofKind("IngressClass").map(({ object }) => object);
+    this.neighbors = findNeighbors(this.skipped, this.ingresses, classes, this.context.ingressController);
+    this.target = chooseTarget(options, {
+      context: this.context,
+      ingresses: this.ingresses,
+      existing: options.existing,
+      releaseNamespace: this.#loaded.config.metadata.namespace ?? "default",
+      lacksListenerSets: options.absent.has("ListenerSet") && !options.absent.has("Gateway"),
+    });
+    this.existing = new Existing(
+      [...options.existing, ...ofKind("ConfigMap").map(({ object }) => object)],
+      this.target,
+    );
+    this.knowsCertificates = options.listed.has("Certificate") || options.absent.has("Certificate");
+    const { namespace, name } = this.context.defaultCertificate;
+    this.hasDefaultCertificate = ofKind("Secret").some(({ object }) => idOf(object) === `${namespace}/${name}`);
+  }
+
+  async #prepare(): Promise<void> {
+    const { input } = this.#options;
+    const present = new Set(this.#others.map(({ object }) => describeObject(object)));
+    const isUnknown = (kind: string, target: Reference): boolean =>
+      !input.knows(kind, target.namespace, target.name) && !present.has(keyOf(kind, target));
+    const all = [...this.ingresses, ...this.neighbors.ingresses, ...this.existing.servedAnywhere];
+    // A guessed number for a named port would end up in the output.
+    const backends = all.flatMap(listBackends).filter(({ port }) => typeof port === "number");
+    const certificates = [
+      ...listCertificates(all).filter((each) => isUnknown("Secret", each)),
+      ...(this.hasDefaultCertificate ? [] : [{ ...this.context.defaultCertificate, hosts: [] }]),
+    ];
+    const missing = [
+      ...createServices(backends.filter((each) => isUnknown("Service", each))),
+      ...(await createCertificates(certificates, new Date())),
+    ];
+    // Every Service gets a pod, because two forms that both answer 503 would compare as equal.
+    const slices = [...this.#others.map(({ object }) => object), ...missing]
+      .filter(({ kind }) => kind === "Service")
+      .map((service, index) => {
+        const ports = portsOf(service).map(({ name = "", port }) => ({ name, port }));
+        return createSlice(service, ports, index);
+      });
+    this.#others.push(...[...missing, ...slices].map(generated));
+    if (this.isFromFiles) this.assumed.push(...describeAssumed([...missing, ...slices]));
+    this.#byId = new Map(this.#others.map(({ object }) => [`${object.kind} ${idOf(object)}`, object]));
+    this.#program = await compile(this.#loaded);
+  }
+
+  find(kind: string, id: string): KubeObject | undefined {
+    return this.#byId.get(`${kind} ${id}`);
+  }
+
+  /** The Services by the address of their stand-in pod. */
+  get servicesByAddress(): Map<string, string> {
+    const slices = this.#others.map(({ object }) => object).filter(({ kind }) => kind === "EndpointSlice");
+    return new Map(
+      slices.map((slice) => [(slice["endpoints"] as { addresses: string[] }[])[0]!.addresses[0]!, idOf(slice)]),
+    );
+  }
+
+  renderIngresses(): Promise<Rendered> {
+    return this.#render([...this.#sources, ...this.neighbors.certificates.map(generated)]);
+  }
+
+  /** Renders these objects and the existing ones in place of the Ingresses. */
+  renderInstead(objects: readonly KubeObject[]): Promise<Rendered> {
+    return this.#renderApplied(this.existing.served, objects);
+  }
+
+  /** Renders all Ingresses and Gateways, after some objects were applied and others deleted. */
+  renderCluster(applied: readonly KubeObject[], deleted: readonly KubeObject[] = []): Promise<Rendered> {
+    const gone = new Set(deleted.map(objectKey));
+    const remains = (object: KubeObject): boolean => !gone.has(objectKey(object));
+    const stored = [...this.ingresses, ...this.neighbors.ingresses, ...this.existing.servedAnywhere];
+    return this.#renderApplied(stored.filter(remains), applied.filter(remains));
+  }
+
+  #renderApplied(stored: readonly KubeObject[], applied: readonly KubeObject[]): Promise<Rendered> {
+    // An API server serves an object in each of its versions.
+    const watches = allWatches(this.#loaded.spec);
+    const asWatched = (object: KubeObject): KubeObject => {
+      const watch = watches.find(({ target }) => target.resource === `${object.kind.toLowerCase()}s`);
+      return { ...object, apiVersion: watch?.target.apiVersion ?? object.apiVersion };
+    };
+    const all = new Map(stored.map((each) => [objectKey(each), each]));
+    for (const object of applied) {
+      // The oldest object wins a conflict.
+      const old = all.get(objectKey(object))?.metadata ?? { creationTimestamp: this.#startedAt };
+      all.set(objectKey(object), { ...object, metadata: { ...old, ...object.metadata } });
+    }
+    return this.#render([...all.values()].map((each) => generated(asWatched(assumeLabelsMatch(each)))));
+  }
+
+  async #render(objects: readonly LoadedObject[]): Promise<Rendered> {
+    const { spec } = this.#loaded;
+    const classes = new Set(
+      [...this.ingresses, ...this.neighbors.ingresses].map(classOf).filter((name) => name !== ""),
+    );
+    const cluster = [
+      ...classes.values().map((name) => createClass("IngressClass", name, spec)),
+      createClass("GatewayClass", this.context.gatewayClass.name, spec),
+      ...createNamespaces(objects.map(({ object }) => object)),
+    ].map(generated);
+    const snapshot = loadStores({
+      ...this.#loaded,
+      resources: [...objects, ...this.#others, ...cluster],
+    }).stores.snapshot();
+    const { version, features } = this.#options.haproxy;
+    const outcome = await this.#program.createService().render(
+      {
+        renderMode: "reconcile",
+        capabilities: capabilitiesOf(version, features),
+        snapshot,
+        haproxyPods: snapshot.alias(PODS_ALIAS),
+      },
+      new AbortController().signal,
+    );
+    if (outcome.result === undefined) throw new InputError(outcome.problems.map(ofTemplate));
+    const { path, blocks } = [...outcome.result.plan.files.values()].find((file) =>
+      file.path.endsWith("/conversion.json"),
+    )!;
+    return {
+      outcome,
+      ignoredFiles: [path],
+      extraContext: this.context,
+      objects: [...objects, ...this.#others].map(({ object }) => object),
+      inventory: JSON.parse(Buffer.from(joinBlocks(blocks)).toString()) as Inventory,
+    };
+  }
+}

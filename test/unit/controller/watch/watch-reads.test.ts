@@ -1,0 +1,117 @@
+import { setImmediate as turn } from "node:timers/promises";
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { SimulatedClock } from "xstate";
+import { KubeError } from "../../../../src/common/errors.ts";
+import { WatchReads } from "../../../../src/controller/watch/watch-reads.ts";
+import { findOutdated, recordWatches } from "../../../../src/controller/watch/watch-record.ts";
+
+const ignore = async (): Promise<void> => {};
+
+/** `answers` has, by namespace, the versions of its policies or the status of an error. */
+function start(answers: Record<string, string[] | number>, namespaces?: string[], otherVersions?: string[]) {
+  const seen = [];
+  const list = async (target, options) => {
+    const namespace = target.namespace ?? options.namespaces?.join() ?? "everywhere";
+    seen.push(`list ${namespace}`);
+    const answer = answers[`${namespace} ${target.apiVersion}`] ?? answers[namespace] ?? [];
+    if (typeof answer === "number") throw new KubeError("HAPTIC_E_KUBE_UNAVAILABLE", "failed", { status: answer });
+    return { items: answer.map((resourceVersion) => ({ metadata: { resourceVersion } })) };
+  };
+  const clock = new SimulatedClock();
+  const reads = new WatchReads({
+    kube: { list },
+    clock,
+    registry: { add: ignore, remove: ignore },
+    target: { apiVersion: "example.test/v1", resource: "policies" },
+    otherVersions,
+    options: { namespaces },
+    isUninstalled: async () => false,
+    onProblem: ignore,
+  });
+  reads.reopens.subscribe((stream) => seen.push(`reopen ${stream}`));
+  for (const stream of namespaces ?? [""]) reads.noteStatus(stream, { phase: "open", version: "9" });
+  /** Each request is `NAMESPACE`, or `NAMESPACE trusting`. Returns what has happened since the last call. */
+  const request = async (...names: string[]): Promise<string[]> => {
+    reads.request(
+      names.map((name) => ({
+        namespace: name.split(" ")[0],
+        trustsWatch: name.endsWith("trusting"),
+        onResult: (isConfirmed) => seen.push(`${name} ${isConfirmed ? "confirmed" : "failed"}`),
+      })),
+    );
+    await turn();
+    return seen.splice(0);
+  };
+  return { reads, request, clock };
+}
+
+test("a batch lists each of its namespaces once, or the cluster if they are many", async () => {
+  const { request } = start({});
+  const lists = async (...names) => (await request(...names)).filter((each) => each.startsWith("list"));
+  assert.equal(await lists("a", "a", "b"), ["list a", "list b"]);
+  assert.equal(await lists("a", "b", "c", "d", "e"), ["list everywhere"]);
+});
+
+test("a read confirms a watch only when that has delivered the newest policy, and reopens one that does not", async () => {
+  const { reads, request, clock } = start({ a: ["10", "8"] });
+  assert.equal(await request("a"), ["list a"]);
+  clock.increment(2_000);
+  assert.equal(await request(), ["reopen "]);
+  reads.noteStatus("", { phase: "open", version: "9" });
+  assert.equal(await request(), []);
+  reads.noteStatus("", { phase: "open", version: "10" });
+  assert.equal(await request(), ["a confirmed"]);
+});
+
+test("a failing namespace does not delay another", async () => {
+  const { reads, request } = start({ a: 403 }, ["a", "b"]);
+  reads.noteStatus("a", { phase: "failed", version: "9" });
+  assert.equal((await request("a", "b")).sort(), ["a failed", "b confirmed", "list a", "list b"]);
+  assert.equal(reads.interrupted, ["a"]);
+});
+
+test("only throttling, and only while the watch is open, lets a trusting request follow the watch", async () => {
+  const { reads, request } = start({ a: 429, b: 500 });
+  assert.equal(await request("a", "a trusting"), ["list a", "a failed", "a trusting confirmed"]);
+  assert.equal(await request("b trusting"), ["list b", "b trusting failed"]);
+  reads.noteStatus("", { phase: "failed", version: "9" });
+  assert.equal(await request("a trusting"), ["a trusting failed"]);
+});
+
+test("a successor is outdated only by objects of the namespace that it cannot watch", async () => {
+  const watching = (namespace: string, ...ids: string[]) => ({
+    config: { assembled: { spec: {} }, resolution: { empty: [] } },
+    staleScopes: () => [{ alias: "policies", namespace, isFailing: true }],
+    snapshot: () => ({
+      alias: () => ({ list: () => ids.map((id) => ({ metadata: { namespace: id[0], name: id } })) }),
+    }),
+  });
+  const record = await recordWatches(watching("a", "a1", "b1"), ignore);
+  assert.equal(await findOutdated(watching("a", "a1", "b2"), record, ignore), []);
+  assert.equal(await findOutdated(watching("a", "a2", "b1"), record, ignore), ["policies"]);
+  const released = await recordWatches(watching("", "a1", "b1"), ignore);
+  assert.equal(await findOutdated(watching("a", "a1", "b1"), released, ignore), []);
+});
+
+test("an absent kind holds an edit only if it has got objects, until its watch has delivered them", async () => {
+  const { reads, request } = start({ gone: 404, denied: 403, busy: 429, installed: ["12"] });
+  reads.setAbsent(true);
+  const results = async (...names) => (await request(...names)).filter((each) => !each.startsWith("list")).sort();
+  assert.equal(await results("gone", "denied", "busy"), ["busy confirmed", "denied confirmed", "gone confirmed"]);
+  assert.equal(await results("empty", "installed"), ["empty confirmed"]);
+  reads.setAbsent(false);
+  assert.equal(await results(), []);
+  reads.noteStatus("", { phase: "open", version: "12" });
+  assert.equal(await results(), ["installed confirmed"]);
+});
+
+test("an absent kind holds an edit if it has got objects in any of its versions", async () => {
+  const answers = { none: 404, old: 404, "old example.test/v1alpha1": ["12"] };
+  const { reads, request } = start(answers, undefined, ["example.test/v1beta1", "example.test/v1alpha1"]);
+  reads.setAbsent(true);
+  assert.equal(await request("none"), ["list none", "list none", "list none", "none confirmed"]);
+  assert.equal(await request("old"), ["list old", "list old", "list old"]);
+});
+
+test.run();
