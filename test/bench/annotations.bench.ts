@@ -13,7 +13,9 @@ import { serve } from "../libraries/harness/proxy.ts";
 import { recordRow } from "../support/report.ts";
 
 const ROUTES = Number(process.env["HAPTIC_BENCH_ROUTES"] ?? 1000);
-const [ROUNDS, CHANGES, REQUESTS] = [15, 40, 1000];
+const ROUNDS = 15;
+const CHANGES = 40;
+const REQUESTS = 1000;
 const HOOKS = [
   "ingress-options-500",
   "backend-directives-500",
@@ -59,7 +61,8 @@ async function sendRequests({ pool, pid }, host) {
 }
 
 async function compare(name, measure, measureFloor) {
-  const [times, floors] = [[], []];
+  const times = [];
+  const floors = [];
   for (let round = 0; round < ROUNDS; round++) {
     times.push(await measure(round));
     floors.push(await measureFloor(round));

@@ -27,7 +27,8 @@ function childSeconds() {
 for (const length of process.argv.length > 2 ? process.argv.slice(2).map(Number) : [10, 1000]) {
   const manifests = (first) => Array.from({ length }, (_, i) => ingress(i, i % 2 === 0 && i >= first)).join("\n---\n");
   const folder = new Folder().write({ "old.yaml": manifests(0), "new.yaml": manifests(1) });
-  const [startedAt, used] = [performance.now(), childSeconds()];
+  const startedAt = performance.now();
+  const used = childSeconds();
   const { out, err } = await folder.haptic(["diff", "--requests", "old.yaml", "new.yaml"]);
   const elapsed = (performance.now() - startedAt) / 1000;
   folder.remove();

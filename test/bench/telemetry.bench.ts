@@ -12,7 +12,8 @@ import { connectMetrics, spawnSidecar } from "../libraries/telemetry/sidecar.ts"
 const REQUESTS = Number(process.env["HAPTIC_REQUESTS"] ?? 15_000);
 const ROUNDS = 5;
 const TARGET = 0.15;
-const [web, { endpoint }] = [await startBackend("web"), await startCollector()];
+const web = await startBackend("web");
+const { endpoint } = await startCollector();
 const VARIANTS = {
   off: {},
   metrics: { telemetry: { enabled: true, port: 15_564 } },

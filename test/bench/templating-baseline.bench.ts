@@ -71,7 +71,10 @@ async function compiled(
   for (let round = 0; round < rounds; round++) {
     const clock = sliceClock(SLICE_MS, now);
     const started = now();
-    let [began, step, longestSlice, longestStep] = [started, cpu(), 0, 0];
+    let began = started;
+    let step = cpu();
+    let longestSlice = 0;
+    let longestStep = 0;
     const set = await createEngineInSlices(engineOptions(sources), {
       due: () => {
         const at = cpu();

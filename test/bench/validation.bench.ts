@@ -20,7 +20,8 @@ import { recordRow } from "../support/report.ts";
 import { config, loadText, toYaml } from "../unit/adapters/validation/suite.ts";
 
 const COUNT = Number(process.env["HAPTIC_BENCH_TESTS"] ?? 600);
-const [haproxy, workers] = [testHaproxy("3.4"), String(availableParallelism())];
+const haproxy = testHaproxy("3.4");
+const workers = String(availableParallelism());
 const bundled = { bundled: ["default"] };
 
 /** Copies of the bundled Ingress test, each in a namespace of its own. */

@@ -26,7 +26,8 @@ const test = needing(base, chromium === undefined ? "Chromium is not installed" 
 const ROOT = resolve(import.meta.dirname, "../..");
 const HOST = "intranet.example.com";
 const SITE = `https://${HOST}`;
-const [HTTP_PORT, HTTPS_PORT] = [18_080, 18_443];
+const HTTP_PORT = 18_080;
+const HTTPS_PORT = 18_443;
 const SECRET = "5f0c2a7e9b1d48c3a6e0f4b8d2c7193e";
 const ROLES = { alice: ["staff", "admins"], bob: ["staff"], eve: [] };
 

@@ -54,7 +54,8 @@ async function replaceLine(old, text) {
 test("the template playground opens with its output scrolled to a line that the user's own template produced", async () => {
   const own = page.locator("#viewer .cm-activeLine.own-line", { hasText: "X-Region eu-west" });
   await own.waitFor();
-  const [line, viewer] = [await own.boundingBox(), await page.locator("#viewer").boundingBox()];
+  const line = await own.boundingBox();
+  const viewer = await page.locator("#viewer").boundingBox();
   assert.ok(line.y > viewer.y && line.y < viewer.y + viewer.height, "the line is in view");
   const colorOf = (locator) => locator.evaluate((node) => getComputedStyle(node).color);
   assert.is.not(await colorOf(own.getByText("http-response", { exact: true })), await colorOf(own));

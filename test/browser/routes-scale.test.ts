@@ -17,7 +17,8 @@ const test = needing(
   base,
   missingHaproxy("3.4") ?? (executable ? undefined : "needs Chromium: apt-get install chromium"),
 );
-const [HOSTS, PATHS] = [Number(process.env["HAPTIC_HOSTS"] ?? 1_000), 10];
+const HOSTS = Number(process.env["HAPTIC_HOSTS"] ?? 1_000);
+const PATHS = 10;
 
 /** One Service in 20 has no pods, and the last host has an expired certificate. */
 async function writeSite(folder: string): Promise<void> {

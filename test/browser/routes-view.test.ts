@@ -407,7 +407,9 @@ test("the dashboard lists a template rendering failure above the problems of ind
 });
 
 test("the dashboard escapes HTML in object names, paths, problem messages and the page URL", async () => {
-  const [name, path, message] = ["<u>name", "/<u>path</u>", '<img src="x" onerror="document.title=1"><u>message</u>'];
+  const name = "<u>name";
+  const path = "/<u>path</u>";
+  const message = '<img src="x" onerror="document.title=1"><u>message</u>';
   const libraries = new Libraries().put(pods("web", 1), ingress(name, { [`a.test${path}`]: "web" }));
   const expectText = async (selector: string) => {
     const shown = decodeURI(await text(selector));

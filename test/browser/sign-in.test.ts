@@ -142,7 +142,8 @@ test("an OIDC user with 200 groups is authorized by group with less than 3 kB of
 test("a fetch() request refreshes an expired OIDC session without a redirect to the provider", async () => {
   provider.tokenSeconds = 10;
   const page = await logIn(await openTab("/"), "alice");
-  const [before, redirects] = [await cookieHeader(page), provider.count("/auth")];
+  const before = await cookieHeader(page);
+  const redirects = provider.count("/auth");
   const isRefreshed = async () => {
     assert.is(await fetchStatus(page), 200);
     return (await cookieHeader(page)) !== before;
@@ -155,7 +156,8 @@ test("a user stays signed in when two HAProxy pods refresh the user's OIDC token
   balancer.switchTo(0);
   const page = await logIn(await openTab("/"), "alice");
   await dropSession(page);
-  const [logins, redirects] = [provider.logins, provider.count("/auth")];
+  const logins = provider.logins;
+  const redirects = provider.count("/auth");
   // The browser keeps one connection, so the other pod gets a copy of its request. Both are held until they overlap.
   const copy = { host: HOST, tls: true, headers: { cookie: await cookieHeader(page) } };
   const held = [];
@@ -196,7 +198,8 @@ test("during an OIDC provider outage, valid sessions keep working and expired on
 
 test("OIDC sessions survive a cookie secret rotation until the previous secret is removed", async () => {
   const page = await logIn(await openTab("/"), "alice");
-  const [old, changed] = [await cookieHeader(page), { "cookie-secret": "the second cookie secret, long enough" }];
+  const old = await cookieHeader(page);
+  const changed = { "cookie-secret": "the second cookie secret, long enough" };
   writeSecret(changed);
   await untilStatus(302, old);
   writeSecret({ ...changed, "previous-cookie-secret": "the first cookie secret, long enough" });

@@ -114,7 +114,8 @@ export function tryProgram(
     return result;
   };
   let input = -1;
-  let [compiled, ran] = [false, false];
+  let compiled = false;
+  let ran = false;
   try {
     const set = timed(() => compileFiles(files));
     for (const { line, column, message } of set.problems)

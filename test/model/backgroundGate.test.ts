@@ -1,7 +1,8 @@
 import { backgroundGateMachine } from "../../machines/controller/leader/backgroundGate.ts";
 import { exactlyWhen, failed, modelTests } from "./harness.ts";
 
-const [triggered, deployed] = [{ type: "RECONCILE.TRIGGERED" }, { type: "DEPLOYMENT.COMPLETED" }];
+const triggered = { type: "RECONCILE.TRIGGERED" };
+const deployed = { type: "DEPLOYMENT.COMPLETED" };
 
 modelTests({
   machine: backgroundGateMachine,

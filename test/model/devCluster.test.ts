@@ -40,7 +40,10 @@ function cluster(lifeBreaks = false): {
 } {
   const clock = new SimulatedClock();
   const log: string[] = [];
-  const [prepare, api, objects, clear] = [deferred(), deferred(), deferred(), deferred()];
+  const prepare = deferred();
+  const api = deferred();
+  const objects = deferred();
+  const clear = deferred();
   const probes: Record<string, (event: DevContainerEvent) => void> = {};
   const terminated: Record<string, Deferred> = {};
   const container = devContainerMachine.provide({

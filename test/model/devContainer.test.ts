@@ -24,7 +24,8 @@ function container(): {
 } {
   const clock = new SimulatedClock();
   const heard: ContainerChanged[] = [];
-  let [started, asked] = [0, false];
+  let started = 0;
+  let asked = false;
   let settle: { resolve: (how: string) => void; reject: (error: Error) => void };
   let ending: { resolve: () => void; reject: (error: Error) => void };
   let tellProbe: (event: DevContainerEvent) => void = () => undefined;

@@ -1,7 +1,8 @@
 import { rateLimitStoreMachine } from "../../machines/ratelimit/rateLimitStore.ts";
 import { anyOf, done, failed, modelTests, whenever } from "./harness.ts";
 
-const [commandFailed, closed] = [{ type: "COMMAND.FAILED" }, { type: "CONNECTION.CLOSED" }];
+const commandFailed = { type: "COMMAND.FAILED" };
+const closed = { type: "CONNECTION.CLOSED" };
 const primaryChanged = { type: "PRIMARY.CHANGED", primary: { host: "valkey-1", port: 6379 } };
 
 modelTests({

@@ -1,8 +1,10 @@
 import { signInProviderMachine } from "../../machines/signin/signInProvider.ts";
 import { done, exactlyWhen, failed, modelTests, whenever } from "./harness.ts";
 
-const [needed, callFailed] = [{ type: "PROVIDER.NEEDED" }, { type: "CALL.FAILED" }];
-const [discovered, updated] = [done("discover", { issuer: "first" }), done("update", { issuer: "second" })];
+const needed = { type: "PROVIDER.NEEDED" };
+const callFailed = { type: "CALL.FAILED" };
+const discovered = done("discover", { issuer: "first" });
+const updated = done("update", { issuer: "second" });
 
 modelTests({
   machine: signInProviderMachine,

@@ -32,7 +32,9 @@ interface Seen {
 function run(text: string, limits: { fuel?: number; outputBytes?: number; depth?: number } = {}): Seen {
   const set = compile(text);
   if (set.problems.length > 0) throw new Error(set.problems[0]!.text);
-  let [looks, slices, output] = [0, 0, ""];
+  let looks = 0;
+  let slices = 0;
+  let output = "";
   const chunks: number[] = [];
   const sink = {
     text: (chunk: string) => {

@@ -366,7 +366,8 @@ export abstract class Expressions {
       part === undefined ? otherwise : Number(convert(this.value(part, env, frame), INT));
     const size =
       typeof object.v === "string" ? bytes(object.v).length : object.v instanceof Slice ? object.v.length : 0;
-    const [low, high] = [bound(x.low, 0), bound(x.high, size)];
+    const low = bound(x.low, 0);
+    const high = bound(x.high, size);
     if (object.v !== null && typeof object.v !== "string" && !(object.v instanceof Slice))
       throw new Stop("type", "cannot be sliced");
     if (low < 0 || low > high || high > size) throw new Stop("range", "slice bounds out of range");
@@ -449,7 +450,8 @@ export abstract class Expressions {
       };
     }
     if (t.k === "array" || (t.k === "slice" && x.elements.some((e) => e.key !== undefined))) {
-      let [at, n] = [0n, t.k === "array" ? t.n : -1];
+      let at = 0n;
+      let n = t.k === "array" ? t.n : -1;
       const parts = new Map<bigint, Value>();
       for (const e of x.elements) {
         if (e.key !== undefined) at = this.value(e.key, env, frame).v as bigint;
@@ -666,7 +668,8 @@ export abstract class Expressions {
       }
       case "copy": {
         this.meet("function copy");
-        const [to, from] = [arg(0).v, arg(1).v];
+        const to = arg(0).v;
+        const from = arg(1).v;
         const items = from instanceof Slice ? from.items : [];
         if (!(to instanceof Slice)) return { v: 0n, t: INT };
         const n = Math.min(to.length, items.length);

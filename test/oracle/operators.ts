@@ -156,7 +156,8 @@ export function conversion(to: Type, x: Typed): Typed {
 }
 
 export function concatenate(a: Value, b: Value): string {
-  const [left, right] = [text(a), text(b)];
+  const left = text(a);
+  const right = text(b);
   bounded(left.length + right.length);
   // Two invalid byte sequences may form valid UTF-8 when joined.
   return /[\udc80-\udcff]/.test(left + right) ? fromBytes(Buffer.concat([bytes(left), bytes(right)])) : left + right;
@@ -218,13 +219,15 @@ export function arithmetic(op: string, left: Typed, right: Typed): Typed {
     else if (isFloat(left.t) || isFloat(right.t)) t = { k: "untyped", of: "float" };
     else t = left.t.of === "rune" || (right.t as { of: string }).of === "rune" ? { k: "untyped", of: "rune" } : left.t;
     if (isFloat(t)) return { v: floats(op, Number(left.v), Number(right.v)), t };
-    const [a, b] = [left.v as bigint, right.v as bigint];
+    const a = left.v as bigint;
+    const b = right.v as bigint;
     const v = integers(op, a, b);
     if (t.k === "untyped") return { v, t };
     return { v: fit(v, t), t };
   }
   // An operand is an `any`. Unless both values are numbers, `+` concatenates them as text.
-  const [a, b] = [coerced(left, right.t).v, coerced(right, left.t).v];
+  const a = coerced(left, right.t).v;
+  const b = coerced(right, left.t).v;
   if (isNumber(a) && isNumber(b)) {
     if (typeof a === "bigint" && typeof b === "bigint") return { v: wrap(integers(op, a, b)), t: ANY };
     return { v: floats(op, Number(a), Number(b)), t: ANY };
@@ -261,7 +264,8 @@ export function comparison(op: string, left: Typed, right: Typed): Typed {
   }
   if (op === "==" || op === "!=") return { v: equal(left.v, right.v) === (op === "=="), t: BOOL };
   if (isFloat(left.t) && isFloat(right.t)) {
-    const [x, y] = [Number(left.v), Number(right.v)];
+    const x = Number(left.v);
+    const y = Number(right.v);
     return { v: op === "<" ? x < y : op === "<=" ? x <= y : op === ">" ? x > y : x >= y, t: BOOL };
   }
   const c = order(left.v, right.v);

@@ -306,14 +306,16 @@ export function equal(a: Value, b: Value): boolean {
     return a.parts.size === b.parts.size && [...a.parts].every(([key, v]) => equal(v, b.parts.get(key) ?? null));
   if (scalar(a) || scalar(b)) {
     if (typeof a === "object" || typeof b === "object") return a === b;
-    const [x, y] = [settle(a), settle(b)];
+    const x = settle(a);
+    const y = settle(b);
     return x === y;
   }
   throw new Stop("uncomparable", "comparing uncomparable values");
 }
 
 export function order(a: Value, b: Value): number {
-  const [x, y] = [settle(a), settle(b)];
+  const x = settle(a);
+  const y = settle(b);
   if (typeof x === "string" && typeof y === "string") return bytewise(x, y);
   if (isNumber(x) && isNumber(y)) return x < y ? -1 : x > y ? 1 : 0;
   throw new Stop("type", "cannot order");

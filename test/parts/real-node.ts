@@ -183,7 +183,8 @@ export async function realNode(images: readonly string[], options: NodeOptions =
     exec: (command, input) =>
       new Promise((done, failed) => {
         const child = box(command);
-        let [out, err] = ["", ""];
+        let out = "";
+        let err = "";
         child.stdout!.setEncoding("utf8").on("data", (part: string) => (out += part));
         child.stderr!.setEncoding("utf8").on("data", (part: string) => (err += part));
         child.on("error", failed);

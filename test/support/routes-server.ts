@@ -70,7 +70,8 @@ export async function demoSite(): Promise<Libraries> {
 /** A route's id has slashes. In the last four minutes, the pods are slow and uploads are rejected. */
 const demoMinutes = (name: string) =>
   Array.from({ length: 15 }, (_, minute) => {
-    const [good, hasChanged] = [300 + ((minute * name.length * 7) % 120), minute > 10];
+    const good = 300 + ((minute * name.length * 7) % 120);
+    const hasChanged = minute > 10;
     const rejected = hasChanged ? { "413 (body_size)": 60 } : {};
     if (name.includes("/"))
       return {

@@ -10,7 +10,8 @@ import { resolve } from "node:path";
 import { RELOAD_RULES } from "../../src/engine/plan/index.ts";
 
 const page = resolve(import.meta.dirname, "../../docs/reference/reloads.md");
-const [begin, end] = ["<!-- reasons -->\n", "<!-- end of reasons -->"];
+const begin = "<!-- reasons -->\n";
+const end = "<!-- end of reasons -->";
 const cell = (text: string): string => text.replaceAll("|", String.raw`\|`);
 const rows = Object.entries(RELOAD_RULES).map(
   ([rule, { when, hint }]) => `| \`${rule}\` | ${cell(when)} | ${cell(hint)} |\n`,
@@ -27,7 +28,8 @@ for (const rule of Object.keys(RELOAD_RULES)) {
 }
 
 const before = readFileSync(page, "utf8");
-const [from, to] = [before.indexOf(begin), before.indexOf(end)];
+const from = before.indexOf(begin);
+const to = before.indexOf(end);
 if (from < 0 || to < from)
   throw new Error(`docs/reference/reloads.md: the markers for the table are missing (${begin.trim()} … ${end})`);
 const after = before.slice(0, from + begin.length) + table + before.slice(to);

@@ -36,7 +36,8 @@ const fragments = globSync(`${LIBRARIES}/ingress-annotations-compat/**/*.yaml`, 
   .map((file) => parse(read(file)) as Record<string, Record<string, Schema> | undefined>);
 const collect = (key: string): Map<string, Schema> =>
   new Map(fragments.flatMap((fragment) => Object.entries(fragment[key] ?? {})));
-const [typeSchemas, declaredSchemas] = [collect("_typeSchemas"), collect("_policySchema")];
+const typeSchemas = collect("_typeSchemas");
+const declaredSchemas = collect("_policySchema");
 
 function schemaOfType({ type = "", values, fieldValue, isList }: Setting): Schema {
   if (fieldValue !== undefined) return { type: "object" };

@@ -113,7 +113,8 @@ function compareTransitions(before: StateModel, after: StateModel): string[] {
       }
     }
     const order = (node: StateModel): string[] => of(node).map((one) => `${guarded(one)} ${targetOf(one)}`);
-    const [earlier, now] = [order(before), order(after)];
+    const earlier = order(before);
+    const now = order(after);
     if (!isSameList(earlier, now) && isSameList(earlier.toSorted(), now.toSorted()))
       lines.push(`${at}${event} tries its transitions in another order: ${now.join("; ")}`);
   }
@@ -140,7 +141,8 @@ function compareStates(before: StateModel, after: StateModel): string[] {
 
 /** Returns one line for each difference between two versions of a machine. */
 export function compareMachines(before: AnyStateMachine, after: AnyStateMachine): string[] {
-  const [earlier, now] = [behaviourOf(before), behaviourOf(after)];
+  const earlier = behaviourOf(before);
+  const now = behaviourOf(after);
   const old = new Map(flatten(earlier.model).map((node) => [node.id, node]));
   const current = new Map(flatten(now.model).map((node) => [node.id, node]));
   const lines: string[] = [];

@@ -74,7 +74,8 @@ type Part = { readonly kind: "code" | "text"; readonly from: number; readonly to
 /** Splits source text into code and the contents of its string and template literals. */
 function splitSource(source: string): Part[] {
   const found: Part[] = [];
-  let [from, i] = [0, 0];
+  let from = 0;
+  let i = 0;
   const cut = (kind: Part["kind"], to: number): void => {
     if (to > from) found.push({ kind, from, to });
   };
@@ -178,7 +179,8 @@ function mutantsOf(file: string, emits: boolean): Mutant[] {
       operators(from, to);
       for (const { 0: all, index } of text.matchAll(/\bif \(/g)) {
         const open = from + index + all.length;
-        let [end, depth] = [open, 1];
+        let end = open;
+        let depth = 1;
         for (; end < source.length && depth > 0; end++) depth += source[end] === "(" ? 1 : source[end] === ")" ? -1 : 0;
         const condition = source.slice(open, end - 1);
         if (/["'`/]/.test(condition.replace(/"\w*"/g, ""))) continue;

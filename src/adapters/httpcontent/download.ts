@@ -39,7 +39,8 @@ export class StatusError extends Error {
 function parseRetryAfter({ "retry-after": value, date }: Dispatcher.ResponseData["headers"]): number {
   if (typeof value !== "string") return 0;
   if (/^\d+$/.test(value)) return Number(value) * 1_000;
-  const [until, now] = [Date.parse(value), Date.parse(String(date))];
+  const until = Date.parse(value);
+  const now = Date.parse(String(date));
   if (Number.isNaN(until)) return 0;
   return Number.isNaN(now) ? 60_000 : Math.max(0, until - now);
 }

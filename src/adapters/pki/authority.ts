@@ -55,7 +55,8 @@ function alternativeNames(names: readonly string[]): SubjectAlternativeNameExten
 
 /** Creates a CA. Its certificates are valid from a day before `now`, to tolerate clock skew. */
 export async function createAuthority(name: string, now: Date): Promise<Authority> {
-  const [notBefore, notAfter] = [new Date(now.getTime() - DAY_MS), new Date(now.getTime() + 30 * DAY_MS)];
+  const notBefore = new Date(now.getTime() - DAY_MS);
+  const notAfter = new Date(now.getTime() + 30 * DAY_MS);
   const keys = await newKeys();
   const root: X509Certificate = await X509CertificateGenerator.createSelfSigned({
     name: `CN=${name}`,

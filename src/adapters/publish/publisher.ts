@@ -146,7 +146,8 @@ export class Publisher {
     const found = this.#found;
     if (found === undefined) throw new PublishError("Outdated", "the published objects have not been read yet");
     const started = this.#deps.now();
-    const [planId, { validated }] = [this.waiting, this.#deps.validation()];
+    const planId = this.waiting;
+    const { validated } = this.#deps.validation();
     let writes = 0;
     let failure: Error | undefined;
     let set: PublishedSet | undefined;

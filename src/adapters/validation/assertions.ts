@@ -34,7 +34,8 @@ export async function checkWithHaproxy(rendered: Rendered, checks: CheckPool): P
 
 function compareRenders(first: Rendered, second: Rendered): Failure | undefined {
   for (const target of new Set([...first.outputs.keys(), ...second.outputs.keys()])) {
-    const [before, after] = [first.outputs.get(target), second.outputs.get(target)];
+    const before = first.outputs.get(target);
+    const after = second.outputs.get(target);
     if (before === undefined || after === undefined) return { error: `only one of two renders produced ${target}` };
     const failure = textAssertions.equals(after, { expected: before.text });
     if (failure !== undefined) return { ...failure, error: `second render of ${target}: ${failure.error}` };

@@ -157,7 +157,8 @@ export class Ejector {
     const stats = await readServerStats(session, name);
     if (this.#reading.changes > 0 || this.#changing.has(name)) return false;
     this.#queue.delete(name);
-    const [worker, readAt] = [session.info, this.#deps.monotonic()];
+    const worker = session.info;
+    const readAt = this.#deps.monotonic();
     const watched = this.#watched.get(name) ?? { health: new BackendHealth(), worker, readAt, probes: new Map() };
     watched.health.observe(stats, readAt, !sameWorker(watched.worker, worker), this.#sampled.get(name));
     this.#watched.set(name, Object.assign(watched, { worker, readAt }));

@@ -50,7 +50,8 @@ function subtract(now: BackendStats, known: BackendStats | undefined): Outcome {
   const rise = (counter: Exclude<keyof BackendStats, "name" | "isHttp">): number =>
     Math.max(0, now[counter] - (before?.[counter] ?? 0));
   const outcome = { backend: now.name, requests: rise("requests"), successes: rise("successes") };
-  const [clientErrors, errors] = [rise("clientErrors"), rise("serverErrors")];
+  const clientErrors = rise("clientErrors");
+  const errors = rise("serverErrors");
   // These two counters also rise without a 5xx, as when a response breaks off.
   const connection = Math.min(errors, rise("connectionErrors"));
   const response = Math.min(errors - connection, rise("responseErrors"));
@@ -108,7 +109,8 @@ export class Outcomes {
     const session = await this.#deps.connect();
     try {
       const now = this.#deps.monotonic();
-      const [isNewWorker, isWatched] = [!sameWorker(session.info, this.#worker), now - this.#readAt <= KEEP_MS];
+      const isNewWorker = !sameWorker(session.info, this.#worker);
+      const isWatched = now - this.#readAt <= KEEP_MS;
       const isYoung = this.#deps.wallClock() - session.info.startMicros / 1_000 <= KEEP_MS;
       const isRecent = isYoung || (isWatched && !isNewWorker);
       // Frequent reloads must not cause frequent scans. A new worker's counters start from zero in any case.
@@ -158,7 +160,8 @@ export class Outcomes {
 
   /** Undefined if nothing has happened. */
   #compare(stats: BackendStats, now: number): Outcome | undefined {
-    const [before, noted] = [this.#counters.get(stats.name), this.#noted.get(stats.name)];
+    const before = this.#counters.get(stats.name);
+    const noted = this.#noted.get(stats.name);
     if (stats.requests === (before?.requests ?? 0) && noted === undefined) return undefined;
     const outcome = subtract(stats, before);
     if (outcome.errors !== undefined) this.#followed.set(stats.name, now);

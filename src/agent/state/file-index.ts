@@ -72,7 +72,8 @@ export function diffFiles<F extends IndexedFile>(
   before: ReadonlyMap<string, F>,
   after: ReadonlyMap<string, F>,
 ): { removed: F[]; added: F[] } {
-  const [olds, news] = [[...before.values()], [...after.values()]];
+  const olds = [...before.values()];
+  const news = [...after.values()];
   const removed: F[] = [];
   const added: F[] = [];
   for (let i = 0, j = 0; i < olds.length || j < news.length;) {

@@ -303,7 +303,8 @@ export class StateStore {
   take(entry: EntryRecord, changes: ReadonlyMap<string, StoredFile | null>): void {
     this.#open = undefined;
     const { pendingServers: servers, pendingBackends: backends } = this.model;
-    const [former, formerBackends] = [servers.size, backends.size];
+    const former = servers.size;
+    const formerBackends = backends.size;
     applyEntry(this.model, entry, changes, this.tree.lastCheckpoint?.name ?? null);
     this.#noteRemovals("deferred", servers.size - former, backends.size - formerBackends);
   }

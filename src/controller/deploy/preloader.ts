@@ -46,7 +46,8 @@ export class Preloader {
     const connectWithTimings = withTimings(connect, () => spec, clock);
     await Promise.all(
       pods.map(async ({ id, address }) => {
-        const [fields, startedAt] = [{ pod: id, plan: plan.id.slice(0, 12) }, clock.now()];
+        const fields = { pod: id, plan: plan.id.slice(0, 12) };
+        const startedAt = clock.now();
         try {
           if (await this.#send(plan, connectWithTimings, address, checkEnded))
             log.info({ event: "pod.preloaded", ...fields, ms: Math.round(clock.now() - startedAt) }, "Preloaded");

@@ -47,7 +47,8 @@ export class FastLanePlanner {
 
   async expedite(signal: AbortSignal): Promise<FastLaneResult> {
     const { iterations, plans, planState } = this.#deps;
-    const [{ serving }, state] = [iterations, planState()];
+    const { serving } = iterations;
+    const state = planState();
     const candidate = state.renderFailure === undefined ? candidateOf(state) : undefined;
     const snapshot = (state.renderFailure ?? candidate)?.inputs?.snapshot;
     if (serving === undefined || snapshot === undefined) return NOTHING;

@@ -186,7 +186,8 @@ export class AcceptedContent {
    * between a trial and the deployment; if an object and the content fail only in combination, no object is blamed.
    */
   async revoke(signal: AbortSignal): Promise<void> {
-    const [confirmed, { accepted }] = [this.#confirmed, this.store];
+    const confirmed = this.#confirmed;
+    const { accepted } = this.store;
     if (confirmed === undefined || confirmed === accepted) return;
     const trials = new ContentTrials(this.#deps, this.store, signal);
     const message = await trials.findProblem(await trials.render(accepted));

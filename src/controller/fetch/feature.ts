@@ -72,7 +72,8 @@ function connectToBus(services: ControllerServices): void {
 async function promote(services: ControllerServices, signal: AbortSignal): Promise<number> {
   const { bus, http, iterations } = services;
   const content = iterations.serving?.http;
-  const [started, before] = [http.now(), content?.store.accepted];
+  const started = http.now();
+  const before = content?.store.accepted;
   try {
     await content?.promote(signal);
     return http.now() - started;

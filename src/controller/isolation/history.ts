@@ -36,8 +36,10 @@ export class RevisionHistory {
     const changed = new Map(observed.changesSince(before).map((change) => [this.#catalog.key(change), change]));
     for (const [key, at] of changed) {
       const keys = this.#catalog.keysOf(at);
-      const [previous, current] = [this.#read(before, keys), this.#read(observed, keys)];
-      const [was, is] = [objectOf(previous), objectOf(current)];
+      const previous = this.#read(before, keys);
+      const current = this.#read(observed, keys);
+      const was = objectOf(previous);
+      const is = objectOf(current);
       if (was === undefined || is === undefined || was.metadata.uid !== is.metadata.uid) this.#revisions.delete(key);
       else if (was !== is) {
         this.#arrivals.set(current, observed);

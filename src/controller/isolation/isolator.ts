@@ -75,7 +75,8 @@ export function isolatorFeature(services: ControllerServices): Feature {
 
   const run = async (work: (inputs: AcceptedInputs) => Promise<Failure | void>): Promise<IsolationReport> => {
     const inputs = iterations.serving?.inputs;
-    const [started, revision] = [ports.clock.now(), inputs?.quarantine.revision];
+    const started = ports.clock.now();
+    const revision = inputs?.quarantine.revision;
     try {
       const failure = inputs && (await work(inputs));
       return { isValid: failure === undefined, tookMs: ports.clock.now() - started };

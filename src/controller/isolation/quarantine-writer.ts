@@ -33,7 +33,9 @@ export function quarantineWriterFeature(services: ControllerServices): Feature {
   let savedState = "";
 
   const write = async (signal: AbortSignal): Promise<void> => {
-    const [{ serving }, uid, state] = [iterations, source.config?.metadata.uid, currentState()];
+    const { serving } = iterations;
+    const uid = source.config?.metadata.uid;
+    const state = currentState();
     if (serving !== undefined && uid !== undefined) {
       const validated = store.markOf(serving.config.version);
       const records = serving.inputs.quarantine.attempts().map(toRecord);

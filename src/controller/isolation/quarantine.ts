@@ -51,7 +51,8 @@ export class Quarantine {
   /** Records an attempt that failed on `observed`. */
   set(rejection: Rejection, observed: StoreSnapshot): void {
     const { input, message } = rejection;
-    const [before, seen] = [this.#entries.get(input.key), lookUp(rejection, observed)];
+    const before = this.#entries.get(input.key);
+    const seen = lookUp(rejection, observed);
     if (before?.rejection.input !== input || before.rejection.message !== message) this.revision += 1;
     else if (seen.some((object, index) => object !== before.seen[index])) this.attemptCount += 1;
     this.#entries.set(input.key, { rejection, seen });

@@ -46,7 +46,8 @@ export class Trials {
 
 /** The index of the item whose addition makes `holds` true, given that it is false for no items and true for all. */
 export async function bisect(length: number, holds: (count: number) => Promise<boolean>): Promise<number> {
-  let [low, high] = [0, length];
+  let low = 0;
+  let high = length;
   while (high - low > 1) {
     const middle = (low + high) >> 1;
     if (await holds(middle)) high = middle;

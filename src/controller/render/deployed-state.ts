@@ -52,7 +52,8 @@ export class DeployedStateSource {
   async get(signal: AbortSignal): Promise<DeployedState | undefined> {
     // A render can start in the same tick in which the previous one is announced. Let the bus deliver that event first.
     await Promise.resolve();
-    const [{ epoch }, planState] = [this.#term, this.#planState()];
+    const { epoch } = this.#term;
+    const planState = this.#planState();
     const validated = this.#stateOf(planState.validated);
     if (validated !== undefined) this.#fallback = { epoch, state: validated };
     // Use a render before its check has finished, or the next one would generate its random values again.

@@ -5,7 +5,11 @@
 import { commonEnds } from "../../engine/plan/index.ts";
 import type { Block, RenderPlan } from "../../engine/plan/types.ts";
 
-const [NEWLINE, QUOTE, HASH, APOSTROPHE, BACKSLASH] = [0x0a, 0x22, 0x23, 0x27, 0x5c];
+const NEWLINE = 0x0a;
+const QUOTE = 0x22;
+const HASH = 0x23;
+const APOSTROPHE = 0x27;
+const BACKSLASH = 0x5c;
 
 /** Whether a line of this text (UTF-8) ends inside a quote. */
 export function hasOpenQuote(text: Uint8Array): boolean {

@@ -90,7 +90,8 @@ export function checkCertificate(details: CertificateDetails, use: CertificateUs
         ? `${subject} has only a common name, which browsers ignore, so it is not valid for ${host}.`
         : `${subject} is not valid for ${host}.`,
     );
-  const [from, to] = [Date.parse(details.notBefore), Date.parse(details.notAfter)];
+  const from = Date.parse(details.notBefore);
+  const to = Date.parse(details.notAfter);
   if (now > to) return report("CertificateExpired", `${subject} expired at ${details.notAfter}.`);
   if (now < from) return report("CertificateNotYetValid", `${subject} is not valid before ${details.notBefore}.`);
   // A short-lived certificate is due only in the last quarter of its lifetime.

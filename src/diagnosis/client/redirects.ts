@@ -71,7 +71,8 @@ function describeSource({ object, sources }: Redirect, step: string | undefined)
 
 function describeLoop(hops: readonly Hop[], isEndless: boolean): Omit<Cause, "location"> {
   const parts = hops.map(({ request, explanation }) => {
-    const [redirect, step] = [describeRedirect(explanation), redirectStepOf(explanation)?.name];
+    const redirect = describeRedirect(explanation);
+    const step = redirectStepOf(explanation)?.name;
     return { request, explanation, redirect, step, source: describeSource(redirect, step) };
   });
   const sources = [...new Set(parts.map(({ source }) => source))].join(" and ");

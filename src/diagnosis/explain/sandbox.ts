@@ -225,7 +225,8 @@ export async function startSandbox(
       HAPTIC_EXPLAIN_RUN_LUA: runLua === true ? "1" : undefined,
     },
   });
-  let [messages, hasExited] = ["", false];
+  let messages = "";
+  let hasExited = false;
   const lines: string[] = [];
   createInterface(child.stdout).on("line", (line) => lines.push(line));
   child.stderr.on("data", (chunk: Buffer) => (messages += chunk.toString()));

@@ -37,7 +37,8 @@ export async function rankFindings(routes: Iterable<RouteRow>): Promise<Ranking>
     for (const finding of findings) {
       const key = `${finding.object}\0${finding.code}\0${finding.cause}`;
       const known: RankedFinding = ranked.get(key) ?? { ...finding, routes: 0, failing: 0 };
-      const [isRoute, isFailing] = [health !== undefined, health === "failing"];
+      const isRoute = health !== undefined;
+      const isFailing = health === "failing";
       const isBetterExample = isRoute && (known.routes === 0 || (isFailing && known.failing === 0));
       ranked.set(key, {
         ...known,

@@ -131,7 +131,8 @@ export class RequestSession {
   async send(request: TestRequest, verdicts: readonly TestVerdict[]): Promise<Exchange> {
     checkVerdicts(verdicts);
     const probe = toProbe(request);
-    const [subject, sandbox] = [this.#subject, this.#sandbox];
+    const subject = this.#subject;
+    const sandbox = this.#sandbox;
     const wanted = { ...probe, gateway: request.gateway };
     const listeners = findListeners(subject.outcome.result!, sandbox.config.binds, this.#settings, wanted);
     for (const command of listVerdictCommands(verdicts)) await sandbox.command(command);

@@ -33,7 +33,8 @@ const namesOf = (declaration: string | undefined): string[] => parseStepFields(d
 /** A step's own fields, and those of each of its weighted choices. */
 function readStep({ name, values }: DecodedStep): { own: Fields; choices: Fields[] } {
   const { fields, choice } = stepFormat(name);
-  const [names, ofChoice] = [namesOf(fields), namesOf(choice)];
+  const names = namesOf(fields);
+  const ofChoice = namesOf(choice);
   const read = (keys: string[], from: number): Fields =>
     Object.fromEntries(keys.map((key, index) => [key, values[from + index]]));
   const choices: Fields[] = [];
@@ -89,7 +90,8 @@ export function listChoices(
 /** Those of the backends without endpoints that routes name, but never send a request to. */
 export async function findUnusedBackends(plan: RenderPlan, empty: ReadonlySet<string>): Promise<Set<string>> {
   const data = new RouteData(plan);
-  const [unused, used] = [new Set<string>(), new Set<string>()];
+  const unused = new Set<string>();
+  const used = new Set<string>();
   await forEachSliced(await listEntries(plan, data), ({ value }) => {
     if (!isEncodedRoute(value)) return;
     const { backend, chain } = decodeRoute(value);

@@ -59,7 +59,8 @@ async function withoutUsers({ blocks }: PlanFile): Promise<Uint8Array[]> {
 export async function listPublicFiles(plan: RenderPlan, host: string): Promise<PublicFile[]> {
   const all = [...plan.files.values()];
   const wanted = new Set([...filtersFor(host), "*"]);
-  const [listed, needed] = [new Set<string>(), new Set<string>()];
+  const listed = new Set<string>();
+  const needed = new Set<string>();
   const files: PublicFile[] = [];
   for (const list of all.filter(({ kind }) => kind === "crtlist")) {
     const lines: string[] = [];

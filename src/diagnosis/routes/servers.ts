@@ -21,7 +21,8 @@ export interface ServerRow {
 type Render = Pick<DeployedRender, "plan" | "failing" | "requestFindings" | "traffic">;
 
 export function assessServers({ failing, requestFindings }: Render, backend: string, ready: number): ServerHealth {
-  const [report, requests] = [failing?.get(backend), requestFindings?.get(backend)];
+  const report = failing?.get(backend);
+  const requests = requestFindings?.get(backend);
   return {
     ...(failing && { up: Math.min(ready, report?.usable ?? ready) }),
     ...(report && { finding: fromWarning(report) }),

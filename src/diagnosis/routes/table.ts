@@ -124,7 +124,8 @@ export async function buildTable(
   };
   const warningsOf = (object: string): Row["warnings"] => warnings.byObject.get(object) ?? [];
   const rows: { row: Row; order: string }[] = [];
-  const [objects, backends] = [new Set<string>(), new Set<string>()];
+  const objects = new Set<string>();
+  const backends = new Set<string>();
   const add = (row: Row): void => {
     // Routes for any host follow those with a host, and objects without a route come last.
     const group = row.match === "none" ? 2 : Number(row.host === "");

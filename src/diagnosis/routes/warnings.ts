@@ -32,7 +32,8 @@ export async function collectWarnings(
   const byObject = new Map<string, Omit<Warning, "object">[]>();
   const kinds = new Map<string, string>();
   const add = ({ object, reason, message: whole, severity }: Warning): void => {
-    const [known, message] = [byObject.get(object) ?? [], whole.slice(0, MAX_MESSAGE_LENGTH)];
+    const known = byObject.get(object) ?? [];
+    const message = whole.slice(0, MAX_MESSAGE_LENGTH);
     if (known.length < MAX_PER_OBJECT && !known.some((each) => each.message === message))
       byObject.set(object, [...known, { reason, message, ...(severity && { severity }) }]);
   };

@@ -39,7 +39,8 @@ const MAP_LITERAL = String.raw`map\[string\]\w+\{`;
 /** The comma-separated items from `start` to the closing bracket. */
 function splitItems(text: string, start: number): Span[] {
   const items: Span[] = [];
-  let [depth, from] = [0, start];
+  let depth = 0;
+  let from = start;
   for (const { 0: token, index } of text.slice(start).matchAll(TOKEN)) {
     if ("([{".includes(token)) depth++;
     else if (")]}".includes(token)) depth--;

@@ -149,7 +149,8 @@ function findIsolatedTests(members: readonly Member[]): IsolatedTests {
   const libraries = members.slice(0, -1);
   const isolated = libraries.filter((library) => library.isolated === true);
   const names = isolated.flatMap(({ spec }) => entries(spec["validationTests"]).map(([name]) => name));
-  const [defined, all] = [mergeSettings(isolated), mergeSettings(members)];
+  const defined = mergeSettings(isolated);
+  const all = mergeSettings(members);
   const withAdditions = ([key, value]: [string, Json]): [string, Json] =>
     findSettingRule(defined, [key]).keptInTests === true && isMap(value)
       ? [key, { ...Object.fromEntries(entries(all[key])), ...value }]

@@ -76,7 +76,8 @@ export function checkSettings(own: JsonMap, { defaults, bundledDefaults, ownText
       // A setting that no library defines is fine if the user's own templates mention it.
       const isOwn = mentioned.has(key) && !Object.hasOwn(defaults, key);
       if (path.length === 0 && (DECLARATIONS.has(key) || (isOwn && !isMap(value)))) return [];
-      const [standard, strict] = [childOf(fields ?? known, key), childOf(fields ?? bundled, key)];
+      const standard = childOf(fields ?? known, key);
+      const strict = childOf(fields ?? bundled, key);
       // A rule can declare that the keys of a map are the user's choice, as with the names of annotations.
       const isFree = open === true && findSettingRule(defaults, inner).fields !== undefined;
       const isUnknown = standard === undefined && !isFree && !(fields === undefined && mentioned.has(key));

@@ -292,7 +292,9 @@ function checkElection(spec: HAProxyTemplateConfigSpec, reject: Report): void {
       reject(`${JSON.stringify(election[name])} must be a positive duration`, ["controller", "leaderElection", name]);
     return duration;
   };
-  const [lease, renew, retry] = [read("leaseDuration"), read("renewDeadline"), read("retryPeriod")];
+  const lease = read("leaseDuration");
+  const renew = read("renewDeadline");
+  const retry = read("retryPeriod");
   if (renew >= lease) reject("must be shorter than leaseDuration", ["controller", "leaderElection", "renewDeadline"]);
   if (retry >= renew) reject("must be shorter than renewDeadline", ["controller", "leaderElection", "retryPeriod"]);
 }

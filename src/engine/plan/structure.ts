@@ -90,7 +90,8 @@ export function structurePieces(
 ): { readonly pieces: readonly StructurePiece[]; readonly header: string } {
   const pieces: StructurePiece[] = [];
   let current = header;
-  let [body, guards] = ["", ""];
+  let body = "";
+  let guards = "";
   const flush = (): void => {
     if (body === "") return;
     const digest = sha256(body);

@@ -198,7 +198,8 @@ class Service implements RenderService {
       functionIds: new Map(),
       firstReaders: new Map(),
     };
-    const [profile, provenance] = [this.#profile, this.#provenance];
+    const profile = this.#profile;
+    const provenance = this.#provenance;
     const executor = new Executor(scope, { host: this.#host, slices, warm: base !== undefined, profile, provenance });
     const evaluator = new Evaluator(scope, executor, slices, base?.context);
     await evaluator.evaluate();

@@ -105,8 +105,10 @@ const heightOf = <V>(node: Node<V>): number => (node.leaf ? 0 : 1 + heightOf(nod
 /** Descends both trees level by level, dropping the nodes that they share. */
 function unsharedLeaves<V>(a: Node<V>, b: Node<V>): Leaf<V>[][] {
   const children = (nodes: Node<V>[]): Node<V>[] => concatAll(nodes.map((node) => (node as Branch<V>).values));
-  const [heightA, heightB] = [heightOf(a), heightOf(b)];
-  let [left, right] = [[a], [b]];
+  const heightA = heightOf(a);
+  const heightB = heightOf(b);
+  let left = [a];
+  let right = [b];
   for (let level = Math.max(heightA, heightB); ; level--) {
     const inLeft = new Set(left);
     const shared = new Set(right.filter((node) => inLeft.has(node)));

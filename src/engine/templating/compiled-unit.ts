@@ -103,7 +103,8 @@ export function directText({ text, patches }: CompiledUnit): string {
   const parts: string[] = [];
   let end = 0;
   for (let i = 0; i < patches.length; i += 2) {
-    const [offset, replacement] = [patches[i] as number, patches[i + 1] as string];
+    const offset = patches[i] as number;
+    const replacement = patches[i + 1] as string;
     parts.push(text.slice(end, offset), replacement);
     end = offset + replacement.length;
   }

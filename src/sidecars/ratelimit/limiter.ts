@@ -13,7 +13,9 @@ type Verdict = "allow" | "deny" | "degraded";
 
 async function decide(buckets: Buckets, message: Arguments): Promise<Verdict> {
   const number = (name: string): number => Number(message.get(name));
-  const [requests, periodMs, burst] = [number("requests"), number("period"), number("burst")];
+  const requests = number("requests");
+  const periodMs = number("period");
+  const burst = number("burst");
   if (![requests, periodMs, burst].every((value) => value > 0)) return "deny";
   const limit = { key: String(message.get("key")), requests, periodMs, burst };
   try {

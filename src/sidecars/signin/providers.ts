@@ -103,7 +103,8 @@ export class Providers {
         // Unlike fetch, request does not decompress, which would escape the size limit. It follows no redirect.
         const form = body instanceof URLSearchParams ? body.toString() : null;
         const response = await request(url, { ...options, method, headers, body: form });
-        const [status, text] = [response.statusCode, await response.body.text()];
+        const status = response.statusCode;
+        const text = await response.body.text();
         if (status >= 500 || status === 429) throw new ProviderUnavailableError(`HTTP status ${status}`);
         const contentType = String(response.headers["content-type"]);
         return new Response(text || null, { status, headers: { "content-type": contentType } });
@@ -116,7 +117,8 @@ export class Providers {
   #startActor(location: Location, dispatcher: Dispatcher): ProviderActor {
     const { issuer } = location;
     const { log, metrics } = this.#options;
-    let [reason, reported] = ["", ""];
+    let reason = "";
+    let reported = "";
     const download = (): Promise<oidc.ServerMetadata> =>
       discover(location, this.#createFetch(dispatcher)).catch((error: unknown) => {
         reason = describeFailure(error);

@@ -20,7 +20,8 @@ const MAX_PAUSE_MS = 20;
 function readInBatches(socket: Socket, isIdle: () => boolean): void {
   const pauseMs = Math.min(MAX_PAUSE_MS, socket.getRecvBufferSize() / PEAK_BYTES_PER_MS);
   const neverNotified = new Int32Array(new SharedArrayBuffer(4));
-  let [isDraining, hasReceived] = [false, false];
+  let isDraining = false;
+  let hasReceived = false;
   function pauseIfDrained(): void {
     [isDraining, hasReceived] = [hasReceived, false];
     if (isDraining) setImmediate(pauseIfDrained);

@@ -57,7 +57,8 @@ class Histogram {
   }
 
   format(name: string, labels: string, divisor: number): string {
-    let [text, total] = ["", 0];
+    let text = "";
+    let total = 0;
     for (const [index, count] of this.#counts.entries()) {
       const bound = this.#bounds[index];
       total += count;
@@ -146,17 +147,20 @@ export class RouteMetrics {
 
   /** Prometheus's text format, in small pieces. Series that are new to `scraper` have the value 0. */
   *format(scraper?: Scraper): Generator<string> {
-    const [all, newest] = [[...this.#series.values()], this.#newestSerial];
+    const all = [...this.#series.values()];
+    const newest = this.#newestSerial;
     const countedUpTo = scraper === undefined ? Infinity : this.#scrapers.countedUpTo(scraper);
     const valuesOf = (series: RouteSeries): RouteSeries => (series.serial <= countedUpTo ? series : ZEROS);
     yield header("haptic_route_requests_total", "counter", "Requests by status class");
     for (const series of all) {
-      const [{ labels }, { requests }] = [series, valuesOf(series)];
+      const { labels } = series;
+      const { requests } = valuesOf(series);
       yield CODES.map((code, i) => `haptic_route_requests_total{${labels},code="${code}"} ${requests[i]}\n`).join("");
     }
     yield header(INCOMPLETE, "counter", "Responses below 500 whose body did not arrive whole, by who ended them");
     for (const series of all) {
-      const [{ labels }, { incomplete }] = [series, valuesOf(series)];
+      const { labels } = series;
+      const { incomplete } = valuesOf(series);
       yield SIDES.map((side) => `${INCOMPLETE}{${labels},side="${side}"} ${incomplete[side]}\n`).join("");
     }
     yield header("haptic_route_rejections_total", "counter", "Requests that HAProxy rejected, by reason");

@@ -53,7 +53,10 @@ function toOutcome(status: number, state: string, delivery: Delivery, firstError
 
 function readPodRequest(fields: Fields, record: RequestRecord): PodRequest | undefined {
   const { report = "-" } = fields;
-  let [address, port, status, state] = [fields.address, fields.port, fields.status ?? record.status, record.state];
+  let address = fields.address;
+  let port = fields.port;
+  let status = fields.status ?? record.status;
+  let state = record.state;
   if (address === HOP)
     [address = "", port = "", status = "", state = record.state] = report === "-" ? [HOP] : report.split("|");
   if (address === "" || address === "-") return undefined;

@@ -126,7 +126,8 @@ export class Gaps {
         services.map((each) => [nameOf(each), [each.metadata.annotations, { ...(each.spec as object), ports: [] }]]),
       );
     };
-    const [before, after] = [index(this.#before), index(this.#after)];
+    const before = index(this.#before);
+    const after = index(this.#after);
     return listDifferentKeys(before, after)
       .filter((name) => before.has(name) && after.has(name))
       .map((subject) => toGap({ cause: "configuration", subject, isAffected: true }));

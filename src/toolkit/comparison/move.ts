@@ -40,7 +40,8 @@ async function compareSite(site: Site, before: Side, after: Side): Promise<SiteC
     }
   }
   const certificates = site.hosts.flatMap(({ host }) => {
-    const [old, now] = [before.rules.secretsOf(host), after.rules.secretsOf(host)];
+    const old = before.rules.secretsOf(host);
+    const now = after.rules.secretsOf(host);
     // A listener without routes has no rule that would name its Secret.
     const mayDiffer = now.length > 0 || withOtherNames.has(exampleHost(host));
     return old[0] && mayDiffer && !old.some((each) => now.includes(each))

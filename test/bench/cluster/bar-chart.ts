@@ -9,7 +9,11 @@ interface Row {
   readonly panels: readonly Panel[];
 }
 
-const [MARGIN, LABELS, PANEL, BAR, LINE] = [16, 112, 184, 118, 20];
+const MARGIN = 16;
+const LABELS = 112;
+const PANEL = 184;
+const BAR = 118;
+const LINE = 20;
 const STYLE = `
   text { font: 12px system-ui, sans-serif; fill: #1f2328 }
   .title { font-size: 14px; font-weight: 600 } .muted { fill: #59636e }
@@ -26,7 +30,8 @@ function drawPanel({ title, bars }: Panel, labels: string[], x: number, y: numbe
   return [
     text(x, y, title, "muted"),
     ...labels.map((label, line) => {
-      const [bar, top] = [bars.find((each) => each.label === label), y + LINE * (line + 1)];
+      const bar = bars.find((each) => each.label === label);
+      const top = y + LINE * (line + 1);
       if (!bar) return text(x, top, "not measured", "muted");
       const width = Math.max(1, Math.round((BAR * bar.value) / most));
       const shape = `<rect x="${x}" y="${top - 11}" width="${width}" height="14" class="${bar.isOwn ? "own" : "peer"}"/>`;
@@ -47,7 +52,8 @@ export function barChart(rows: readonly Row[]): string {
     );
     y += LINE * (labels.length + 3);
   }
-  const [width, height] = [2 * MARGIN + LABELS + rows[0].panels.length * PANEL, y - LINE];
+  const width = 2 * MARGIN + LABELS + rows[0].panels.length * PANEL;
+  const height = y - LINE;
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" width="${width}" role="img">`,
     "<title>HAPTIC beside Traefik and hand-written HAProxy and NGINX</title>",

@@ -32,7 +32,8 @@ export interface Load {
 }
 
 export async function sendLoad({ address, port, host, tls, paths, headers, flags, seconds, rate }: Load) {
-  const [targets, results] = [join(folder, "targets.txt"), join(folder, "results.bin")];
+  const targets = join(folder, "targets.txt");
+  const results = join(folder, "results.bin");
   const origin = `${tls ? "https" : "http"}://${host}:${port}`;
   writeFileSync(targets, paths.map((path) => `GET ${origin}${path}\n`).join(""));
   await run(VEGETA, [

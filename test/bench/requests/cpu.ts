@@ -37,7 +37,8 @@ const traefikPort = (route: Route): number => 9000 + MEASURED.indexOf(route);
 const idOf = (host: string): string => host.replace(".test", "");
 
 function traefikRoutes(pod: string, certificate: string) {
-  const [routers, middlewares] = [{}, {}];
+  const routers = {};
+  const middlewares = {};
   for (const { host, tls, traefik } of MEASURED.filter((route) => route.traefik)) {
     const named = (traefik.middlewares?.(pod) ?? []).map((middleware, n) => [`${host}-${n}`, middleware]);
     Object.assign(middlewares, Object.fromEntries(named));
@@ -99,7 +100,8 @@ async function microsecondsPerRequest({ name, address, portFor, child, log }, ro
 /** For each route, the median microseconds of every proxy that has it. */
 export async function measureCpu({ rounds, withTraefik }) {
   const folder = mkdtempSync(join(tmpdir(), "haptic-requests-"));
-  const [pod, addresses] = [await startPod(), await takeAddresses()];
+  const pod = await startPod();
+  const addresses = await takeAddresses();
   const subjects = [];
   const save = (path: string, text: string): string => {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
@@ -107,7 +109,8 @@ export async function measureCpu({ rounds, withTraefik }) {
     return join(folder, path);
   };
   const start = (name, routes, commandFor, { env = {}, portFor = portOf } = {}) => {
-    const [address, log] = [addresses.pod(subjects.length), save(`${name}/access.log`, "")];
+    const address = addresses.pod(subjects.length);
+    const log = save(`${name}/access.log`, "");
     const [program, ...args] = commandFor(address);
     const child = spawn(program, args, {
       cwd: dirname(log),

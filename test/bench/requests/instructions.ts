@@ -12,14 +12,16 @@ import { GLIBC_MALLOC } from "./peers.ts";
 import { type Route, ROUTES } from "./routes.ts";
 import { handWritten, portOf, renderHaptic, requestFor, startPod, verify } from "./subjects.ts";
 
-const [WARM_UP, REQUESTS] = [30, 200];
+const WARM_UP = 30;
+const REQUESTS = 200;
 
 export const missingValgrind = () => (spawnSync("vgdb", ["--help"]).error ? "needs valgrind" : undefined);
 
 /** Instructions per request by route, each on one connection. */
 async function count(config, routes: readonly Route[]): Promise<Record<string, number>> {
   const folder = mkdtempSync(join(tmpdir(), "haptic-callgrind-"));
-  const [prefix, output] = [`--vgdb-prefix=${folder}/vgdb`, join(folder, "out")];
+  const prefix = `--vgdb-prefix=${folder}/vgdb`;
+  const output = join(folder, "out");
   const valgrind = ["valgrind", "--tool=callgrind", "--instr-atstart=no", `--callgrind-out-file=${output}`, prefix];
   const control = (...command) => promisify(execFile)("vgdb", [prefix, ...command]);
   const proxy = await serve(config, GLIBC_MALLOC, valgrind);

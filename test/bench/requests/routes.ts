@@ -32,7 +32,8 @@ const range = (count) => Array.from({ length: count }, (_, index) => index);
 
 const keys = generateKeyPairSync("rsa", { modulusLength: 2048 });
 const encode = (value) => Buffer.from(JSON.stringify(value)).toString("base64url");
-const [ISSUER, AUDIENCE] = ["https://issuer.example.com/realms/shop", "shop"];
+const ISSUER = "https://issuer.example.com/realms/shop";
+const AUDIENCE = "shop";
 
 /** An RS256 token with the 14 claims that an identity provider typically writes. */
 function bearer(user: number) {
@@ -192,7 +193,8 @@ const withHeader = (value) => ({ headers: [{ name: "x-tenant", value }] });
 
 /** One HTTPRoute for each value of a header. The request matches the last. */
 function headerRules(name: string, count: number, target?): Route {
-  const [host, tenants] = [`headers-${count}.test`, numbers(count)];
+  const host = `headers-${count}.test`;
+  const tenants = numbers(count);
   return {
     name,
     host,

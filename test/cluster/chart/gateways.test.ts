@@ -98,11 +98,13 @@ test("a Gateway's Service inherits the annotations of haproxy.service.internal o
 test("with Gateway API disabled, RBAC lets the controller delete leftover Services and EndpointSlices but not create them", async () => {
   const templateLibraries = { gateway: { enabled: false } };
   const { all, get } = await renderChart({ controller: { templateLibraries, watchNamespaces: ["shop"] } });
-  const [cluster, shop] = [get("ClusterRole", "edge-haptic"), all("Role").find((r) => r.metadata.namespace === "shop")];
+  const cluster = get("ClusterRole", "edge-haptic");
+  const shop = all("Role").find((r) => r.metadata.namespace === "shop");
   const resources = ["services", "endpointslices", "gateways", "gateways/status", "gatewayclasses"];
   const remove = "get,list,watch,delete";
   const sorted = (role) => resources.map((resource) => grants(role, resource).split(",").sort().join());
-  const [canRemove, canRead] = ["delete,get,list,watch", "get,list,watch"];
+  const canRemove = "delete,get,list,watch";
+  const canRead = "get,list,watch";
   assert.deepEqual(sorted(shop), [canRemove, canRemove, canRead, "patch", ""]);
   assert.deepEqual(sorted(cluster), ["", "", "", "", canRemove]);
   assert.equal(grants(get("Role", "haptic"), "statefulsets"), remove);

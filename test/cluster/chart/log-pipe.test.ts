@@ -29,7 +29,8 @@ async function dropWhilePaused(hasPerl: boolean): Promise<number> {
   const proxy = await serve(await new Libraries().render(), {}, wrapper);
   try {
     for (let sent = 0; sent < REQUESTS; sent++) assert.equal((await proxy.request({ headers })).status, 404);
-    let [lines, dropped] = [0, 0];
+    let lines = 0;
+    let dropped = 0;
     const buffer = Buffer.alloc(1 << 20);
     const countAll = async () => {
       try {

@@ -362,7 +362,8 @@ check34(
 
       let rows = 0;
       const count = (reply) => ((rows += reply.text.match(/^(\d+ )?one\W/gm)?.length ?? 0), reply);
-      const [command, batch] = [session.command.bind(session), session.batch.bind(session)];
+      const command = session.command.bind(session);
+      const batch = session.batch.bind(session);
       session.command = async (line) => count(await command(line));
       session.batch = async (lines) => (await batch(lines)).map(count);
       for (let i = 0; i < 10; i++) {

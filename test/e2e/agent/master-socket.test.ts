@@ -43,7 +43,8 @@ for (const version of haproxyVersions) {
       const root = scratch("master");
       const identities = await makeIdentities(root);
       const pod = await startPod({ binary: testHaproxy(version)!, address: "127.77.91.1", identities, name: "pod" });
-      let [prev, seq] = ["", 0];
+      let prev = "";
+      let seq = 0;
       const next = () => ({ planId: `p${++seq}`, prev, token: { leader_epoch: 1, render_seq: seq } });
       const send = async ({ manifest, parts }: ReturnType<typeof fullShipment>) => {
         const outcome = await pod.client.apply(manifest, parts);

@@ -69,13 +69,12 @@ function issuerShown(): Promise<string> {
 }
 
 test("after an mTLS rotation, the old certificate and CA are accepted only during the overlap period", async () => {
-  const [former, next] = [
-    await createAuthority("the former", new Date()),
-    await createAuthority("the next", new Date()),
-  ];
+  const former = await createAuthority("the former", new Date());
+  const next = await createAuthority("the next", new Date());
   const agentMount = new Mount("agent");
   agentMount.turn(await former.issue([SERVER_NAME], "server"), [former]);
-  const [formerController, nextController] = [new Mount("former-controller"), new Mount("next-controller")];
+  const formerController = new Mount("former-controller");
+  const nextController = new Mount("next-controller");
   formerController.turn(await former.issue([CLIENT_NAME], "client"), [former, next]);
   nextController.turn(await next.issue([CLIENT_NAME], "client"), [former, next]);
   const agent = await runAgent({

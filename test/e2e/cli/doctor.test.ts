@@ -168,7 +168,8 @@ test("`haptic doctor` does not report healthy with missing RBAC or a wrong names
 
 test("`haptic doctor` fails on a warning only with --strict", async () => {
   const repair = await addIngress("typo", { ingressClassName: "haptik" });
-  const [lenient, strict] = [await doctor(), await doctor("--strict")];
+  const lenient = await doctor();
+  const strict = await doctor("--strict");
   await repair();
   assert.deepEqual([lenient.code, strict.code], [0, 1]);
   assert.match(strict.out, /warning ClassNotFound: Ingress edge\/typo\n.*"haptik".*\n.*ingressClassName to haptic/);

@@ -23,8 +23,11 @@ const folder = new Folder();
 const list = (...objects) => JSON.stringify({ apiVersion: "v1", kind: "List", items: objects.flat(2) });
 const web = workload({ name: "web", address: "127.0.0.1", port: 9 });
 const NGINX = "nginx.ingress.kubernetes.io/";
-const [HAPTIC_API, POLICY] = ["haproxy-haptic.org/v1alpha1", "HAProxyRoutePolicy"];
-const [BALANCER, OFFICE, DAY_MS] = ["10.0.0.5", "203.0.113.0/24", 86_400_000];
+const HAPTIC_API = "haproxy-haptic.org/v1alpha1";
+const POLICY = "HAProxyRoutePolicy";
+const BALANCER = "10.0.0.5";
+const OFFICE = "203.0.113.0/24";
+const DAY_MS = 86_400_000;
 
 const site = (name, annotations = {}, spec = {}) => ingress(name, { [`${name}.test/`]: "web" }, spec, annotations);
 const tls = (host, secretName) => ({ tls: [{ hosts: [host], secretName }] });

@@ -354,7 +354,8 @@ test("`haptic explain` reports the HTTP status that an ingress-nginx configurati
 });
 
 test("haptic explain traces routes with caching or session persistence to their Service", async () => {
-  const [cached, session] = [await ask("https://shop.test/cached"), await ask("https://shop.test/session")];
+  const cached = await ask("https://shop.test/cached");
+  const session = await ask("https://shop.test/session");
   for (const { outcome, backend } of [cached, session])
     assert.equal([outcome, backend.source], ["forwarded", "Service default/web"]);
   assert.match(cached.conditions.join(), "shared cache was not asked");

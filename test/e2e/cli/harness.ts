@@ -31,7 +31,8 @@ export class Folder {
         env: { ...process.env, ...env },
         stdio: ["pipe", "pipe", "pipe"],
       });
-      let [out, err] = ["", ""];
+      let out = "";
+      let err = "";
       child.stdout.on("data", (chunk: Buffer) => (out += chunk.toString()));
       child.stderr.on("data", (chunk: Buffer) => (err += chunk.toString()));
       child.on("error", fail);

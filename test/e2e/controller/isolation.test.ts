@@ -12,7 +12,8 @@ import { get } from "../agent/harness.ts";
 import { addHost, CONFIG_NAME, setEndpoints, startStage, startUpstreams } from "./harness.ts";
 
 const PREFIX = "127.92.21";
-const [first, second] = [`${PREFIX}.51`, `${PREFIX}.52`];
+const first = `${PREFIX}.51`;
+const second = `${PREFIX}.52`;
 const closeUpstreams = await startUpstreams([first, second], 9080);
 const stage = await startStage(PREFIX, { example: true });
 const { objects } = stage.api;

@@ -163,7 +163,8 @@ testStart(
 testStart(
   "an HAProxy pod whose agent sidecar runs without --allow-preload gets its first configuration only after validation",
   async (stage) => {
-    const [other, pod] = [await stage.startPod(0, { allowsPreload: false }), await stage.startPod(1)];
+    const other = await stage.startPod(0, { allowsPreload: false });
+    const pod = await stage.startPod(1);
     await stage.startController(answering("shop"));
     await untilPreloaded(pod);
     assert.is((await stateOf(other)).applied_plan_id, "");

@@ -40,7 +40,8 @@ function dev(...flags: string[]): Running {
     stdio: ["ignore", "pipe", "pipe"],
   });
   started.add(child);
-  let [output, errors] = ["", ""];
+  let output = "";
+  let errors = "";
   child.stdout.on("data", (chunk: Buffer) => (output += chunk.toString()));
   child.stderr.on("data", (chunk: Buffer) => (errors += chunk.toString()));
   const exit = new Promise<number | null>((done) => {

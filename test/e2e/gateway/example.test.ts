@@ -60,7 +60,8 @@ test("the Gateway API example serves its HTTPRoute, updates without a reload and
     );
     assert.ok(await client.create(target, httpRoute("early", rule("/", "not-yet-created"))));
 
-    const [apiVersion, kind] = ["haproxy-haptic.org/v1alpha1", "HAProxyRoutePolicy"];
+    const apiVersion = "haproxy-haptic.org/v1alpha1";
+    const kind = "HAProxyRoutePolicy";
     const createPolicy = (spec: object) =>
       client.create(
         { apiVersion, resource: "haproxyroutepolicies", namespace: "default" },

@@ -20,7 +20,8 @@ import { POD_ADDRESS, ProcessCluster } from "./process-cluster.ts";
 
 const network = await isolated(import.meta.filename);
 const test = needing(base, network.missing ?? missingPrograms(...CONTROL_PLANE, "argocd", "helm3", "valkey-server"));
-const [cluster, argo] = [new ProcessCluster(), new ArgoCD()];
+const cluster = new ProcessCluster();
+const argo = new ArgoCD();
 const sources = { released: join(cluster.folder, "released"), current: join(import.meta.dirname, "../../..") };
 
 const group = "gateway.networking.k8s.io";

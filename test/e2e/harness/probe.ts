@@ -14,7 +14,9 @@ export const KUBELET_MS = 1_000;
 /** Starts polling. The returned function stops it and returns the report. */
 export function probe(url: string): () => Promise<ProbeReport> {
   const failures: string[] = [];
-  let [answers, longestMs, ended] = [0, 0, false];
+  let answers = 0;
+  let longestMs = 0;
+  let ended = false;
   const asking = (async () => {
     while (!ended) {
       const began = performance.now();

@@ -54,7 +54,8 @@ function isReplaced(before: Model, after: Model): boolean {
   const certs = (list: readonly CrtEntry[]): string => list.map(({ cert }) => cert).join(" ");
   const kept = (list: readonly CrtEntry[], other: readonly CrtEntry[]): CrtEntry[] =>
     list.filter((entry) => other.some(({ cert }) => cert === entry.cert));
-  const [was, is] = [kept(before.list, after.list), kept(after.list, before.list)];
+  const was = kept(before.list, after.list);
+  const is = kept(after.list, before.list);
   // If two entries have the same name, their order matters.
   const shared = [before.list, after.list].some((list) => {
     const all = list.flatMap((entry) => entry.names);

@@ -254,10 +254,8 @@ export class Rig {
     try {
       const deadline = performance.now() + patienceMs;
       for (;;) {
-        const [worker, started] = [
-          await this.worker(),
-          await readWorker({ socket: fresh.workerSocket, ordered: isOrdered }),
-        ];
+        const worker = await this.worker();
+        const started = await readWorker({ socket: fresh.workerSocket, ordered: isOrdered });
         const found = compareWorkers(worker, started, { left: "the worker", right: "a fresh one" }).filter(
           (difference) => !this.#isHeldReady(difference, worker),
         );
@@ -291,10 +289,8 @@ export class Rig {
   async #servedDifferently(names: readonly string[]): Promise<string[]> {
     const differences: string[] = [];
     for (const name of ["", ...names]) {
-      const [held, wanted] = [
-        await served(this.#options.address, name),
-        await served(this.#options.freshAddress, name),
-      ];
+      const held = await served(this.#options.address, name);
+      const wanted = await served(this.#options.freshAddress, name);
       if (held !== wanted)
         differences.push(
           `a client that asks for ${name === "" ? "no name" : name} gets ${held}, of a fresh one ${wanted}`,

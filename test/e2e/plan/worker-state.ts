@@ -64,19 +64,23 @@ const STAT_KEPT = words(
 /**
  * Flags of `srv_admin_state`: in maintenance, and disabled by the configuration, which matters only for state files.
  */
-const [MAINTENANCE, BY_CONFIGURATION] = [0x23, 0x04];
+const MAINTENANCE = 0x23;
+const BY_CONFIGURATION = 0x04;
 /** Flags of `srv_check_state`: a check is running, and checks are configured. The others mean enabled or paused. */
-const [CHECKING, CHECKABLE] = [0x01, 0x02];
+const CHECKING = 0x01;
+const CHECKABLE = 0x02;
 
 /** A server's comparable state. It omits the last check result of a server that is unchecked or in maintenance. */
 function serverState(row: Readonly<Record<string, string>>): Record<string, string> {
   const fields = pick(row, STATE_LEFT_OUT);
-  const [admin, check] = [Number(fields["srv_admin_state"]), Number(fields["srv_check_state"])];
+  const admin = Number(fields["srv_admin_state"]);
+  const check = Number(fields["srv_check_state"]);
   fields["srv_admin_state"] = String(admin & ~BY_CONFIGURATION);
   fields["srv_check_state"] = String(check & ~CHECKING);
   // HAProxy clears it while a check runs. srv_check_status keeps the last result.
   delete fields["srv_check_result"];
-  const [checked, maintained] = [(check & CHECKABLE) !== 0, (admin & MAINTENANCE) !== 0];
+  const checked = (check & CHECKABLE) !== 0;
+  const maintained = (admin & MAINTENANCE) !== 0;
   if (checked && !maintained) return fields;
   // An unchecked server may still have the paused flag and a health value, neither of which has an effect.
   fields["srv_check_state"] = checked ? "in maintenance" : "none";
@@ -213,7 +217,8 @@ export function compareWorkers(
 ): string[] {
   const differences: string[] = [];
   for (const key of new Set([...left.keys(), ...right.keys()])) {
-    const [a, b] = [left.get(key), right.get(key)];
+    const a = left.get(key);
+    const b = right.get(key);
     if (a === undefined || b === undefined) {
       differences.push(`${key} is in ${a === undefined ? names.right : names.left} only`);
       continue;

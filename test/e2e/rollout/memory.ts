@@ -58,7 +58,9 @@ export async function memoryOfOldWorkers(stage: Stage, plan: MemoryPlan): Promis
   const sockets = new Sockets(cluster.address(0), HTTP_PORT, WS_HOST);
   await sockets.open(plan.sockets);
   const before = await cluster.reloadsOf(0);
-  let [edits, reloads, workers] = [0, 0, 0];
+  let edits = 0;
+  let reloads = 0;
+  let workers = 0;
   let [most, mark]: [PodMemory, string] = [quiet, ""];
   let peakRss = 0;
   try {

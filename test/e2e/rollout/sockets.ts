@@ -66,7 +66,8 @@ export class Sockets {
   async #one(): Promise<void> {
     const socket = new WebSocket(this.#url, { headers: { host: this.#host } });
     await once(socket, "open");
-    let [asked, answeredAt] = [0, performance.now()];
+    let asked = 0;
+    let answeredAt = performance.now();
     const lose = (what: string): void => {
       this.#lost.push(`+${Math.round(performance.now() - this.#began)} ms: ${what}`);
       clearInterval(asking);

@@ -137,7 +137,8 @@ export class Stage {
 
   /** Makes the slow pod's next reload block while it reads the configuration, until `release`. */
   hold(): { started(): Promise<unknown>; release(): void } {
-    const [hold, held] = [join(this.cluster.folder, "hold"), join(this.cluster.folder, "held")];
+    const hold = join(this.cluster.folder, "hold");
+    const held = join(this.cluster.folder, "held");
     rmSync(held, { force: true });
     writeFileSync(hold, "");
     return {

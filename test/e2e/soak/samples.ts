@@ -36,7 +36,8 @@ export function trends(
   const third = Math.max(1, Math.floor(warm.length / 3));
   return Object.keys(warm[0]?.memory ?? {}).map((process) => {
     const values = warm.map(({ memory }) => of(memory[process]!));
-    const [first, last] = [median(values.slice(0, third)), median(values.slice(-third))];
+    const first = median(values.slice(0, third));
+    const last = median(values.slice(-third));
     return {
       process,
       first,

@@ -10,7 +10,8 @@ import { System } from "./system.ts";
 import { Vault } from "./transitions/vault.ts";
 
 test("an accepted connection completes its handshake after the port's last TLS listener is deleted", async () => {
-  const [system, vault] = [new System(), await Vault.start()];
+  const system = new System();
+  const vault = await Vault.start();
   try {
     await system.start([...(await clusterObjects()), ...vault.objects()]);
     const port = await system.gatewayPort("vault");

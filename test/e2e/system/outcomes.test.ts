@@ -83,7 +83,8 @@ async function explainAll() {
 }
 
 const FIXED_RESPONSE = { "fixed-response": "true", "fixed-response-code": "503" };
-let [doctor, explained] = [[], {}];
+let doctor = [];
+let explained = {};
 
 test("a route has the state 'no traffic' until it gets a request, and 'unknown' on a standby", async () => {
   const namespaces = [...INCIDENTS.map(({ namespace }) => namespace), "picky", "empty", "fixed"];

@@ -42,7 +42,8 @@ const BREAKAGES = {
 const app = (name: string, ruleName = "main") =>
   httpRoute("ann", name, [{ type: "PathPrefix", value: `/${name}` }], { name: ruleName });
 const guard = (...targetRefs) => routePolicy("ann", "guard", { targetRefs, sourceAddress: { allow: ["192.0.2.1"] } });
-const [a, b] = [routeRef("a"), routeRef("b")];
+const a = routeRef("a");
+const b = routeRef("b");
 
 let port: number;
 const answers = (ofA, ofB) => {

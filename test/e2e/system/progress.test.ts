@@ -78,7 +78,8 @@ test("many invalid TLS Secrets do not block endpoint, API key and allow list cha
 
 /** Runs `work` while a search for a bad certificate cannot finish. */
 async function duringSearch(work: () => Promise<unknown>): Promise<void> {
-  const [weak, site] = [(await renewals(true))[0]!, manyIngresses[0]!];
+  const weak = (await renewals(true))[0]!;
+  const site = manyIngresses[0]!;
   await system.withChecksHeld(async () => {
     system.put(weak, site);
     await eventually("the search has started", () => system.isSearching());

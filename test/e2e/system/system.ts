@@ -128,7 +128,8 @@ export class System {
 
   async addPod(): Promise<void> {
     const index = this.#started.length;
-    const [name, address] = [`haproxy-${index}`, this.#addresses.pod(index)];
+    const name = `haproxy-${index}`;
+    const address = this.#addresses.pod(index);
     this.#started.length += 1;
     const { reloadIntervalMs } = this.#options;
     const monotonic = () => this.#clockStoppedAt ?? performance.now();

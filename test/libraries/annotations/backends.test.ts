@@ -21,16 +21,15 @@ import {
 import { createRevokedClient } from "./revocation.ts";
 
 const revocation = await createRevokedClient();
-const [ca, otherCa] = [await createAuthority("ca", new Date()), await createAuthority("other-ca", new Date())];
+const ca = await createAuthority("ca", new Date());
+const otherCa = await createAuthority("other-ca", new Date());
 const identity = async (authority, name, usage = "client") => {
   const { certificate, key } = await authority.issue([name], usage);
   return { cert: certificate, key };
 };
-const [billing, reports, stranger] = [
-  await identity(ca, "billing"),
-  await identity(ca, "reports"),
-  await identity(otherCa, "billing"),
-];
+const billing = await identity(ca, "billing");
+const reports = await identity(ca, "reports");
+const stranger = await identity(otherCa, "billing");
 
 const web = await startBackend("web", { handle: ({ url }) => url === "/hang" && new Promise(() => {}) });
 const sick = await startBackend("sick", { handle: (_, response) => (response.statusCode = 503) });

@@ -116,7 +116,8 @@ async function servicesAfter(get, host, ...requests) {
   return [...new Set(await repeat(8, () => send()))].join().replace(/-\d$/, "");
 }
 
-const [ALWAYS, NEVER] = [{ "x-canary": "always" }, { "x-canary": "never" }];
+const ALWAYS = { "x-canary": "always" };
+const NEVER = { "x-canary": "never" };
 const selectedCanaries = [
   ...workloads,
   selected("few", 1, { "canary-by-cookie": "beta" }),

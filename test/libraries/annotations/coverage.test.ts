@@ -72,7 +72,8 @@ for (const { library, detect, annotations } of loadCoverage()) {
       const { metadata, spec } = exampleOf(annotation) ?? { metadata: { annotations: {} }, spec: {} };
       const rest = Object.fromEntries(Object.entries(metadata.annotations).filter(([key]) => !key.includes("config-")));
       for (const payload of payloadsFor(annotation)) {
-        const [key, id] = [keyOf(annotation), `haptic-test/case-${++count}`];
+        const key = keyOf(annotation);
+        const id = `haptic-test/case-${++count}`;
         const routes = { [`case-${count}.test/`]: "web" };
         live.put(ingress(id, routes, { tls: spec.tls ?? [] }, { ...rest, [key]: (rest[key] ?? "") + payload }));
         if (metadata.name === "canary") live.put(ingress(`${id}-main`, routes));

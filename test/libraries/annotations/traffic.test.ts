@@ -24,7 +24,8 @@ const web = await startBackend("web", {
     response.setHeader("location", "http://internal/next").setHeader("x-powered-by", "test");
   },
 });
-const [other, shadow] = [await startBackend("other"), await startBackend("shadow")];
+const other = await startBackend("other");
+const shadow = await startBackend("shadow");
 const AWKWARD = String.raw`a "b" 'c' # \n %[src] $` + "{HOME}; x,y:z!|+%41";
 const path = (name, route, annotations, backend = "web") => ingress(name, { [route]: backend }, {}, annotations);
 const canary = (name, annotations, backend = "other") =>

@@ -2,7 +2,9 @@
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 
-const [A, AAAA, NXDOMAIN] = [1, 28, 3];
+const A = 1;
+const AAAA = 28;
+const NXDOMAIN = 3;
 
 const bytesOf = (record: string) =>
   record.includes(".") ? Buffer.from(record.split(".").map(Number)) : Buffer.from(record, "hex");

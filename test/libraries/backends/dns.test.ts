@@ -16,7 +16,8 @@ import { endpointSlice, service, startBackend, workload } from "../harness/index
 import { serve } from "../harness/proxy.ts";
 import { startDnsServer } from "./dns-server.ts";
 
-const [local, web] = [await startBackend("local"), await startBackend("web")];
+const local = await startBackend("local");
+const web = await startBackend("web");
 const external = (name, host) =>
   service(name, { type: "ExternalName", externalName: host, ports: [{ port: 80, targetPort: local.port }] });
 const fqdn = (name, endpoints) => [

@@ -208,7 +208,8 @@ trafficSuite(
       const cleartext = [...DIALECTS, "app-protocol", "gw-http", "gw-retry", "gw-grpc"];
       for (const name of [...cleartext, "grpcs", "gw-policy", "gw-names"]) {
         for (const client of name.startsWith("gw-") ? ["http"] : ["http", "https"]) {
-          const [host, tls] = [`${name}.test`, client === "https"];
+          const host = `${name}.test`;
+          const tls = client === "https";
           const port = tls ? 8443 : portOf(rendered, name);
           const expected = [cleartext.includes(name) ? "http" : "https", client, host, path];
           assert.equal(

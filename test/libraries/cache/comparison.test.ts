@@ -106,7 +106,8 @@ cacheSuite("a full cache", objects, { shards: 1, malloc: `${SHARD_SIZE / MB}m` }
     get,
   }) => {
     for (const [name, isChunked] of Object.entries({ roomy: false, cached: true })) {
-      const [target, before] = [`${name}${define({ size: CONTENT.length, isChunked })}`, web.requests.length];
+      const target = `${name}${define({ size: CONTENT.length, isChunked })}`;
+      const before = web.requests.length;
       for (const expected of ["MISS", "BYPASS"]) {
         const { cache, bytes } = await get(target);
         assert.equal([cache, digest(bytes)], [expected, digest(CONTENT)]);

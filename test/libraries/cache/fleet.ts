@@ -19,7 +19,8 @@ import { serve } from "../harness/proxy.ts";
 import { clientOf, site, withEdge } from "../routes/site.ts";
 
 export const TOKEN = "c4che-t0ken-0f-this-release";
-export const [SHARD_PORT, ORIGIN_PORT] = [6081, 8090];
+export const SHARD_PORT = 6081;
+export const ORIGIN_PORT = 8090;
 const START = resolve(import.meta.dirname, "../../../charts/haptic/charts/assets/varnish/start.sh");
 
 export const cached = (id, annotations = {}, ...rest) =>

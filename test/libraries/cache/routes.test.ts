@@ -8,7 +8,8 @@ import { issue, service, startBackend, workload } from "../harness/index.ts";
 import { httpRoute } from "../routes/site.ts";
 import { cached, cacheSuite, hooks } from "./fleet.ts";
 
-const [group, kind] = ["haproxy-haptic.org", "HAProxyRoutePolicy"];
+const group = "haproxy-haptic.org";
+const kind = "HAProxyRoutePolicy";
 const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
 function bearer(sub) {
   const text = [{ alg: "ES256" }, { sub }]
@@ -17,7 +18,8 @@ function bearer(sub) {
   const signature = sign("sha256", Buffer.from(text), { key: privateKey, dsaEncoding: "ieee-p1363" });
   return { api: "HTTPRoute", headers: { authorization: `Bearer ${text}.${signature.toString("base64url")}` } };
 }
-const [ann, bob] = [bearer("ann"), bearer("bob")];
+const ann = bearer("ann");
+const bob = bearer("bob");
 const withHeader = (request, headers) => ({ ...request, headers: { ...request.headers, ...headers } });
 
 const { certificate: cert, key } = await issue(["secure"]);
@@ -77,7 +79,8 @@ cacheSuite("the cache on routes", objects, { shards: 1 }, (test) => {
 
   test("on a cached route with session persistence, each new client gets its own session cookie", async ({ get }) => {
     const start = () => get("sticky", { api: "HTTPRoute" });
-    const [first, second] = [await start(), await start()];
+    const first = await start();
+    const second = await start();
     const cookies = [first, second].map(({ headers }) => headers["set-cookie"].join().split(";")[0]);
     assert.equal([second.cache, new Set(cookies).size], ["MISS", 2]);
     for (const expected of ["MISS", "HIT"]) {

@@ -9,7 +9,8 @@ import { serving, startApps } from "../lifecycle/services.ts";
 
 const BUILDS = { "AWS-LC": ["OPENSSL", "OPENSSL_AWSLC"], OpenSSL: ["OPENSSL"] };
 const own = (name: string, value: string) => ({ [`haproxy-haptic.org/${name}`]: value });
-const [ciphers, suites] = [own("ssl-ciphers", "ECDHE+AES256"), own("ssl-ciphersuites", "TLS_AES_256_GCM_SHA384")];
+const ciphers = own("ssl-ciphers", "ECDHE+AES256");
+const suites = own("ssl-ciphersuites", "TLS_AES_256_GCM_SHA384");
 const site = (name: string, annotations = {}, host = `${name}.test`) =>
   ingress(name, { [`${host}/`]: "web" }, { tls: [{ hosts: [host], secretName: "default-certificate" }] }, annotations);
 
@@ -81,7 +82,8 @@ for (const [build, features] of Object.entries(BUILDS)) {
 }
 
 test("with AWS-LC, admission denies a host's ciphers and the backend lists that it would misread", async () => {
-  const [misread, usable] = [backends("misread", MISREAD_LISTS), backends("usable", USABLE_LISTS)];
+  const misread = backends("misread", MISREAD_LISTS);
+  const usable = backends("usable", USABLE_LISTS);
   const libraries = allDialects({ features: BUILDS["AWS-LC"] }).put(...objects, ...misread, ...usable);
   const { events } = await libraries.render();
   const admit = (name) =>

@@ -18,7 +18,8 @@ import {
 } from "../harness/index.ts";
 
 const identity = await issue(["default.test"]);
-const [right, wrong] = [await startBackend("right"), await startBackend("wrong")];
+const right = await startBackend("right");
+const wrong = await startBackend("wrong");
 right.server.on("upgrade", (_, socket) =>
   socket.end("HTTP/1.1 101 Switching Protocols\r\nConnection: upgrade\r\nUpgrade: echo\r\n\r\ntunnel"),
 );

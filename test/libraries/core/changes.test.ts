@@ -5,7 +5,8 @@ import { agentOpsForVersion } from "../../../src/agent/capabilities.ts";
 import { diffPlans } from "../../../src/engine/plan/index.ts";
 import { endpointSlice, ingress, issue, Libraries, reasons, secret, service } from "../harness/index.ts";
 
-const [first, second] = [await issue(["first"]), await issue(["second"])];
+const first = await issue(["first"]);
+const second = await issue(["second"]);
 const site = (name, backend, secretName) =>
   ingress(name, { [`${name}.test/`]: backend }, { tls: [{ hosts: [`${name}.test`], secretName }] });
 const pods = (name, ...numbers) =>
@@ -24,7 +25,9 @@ for (const version of ["3.0", "3.4"]) {
     const live = new Libraries({ version }).put(secret("default-certificate", first), service("web"), pods("web", 1));
     // Only 3.4 can add a backend at run time.
     if (version !== "3.4") live.put(ingress("existing", { "existing.test/": "web" }));
-    const [a, b, c] = [site("a", "web", "shared"), site("b", "web", "own"), site("c", "web", "shared")];
+    const a = site("a", "web", "shared");
+    const b = site("b", "web", "own");
+    const c = site("c", "web", "shared");
     const steps = {
       "first host": () => live.put(a),
       "Secret after its Ingress": () => live.put(secret("shared", first)),

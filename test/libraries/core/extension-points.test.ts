@@ -65,7 +65,8 @@ explainedSuite(
       proxy,
     }) => {
       const post = (body) => proxy.request({ host: "site.test", path: "/api?q", method: "POST", body });
-      const [{ echo }, refused] = [await post("1234"), await post("12345")];
+      const { echo } = await post("1234");
+      const refused = await post("12345");
       assert.equal(
         [echo.url, echo.headers.host, refused.status, refused.body],
         ["/new?q", "inner.test", 413, "custom"],

@@ -270,8 +270,10 @@ test("the routes API discards its cached table after a minute without requests",
 });
 
 test("the request simulation API rejects concurrent calls, enforces time limits and leaves no temp files", async () => {
-  const [before, folder] = [tmpdir(), mkdtempSync(join(tmpdir(), "routes-"))];
-  let [time, step] = [Date.now(), 0];
+  const before = tmpdir();
+  const folder = mkdtempSync(join(tmpdir(), "routes-"));
+  let time = Date.now();
+  let step = 0;
   process.env["TMPDIR"] = folder;
   try {
     await serving(

@@ -59,7 +59,8 @@ test("haptic explain prints the note, and still succeeds", async () => {
       "--haproxy",
       testHaproxy("3.4"),
     ]);
-  const [leaf, direct] = [await explain("leaf"), await explain("private")];
+  const leaf = await explain("leaf");
+  const direct = await explain("private");
   folder.remove();
   assert.deepEqual([leaf.code, direct.code], [0, 0], leaf.err + leaf.out);
   assert.match(leaf.out, /^Note: +Secret default\/leaf: Its issuer \(CN=test-ca\).*\n +Fix: Append the intermediate/m);

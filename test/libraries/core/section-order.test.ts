@@ -4,7 +4,8 @@ import { ingress, startBackend, trafficSuite, workload } from "../harness/index.
 import { podSuite } from "../lifecycle/pod.ts";
 import { onBothApis, site, withEdge } from "../routes/site.ts";
 
-const [first, second] = [await startBackend("first"), await startBackend("second")];
+const first = await startBackend("first");
+const second = await startBackend("second");
 const web = workload(await startBackend("web"));
 
 const bind = (port: number) => `bind "\${HAPTIC_BIND_ADDRESS}:${port}"`;

@@ -44,7 +44,8 @@ const rejectionOf = (row) => (row.name === "CORS" ? { request: preflight, status
 
 /** Whether one request can violate both guards, and the response tells which one rejected it. */
 function isDecisive([first, second]) {
-  const [one, other] = [rejectionOf(first), rejectionOf(second)];
+  const one = rejectionOf(first);
+  const other = rejectionOf(second);
   const isAmbiguous = one.status === other.status && !one.challenge;
   const holdsRejectedRequest = one.needsPod && other.request?.isOutside;
   return !isAmbiguous && !holdsRejectedRequest && !(one.request?.method && other.request?.method);
@@ -60,7 +61,8 @@ const ordered = ORDERS.flatMap(([kind, order]) => {
 });
 const single = features.flatMap((row) => ["Ingress", "HTTPRoute"].flatMap((kind) => placementsOf([row], kind)));
 const sites = sitesOf([...single, ...ordered]);
-const [alone, inOrder] = [sites.slice(0, single.length), sites.slice(single.length)];
+const alone = sites.slice(0, single.length);
+const inOrder = sites.slice(single.length);
 
 /** A response without the parts that identify the route, the client or the pod. */
 function comparable({ status, headers, body, echo }) {
@@ -92,7 +94,8 @@ featureSuite("forms of route features", sites, (test) => {
     const byPolicy = alone.filter(({ placed }) => placed[0].form.endsWith("policy"));
     const differences = await collectFaults(byPolicy, async (site) => {
       const reference = alone.find(({ kind, placed }) => kind === "Ingress" && placed[0].name === site.placed[0].name);
-      const [expected, actual] = [await responsesOf(reference), await responsesOf(site)];
+      const expected = await responsesOf(reference);
+      const actual = await responsesOf(site);
       return actual.flatMap((response, i) => (response === expected[i] ? [] : [`${response}, not ${expected[i]}`]));
     });
     assert.is(differences, "");

@@ -7,7 +7,9 @@ import { ingress, issue, reasons, service, startBackend, trafficSuite, workload 
 import { policy, uses } from "../policies/fixtures.ts";
 import { annotated, clientOf, httpRoute, withEdge } from "../routes/site.ts";
 
-const [OFFICE, OUTSIDE, BLOCKED] = ["127.0.1.9", "127.0.1.10", "127.0.1.11"];
+const OFFICE = "127.0.1.9";
+const OUTSIDE = "127.0.1.10";
+const BLOCKED = "127.0.1.11";
 const DENY = `http-request deny if { src ${OUTSIDE} }`;
 const identity = await issue(["pod.internal"]);
 const secure = await startBackend("secure", { tls: { cert: identity.certificate, key: identity.key } });

@@ -23,7 +23,8 @@ export const DOWNLOAD = Buffer.alloc(1 << 20);
 
 function handle(echo, response) {
   const { headers } = echo;
-  const [id, action] = [headers["x-probe"], headers["x-action"]];
+  const id = headers["x-probe"];
+  const action = headers["x-action"];
   arrivals.set(id, (arrivals.get(id) ?? 0) + 1);
   response.setHeader("x-pod", "1");
   if (action === "cookie") response.setHeader("set-cookie", "a=1; Domain=shop.internal; Path=/app/cart");

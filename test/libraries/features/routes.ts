@@ -48,7 +48,8 @@ function routeObjects(site) {
     const tls = [{ hosts: [host, `alias.${host}`], secretName: "default-certificate" }];
     return [ingress(name, { [`${host}/`]: service }, { tls }, annotations), ...objects];
   }
-  const [filters, specs] = [inForm("filter", "filter"), inForm("policy", "policy")];
+  const filters = inForm("filter", "filter");
+  const specs = inForm("policy", "policy");
   if (specs.length > 0) {
     objects.push(policy(name, merge(...specs)));
     filters.push(filter("ExtensionRef", { group: "haproxy-haptic.org", kind: KIND, name }));
@@ -60,7 +61,8 @@ function routeObjects(site) {
   ];
 }
 
-let [clients, probes] = [0, 0];
+let clients = 0;
+let probes = 0;
 
 /** Clients are in 127.0.0.0/10. `isDenied` sets the next bit, and `isOutside` the one above. */
 function addressOf(client, { isDenied, isOutside, isElsewhere }) {
@@ -168,7 +170,8 @@ export async function faultsOf(context, site) {
 
 /** Runs `find` for each site, a few at a time, and returns one line for each fault. */
 export async function collectFaults(sites, find, concurrency = 4) {
-  const [pending, faults] = [sites.values(), []];
+  const pending = sites.values();
+  const faults = [];
   const work = async () => {
     for (const site of pending)
       for (const fault of await find(site).catch((error) => [error.message])) faults.push(`${titleOf(site)}: ${fault}`);

@@ -69,7 +69,8 @@ export const ownGuards = [
 
 /** Further rules of the site's host, so that its requests need the candidate index. */
 export function neighborsOf(site) {
-  const [id, names] = [`neighbors.${site.host}`, ["a", "b", "c", "d", "e"]];
+  const id = `neighbors.${site.host}`;
+  const names = ["a", "b", "c", "d", "e"];
   if (site.kind === "Ingress") {
     const paths = Object.fromEntries(names.map((name) => [`~${site.host}/v[0-9]+/${name}`, "canary"]));
     return ingress(id, paths, {}, native({ "path-type": "regex" }));

@@ -44,7 +44,8 @@ async function runClients(context, site) {
  * rightly closes the connection, so only such an attempt is repeated.
  */
 export async function slowClientFaultsOf(context, site) {
-  let [lastTick, hasStalled] = [performance.now(), false];
+  let lastTick = performance.now();
+  let hasStalled = false;
   const tick = () => {
     hasStalled ||= performance.now() - lastTick > STALL_MS;
     lastTick = performance.now();

@@ -48,7 +48,8 @@ const withoutIds = (value) => JSON.parse(JSON.stringify(value).replaceAll(IDS, "
 
 /** Sends a request, and returns its response and all that must be equal apart from the log. */
 async function observe(proxy, request) {
-  const [probe, pods] = [request.headers["x-probe"], []];
+  const probe = request.headers["x-probe"];
+  const pods = [];
   const record = (echo) => pods.push(echo);
   arrivals.delete(probe);
   traffic.on(`arrived ${probe}`, record);
@@ -72,7 +73,8 @@ const readMap = (rendered, name) => new Map(rendered.map(name).map((line) => /^(
 
 /** Changes the maps of a running process, and deletes entries last. */
 async function updateMaps(proxy, before, after) {
-  const [changes, deletions] = [[], []];
+  const changes = [];
+  const deletions = [];
   for (const file of [...after.files.keys()].filter((path) => /^maps\/.*\.map$/.test(path)).sort()) {
     const [from, to] = [before, after].map((rendered) => readMap(rendered, file.slice("maps/".length)));
     for (const [key, value] of to)
@@ -118,7 +120,8 @@ const readLog = (proxy, names) =>
 
 export async function startTwins(version, options, objects) {
   const sides = [await startSide(version, options, objects, true), await startSide(version, options, objects, false)];
-  let [exchanges, sent] = [[], 0];
+  let exchanges = [];
+  let sent = 0;
 
   async function request(site, label, original) {
     const name = `exchange-${++sent}`;

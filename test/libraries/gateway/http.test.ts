@@ -244,7 +244,8 @@ explainedSuite(
       proxy,
       rendered,
     }) => {
-      const [before, port] = [shadow.requests.length, podPort(rendered)];
+      const before = shadow.requests.length;
+      const port = podPort(rendered);
       const post = (more = {}) => {
         const chunked = { host: "filter.test", "transfer-encoding": "chunked", ...more };
         return request({ host: proxy.address, port, method: "POST", path: "/mirror", headers: chunked, agent: false });
@@ -325,7 +326,8 @@ explainedSuite(
     });
 
     test("a unary gRPC call is mirrored with its message", async ({ proxy, rendered }) => {
-      const [before, message] = [grpc.requests.length, "\0\0\0\0\x02hi"];
+      const before = grpc.requests.length;
+      const message = "\0\0\0\0\x02hi";
       const session = connect(`http://${proxy.address}:${podPort(rendered)}`);
       const head = {
         ":method": "POST",

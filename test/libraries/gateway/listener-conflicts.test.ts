@@ -22,7 +22,9 @@ const covers = (wide, { hostname }) =>
   wide.hostname !== hostname && (wide.hostname === "" || (wide.hostname === "*.a.test" && hostname === "x.a.test"));
 
 function expectedStates(owners) {
-  const [served, claims, conflicted] = [[], [], []];
+  const served = [];
+  const claims = [];
+  const conflicted = [];
   for (const listeners of owners) {
     const isClaimed = (one) => claims.some(({ port, hostname }) => port === one.port && hostname === one.hostname);
     const free = listeners.filter(

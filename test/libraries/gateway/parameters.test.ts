@@ -6,7 +6,8 @@ import { certificates, listener, problems, resource, serviceOf, statusOf, withGa
 import { edgeWith, parameters, reference, renderWith, servicesOf, vpnClass } from "./parameter-objects.ts";
 
 const METALLB = "metallb.io/loadBalancerIPs";
-const [V4, V6] = ["192.0.2.7", "2001:db8::7"];
+const V4 = "192.0.2.7";
+const V6 = "2001:db8::7";
 const inherited = {
   annotations: { "lb.test/internal": "true", "lb.test/pinned": "1" },
   spec: { loadBalancerClass: "office", loadBalancerSourceRanges: ["10.0.0.0/8"] },
@@ -133,7 +134,8 @@ test("a Service keeps its settings while its parameters are invalid, or they or 
 
 test("a Gateway that has its Service stays accepted without its parameters, and gets no further Service", async () => {
   const spec = { gatewayClassName: "vpn", infrastructure };
-  const [ofClass, ofGateway] = [parameters("platform/vpn", "{}"), parameters("own", "{}")];
+  const ofClass = parameters("platform/vpn", "{}");
+  const ofGateway = parameters("own", "{}");
   const grown = edgeWith({ ...spec, addresses: [{ value: V4 }, { value: V6 }] });
   for (const [reason, ...objects] of [
     ["InvalidParameters", vpnClass(), parameters("platform/vpn", "metadata: {annotations: {a: 120}}"), ofGateway],

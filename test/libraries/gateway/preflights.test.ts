@@ -6,7 +6,8 @@ import { annotated, clientOf, httpRoute, withEdge } from "../routes/site.ts";
 import { filter, rule } from "./objects.ts";
 
 const origin = "https://app.test";
-const [api, other] = [await startBackend("api"), await startBackend("other")];
+const api = await startBackend("api");
+const other = await startBackend("other");
 /** `maxAge` tells the filters apart. */
 const cors = (maxAge) => ({ filters: [filter("CORS", { allowOrigins: [origin], allowMethods: ["*"], maxAge })] });
 const match = (method, more) => ({ path: { value: "/api" }, method, ...more });

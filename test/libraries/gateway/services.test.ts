@@ -110,7 +110,9 @@ test("setting type ClusterIP in gateway.service.inherited does not change the ty
 });
 
 test("each IP in a Gateway's spec.addresses keeps its own Service when the list is reordered, extended or shortened", async () => {
-  const [a, b, c] = ["192.0.2.1", "192.0.2.2", "192.0.2.3"];
+  const a = "192.0.2.1";
+  const b = "192.0.2.2";
+  const c = "192.0.2.3";
   const servicesFor = async (existing, ...values) => {
     const rendered = await render(plain, withAddresses(...values), ...existing);
     return objectsOf(rendered, "Service").map((service) => assigned(service, service.spec.loadBalancerIP ?? a));

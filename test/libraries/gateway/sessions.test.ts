@@ -22,7 +22,8 @@ function handle({ url, headers }, response) {
   if (headers["x-issue"]) response.setHeader("x-session", headers["x-issue"]);
 }
 const startPods = (name, options = {}) => Promise.all([1, 2, 3].map((i) => startBackend(`${name}-${i}`, options)));
-const [blue, green] = [await startPods("blue", { handle }), await startPods("green")];
+const blue = await startPods("blue", { handle });
+const green = await startPods("green");
 const rpc = await startPods("rpc", { h2c: true });
 
 const serviceOf = (pod) => pod.split("-")[0];

@@ -50,7 +50,8 @@ const missingPolicy = {
 };
 const toHttps = { type: "RequestRedirect", requestRedirect: { scheme: "https", statusCode: 301 } };
 const names = ["kept.test", "moved.test", "uncertified.test", "plain.test", "fresh.test", "passed.test"];
-const [ofIngress, ofGateway] = [await issue(["ingress", ...names]), await issue(["gateway", ...names])];
+const ofIngress = await issue(["ingress", ...names]);
+const ofGateway = await issue(["gateway", ...names]);
 const ownListener = (name) => [secret(name, ofGateway), httpsListenerSet(name, hostOf(name))];
 
 const objects = [

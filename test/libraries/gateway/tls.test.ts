@@ -24,7 +24,8 @@ const certificate = async (id: string, ...names: string[]) => secret(id, await a
 const client = await authority.issue(["client"], "client");
 const server = await authority.issue(["backend.test", "alias.test"], "server");
 const tls = { cert: server.certificate, key: server.key };
-const [a, b] = [await startBackend("a"), await startBackend("b")];
+const a = await startBackend("a");
+const b = await startBackend("b");
 const secure = await startBackend("secure", { tls });
 const mutual = await startBackend("mutual", { tls: { ...tls, ca: authority.certificate, requestCert: true } });
 

@@ -72,10 +72,8 @@ export const refusingBackend = (name: string) => ({ name, address: "127.0.0.1", 
 export async function startDns(address = "127.0.0.1"): Promise<string> {
   const socket = createSocket("udp4", (query, peer) => {
     const question = query.subarray(12, query.indexOf(0, 12) + 5);
-    const [header, answer] = [
-      Buffer.from("81800001000100000000", "hex"),
-      Buffer.from("c00c000100010000003c0004", "hex"),
-    ];
+    const header = Buffer.from("81800001000100000000", "hex");
+    const answer = Buffer.from("c00c000100010000003c0004", "hex");
     const data = Buffer.from(address.split(".").map(Number));
     socket.send([query.subarray(0, 2), header, question, answer, data], peer.port, peer.address);
   });

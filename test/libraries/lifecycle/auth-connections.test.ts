@@ -271,13 +271,15 @@ podSuite("auth connections", { extraContext: { maxconn: 512, threads: 2 }, snipp
   test("concurrent clients get their own verdict and identity from an unruly service, also during reloads", async (pod) => {
     const modes = Object.keys(MODES);
     const start = pod.log().length;
-    let [sent, isOver] = [0, false];
+    let sent = 0;
+    let isOver = false;
     const clients = Promise.all(
       Array.from({ length: 12 }, async () => {
         while (!isOver) {
           // Every mode meets every host and both verdicts.
           const turn = sent++;
-          const [mode, round] = [modes[turn % modes.length], Math.floor(turn / modes.length)];
+          const mode = modes[turn % modes.length];
+          const round = Math.floor(turn / modes.length);
           await assertOwnVerdict(pod, ALL_HOSTS[(turn + (round >> 1)) % ALL_HOSTS.length], mode, round % 2 === 0);
         }
       }),

@@ -23,7 +23,8 @@ async function eject(pod: LivePod): Promise<void> {
 
 /** The distinct outcomes of the requests that are sent without pause while `work` runs. */
 async function outcomesDuring(pod: LivePod, work: () => Promise<unknown>): Promise<string[]> {
-  const [seen, state] = [new Set<string>(), { isRunning: true }];
+  const seen = new Set<string>();
+  const state = { isRunning: true };
   const client = async () => {
     while (state.isRunning) for (const outcome of await served(pod, "app.test")) seen.add(outcome);
   };

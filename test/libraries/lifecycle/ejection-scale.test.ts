@@ -26,7 +26,8 @@ podSuite("ejection among 10,000 backends", { snippets }, (test) => {
     await pod.agent().close();
     const session = await connectWorker(agentPaths({ baseDir: pod.baseDir }));
     const sent: string[] = [];
-    const [batch, command] = [session.batch.bind(session), session.command.bind(session)];
+    const batch = session.batch.bind(session);
+    const command = session.command.bind(session);
     session.batch = (lines) => (sent.push(...lines), batch(lines));
     session.command = (line) => (sent.push(line), command(line));
     const ejector = new Ejector({ session: () => session, monotonic: () => performance.now(), note() {} });

@@ -163,7 +163,8 @@ const cases: Record<string, Case> = {
     routes: (name) => [site(name, { ...SHORT, ...STICKY })],
     async run(pod, _, name) {
       const host = `${name}.test`;
-      const [slow, other] = [await cookieOf(pod, host), await cookieOf(pod, host)];
+      const slow = await cookieOf(pod, host);
+      const other = await cookieOf(pod, host);
       const send = () =>
         Promise.all([
           ...["/", "/a", "/b"].map((path) => pod.outcome(host, { path, headers: { cookie: slow, "x-hang": "1" } })),

@@ -29,7 +29,8 @@ export const untilDown = (pod: LivePod, service: string, names: string[], send: 
 
 /** Sends requests during several of the agent's rounds. Returns every server that was down, and every outcome. */
 export async function everDown(pod: LivePod, service: string, send: () => Promise<unknown>, rounds = 6) {
-  const [servers, outcomes] = [new Set<string>(), new Set<string>()];
+  const servers = new Set<string>();
+  const outcomes = new Set<string>();
   for (let round = 0; round < rounds; round++) {
     const [sent] = await Promise.all([send(), sleep(1_000)]);
     for (const outcome of [sent].flat(2)) outcomes.add(String(outcome));

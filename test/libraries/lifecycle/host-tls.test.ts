@@ -115,7 +115,8 @@ podSuite("TLS settings of a host", { libraries: ["nginx-ingress", "haproxy-ingre
   test("an Ingress is warned if another one replaces its settings, and regains them by listing its host", async (pod) => {
     const exact = { tls: [{ hosts: ["taken.example.com"], secretName: "wildcard" }] };
     const owner = site("taken", trusting("red"));
-    const [sibling, rival] = [ingress("sibling", {}, exact), ingress("rival/x", {}, exact, own("tls-alpn", "h2"))];
+    const sibling = ingress("sibling", {}, exact);
+    const rival = ingress("rival/x", {}, exact, own("tls-alpn", "h2"));
     const warnings = async () => reasons(await pod.libraries.render(), "Ingress default/taken");
     await pod.deploy(owner, sibling);
     assert.equal(await warnings(), []);
@@ -144,7 +145,8 @@ podSuite("TLS settings of a host", { libraries: ["nginx-ingress", "haproxy-ingre
 
   test("a connection from before its host got a CA, or another one, gets 421", async (pod) => {
     await pod.deploy(site("late"), site("moved", trusting("red")));
-    const [late, moved] = [await open(pod, "late", blue.client), await open(pod, "moved", red.client)];
+    const late = await open(pod, "late", blue.client);
+    const moved = await open(pod, "moved", red.client);
     const pid = await pod.workerPid();
     await pod.deploy(site("late", trusting("blue")), site("moved", trusting("blue")));
     assert.is(await pod.workerPid(), pid);

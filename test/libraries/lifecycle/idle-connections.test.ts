@@ -35,10 +35,8 @@ podSuite("idle connections", { extraContext: { timeouts: { httpKeepAlive: "10m" 
     const stream = await pod.openStream("site.test");
     const withStream = await keepAlive(pod, "login.test");
     await reload(pod);
-    const [idle, active] = [
-      await Promise.all(HOSTS.map((host) => keepAlive(pod, host))),
-      await keepAlive(pod, "login.test"),
-    ];
+    const idle = await Promise.all(HOSTS.map((host) => keepAlive(pod, host)));
+    const active = await keepAlive(pod, "login.test");
     await reload(pod);
     assert.equal(await active.get(), LAST_RESPONSE);
     await until("the idle connections are closed", () => idle.every(({ isClosed }) => isClosed), 60_000);

@@ -71,7 +71,8 @@ async function across(pod, requests, change) {
   for (const [name, { host, tls }] of Object.entries(requests))
     clients.set(name, await keepAlive(pod, host, { tls, firstHost: tls ? host : host.replace(/^\w+/, "other") }));
   await change();
-  const [last, next] = [{}, {}];
+  const last = {};
+  const next = {};
   await Promise.all(
     [...clients].map(async ([name, client]) => {
       last[name] = await client.send(requests[name]).then(

@@ -12,8 +12,12 @@ import { connectWorker } from "../../../src/adapters/haproxy/index.ts";
 import { podSuite } from "./pod.ts";
 import { startApps } from "./services.ts";
 
-const [BACKENDS, FAILING, MINUTES, POLL_MS] = [10_000, 100, 4, 5_000];
-const [[good], [bad]] = [await startApps("good", 1), await startApps("bad", 1)];
+const BACKENDS = 10_000;
+const FAILING = 100;
+const MINUTES = 4;
+const POLL_MS = 5_000;
+const [good] = await startApps("good", 1);
+const [bad] = await startApps("bad", 1);
 bad.status = 500;
 const serverOf = ({ address, port }): string =>
   `[]any{map[string]any{"name": "s", "address": "${address}", "port": ${port}}}`;
@@ -53,14 +57,21 @@ podSuite("request outcomes among 10,000 backends", { snippets }, (test) => {
     await pod.apply(rendered);
     // The test polls instead of the agent, with its own clock.
     await pod.agent().close();
-    const [paths, pid] = [agentPaths({ baseDir: pod.baseDir }), await pod.workerPid()];
+    const paths = agentPaths({ baseDir: pod.baseDir });
+    const pid = await pod.workerPid();
     const agent = new Agent({ keepAlive: true });
     const request = (index: number) =>
       new Promise((resolve, reject) => {
         const options = { socketPath: `${paths.workerSocket}.many`, path: `/${index}`, agent };
         get(options, (response) => response.resume().on("end", resolve)).on("error", reject);
       });
-    let [now, cursor, counted, byRoute, leaderMs, agentMs, haproxyMs] = [0, "", 0, 0, 0, 0, 0];
+    let now = 0;
+    let cursor = "";
+    let counted = 0;
+    let byRoute = 0;
+    let leaderMs = 0;
+    let agentMs = 0;
+    let haproxyMs = 0;
     const outcomes = new Outcomes({ connect: () => connectWorker(paths), monotonic: () => now, wallClock: Date.now });
     const leader = new RequestOutcomes(() => now);
     try {

@@ -23,7 +23,8 @@ podSuite("a user's step with a backend field", { agent, snippets, extraContext: 
     const fieldsOf = async (name) => (await pod.get(`${name}.test`)).body.split(" ");
     await pod.deploy(sticky("loaded"));
     await defer(pod, ...sticky("waiting"));
-    const [loaded, waiting] = [await fieldsOf("loaded"), await fieldsOf("waiting")];
+    const loaded = await fieldsOf("loaded");
+    const waiting = await fieldsOf("waiting");
     assert.match(loaded[1], /^default_loaded_/);
     assert.match(waiting[0], /^default_waiting_/);
     assert.is(waiting[1], "haptic-reload-pending");

@@ -40,7 +40,8 @@ async function startLivePod(version: HaproxyVersion, { agent, ...options }: Opti
   const pod = await startPod({ binary: testHaproxy(version)!, address, identities, name: "pod", ...agent });
   const libraries = withGatewayClass({ version, ...options }).put(gateway("edge", [listener("http", "HTTP", 80)]));
   let plans = new PlanCache();
-  let [seq, epoch] = [0, 1];
+  let seq = 0;
+  let epoch = 1;
   let rendered: Rendered;
   let last: ApplyRecord;
   const transport = { tls: { dir: identities.controllerDir, serverName: SERVER_NAME } };

@@ -16,7 +16,8 @@ import { agent, defer } from "./pending.ts";
 import { type LivePod, podSuite } from "./pod.ts";
 
 const identity = await issue(["shop.test"]);
-const [site, own] = [secret("site", identity), secret("team/own", await issue(["team.test"]))];
+const site = secret("site", identity);
+const own = secret("team/own", await issue(["team.test"]));
 const common = [workload(await startBackend("web")), route("shop", [rule("/", "web")])];
 const listeners = [listener("http", "HTTP", 80), listener("lb", "HTTP", 8443), https("shop", 443, "shop.test")];
 const edge = (annotations = {}, spec = {}) => annotate(gateway("edge", listeners, { ...OPEN, ...spec }), annotations);
@@ -30,7 +31,8 @@ const schemeOf = async (pod: LivePod, port: number) =>
 podSuite("a port's listeners change", { extraContext: { http3: { enabled: true } } }, (test) => {
   test("no health check is refused and no other request fails while a certificate comes and goes", async (pod) => {
     await pod.deploy(...common, edge());
-    const [plain, secure] = [await portOf(pod, 80), await portOf(pod, 443)];
+    const plain = await portOf(pod, 80);
+    const secure = await portOf(pod, 443);
     const seen = new Set();
     const done = new AbortController();
     const load = (async () => {

@@ -76,7 +76,8 @@ podSuite("settings without a reload", { agent: { reloadIntervalMs: 3_600_000 } }
     assert.equal([await attempts("app.test"), await attempts("retried.gateway.test")], [3, 2]);
     assert.is(await pod.outcome("app.test", { path: "/slow" }), 504);
 
-    const [before, headers] = [arrivals, { host: "app.test", "content-length": 2 }];
+    const before = arrivals;
+    const headers = { host: "app.test", "content-length": 2 };
     const upload = request({ host: pod.address, port: 8080, method: "POST", headers, agent: false });
     upload.write("a");
     await sleep(100);
@@ -141,7 +142,8 @@ plain(
   async () => {
     const live = withGatewayClass({}).put(gateway("edge", [listener("http", "HTTP", 80)]), service("web"));
     const planOf = async (rule) => (await live.put(httpRoute("app", "web", rule)).render()).result.plan;
-    const [before, after] = [await planOf({}), await planOf({ retry: {}, timeouts: { request: "1s" } })];
+    const before = await planOf({});
+    const after = await planOf({ retry: {}, timeouts: { request: "1s" } });
     const options = { haproxyVersion: "3.4", agentOps: new Set(agentOpsForVersion("3.4")), features: new Set() };
     assert.is(diffPlans(after, before, options).verdict, "reload");
   },
@@ -152,7 +154,8 @@ plain(
   async () => {
     const live = new Libraries().put(service("web"), guarded());
     const planOf = async (...issuers) => (await live.put(keys(...issuers)).render()).result.plan;
-    const [one, both] = [await planOf(first), await planOf(first, second)];
+    const one = await planOf(first);
+    const both = await planOf(first, second);
     const agentOps = new Set(agentOpsForVersion("3.4").filter((kind) => !kind.startsWith("jwt_")));
     const paths = (kind) =>
       new Set([...both.files.values()].filter((file) => file.kind === kind).map(({ path }) => path));

@@ -97,10 +97,8 @@ podSuite("a shared certificate", { extraContext: { tlsGroups: "X25519:P-256" } }
   });
 
   test("adding, removing and moving hosts needs no reload and fails no handshake of the others", async (pod) => {
-    const [removed, added] = [
-      [3, 20, 21, 77],
-      ["20a", "7a", "90a"],
-    ];
+    const removed = [3, 20, 21, 77];
+    const added = ["20a", "7a", "90a"];
     const change = async () => {
       for (const n of removed) assert.is(await pod.deploy(shop(n, "")), "runtime");
       for (const n of added) assert.is(await pod.deploy(shop(n)), "runtime");

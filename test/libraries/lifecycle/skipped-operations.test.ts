@@ -51,7 +51,8 @@ podSuite(
       const outcomes = () =>
         Promise.all(["old", "new"].map((key) => pod.outcome("api.test", { headers: { "x-api-key": key } })));
       await pod.deploy(serving("web", [one]), keySecret("default", "old"), guarded(), other);
-      const [valid, pid] = [(await pod.client.state()).applied_plan_id, await pod.workerPid()];
+      const valid = (await pod.client.state()).applied_plan_id;
+      const pid = await pod.workerPid();
       // A new agent may reload at once.
       await pod.agent().close();
       await pod.startAgent();

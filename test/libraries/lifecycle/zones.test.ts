@@ -17,7 +17,9 @@ import { type App, serving, startApps, startBlackHole } from "./services.ts";
 
 process.env["HAPTIC_NODE_NAME"] = "node-1";
 const apps = await startApps("app", 15);
-const [a, b, c] = [apps.slice(0, 5), apps.slice(5, 10), apps.slice(10)];
+const a = apps.slice(0, 5);
+const b = apps.slice(5, 10);
+const c = apps.slice(10);
 const zoneOf = (app: App) => (a.includes(app) ? "a" : b.includes(app) ? "b" : "c");
 const names = (pods: readonly App[]) => pods.map(({ name }) => name).toSorted();
 const pairs = [a, b, c].flatMap((zone) => zone.slice(0, 2));
@@ -141,7 +143,8 @@ podSuite("zone-aware routing", { libraries: ["zone-aware-routing"] }, (test) => 
 
   test("no request fails while the pods in HAProxy's zone terminate and new ones start", async (pod) => {
     await pod.deploy(slice("app", pairs));
-    const [outcomes, state] = [[] as string[], { isRunning: true }];
+    const outcomes = [] as string[];
+    const state = { isRunning: true };
     const client = (async () => {
       while (state.isRunning) outcomes.push(...(await sample(pod, "sticky.gateway.test", 12)));
     })();

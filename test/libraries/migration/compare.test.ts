@@ -15,7 +15,8 @@ const web = await startBackend("web", {
 });
 
 // The old proxy has a guard and a header that the Ingresses do not describe.
-let [open, mostOpen] = [0, 0];
+let open = 0;
+let mostOpen = 0;
 async function handle({ headers: { host }, url }, response) {
   mostOpen = Math.max(mostOpen, ++open);
   await new Promise((resolve) => setTimeout(resolve, 2));

@@ -7,12 +7,14 @@ import { nginx, opaque, site } from "../annotations/fixtures.ts";
 import { issue, secret, service, startBackend, workload } from "../harness/index.ts";
 import { oracleSuite } from "./oracle.ts";
 
-const [ca, otherCa] = [await createAuthority("ca", new Date()), await createAuthority("other", new Date())];
+const ca = await createAuthority("ca", new Date());
+const otherCa = await createAuthority("other", new Date());
 const identity = async (authority, name, use = "client") => {
   const { certificate, key } = await authority.issue([name], use);
   return { cert: certificate, key };
 };
-const [billing, shop] = [await identity(ca, "billing"), await identity(ca, "shop")];
+const billing = await identity(ca, "billing");
+const shop = await identity(ca, "shop");
 const stranger = await identity(otherCa, "billing");
 
 const held = [];

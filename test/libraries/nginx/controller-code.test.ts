@@ -6,7 +6,8 @@ import * as assert from "uvu/assert";
 import { allDialects, client, nginx, repeat, site } from "../annotations/fixtures.ts";
 import { endpointSlice, ingress, service, startBackend, trafficSuite, workload } from "../harness/index.ts";
 
-const [web, next] = [await startBackend("web"), await startBackend("next")];
+const web = await startBackend("web");
+const next = await startBackend("next");
 const pods = [await startBackend("a"), await startBackend("b"), await startBackend("c")];
 const auth = await startBackend("auth", { handle: (_, response) => (response.statusCode = 401) });
 

@@ -10,13 +10,15 @@ import { oracleSuite } from "./oracle.ts";
 const web = await startBackend("web", {
   handle: (_, response) => response.setHeader("x-accel-buffering", "no").setHeader("x-accel-expires", "0"),
 });
-const [other, grpc] = [await startBackend("other"), await startBackend("grpc", { h2c: true })];
+const other = await startBackend("other");
+const grpc = await startBackend("grpc", { h2c: true });
 const ca = await createAuthority("ca", new Date());
 async function identity(authority) {
   const { certificate, key } = await authority.issue(["billing"], "client");
   return { tls: { cert: certificate, key } };
 }
-const [trusted, stranger] = [await identity(ca), await identity(await createAuthority("other", new Date()))];
+const trusted = await identity(ca);
+const stranger = await identity(await createAuthority("other", new Date()));
 
 const PLAIN = { "proxy-body-size": "1m" };
 const PASSWORD = { "auth-type": "basic", "auth-secret": "users", "auth-realm": "Private" };

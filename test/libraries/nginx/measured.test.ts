@@ -4,7 +4,8 @@ import * as assert from "uvu/assert";
 import { loadCoverage } from "../../../tools/generate/annotation-coverage.ts";
 
 const read = (...files) => files.map((file) => readFileSync(new URL(file, import.meta.url), "utf8")).join("");
-const [translation, compared] = [read("oracle-config.ts"), read("annotations.test.ts", "connections.test.ts")];
+const translation = read("oracle-config.ts");
+const compared = read("annotations.test.ts", "connections.test.ts");
 const followed = read("controller-code.test.ts");
 /** The comparisons with NGINX use only this annotation's default, so oracle-config.ts need not translate it. */
 const NEEDS_NO_DIRECTIVE = new Set(["auth-secret-type"]);

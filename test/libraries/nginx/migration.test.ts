@@ -7,12 +7,14 @@ import { allDialects, client, nginx, opaque, site, withTls } from "../annotation
 import { ingress, reasons, service, startBackend, trafficSuite, workload } from "../harness/index.ts";
 import { basic, outcomes } from "../routes/site.ts";
 
-const [ca, otherCa] = [await createAuthority("clients", new Date()), await createAuthority("others", new Date())];
+const ca = await createAuthority("clients", new Date());
+const otherCa = await createAuthority("others", new Date());
 async function identity(authority) {
   const { certificate, key } = await authority.issue(["billing"], "client");
   return { tls: { cert: certificate, key } };
 }
-const [trusted, untrusted] = [await identity(ca), await identity(otherCa)];
+const trusted = await identity(ca);
+const untrusted = await identity(otherCa);
 
 const web = await startBackend("web", {
   handle({ headers }, response) {
@@ -20,7 +22,8 @@ const web = await startBackend("web", {
     if (headers["x-cookies"]) response.setHeader("set-cookie", Array(5).fill(`a=${"c".repeat(4000)}`));
   },
 });
-const [other, tenant] = [await startBackend("other"), await startBackend("tenant/web")];
+const other = await startBackend("other");
+const tenant = await startBackend("tenant/web");
 const sso = await startBackend("sso", {
   handle: ({ url, headers }, response) => (response.statusCode = url === "/verify" && !headers.cookie ? 401 : 200),
 });

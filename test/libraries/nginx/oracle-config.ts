@@ -119,7 +119,8 @@ const zoneOf = ({ metadata }) => `${metadata.namespace}_${metadata.name}`.replac
 
 /** An exempt client has an empty key, which NGINX does not count. */
 function limitZone(ingress) {
-  const [a, zone] = [annotationsOf(ingress), zoneOf(ingress)];
+  const a = annotationsOf(ingress);
+  const zone = zoneOf(ingress);
   const exempt = list(a["limit-allowlist"] ?? a["limit-whitelist"]).map((network) => `${network} 1;`);
   return (
     a["limit-connections"] &&

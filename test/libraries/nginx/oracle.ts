@@ -91,7 +91,8 @@ export function oracleSuite(name, objects, define, extraContext = {}) {
       const same = async (target, options = {}) => {
         const [, host, path] = /^([^/]+)(.*)/.exec(target);
         const request = { host, path: path || "/", ...options };
-        const [expected, actual] = [await nginx.request(request), await proxy.request(request)];
+        const expected = await nginx.request(request);
+        const actual = await proxy.request(request);
         assert.equal(observe(actual, options), observe(expected, options), `${target} differs from NGINX`);
         return actual;
       };

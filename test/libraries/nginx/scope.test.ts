@@ -282,7 +282,8 @@ trafficSuite("the limits of the scope", build, (test) => {
   });
 
   test("a line break in a variable adds neither a header nor a request", async ({ proxy }) => {
-    const [start, path] = [auth.requests.length, "/x/a%0D%0Ax-user:%20root%0D%0A%0D%0AGET%20public"];
+    const start = auth.requests.length;
+    const path = "/x/a%0D%0Ax-user:%20root%0D%0A%0D%0AGET%20public";
     const text = "a%0D%0Ax-user: root%0D%0A%0D%0AGET public";
     const rejected = await get(proxy, "decoded", path);
     assert.equal(

@@ -48,7 +48,8 @@ for (let start = 0; start < COUNT; start += BATCH) {
       rendered,
     }) => {
       assert.equal(rendered.events, []);
-      const [differences, statuses] = [[], new Set()];
+      const differences = [];
+      const statuses = new Set();
       for (const [i, { requests, ...snippets }] of batch.entries())
         for (const request of requests) {
           const sent = { host: `p${i}.test`, ...request };

@@ -153,7 +153,8 @@ podSuite("routes whose responses change", {}, (test) => {
 
   test("a controller of the last release takes a pod's 404 for a success", async (pod) => {
     const { RequestOutcomes } = await importReleased("src/controller/servers/request-outcomes.ts");
-    const [requests, report] = [new RequestOutcomes(() => 0), await pod.client.outcomes("")];
+    const requests = new RequestOutcomes(() => 0);
+    const report = await pod.client.outcomes("");
     requests.add([report]);
     requests.judge((await pod.libraries.render()).result.plan, new Map(), [true]);
     const { routeId } = await tools.route("lost.test");

@@ -28,7 +28,8 @@ const HANDLERS = {
 const web = await startBackend("web", {
   handle: ({ headers }, response) => HANDLERS[headers.host.split(".")[0]]?.(response),
 });
-const [apps, dns] = [await startApps("app", 3), await startDnsServer({})];
+const apps = await startApps("app", 3);
+const dns = await startDnsServer({});
 apps[1].status = 500;
 const ingress = (name: string, annotations = {}, backend = "web") => site(name, annotations, undefined, backend)[0];
 const objects = [

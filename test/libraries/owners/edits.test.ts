@@ -208,7 +208,8 @@ podSuite("owners of shared hosts", SHARED, (define) => {
 
   test("a name in spec.tls keeps its solver against a younger wildcard route", async (site, pod) => {
     const challenge = () => pod.outcome(SHOP, { path: TOKEN });
-    const [foreign, own] = [solver("bob"), solver("ann")];
+    const foreign = solver("bob");
+    const own = solver("ann");
     await site.put(foreign, openIngress("ann/www", "www.corp.test", SHOP));
     await site.put(redirect());
     await site.put(openIngress("bob/late", "late.corp.test", SHOP));

@@ -26,7 +26,8 @@ const gateways = [
 ];
 const start = (extraContext) =>
   withGatewayClass({ ...SHARED, extraContext: { ...SHARED.extraContext, ...extraContext } }).put(basics, gateways);
-const [warning, denying] = [start({}), start({ denyTakeovers: true })];
+const warning = start({});
+const denying = start({ denyTakeovers: true });
 
 const site = (id, target, annotations = {}, spec = {}) => ingress(id, { [target]: "old" }, spec, annotations);
 const listing = (host) => ({ tls: [{ hosts: [host], secretName: "tls" }] });

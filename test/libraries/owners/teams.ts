@@ -59,7 +59,9 @@ export function* editWorld(world: World, random: () => number): Generator<string
   actions.push("ingress", "ingress", "ingress", "certificate", "certificate");
   for (let created = 1; ; created++) {
     const list: Claim[] = pick([ingresses, routes]);
-    const [object, route, gateway] = [pick(list), pick(routes), pick([...GATEWAYS, "east"])];
+    const object = pick(list);
+    const route = pick(routes);
+    const gateway = pick([...GATEWAYS, "east"]);
     const claim = { team: pick(TEAMS), host: pick([...HOSTS, WILDCARD]), created };
     const action = pick(actions);
     if (action === "create" && list === routes && routes.length < 3) {

@@ -23,7 +23,8 @@ export function decideTls({ ingresses, secrets, isLate }: World, host: string, g
       team === holder?.team && setting && setting !== "passthrough" ? setting : [],
     );
 
-  const [lister, wildcard] = [listerOf(host), orValid(listerOf(WILDCARD), WILDCARD)];
+  const lister = listerOf(host);
+  const wildcard = orValid(listerOf(WILDCARD), WILDCARD);
   let provider = lister ? orValid(lister, host) : orValid(listerOf(WILDCARD), host, WILDCARD);
 
   let holder = onHost.find(({ setting }) => setting === "ca" || setting === "ciphers");

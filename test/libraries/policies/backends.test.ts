@@ -131,7 +131,8 @@ trafficSuite(
   "backend settings of route policies",
   (version) => withEdge({ version }).put(...objects),
   (suite) => {
-    const [both, http] = [onKinds(suite), onKinds(suite, ["HTTPRoute"])];
+    const both = onKinds(suite);
+    const http = onKinds(suite, ["HTTPRoute"]);
     suite.before.each(() => {
       attempts.clear();
       heads.length = 0;
@@ -241,7 +242,8 @@ trafficSuite(
     });
 
     both("with requestBuffering, the pod gets a request only after its body has arrived", async (context) => {
-      const [suffix, path] = [context.kind === "GRPCRoute" ? ".rpc" : "", `/partial-${context.kind}`];
+      const suffix = context.kind === "GRPCRoute" ? ".rpc" : "";
+      const path = `/partial-${context.kind}`;
       const start = (name) => open(context, name + suffix, `POST ${path}/${name}`, "content-length: 2\r\n");
       const sockets = [start("buffered"), start("total")];
       await untilEqual(() => heads.includes(`${path}/total`), true);

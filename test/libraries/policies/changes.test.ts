@@ -55,7 +55,8 @@ for (const version of ["3.0", "3.4"]) {
   live.put(serviceOf("web", pod), issuer, dependencies, site("app"), site("other", "web", { filters: [] }));
 
   async function verdictOf(make) {
-    const [before, after] = [await live.put(make(1)).render(), await live.put(make(2)).render()];
+    const before = await live.put(make(1)).render();
+    const after = await live.put(make(2)).render();
     assert.is(routeProblems(after, "app"), "");
     const options = { haproxyVersion: version, agentOps: new Set(agentOpsForVersion(version)) };
     return diffPlans(after.result.plan, before.result.plan, options).verdict;

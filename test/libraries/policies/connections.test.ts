@@ -25,7 +25,9 @@ const server = createServer((socket) =>
 );
 await once(server.listen(0, "127.0.0.1").unref(), "listening");
 
-const [SSL, SSL_VERSION, SSL_CN] = [0x20, 0x21, 0x22];
+const SSL = 0x20;
+const SSL_VERSION = 0x21;
+const SSL_CN = 0x22;
 function readFields(bytes) {
   if (bytes.length === 0) return {};
   const end = 3 + bytes.readUInt16BE(1);

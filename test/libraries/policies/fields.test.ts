@@ -13,9 +13,14 @@ import { immutable, immutableMap, on, policy, serviceOf, target, uses } from "./
 
 /** Two valid values of a field. The first is used while another field varies. */
 const or = (first, second) => ({ either: [first, second] });
-const [flag, count, time, size] = [or(true, false), or(5, 6), or("5s", "6s"), or("1k", "2k")];
-const [header, networks] = [or("X-A", "X-B"), or(["10.0.0.0/8"], ["11.0.0.0/8"])];
-const [mediaTypes, address] = [or(["a/b"], ["a/c"]), or("192.0.2.1", "192.0.2.2")];
+const flag = or(true, false);
+const count = or(5, 6);
+const time = or("5s", "6s");
+const size = or("1k", "2k");
+const header = or("X-A", "X-B");
+const networks = or(["10.0.0.0/8"], ["11.0.0.0/8"]);
+const mediaTypes = or(["a/b"], ["a/c"]);
+const address = or("192.0.2.1", "192.0.2.2");
 const secretRef = { name: or("one", "two") };
 const entry = (name) => ({ name: or(`${name}-1`, `${name}-2`), key: or("a", "b") });
 const fromTo = { from: or("/a", "/b"), to: or("/c", "/d") };

@@ -110,7 +110,8 @@ trafficSuite(
   "guards of route policies",
   (version) => withEdge({ version }).put(...objects),
   (suite) => {
-    const [both, http] = [onKinds(suite), onKinds(suite, ["HTTPRoute"])];
+    const both = onKinds(suite);
+    const http = onKinds(suite, ["HTTPRoute"]);
     const fromEach = (get, name, addresses) => repeat(addresses.length, (i) => get(name, { from: addresses[i] }));
 
     both(

@@ -115,7 +115,8 @@ trafficSuite(
   "route policies with TLS and relays",
   (version) => withEdge({ version }).put(...objects),
   (suite) => {
-    const [both, http] = [onKinds(suite), onKinds(suite, ["HTTPRoute"])];
+    const both = onKinds(suite);
+    const http = onKinds(suite, ["HTTPRoute"]);
     const distinct = async (count, send) => [...new Set(await repeat(count, send))].sort();
     const assertHashes = async (get, name) => {
       const as = (user, client) =>

@@ -18,7 +18,8 @@ import { serve } from "../harness/proxy.ts";
 import { serviceOf, startPod } from "./fixtures.ts";
 
 const test = needing(base, missingHaproxy("3.4"));
-const [web, other] = [await startPod("web"), await startPod("other")];
+const web = await startPod("web");
+const other = await startPod("other");
 
 const http = (name: string, namespaces: object = { from: "Same" }) =>
   listener(name, "HTTP", 80, { hostname: `${name}.test`, allowedRoutes: { namespaces } });

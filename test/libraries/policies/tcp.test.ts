@@ -25,7 +25,8 @@ async function startPod(name: string, isSecure = false) {
   return [{ name, ...server.address() }];
 }
 
-const [a, b] = [await startPod("a"), await startPod("b")];
+const a = await startPod("a");
+const b = await startPod("b");
 const web = workload(await startBackend("web"));
 const portOf = (routes: object, name: string) => 9000 + Object.keys(routes).indexOf(name);
 

@@ -61,7 +61,8 @@ trafficSuite(
   "traffic settings of route policies",
   (version) => withEdge({ version }).put(...objects),
   (suite) => {
-    const [both, http] = [onKinds(suite), onKinds(suite, ["HTTPRoute"])];
+    const both = onKinds(suite);
+    const http = onKinds(suite, ["HTTPRoute"]);
 
     both("a route policy rewrites a response's Location header and its cookie's domain and path", async ({ get }) => {
       const { headers } = await get("legacy");

@@ -13,7 +13,8 @@ import { service, startBackend, workload } from "../harness/index.ts";
 import { startFleet } from "./fleet.ts";
 
 const ALGORITHMS = { gcra: 100, "token-bucket": 90 };
-const [group, kind] = ["haproxy-haptic.org", "HAProxyRoutePolicy"];
+const group = "haproxy-haptic.org";
+const kind = "HAProxyRoutePolicy";
 
 /** A policy, and two HTTP rules and a gRPC rule that use it. */
 function limited(name, rateLimit, more = {}) {

@@ -114,7 +114,8 @@ const FRAMINGS = {
 
 /** Sends the body in two parts with a pause between them. Returns the status, and whether the body was asked for. */
 async function upload({ proxy, rendered, api }, name, body, { isHttp2, hasLength, expects, staysOpen }) {
-  const [host, port] = [`${name}.test`, api === "Ingress" ? 8080 : podPort(rendered)];
+  const host = `${name}.test`;
+  const port = api === "Ingress" ? 8080 : podPort(rendered);
   const headers = {
     ...ALLOW.headers,
     ...(hasLength && { "content-length": body.length }),

@@ -10,7 +10,9 @@ import { basic, BCRYPT, clientOf, httpRoute, site, withEdge } from "./site.ts";
 
 const [v2, v3, v4] = await Promise.all(["dc5e03d0", "812e85f8", "3e200a2e"].map(snippetsOf));
 
-const [OFFICE, MONITOR, OUTSIDE] = ["127.0.1.9", "127.0.1.10", "127.0.1.11"];
+const OFFICE = "127.0.1.9";
+const MONITOR = "127.0.1.10";
+const OUTSIDE = "127.0.1.11";
 const identity = await issue(["pod.internal"]);
 const authority = await createAuthority("clients", new Date());
 const { certificate, key } = await authority.issue(["ann"], "client");

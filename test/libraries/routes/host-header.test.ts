@@ -55,7 +55,8 @@ async function hostsAtPod({ proxy, rendered }, api: string, request: Buffer): Pr
   return received.splice(0);
 }
 
-const [OPEN, SHUT] = ["open.test", "shut.test"];
+const OPEN = "open.test";
+const SHUT = "shut.test";
 const inEachForm = (host: string) => [http1([host]), http2([host]), http2([], host)];
 
 trafficSuite(

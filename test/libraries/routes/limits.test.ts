@@ -27,11 +27,9 @@ function sendsPage({ headers }, response) {
   response.setHeader("set-cookie", `c=${"c".repeat(Number(headers["x-cookie"] ?? 1))}`);
   response.end(PAGE);
 }
-const [web, large, h2c] = [
-  await startBackend("web"),
-  await startBackend("large", { handle: sendsPage }),
-  await startBackend("h2c", { h2c: true, handle: sendsPage }),
-];
+const web = await startBackend("web");
+const large = await startBackend("large", { handle: sendsPage });
+const h2c = await startBackend("h2c", { h2c: true, handle: sendsPage });
 const SESSION = [0, 1, 2].map((i) => `session_${i}=${"s".repeat(3900)}`);
 const refreshing = await startBackend("refreshing", { handle: (_, reply) => reply.setHeader("set-cookie", SESSION) });
 const refusing = refusingBackend("refusing");

@@ -12,7 +12,9 @@ import { immutable } from "../policies/fixtures.ts";
 import { clientEntries, sessionCookie, signInContext } from "./sessions.ts";
 import { withEdge } from "./site.ts";
 
-const [USERS, CONNECTIONS, MAX_GROWTH_MIB] = [20_000, 128, 100];
+const USERS = 20_000;
+const CONNECTIONS = 128;
+const MAX_GROWTH_MIB = 100;
 const groups = Array.from({ length: 20 }, (_, i) => `cn=department-${i},ou=groups,dc=example`);
 const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
 

@@ -130,7 +130,9 @@ const from = (origin) => ({ headers: { origin } });
 const together = (...all) => ({ headers: Object.assign({}, ...all.map(({ headers }) => headers)) });
 const token = { headers: { authorization: bearer({}) } };
 const chunked = { "transfer-encoding": "chunked" };
-const [ACCESS, FILTERS, MATCH] = ["route_access", "route_filters", "route_match"];
+const ACCESS = "route_access";
+const FILTERS = "route_filters";
+const MATCH = "route_match";
 
 /** Each row has a target, the request's options, the outcome with the pod's path, and a Lua action that must run. Without one, none may. */
 const CASES = {
@@ -247,7 +249,8 @@ trafficSuite("native steps", build, (test) => {
       rendered,
     }) => {
       for (const [target, options, expected, action] of rows) {
-        const [id, label] = [`request-${++sent}.`, `${target} ${JSON.stringify(options)}`];
+        const id = `request-${++sent}.`;
+        const label = `${target} ${JSON.stringify(options)}`;
         const { lua, ...result } = await observe(proxy, rendered, target, options, id);
         const { lua: allLua, ...byLua } = await observe(reference, rendered, target, options, id);
         assert.equal([label, result], [label, byLua]);

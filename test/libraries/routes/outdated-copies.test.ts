@@ -14,14 +14,16 @@ import { bearer, issuer, JWKS_URL, policy, uses, withKeySet } from "../policies/
 import { clientOf, httpRoute, site, withEdge } from "./site.ts";
 
 const [v3, v4, v5] = await Promise.all(["812e85f8", "3e200a2e", "76ca43f4"].map(snippetsOf));
-const [JWT, HEADERS] = ["route-guard-auth-300-jwt", "annotation-policy-600-request-headers"];
+const JWT = "route-guard-auth-300-jwt";
+const HEADERS = "annotation-policy-600-request-headers";
 
 const guarded = (name, annotations, jwt) => [
   ...site(name, { "jwt-algorithm": "ES256", "jwt-audience": "shop", ...annotations }),
   policy(name, { authentication: { jwt: { algorithm: "ES256", audience: "shop", ...jwt } } }),
   httpRoute(`${name}-policy`, `${name}-policy.test`, [rule("/", "web", uses(name))]),
 ];
-const [secret, secretRef] = [{ "jwt-secret": "issuer" }, { name: "issuer" }];
+const secret = { "jwt-secret": "issuer" };
+const secretRef = { name: "issuer" };
 const objects = [
   workload(await startBackend("web")),
   issuer,
@@ -39,11 +41,9 @@ const objects = [
 const build = (snippets) => (version) => withEdge({ ...withKeySet, version, snippets }).put(...objects);
 
 const REQUESTS = [{}, ...[{}, { tier: "gold" }].map((claims) => ({ headers: { authorization: bearer(claims) } }))];
-const [CHECKED, NARROWED, CLOSED] = [
-  [401, "web", "web"],
-  [401, 403, "web"],
-  [503, 503, 503],
-];
+const CHECKED = [401, "web", "web"];
+const NARROWED = [401, 403, "web"];
+const CLOSED = [503, 503, 503];
 
 /** Each route gets no token, a plain one and a gold one, as an Ingress, as an HTTPRoute and with a policy. */
 async function assertOutcomes(context, expected): Promise<void> {

@@ -29,7 +29,8 @@ import {
 } from "./sessions.ts";
 import { onBothApis, site, withEdge } from "./site.ts";
 
-const [CLIENT, NEXT_SECRET] = ["Secret default/client", "f".repeat(32)];
+const CLIENT = "Secret default/client";
+const NEXT_SECRET = "f".repeat(32);
 const PAGE = { accept: "text/html" };
 const MANY_GROUPS = Array.from({ length: 200 }, (_, i) => `cn=team ${i},dc=shop`);
 const withCookie = (cookie, more = {}) => ({ headers: { cookie, ...more } });
@@ -148,7 +149,8 @@ function define(test) {
   both(
     "an OIDC session cookie gets 401 if it is altered, truncated, expired or for another host, client or secret",
     async (get) => {
-      const [name, key] = [cookieName(CLIENT), sessionKey(CLIENT)];
+      const name = cookieName(CLIENT);
+      const key = sessionKey(CLIENT);
       const bytes = Buffer.from(seal(key, "twin.test"), "base64url");
       const encode = (...parts) => Buffer.concat(parts).toString("base64url");
       assert.is((await get("twin", withCookie(`${name}=${encode(bytes)}`))).outcome, "web");
@@ -191,7 +193,8 @@ function define(test) {
   );
 
   both("an OIDC session split over three cookies is reassembled and accepted", async (get) => {
-    const [name, token] = [cookieName(CLIENT), "t".repeat(6000)];
+    const name = cookieName(CLIENT);
+    const token = "t".repeat(6000);
     const parts = seal(sessionKey(CLIENT), "twin.test", { headers: { "x-token": token } }).match(/.{1,3800}/g);
     const { echo } = await get(
       "twin",
@@ -412,7 +415,9 @@ function define(test) {
       return explain(subject, sandbox, listeners, { ...probe, headers: { host: "twin.test", ...headers } });
     };
     try {
-      const [script, page, user] = [await ask({}), await ask({ headers: PAGE }), await ask(signedIn("twin"))];
+      const script = await ask({});
+      const page = await ask({ headers: PAGE });
+      const user = await ask(signedIn("twin"));
       assert.equal([script.cause.reason, page.cause.reason, user.outcome], ["sign_in", "sign_in", "forwarded"]);
       assert.equal([script.status, page.status], [401, 302]);
       assert.match(page.conditions.join(), "sidecar was not asked");

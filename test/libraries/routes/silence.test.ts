@@ -162,7 +162,8 @@ trafficSuite(
 
     test("a TLS relay drops a client that never reads", async ({ proxy, rendered }) => {
       const stall = async (name) => {
-        const [port, servername] = [portOf(rendered, name, true), `${name}.test`];
+        const port = portOf(rendered, name, true);
+        const servername = `${name}.test`;
         const socket = connectTls({ host: proxy.address, port, servername, rejectUnauthorized: false });
         await once(socket, "secureConnect");
         socket.on("error", () => {}).write(`GET /large HTTP/1.1\r\nHost: ${servername}\r\n\r\n`);

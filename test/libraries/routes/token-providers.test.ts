@@ -17,7 +17,9 @@ const declared = {
   foreign: { namespaces: ["other"] },
   down: {},
 };
-const [identityProviders, privateKeys, http] = [{}, {}, {}];
+const identityProviders = {};
+const privateKeys = {};
+const http = {};
 for (const [name, more] of Object.entries(declared)) {
   const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   identityProviders[name] = {

@@ -65,21 +65,20 @@ async function change({ proxy, rendered }, map, ...changed) {
     }
     for (const [key, value] of to) if (!from.has(key)) await proxy.runtime(`add map maps/${map} ${key} ${value}`);
   };
-  const [before, after] = [
-    read(rendered),
-    read(
-      await build(rendered.version)
-        .put(...changed)
-        .render(),
-    ),
-  ];
+  const before = read(rendered);
+  const after = read(
+    await build(rendered.version)
+      .put(...changed)
+      .render(),
+  );
   await apply(before, after);
   return () => apply(after, before);
 }
 
 trafficSuite("cached verdicts", build, (test) => {
   test("a verdict admits only its own header, to its own check", async ({ proxy }) => {
-    const [ann, shopper] = [basic("ann", "one"), token({})];
+    const ann = basic("ann", "one");
+    const shopper = token({});
     await remember(proxy, "shop", ann);
     await remember(proxy, "guest", basic("ann", "own"));
     await remember(proxy, "api", shopper);
@@ -116,7 +115,8 @@ trafficSuite("cached verdicts", build, (test) => {
 
   test("a verdict ends with its route's entry, before any other map changes", async (context) => {
     const { proxy } = context;
-    const [ann, shopper] = [basic("ann", "one"), token({})];
+    const ann = basic("ann", "one");
+    const shopper = token({});
     await remember(proxy, "shop", ann);
     await remember(proxy, "api", shopper);
     const undo = await change(

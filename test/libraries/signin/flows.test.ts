@@ -24,7 +24,8 @@ const APP = "http://app.test/";
 const LARGE_PAGE = "x".repeat(300_000);
 const METRICS_PORT = 9_105;
 let folder, provider, thin, rendered;
-const [proxies, sidecars] = [[], []];
+const proxies = [];
+const sidecars = [];
 let log = "";
 let clockShiftMs = 0;
 
@@ -121,7 +122,8 @@ for (const api of ["Ingress", "HTTPRoute"])
   });
 
 test("a route protected by an HAProxyRoutePolicy with OIDC serves only signed-in users of an allowed group", async () => {
-  const [url, options] = ["http://policy.test/reports?year=2026", { port: podPort(rendered) }];
+  const url = "http://policy.test/reports?year=2026";
+  const options = { port: podPort(rendered) };
   assert.is((await newVisitor(options).script(url)).status, 401);
   assert.is((await newVisitor(options).visit(url, "bob")).status, 403);
 
@@ -381,7 +383,8 @@ test("a malformed or oversized response from the OIDC token endpoint fails the s
 });
 
 test("while the OIDC provider is down, sessions and sign-out work, but sign-in and refresh get 503", async () => {
-  const [valid, expired] = [await signedIn("alice", { pod: 0 }), await signedIn("alice", { pod: 0 })];
+  const valid = await signedIn("alice", { pod: 0 });
+  const expired = await signedIn("alice", { pod: 0 });
   expired.dropSession("app.test");
   provider.fault = (_, response) => response.writeHead(502).end();
   assert.is((await expired.script(APP)).status, 503);

@@ -114,7 +114,8 @@ for (const api of APIS)
     });
 
     test(`${PODS[reader]} uses a refresh that ${PODS[writer]} has stored in Valkey (${api})`, async () => {
-      const [visitor, tab] = [newVisitor(writer), newVisitor(reader)];
+      const visitor = newVisitor(writer);
+      const tab = newVisitor(reader);
       await visitor.visit(APP, "dan");
       visitor.dropSession("app.test");
       for (const pair of visitor.jar("app.test")) tab.jar("app.test").set(...pair);

@@ -10,7 +10,8 @@ import { createVisitor } from "./visitor.ts";
 /** Each entry of `sidecars` has further options for one pod's sidecar, and may replace its `run` function and `render`. */
 export async function startPods(rendered, sidecars) {
   const folder = mkdtempSync(join(tmpdir(), "haptic-sign-in-"));
-  const [proxies, running] = [[], []];
+  const proxies = [];
+  const running = [];
   const pods = {
     proxies,
     log: "",

@@ -38,7 +38,8 @@ const BROKEN = {
   header: [{ "id-token-header": "Host" }, "id-token-header"],
 };
 let provider, entra, gitea, rendered, pods;
-const [internalPaths, tunnels] = [[], []];
+const internalPaths = [];
+const tunnels = [];
 
 async function listen(server) {
   await once(server.listen(0, "127.0.0.1").unref(), "listening");

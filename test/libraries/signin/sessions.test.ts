@@ -24,7 +24,9 @@ const ROOT = resolve(import.meta.dirname, "../../..");
 const RELEASE = "812e85f8";
 const APP = "http://app.test/";
 /** Pod 0 has no Valkey. */
-const [SHARING, ALSO_SHARING, RELEASED] = [1, 2, 3];
+const SHARING = 1;
+const ALSO_SHARING = 2;
+const RELEASED = 3;
 const DIFFERENCES = {
   "cookie-secret": "another cookie secret, which is long enough",
   "client-id": "other",

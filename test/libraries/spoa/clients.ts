@@ -36,7 +36,8 @@ async function overHttp2(proxy, { host, port, method, path, headers }, body) {
 
 /** Returns the status, the request that the pod got, and a function that waits for the access log entry. */
 export async function sendFramed(proxy, framing, { body = "", ...options }) {
-  const [bytes, id] = [Buffer.from(body), `shop-client/${++sentCount}.0`];
+  const bytes = Buffer.from(body);
+  const id = `shop-client/${++sentCount}.0`;
   const headers = { "user-agent": id, ...options.headers };
   if (bytes.length > 0 && framing.endsWith("chunked")) headers["transfer-encoding"] = "chunked";
   else if (bytes.length > 0 && !framing.endsWith("without length")) headers["content-length"] = bytes.length;

@@ -20,7 +20,8 @@ import { startPrometheus } from "./prometheus.ts";
 import { APIS, canary, documentsOf, NAMESPACES, ofKind, releases, sendTraffic, VERSIONS } from "./releases.ts";
 import { startSidecar } from "./sidecar.ts";
 
-const [PORT, PROMETHEUS] = [15_594, "127.0.0.1:15595"];
+const PORT = 15_594;
+const PROMETHEUS = "127.0.0.1:15595";
 const REQUESTS = "haptic_route_requests_total";
 const program = await providePrometheus();
 const missing = program ? missingPrograms("helm") : "needs prometheus on PATH, or apt-get";
@@ -148,7 +149,8 @@ cacheSuite("Prometheus", [...releases, ...hops], options, (base) => {
     });
     await scraped();
     const copies = () => canary.requests.filter(({ headers }) => headers.host.startsWith("mirror")).length;
-    let [total, mirrored] = [0, copies()];
+    let total = 0;
+    let mirrored = copies();
     // The rules run no more often than the scrapes here, so they may miss the start of a series.
     for (const count of [12, 16]) {
       await sendTraffic(fleet, count);
@@ -168,7 +170,8 @@ cacheSuite("Prometheus", [...releases, ...hops], options, (base) => {
   for (const [kind, judge] of Object.entries({ Canary: judgeAsFlagger, Rollout: judgeAsArgo }))
     for (const [index, api] of APIS.entries())
       test(`the guide's ${kind} for an ${api} fails exactly the broken versions`, async ({ version: haproxy }) => {
-        const [actual, expected] = [{}, { ...FAULTS, unused: "no values" }];
+        const actual = {};
+        const expected = { ...FAULTS, unused: "no values" };
         for (const version of [...VERSIONS, "unused"]) {
           const faults = await judge(prometheus, ofKind(kind)[index], `${api}-${version}`);
           if (faults !== "") actual[version] = faults;
@@ -233,7 +236,8 @@ cacheSuite("Prometheus", [...releases, ...hops], options, (base) => {
         );
       };
       const read = () => Promise.all([countsOf("Responses", "code"), countsOf("Backends with the most 5xx", "proxy")]);
-      const [before, copies] = [await read(), shadow.requests.length];
+      const before = await read();
+      const copies = shadow.requests.length;
       for (let i = 0; i < N; i++) assert.equal(String((await get(name + path, options)).status)[0], code[0]);
       if (name === "mirrored") await until("the copies have arrived", () => shadow.requests.length === copies + N);
       await prometheus.reaches(

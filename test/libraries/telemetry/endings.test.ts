@@ -12,7 +12,8 @@ import { startSidecar } from "./sidecar.ts";
 const PORT = 15_593;
 const never = new Promise(() => {});
 /** Called when the client may leave, or when it has the start of a response that the pod will break off. */
-let [onHang, onData] = [() => {}, () => {}];
+let onHang = () => {};
+let onData = () => {};
 const breakOff = (response) => ((onData = () => response.destroy()), response.write("a"), never);
 function endLater(response) {
   onData = () => void sleep(50).then(() => response.end());
@@ -109,7 +110,8 @@ trafficSuite(
       test(`each request of the route "${name}" counts once, with its Service and its ending`, async (context, sidecar) => {
         const series = new RegExp(`backend_service="${service}",(?:code|side)="(\\w+)"} (\\d+)`, "g");
         const paths = Object.keys(EXPECTED).filter((path) => seesLeaving(context) || !LEFT.has(path));
-        const [actual, before] = [{}, {}];
+        const actual = {};
+        const before = {};
         for (const [index, path] of paths.entries()) {
           await visit(context, name, path);
           await sidecar.reaches(index + 1, "haptic_route_requests_total");

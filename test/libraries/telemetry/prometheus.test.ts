@@ -17,11 +17,13 @@ import { httpRoute, podSuite } from "../lifecycle/pod.ts";
 import { startPrometheus } from "./prometheus.ts";
 import { spawnSidecar } from "./sidecar.ts";
 
-const [PORT, PROMETHEUS] = [15_561, "127.0.0.1:15562"];
+const PORT = 15_561;
+const PROMETHEUS = "127.0.0.1:15562";
 const root = join(import.meta.dirname, "../../..");
 const program = await providePrometheus();
 const handle = ({ url }, response) => void (response.statusCode = url === "/fail" ? 500 : 200);
-const [stable, canary] = [await startBackend("shop"), await startBackend("shop-canary", { handle })];
+const stable = await startBackend("shop");
+const canary = await startBackend("shop-canary", { handle });
 const closed = native({ "allowlist-source-range": "10.0.0.0/8" });
 const objects = [
   workload(stable),

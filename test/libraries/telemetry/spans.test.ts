@@ -28,8 +28,10 @@ process.env.OTEL_RESOURCE_ATTRIBUTES = "team=a%20b";
 process.env.HAPTIC_POD_NAME = "edge-1";
 
 const PORT = 15_563;
-const [TRACE, PARENT] = ["ab".repeat(16), "cd".repeat(8)];
-const [web, collector] = [await startBackend("web"), await startCollector()];
+const TRACE = "ab".repeat(16);
+const PARENT = "cd".repeat(8);
+const web = await startBackend("web");
+const collector = await startCollector();
 const extraContext = {
   accessLog: { enabled: false },
   telemetry: { enabled: true, port: PORT },

@@ -5,7 +5,8 @@ import { ingress, startBackend, explainedSuite, workload } from "../harness/inde
 import { withEdge } from "../routes/site.ts";
 
 const objects = [workload(await startBackend("web")), ingress("shop", { "shop.test/": "web" })];
-const [TRACE, PARENT] = ["ab".repeat(16), "cd".repeat(8)];
+const TRACE = "ab".repeat(16);
+const PARENT = "cd".repeat(8);
 const VALID = `00-${TRACE}-${PARENT}-01`;
 
 explainedSuite(

@@ -55,7 +55,9 @@ function partition(texts: readonly string[]): Table {
 }
 
 function certificate(pem: string, key: string): Table {
-  let [valid, matches, subject] = [false, false, ""];
+  let valid = false;
+  let matches = false;
+  let subject = "";
   try {
     const parsed = new X509Certificate(pem);
     subject = parsed.subject;

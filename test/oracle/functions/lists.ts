@@ -66,7 +66,8 @@ function sorted(items: readonly Value[], compare: (a: Value, b: Value) => number
 
 function ranked(a: Value, b: Value): number {
   if (a === null || b === null) return a === b ? 0 : a === null ? 1 : -1;
-  const [x, y] = [settle(a), settle(b)];
+  const x = settle(a);
+  const y = settle(b);
   if (isNumber(x) && isNumber(y)) return x < y ? -1 : x > y ? 1 : 0;
   return bytewise(typeof x === "string" ? x : verb(x), typeof y === "string" ? y : verb(y));
 }

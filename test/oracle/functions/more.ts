@@ -154,7 +154,8 @@ function ordered(items: Value, less: Func | null): Slice {
   const out: Value[] = [];
   const before = (a: Value, b: Value): boolean => {
     if (less !== null) return less.call(a, b) === true;
-    const [x, y] = [settle(a), settle(b)];
+    const x = settle(a);
+    const y = settle(b);
     if (isNumber(x) && isNumber(y)) return x < y;
     return typeof x === "string" && typeof y === "string" ? bytewise(x, y) < 0 : failing("sort");
   };

@@ -184,7 +184,9 @@ export class ProgramGenerator extends Expressions {
 
   private struct(): string {
     const { r } = this;
-    const [T, a, b] = [this.fresh("T"), this.fresh("s"), this.fresh("s")];
+    const T = this.fresh("T");
+    const a = this.fresh("s");
+    const b = this.fresh("s");
     const literal = r.pick([
       `${T}{Name: ${this.e("string", 1)}, N: ${this.e("int", 1)}}`,
       `${T}{N: ${this.e("int", 1)}}`,
@@ -201,7 +203,9 @@ export class ProgramGenerator extends Expressions {
 
   private array(): string {
     const { r } = this;
-    const [a, b, v] = [this.fresh("a"), this.fresh("a"), this.fresh("v")];
+    const a = this.fresh("a");
+    const b = this.fresh("a");
+    const v = this.fresh("v");
     const literal = r.pick([
       "[3]int{1, 2, 3}",
       "[...]int{4, 5}",
@@ -220,7 +224,10 @@ export class ProgramGenerator extends Expressions {
 
   private pointer(): string {
     const { r } = this;
-    const [T, x, p, q] = [this.fresh("T"), this.fresh("x"), this.fresh("p"), this.fresh("q")];
+    const T = this.fresh("T");
+    const x = this.fresh("x");
+    const p = this.fresh("p");
+    const q = this.fresh("q");
     switch (r.int(5)) {
       case 0:
         return `{% var ${x} = ${this.e("int", 1)} %}{% var ${p} = &${x} %}{% *${p} = *${p} + 1 %}{{ ${x} }}{% ${x} = 5 %}{{ *${p} }}`;
@@ -238,7 +245,8 @@ export class ProgramGenerator extends Expressions {
   /** Generates slices that share a backing array. */
   private aliases(): string {
     const { r } = this;
-    const [a, b] = [this.fresh("a"), this.fresh("b")];
+    const a = this.fresh("a");
+    const b = this.fresh("b");
     const cut = r.pick(["[:2]", "[1:3]", "[1:2:2]", "[:3]", "[2:]", "[:0:1]"]);
     const change = r.pick([
       `{% ${b} = append(${b}, 9) %}`,
@@ -271,7 +279,9 @@ export class ProgramGenerator extends Expressions {
   }
 
   private constants(): string {
-    const [a, b, c] = [this.fresh("A"), this.fresh("A"), this.fresh("A")];
+    const a = this.fresh("A");
+    const b = this.fresh("A");
+    const c = this.fresh("A");
     return `{%%\nconst (\n${a} = ${this.r.pick(["iota", "iota + 1", "1 << iota", "iota * 10"])}\n${b}\n${c}\n)\nshow ${a}, ${b}, ${c}\n%%}`;
   }
 
@@ -538,7 +548,8 @@ export class ProgramGenerator extends Expressions {
     }
     const same = this.variables(type, true);
     if (same.length > 1 && r.chance(0.4)) {
-      const [a, b] = [same[0]!.name, same.at(-1)!.name];
+      const a = same[0]!.name;
+      const b = same.at(-1)!.name;
       if (a !== b) return this.tag(`${a}, ${b} = ${b}, ${a}`);
     }
     return this.tag(`${r.chance(0.05) ? "_" : name} = ${this.e(type, 3)}`);
@@ -546,7 +557,8 @@ export class ProgramGenerator extends Expressions {
 
   private commaOk(): string {
     const { r } = this;
-    const [v, ok] = [this.fresh("v"), this.fresh("ok")];
+    const v = this.fresh("v");
+    const ok = this.fresh("ok");
     const [text, type] = r.pick([
       [`cfg[${this.key()}]`, "any"],
       [`one.${r.pick(["name", "missing", "constructor"])}`, "any"],
@@ -568,7 +580,8 @@ export class ProgramGenerator extends Expressions {
   /** `v, err := f(…)` and calls with several results. */
   private pairs(): string {
     const { r } = this;
-    const [v, err] = [this.fresh("v"), this.fresh("err")];
+    const v = this.fresh("v");
+    const err = this.fresh("err");
     const pairs = ["b64decode", "parse_yaml", "sort_by"].filter((name) => this.functions.includes(name));
     const name = r.pick(pairs);
     let call = this.callText(name, 2);
@@ -659,7 +672,8 @@ export class ProgramGenerator extends Expressions {
     const { r } = this;
     const label = this.code || r.chance(0.75) ? undefined : this.fresh("L");
     return this.scoped(() => {
-      const [k, v] = [this.fresh("k"), this.fresh("v")];
+      const k = this.fresh("k");
+      const v = this.fresh("v");
       const [subject, key, value] = r.pick([
         ["items", "int", "any"],
         [this.e("[]string", 2), "int", "string"],
@@ -882,7 +896,8 @@ export class ProgramGenerator extends Expressions {
 
   /** Function values: calls, several results, closures over variables, recursion through a variable. */
   private recursion(): string {
-    const [f, x] = [this.fresh("f"), this.fresh("x")];
+    const f = this.fresh("f");
+    const x = this.fresh("x");
     return (
       this.tag(`var ${f} func(int) int`) +
       this.tag(`${f} = func(${x} int) int { if ${x} < 2 { return 1 }; return ${x} * ${f}(${x} - 1) }`) +
@@ -892,7 +907,9 @@ export class ProgramGenerator extends Expressions {
 
   private closures(): string {
     const { r } = this;
-    const [f, x, n] = [this.fresh("f"), this.fresh("x"), this.fresh("n")];
+    const f = this.fresh("f");
+    const x = this.fresh("x");
+    const n = this.fresh("n");
     switch (r.int(6)) {
       case 0: {
         const literal = this.closure(2);

@@ -61,7 +61,8 @@ export function watchFiles(root: string): () => Promise<string[]> {
   return async () => {
     for (;;) {
       await sleep(POLL_MS);
-      const [before, now] = [known, readModificationTimes(root)];
+      const before = known;
+      const now = readModificationTimes(root);
       known = now;
       const saved = listDifferences(before, now);
       if (saved.length > 0) return saved;

@@ -23,7 +23,9 @@ async function runFile(file: string): Promise<Outcome> {
     (await import("fast-check")).configureGlobal({ seed: testSeed(1) });
   await import(pathToFileURL(file).href);
   const suites = uvu.UVU_QUEUE[0]!.filter((run): run is UvuRun => run !== null);
-  let [passed, failed, skipped] = [0, 0, 0];
+  let passed = 0;
+  let failed = 0;
+  let skipped = 0;
   for (const run of suites) {
     const [errors, ran, left, total] = await run();
     passed += ran;

@@ -18,7 +18,9 @@ const server = (name: string) => ({
 
 /** Two servers, of which `a` passes probes but times out. Each round takes a second. */
 function backend() {
-  const [a, b, health] = [server("a"), server("b"), new BackendHealth()];
+  const a = server("a");
+  const b = server("b");
+  const health = new BackendHealth();
   let now = 0;
   const round = (isNewWorker = false, samples = []): string[] => {
     now += 1_000;

@@ -38,7 +38,8 @@ async function withShortWrites<T>(allow: (length: number) => number, body: () =>
   const probe = await open(join(dir, "probe"), "w");
   const prototype = Object.getPrototypeOf(probe);
   await probe.close();
-  const [{ write, writev }, { writeSync }] = [prototype, fs];
+  const { write, writev } = prototype;
+  const { writeSync } = fs;
   prototype.write = async function (bytes, at = 0, length = bytes.length - at) {
     return write.call(this, bytes, at, allow(length));
   };

@@ -310,7 +310,8 @@ function untrusted(before, after, loaded = platform) {
 }
 
 test("an untrusted version gets the trusted configuration, and a difference is a gap", () => {
-  const [old, edited] = [config({ haproxyConfig: { template: "a" } }), config({ haproxyConfig: { template: "b" } })];
+  const old = config({ haproxyConfig: { template: "a" } });
+  const edited = config({ haproxyConfig: { template: "b" } });
   const subjects = ["HAProxyTemplateConfig shop"];
   assert.deepEqual(untrusted([old], [edited]), { objects: [old], subjects });
   assert.deepEqual(untrusted([old], [ingress()]), { objects: [old, ingress()], subjects });
@@ -327,7 +328,9 @@ test("an untrusted CRD is left out, and is a gap only for a watched resource", (
 
 for (const key of ["haproxy-haptic.org/config-global", "haproxy.org/backend-config-snippet", "backend-config-snippet"])
   test(`only a trusted text of ${key} stays`, () => {
-    const [a, b, none] = [ingress({ [key]: "a" }), ingress({ [key]: "b" }), ingress()];
+    const a = ingress({ [key]: "a" });
+    const b = ingress({ [key]: "b" });
+    const none = ingress();
     assert.deepEqual(untrusted([a], [b]), { objects: [a], subjects: ["Ingress shop"] });
     assert.deepEqual(untrusted([none], [b]), { objects: [none], subjects: ["Ingress shop"] });
     assert.deepEqual(untrusted([a], [a]), { objects: [a], subjects: [] });

@@ -23,7 +23,9 @@ test("sorting a dashboard table is stable, and puts rows without a value last in
 
 test("sorting and searching a dashboard table of 10,000 rows does not block the event loop", async () => {
   const listing = listingOf(Array.from({ length: 10_000 }, (_, index) => `object-${9_999 - index}`));
-  let [time, turns, isDone] = [0, 0, false];
+  let time = 0;
+  let turns = 0;
+  let isDone = false;
   // Each row takes 0.1 ms on this clock, and a slice 4 ms.
   const clock = mock.method(performance, "now", () => (time += 0.1));
   const turn = () => isDone || (turns++, setImmediate(turn));

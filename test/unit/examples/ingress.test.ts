@@ -252,7 +252,8 @@ test("the servers that the controller records for a backend's Runtime API update
 });
 
 test("two Ingresses with one Service share a backend, which survives the deletion of the first", async () => {
-  const [one, two] = [ingress("one", "a.example", [{}]), ingress("two", "b.example", [{}])];
+  const one = ingress("one", "a.example", [{}]);
+  const two = ingress("two", "b.example", [{}]);
   const live = example().put(service("web"), one, two);
   assert.is((await live.render()).cfg.match(/^backend default_web_80 /gm)?.length, 1);
   live.remove(one);

@@ -26,7 +26,8 @@ test("every file that states the release version agrees with package.json", () =
 test("setting a release version updates every file that states it, and changes nothing else", () => {
   const version = "98.7.6-rc.1";
   assert.deepEqual(setVersion(copy, version), files);
-  const [chart, lock] = [parse(read("charts/haptic/Chart.yaml")), JSON.parse(read("package-lock.json"))];
+  const chart = parse(read("charts/haptic/Chart.yaml"));
+  const lock = JSON.parse(read("package-lock.json"));
   for (const stated of [chart.version, chart.appVersion, lock.version, lock.packages[""].version])
     assert.equal(stated, version);
   for (const file of files) assert.equal(read(file).replaceAll(version, manifest.version), read(file, root), file);

@@ -89,7 +89,8 @@ test("results of another seed or other test settings are not reused", () => {
 });
 
 test("an interrupted run continues with the jobs that have not passed, and reports both kinds of result", async () => {
-  const [log, repaired] = [join(folder, "log"), join(folder, "repaired")];
+  const log = join(folder, "log");
+  const repaired = join(folder, "repaired");
   const sample = (name, body) => `import { appendFileSync, existsSync } from "node:fs";
     import { test } from "${import.meta.resolve("uvu")}";
     const [seed, isRepaired] = [process.env.HAPTIC_SCENARIOS ?? "", existsSync("${repaired}")];

@@ -37,10 +37,8 @@ test("with --tier=ci, a test that lacks a required tool fails, unless --allow-mi
 });
 
 test("with --strict, a test that lacks a required tool or root privileges fails instead of being skipped", () => {
-  const [skipped, failed] = [
-    [0, "1 passed, 0 failed, 1 skipped"],
-    [1, "1 passed, 1 failed, 0 skipped"],
-  ];
+  const skipped = [0, "1 passed, 0 failed, 1 skipped"];
+  const failed = [1, "1 passed, 1 failed, 0 skipped"];
   assert.equal(run('"needs containerd"', ["--tier=full"]), skipped);
   assert.equal(run('"needs containerd"', ["--tier=full", "--strict"]), failed);
   assert.equal(run('"needs root"', ["--tier=ci"]), skipped);

@@ -23,7 +23,8 @@ export const compact = ({ file, pieces }: Excerpt, head: string): PlanFile =>
 
 /** Builds the file with an empty line for each omitted one, so that line numbers stay the same. */
 export function padded({ file, pieces }: Excerpt): PlanFile {
-  let [text, lines] = ["", 0];
+  let text = "";
+  let lines = 0;
   for (const piece of pieces) {
     text += "\n".repeat(piece.line - lines) + piece.text;
     lines = piece.line + countLines(piece.text);

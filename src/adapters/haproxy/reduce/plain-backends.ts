@@ -14,7 +14,8 @@ const SERVER = new RegExp(
   String.raw`^server (${NAME}) (?:\[(\S+)\]|(\S+)):([1-9]\d{0,4})(?: weight (0|[1-9]\d{0,2}))?(?: guid ${NAME})?(?: disabled)?$`,
 );
 const PRINTABLE = /^[\t\n\x20-\x7e]*\n$/;
-const [MAX_PORT, MAX_WEIGHT] = [65_535, 256];
+const MAX_PORT = 65_535;
+const MAX_WEIGHT = 256;
 
 /** What remains of a plain backend without its names and addresses. Undefined for any other section. */
 const shapeOf = cached((section: Section): string | undefined => {
@@ -22,7 +23,8 @@ const shapeOf = cached((section: Section): string | undefined => {
   const [header = "", ...rest] = linesOf(section);
   const profile = HEADER.exec(header)?.[1];
   if (profile === undefined) return undefined;
-  const [names, families] = [new Set<string>(), new Set<string>()];
+  const names = new Set<string>();
+  const families = new Set<string>();
   for (const line of GUID.test(rest[0] ?? "") ? rest.slice(1) : rest) {
     const [, name, ipv6, ipv4 = "", port, weight = "1"] = SERVER.exec(line) ?? [];
     if (name === undefined || names.has(name) || Number(port) > MAX_PORT || Number(weight) > MAX_WEIGHT)

@@ -69,8 +69,10 @@ export async function reducePlan(
   const changedFiles = baseNames(changed.filter((file) => !isEditedMap(file)));
   const replacedFiles = changedFiles.intersection(baseNames(differences.flatMap(({ before }) => before ?? [])));
 
-  const [before, after] = [await indexSections(baseline, pause), await indexSections(plan, pause)];
-  const [added, removed] = [sectionsNotIn(after, before), sectionsNotIn(before, after)];
+  const before = await indexSections(baseline, pause);
+  const after = await indexSections(plan, pause);
+  const added = sectionsNotIn(after, before);
+  const removed = sectionsNotIn(before, after);
   const index = new FileIndex(plan);
   const maps = baseNames(changed.filter(isEditedMap));
   const mapWords = new Set(differences.flatMap(({ before: old, after: now }) => wordsOfChangedEntries(old, now)));
@@ -86,7 +88,8 @@ export async function reducePlan(
     return [...direct, ...index.named(wordsInFiles(direct))];
   });
   const newlyNamed = new Set([...wordsOfNewLines(added, [...removed, ...sections]), ...wordsInFiles(changed)]);
-  const [sharedBefore, sharedAfter] = [sharedSections(before), sharedSections(after)];
+  const sharedBefore = sharedSections(before);
+  const sharedAfter = sharedSections(after);
   const textOf = omitKnownHashes(sharedBefore);
   const excerpts: Excerpt[] = [{ file: config, pieces: toPieces(after, sections, textOf) }];
   const certificates: string[] = [];

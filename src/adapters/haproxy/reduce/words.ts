@@ -40,7 +40,8 @@ const unions = new WeakMap<Block, { readonly key: string; readonly words: Readon
 /** The words of the general files among these. They are mostly the same Lua files, so the result is cached. */
 export function wordsInFiles(files: readonly PlanFile[]): ReadonlySet<string> {
   const blocks = files.flatMap((file) => (file.kind === "general" ? file.blocks : []));
-  const [first, key] = [blocks[0], blocks.map(({ digest }) => digest).join()];
+  const first = blocks[0];
+  const key = blocks.map(({ digest }) => digest).join();
   if (first === undefined) return new Set();
   if (unions.get(first)?.key !== key)
     unions.set(first, { key, words: new Set(blocks.flatMap((block) => [...wordsOfBlock(block)])) });

@@ -96,7 +96,8 @@ export async function readBackendStats(session: RuntimeSession, backend?: string
   const [total, econ, eresp, aborts, ...statuses] = ["stot", "econ", "eresp", "cli_abrt", ...RESPONSES].map((name) =>
     columns.indexOf(name),
   ) as [number, number, number, number, ...number[]];
-  const [average, longest] = [columns.indexOf("rtime"), columns.indexOf("rtime_max")];
+  const average = columns.indexOf("rtime");
+  const longest = columns.indexOf("rtime_max");
   // The fields after these are not split off.
   const needed = Math.max(average, longest, total, econ, eresp, aborts, ...statuses) + 1;
   return lines.map((line) => {

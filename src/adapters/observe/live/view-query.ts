@@ -38,7 +38,8 @@ export function parseViewQuery(view: ViewQuery["view"], query: URLSearchParams):
   if (view === "health") return { view };
   if (view === "route") return { view, id: query.get("id") ?? "" };
   const read = (name: string): string | undefined => query.get(name) || undefined;
-  const [search, offset] = [read("search") ?? "", Number(read("offset") ?? 0)];
+  const search = read("search") ?? "";
+  const offset = Number(read("offset") ?? 0);
   if (search.length > MAX_SEARCH_LENGTH) return { error: `A search has at most ${MAX_SEARCH_LENGTH} characters.` };
   if (!Number.isSafeInteger(offset) || offset < 0) return { error: "offset must be a whole number from 0." };
   const choices = { health: HEALTHS, sort: ["health", ...SORT_COLUMNS[view]], order: ["asc", "desc"] };

@@ -70,7 +70,8 @@ export function findFailingBackends(
   const byPod = reports.map((servers) => Map.groupBy(servers, ({ backend }) => backend));
   const names = [...new Set(byPod.flatMap((backends) => [...backends.keys()]))].sort();
   const failing = names.flatMap((name) => {
-    const [backend, servers] = [plan.backends.get(name), byPod.map((backends) => backends.get(name) ?? [])];
+    const backend = plan.backends.get(name);
+    const servers = byPod.map((backends) => backends.get(name) ?? []);
     return (backend && judge(backend, servers)) ?? [];
   });
   failing.sort((a, b) => Number(a.reason === "ServersFailing") - Number(b.reason === "ServersFailing"));

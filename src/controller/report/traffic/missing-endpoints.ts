@@ -13,7 +13,8 @@ export function listMissingEndpoints(plan: Pick<RenderPlan, "backends">): readon
   for (const backend of plan.backends.values()) {
     const { name, servers, upstream, body = "" } = backend.record;
     if (upstream === undefined || servers.some(isReady) || /^\s*server/m.test(body)) continue;
-    const [object, port] = [objectOf(backend), /:(\d+)$/.exec(upstream)?.[1]];
+    const object = objectOf(backend);
+    const port = /:(\d+)$/.exec(upstream)?.[1];
     const message = `Port ${port} has no ready endpoint, so its requests fail.`;
     if (object.startsWith("Service ")) found.push({ name, object, reason: "NoEndpoints", severity: "error", message });
   }

@@ -183,7 +183,9 @@ export class RequestHistory {
   }
 
   #addResponses(outcomes: readonly Outcome[], at: number): void {
-    let [requests, totalMs, longestMs] = [0, 0, 0];
+    let requests = 0;
+    let totalMs = 0;
+    let longestMs = 0;
     for (const { http, successes, client_errors: clientErrors = 0, errors, requests: own } of outcomes) {
       if (http === undefined) continue;
       const serverErrors = errors === undefined ? 0 : errors.connection + errors.response + errors.other;
@@ -215,7 +217,8 @@ export class RequestHistory {
   #hasRecovered(): boolean {
     const tallies = this.#episode.map(({ tally }) => tally);
     const end = tallies.findLastIndex((tally) => failuresOf(tally) > 0) + 1;
-    const [during, since] = [sum(tallies.slice(0, end)), sum(tallies.slice(end))];
+    const during = sum(tallies.slice(0, end));
+    const since = sum(tallies.slice(end));
     return end === 0 || since.answered * failuresOf(during) > RECOVERY_FACTOR * during.answered;
   }
 }

@@ -119,7 +119,9 @@ export class RequestOutcomes {
       this.traffic = undefined;
       return;
     }
-    const [now, isComplete, known] = [this.#now(), !reporting.includes(false), this.traffic];
+    const now = this.#now();
+    const isComplete = !reporting.includes(false);
+    const known = this.traffic;
     const { histories } = this.#routes;
     const backends = listEvidence(this.#histories, ({ answeredAt }) => now - answeredAt < HISTORY_MS, known?.backends);
     const routes = this.#hasRoutes

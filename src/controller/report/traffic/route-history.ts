@@ -29,7 +29,8 @@ export class RouteHistory {
   /** Adds one poll. `metadata` is that of the route's object. */
   add(outcomes: readonly RouteOutcome[], at: number, metadata?: KubeObject["metadata"]): void {
     this.#lostPages.add(outcomes, at, metadata);
-    const [tally, denials] = [sum([]), sum([])];
+    const tally = sum([]);
+    const denials = sum([]);
     const backends = new Set<string>();
     let intended = 0;
     let aborted = 0;
@@ -38,7 +39,8 @@ export class RouteHistory {
       tally.answered += successes;
       this.requests.countStatus("2xx or 3xx", successes, at);
       for (const ending of endings) {
-        const [meaning, { count }] = [classifyEnding(ending), ending];
+        const meaning = classifyEnding(ending);
+        const { count } = ending;
         tally.requests += count;
         if (ending.status === 0) aborted += count;
         else if (readTermination(ending.state).side !== "client")

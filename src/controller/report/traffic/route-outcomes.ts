@@ -45,7 +45,8 @@ export class RouteOutcomes {
 
   /** Names DNS or the pods, if the failures come from them alone. */
   refine(verdict: Verdict, { record }: PlanBackend): Verdict {
-    const [failed, ready] = [this.failedServers(record.name), record.servers.filter(isReady)];
+    const failed = this.failedServers(record.name);
+    const ready = record.servers.filter(isReady);
     const isOnlyNames = ready.every(({ extra = "" }) => extra.includes("init-addr"));
     if (verdict.reason === "ConnectionFailed" && isOnlyNames && failed.size === 1 && failed.has(NO_SERVER)) {
       const message = `${verdict.message.split(":")[0]}: DNS gives no usable address for the Service's name.`;

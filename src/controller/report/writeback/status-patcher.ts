@@ -101,7 +101,8 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
   refresh(objects: Synchronizer<DesiredStatus>): void {
     this.#objects = objects;
     const state = this.#deps.planState();
-    const [failure, lagging] = [failureOf(state), laggingPods(state, this.#deps.now())];
+    const failure = failureOf(state);
+    const lagging = laggingPods(state, this.#deps.now());
     const latest = candidateOf(state)?.effects.statusPatches;
     const deployed = state.deployed?.effects.statusPatches;
     const enforced = state.enforced?.effects.statusPatches;

@@ -63,7 +63,8 @@ export function findOutdatedCopies(
 
   /** Only the values that the user has changed matter. */
   function findLackingPaths(original: Code, own: readonly Code[]): string[] {
-    const [wanted, given] = [[...new Set(findContextPaths(original))], own.flatMap(findContextPaths)];
+    const wanted = [...new Set(findContextPaths(original))];
+    const given = own.flatMap(findContextPaths);
     const lacking = wanted.filter((path) => !given.some((other) => overlaps(path, other)));
     if (lacking.length === wanted.length) return [];
     return lacking
@@ -78,7 +79,8 @@ export function findOutdatedCopies(
   }
 
   function compare(name: string): OutdatedCopy {
-    const [original, copy] = [graph.code(name, undefined, bundled.templateSnippets![name]!.template), graph.code(name)];
+    const original = graph.code(name, undefined, bundled.templateSnippets![name]!.template);
+    const copy = graph.code(name);
     const own = [copy, ...graph.reach(copy.links, isOwn)];
     const named = read(own);
     const lacking = findLacking(original, copy, named);

@@ -28,7 +28,8 @@ export class ChangeSources {
 
   /** The configuration's name if it differs from the baseline's; "" if it is unchanged or unknown. */
   get #configuration(): string {
-    const [was, is] = [this.#baseline.origins?.configuration, this.#next.origins?.configuration];
+    const was = this.#baseline.origins?.configuration;
+    const is = this.#next.origins?.configuration;
     if (was === undefined || is === undefined || was === is || was.id === is.id) return "";
     return is.name === "" ? "the configuration" : is.name;
   }
@@ -49,7 +50,8 @@ export class ChangeSources {
    * are searched. `editedIn` names the object with that template, if the template changed.
    */
   locate(section: string, line: string | undefined, isRemoved: boolean): { field: string; editedIn?: string } {
-    const [was, is] = [this.#baseline.origins?.configuration, this.#next.origins?.configuration];
+    const was = this.#baseline.origins?.configuration;
+    const is = this.#next.origins?.configuration;
     const [own, other] = isRemoved && was !== undefined ? [was, is] : [is, was];
     const location = own?.locate(section, line, other);
     if (location === undefined) return { field: "haproxyConfig.template" };

@@ -122,7 +122,8 @@ function hasSameOrderPerName(old: readonly CrtListEntry[], now: readonly CrtList
       for (const name of selectingNames(entry)) lines.set(name, `${lines.get(name) ?? ""}${entry.line}\n`);
     return lines;
   };
-  const [before, after] = [linesByName(old), linesByName(now)];
+  const before = linesByName(old);
+  const after = linesByName(now);
   return before.entries().every(([name, lines]) => after.get(name) === lines);
 }
 

@@ -112,7 +112,9 @@ export class DiffBuilder {
   /** Runs a part of the diff. If it needs a reload, its operations are dropped and the result is false. */
   attempt(diff: () => void): boolean {
     const lengths = Array.from(this.#stages.values(), (ops) => [ops, ops.length] as const);
-    const [count, reloadCount, loading] = [this.#count, this.#reloadCount, this.#loading.size];
+    const count = this.#count;
+    const reloadCount = this.#reloadCount;
+    const loading = this.#loading.size;
     diff();
     if (this.#reloadCount === reloadCount) return true;
     for (const [ops, length] of lengths) ops.length = length;

@@ -34,7 +34,8 @@ export function changedEntries(before: PlanFile, after: PlanFile): Map<string, E
     lost.push(...own[0]);
     come.push(...own[1]);
   }
-  const [old, now] = [firstValues(lost), firstValues(come)];
+  const old = firstValues(lost);
+  const now = firstValues(come);
   const changes = new Map<string, EntryChange>();
   for (const key of [...now.keys(), ...old.keys()])
     if (old.get(key) !== now.get(key)) changes.set(key, { was: old.get(key), is: now.get(key) });
@@ -77,11 +78,13 @@ export function changedMap(
     removed.push(...lost);
     added.push(...come);
   }
-  const [oldOnly, nowOnly] = [mergeIndexes(removed), mergeIndexes(added)];
+  const oldOnly = mergeIndexes(removed);
+  const nowOnly = mergeIndexes(added);
   const counts = countKeys(old, now, oldOnly, nowOnly, keys);
   const edits: [Stage, Op][] = [];
   for (const key of keys) {
-    let [was, is] = [valuesIn(oldOnly, key), valuesIn(nowOnly, key)];
+    let was = valuesIn(oldOnly, key);
+    let is = valuesIn(nowOnly, key);
     // In the rare case that unchanged blocks also contain the key, compare its values in the whole file.
     if ((counts.get(key) ?? 0) > is.length) [was, is] = [valuesOf(old, key), valuesOf(now, key)];
     if (was.length === is.length && was.every((value, index) => value === is[index])) continue;

@@ -44,7 +44,8 @@ const entriesOf = (blocks: readonly Block[]): CrtListEntry[] => blocks.flatMap((
 /** The entries of both lists without their common beginning and end. */
 function differing(old: readonly CrtListEntry[], now: readonly CrtListEntry[]): CrtListEntry[] {
   const shortest = Math.min(old.length, now.length);
-  let [head, tail] = [0, 0];
+  let head = 0;
+  let tail = 0;
   while (head < shortest && old[head]!.line === now[head]!.line) head++;
   while (head + tail < shortest && old.at(-1 - tail)!.line === now.at(-1 - tail)!.line) tail++;
   return [...old.slice(head, old.length - tail), ...now.slice(head, now.length - tail)];

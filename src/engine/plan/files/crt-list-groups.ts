@@ -37,7 +37,8 @@ function groupBlock(block: Block, isFirst: boolean): Block | undefined {
   const groups = Map.groupBy(joinable, ([, { cert, options }]) => `${cert} ${options}`);
   const joined = new Set<number>();
   for (const members of groups.values().filter(({ length }) => length >= MIN_LINES)) {
-    let [head, length] = [0, Infinity];
+    let head = 0;
+    let length = Infinity;
     for (const [at, { filters, line }] of members) {
       length += filters[0]!.length + 1;
       if (length > MAX_NAMES_LENGTH) {

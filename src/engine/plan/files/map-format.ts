@@ -28,7 +28,8 @@ export interface MapFormat {
 }
 
 export function replaceFields(text: string, fields: readonly Field[], replace: (name: string) => string): string {
-  let [result, end] = ["", 0];
+  let result = "";
+  let end = 0;
   for (const field of fields) {
     result += text.slice(end, field.start) + replace(field.text);
     end = field.start + field.text.length;
@@ -89,7 +90,8 @@ const withoutOverlaps = (fields: readonly Field[]): Field[] =>
   fields.filter(({ start }, i) => i === 0 || start >= fields[i - 1]!.start + fields[i - 1]!.text.length);
 
 function declaredFormat(fields: MapFields): MapFormat {
-  const [inValue, inKey] = [compileFinder(fields.backends), compileFinder(fields.keys)];
+  const inValue = compileFinder(fields.backends);
+  const inKey = compileFinder(fields.keys);
   const findFiles = compileFinder(fields.files);
   const findGuards = fields.guards && compileFinder(fields.guards);
   const backends: MapFormat["backends"] = (value, isBackend) =>

@@ -24,7 +24,8 @@ function parseMapLine(raw: string): MapEntry | undefined {
   const line = raw.trim();
   if (line === "" || line.startsWith("#")) return undefined;
   // Two indexOf calls are faster than a regular expression.
-  const [space, tab] = [line.indexOf(" "), line.indexOf("\t")];
+  const space = line.indexOf(" ");
+  const tab = line.indexOf("\t");
   const blank = space < 0 || (tab >= 0 && tab < space) ? tab : space;
   return blank < 0 ? { key: line, value: "" } : { key: line.slice(0, blank), value: line.slice(blank).trim() };
 }
@@ -89,7 +90,8 @@ export function ownEntries(
   now: readonly Block[],
 ): readonly [old: readonly BlockIndex[], now: readonly BlockIndex[]] {
   if (old.length !== 1 || now.length !== 1) return [old.map(blockIndex), now.map(blockIndex)];
-  const [before, after] = [textOf(old[0] as Block).split("\n"), textOf(now[0] as Block).split("\n")];
+  const before = textOf(old[0] as Block).split("\n");
+  const after = textOf(now[0] as Block).split("\n");
   const [head, tail] = commonEnds(before, after);
   return [[indexOf(before.slice(head, before.length - tail))], [indexOf(after.slice(head, after.length - tail))]];
 }

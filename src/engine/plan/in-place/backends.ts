@@ -41,7 +41,8 @@ export class InPlaceBackends {
     const names = [...new Set([...view.backends.keys(), ...differences.map(({ key }) => key)])];
     const isRelay = (name: string): number => Number(next.backends.get(name)?.record.forwardsTo !== undefined);
     for (const name of names.toSorted((a, b) => isRelay(a) - isRelay(b))) {
-      const [loaded, planned] = [backendOf(view, name), next.backends.get(name)?.record];
+      const loaded = backendOf(view, name);
+      const planned = next.backends.get(name)?.record;
       if (planned === undefined) this.#record(name, loaded);
       else if (loaded === undefined) this.#record(name, this.#add(planned) ? planned : undefined);
       else this.updateServers(withUpstream(loaded, planned), planned, this.guards.hasRules([loaded], [planned]));

@@ -138,7 +138,8 @@ export class BackendGuards {
 
   /** Whether `loaded` enforces everything that `planned` does. */
   covers(loaded: Chain, planned: Chain): boolean {
-    const [last, plannedLast] = [loaded.at(-1)!, planned.at(-1)!];
+    const last = loaded.at(-1)!;
+    const plannedLast = planned.at(-1)!;
     const needed = this.#planned.keywords(TLS_KEYWORD, plannedLast, plannedLast.servers);
     return (
       this.hasRules(loaded, planned) &&
@@ -151,7 +152,8 @@ export class BackendGuards {
    * servers in the same way. It may differ in timeouts, retries, balancing and the like.
    */
   isEquivalent(loaded: Chain, planned: Chain): boolean {
-    const [last, plannedLast] = [loaded.at(-1)!, planned.at(-1)!];
+    const last = loaded.at(-1)!;
+    const plannedLast = planned.at(-1)!;
     const connectsAlike = [TLS_KEYWORD, PROTOCOL_KEYWORD].every((pattern) => {
       const held = this.#loaded.keywords(pattern, last, last.servers);
       const needed = this.#planned.keywords(pattern, plannedLast, plannedLast.servers);

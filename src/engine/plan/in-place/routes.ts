@@ -51,7 +51,8 @@ export class InPlaceRoutes {
     const hasPendingGuards = fields.length > 0 && this.#hasPendingGuards(format, planned);
     if (!hasPendingGuards && fields.every(({ text }) => this.#isLoaded(text))) return planned;
 
-    const [own, current] = [this.#namesIn(format, original), this.#namesIn(format, actual)];
+    const own = this.#namesIn(format, original);
+    const current = this.#namesIn(format, actual);
     const previous = [...own, ...current].filter((name) => name !== CLOSED);
     const mayAwaitReplacement = hasPendingGuards && format.countGuards(planned) < format.countGuards(original ?? "");
     const unserved: string[] = [];

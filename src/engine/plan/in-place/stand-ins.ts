@@ -97,7 +97,8 @@ export class StandIns {
   }
 
   #isPredecessor(loaded: Chain, planned: Chain): boolean {
-    const [last, plannedLast] = [loaded.at(-1)!, planned.at(-1)!];
+    const last = loaded.at(-1)!;
+    const plannedLast = planned.at(-1)!;
     // A stand-in may still have the endpoints of the previous plan.
     const endpoints = [plannedLast, this.#view.base.backends.get(plannedLast.name)?.record].map(endpointsOf);
     const isSameApplication =
@@ -109,7 +110,8 @@ export class StandIns {
 
   /** The loaded backends that any route may use instead of `planned`, the most similar first. */
   #equivalentsOf(planned: Chain): readonly string[] {
-    const [{ name }, { upstream }] = [planned[0]!, planned.at(-1)!];
+    const { name } = planned[0]!;
+    const { upstream } = planned.at(-1)!;
     if (upstream === undefined) return [];
     let names = this.#equivalents.get(name);
     if (names === undefined) {

@@ -38,7 +38,8 @@ const PAIRED = new Set(
  * read back from a pod and so lacks the text.
  */
 export function changedLines(section: string, next: RenderPlan, baseline: RenderPlan): ChangedLines | undefined {
-  const [before, after] = [sectionLines(section, baseline), sectionLines(section, next)];
+  const before = sectionLines(section, baseline);
+  const after = sectionLines(section, next);
   if (before === undefined || after === undefined) return undefined;
   const gone = without(before, after);
   const fresh = without(after, before);
@@ -62,7 +63,8 @@ export function changedLines(section: string, next: RenderPlan, baseline: Render
 }
 
 function describeChange(name: string, gone: readonly string[], fresh: readonly string[]): string {
-  const [was, is] = [gone[0], fresh[0]];
+  const was = gone[0];
+  const is = fresh[0];
   const isOpen = OPEN.has(name.replace(/ .*/, ""));
   const valueOf = (line: string | undefined): string | undefined => line?.slice(name.length).trim();
   if (gone.length > 1 || fresh.length > 1) return `${name} (${gone.length} lines removed, ${fresh.length} added)`;

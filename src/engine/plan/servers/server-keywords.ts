@@ -7,7 +7,8 @@ const CLOSED = new Set(["agent-send", "cookie", "hash-key"]);
 
 /** Such as `maxconn 10 → 12, check is new`; "" if the keywords cannot be parsed. */
 export function changedKeywords(before: string | undefined, after: string | undefined): string {
-  const [was, is] = [valuesByKeyword(before ?? ""), valuesByKeyword(after ?? "")];
+  const was = valuesByKeyword(before ?? "");
+  const is = valuesByKeyword(after ?? "");
   if (was === undefined || is === undefined) return "";
   const descriptions: string[] = [];
   for (const [name, value] of is) {

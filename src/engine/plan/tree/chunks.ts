@@ -92,7 +92,8 @@ export function totalSize(blocks: readonly BlockRef[]): number {
 function entries(blocks: readonly BlockRef[], before: readonly BlockRef[]): Buffer {
   const known = entriesOf.get(before);
   const buffer = Buffer.allocUnsafe(blocks.length * ENTRY);
-  let [head, tail] = [0, 0];
+  let head = 0;
+  let tail = 0;
   if (known !== undefined) {
     [head, tail] = commonEnds(before, blocks);
     known.copy(buffer, 0, 0, head * ENTRY);

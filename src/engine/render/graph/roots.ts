@@ -33,7 +33,8 @@ export async function runRoots({ program, graph }: RunScope, work: Worklist, exe
       if (suspended && index > 0 && !usesShared && before?.usesShared !== true) continue;
       if (incomplete) return;
       pending.delete(id);
-      const [old, now] = [outputOf(before), work.complete(completion).output];
+      const old = outputOf(before);
+      const now = work.complete(completion).output;
       if (!sameJson(old.derived, now.derived)) for (const later of roots.slice(index + 1)) pending.add(later);
       if (index === 0 && !sameList(completedGroups(old), completedGroups(now)))
         for (const reader of graph.dependencies.readers(Dependency.mainGroups)) pending.add(reader);

@@ -149,7 +149,8 @@ function readSetting(name: string, given: unknown): { readonly value: string; re
       `setting ${JSON.stringify(name)} ${unknown === undefined ? "is not a string" : `has the key ${JSON.stringify(unknown)}`}`,
       "use a string, or a map with value and rules",
     );
-  const [value, rules] = [record.get("value") ?? "", record.get("rules") ?? ""];
+  const value = record.get("value") ?? "";
+  const rules = record.get("rules") ?? "";
   if (record.get("mapOnly") === true && typeof value === "string" && rules === "")
     return { value: value.trim(), rules };
   if (typeof value !== "string" || typeof rules !== "string" || rules.trim() === "" || !rules.includes("$value"))

@@ -144,7 +144,8 @@ export class PlanRecorder {
   }
 
   declared(): Declared {
-    const [backends, profiles] = [this.#backends, this.#profiles];
+    const backends = this.#backends;
+    const profiles = this.#profiles;
     const nothing = [
       backends.length,
       profiles.size,
@@ -261,7 +262,8 @@ export class PlanRecorder {
 
   /** Declares which parts of a map's entries name backends and protect routes. */
   mapFields(path: string, value: unknown): void {
-    const [known, fields] = [this.#mapFields?.get(path), mapFields(value, path)];
+    const known = this.#mapFields?.get(path);
+    const fields = mapFields(value, path);
     if (known !== undefined && canonicalJson(known) !== canonicalJson(fields))
       throw new TemplateFault(`map ${path} is declared twice with different fields`, "declare its fields once");
     (this.#mapFields ??= new Map()).set(path, fields);

@@ -73,7 +73,8 @@ export class DependencyIndex {
   }
 
   replace(id: NodeId, before: Reads | undefined, after: Reads | undefined): void {
-    const [old, now] = [before?.reads ?? NONE, after?.reads ?? NONE];
+    const old = before?.reads ?? NONE;
+    const now = after?.reads ?? NONE;
     if (!sameList(old, now)) {
       const stale = new Set(old);
       for (const key of now) if (!stale.delete(key)) this.#readers.add(key, id);

@@ -108,7 +108,8 @@ function validate(object: ApiObject, old: ApiObject | undefined, context: RuleCo
 
 function immutable(object: ApiObject, old: ApiObject): FieldError[] {
   const errors: FieldError[] = [];
-  const [now, before] = [specOf(object), specOf(old)];
+  const now = specOf(object);
+  const before = specOf(old);
   const check = (field: string, a: string, b: string): void => {
     if (a !== b) errors.push(fieldInvalid(field, a, "field is immutable"));
   };

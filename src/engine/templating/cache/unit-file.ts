@@ -9,7 +9,8 @@ import type { CompiledUnit } from "../compiled-unit.ts";
 
 /** A larger file starts again. The bundled libraries take about a fifth of this. */
 const MAX_BYTES = 32 << 20;
-const [TAB, NEWLINE] = [0x09, 0x0a];
+const TAB = 0x09;
+const NEWLINE = 0x0a;
 
 const checksum = (id: string, content: string | Buffer): string => String(crc32(content, crc32(id)));
 

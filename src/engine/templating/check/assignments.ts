@@ -190,7 +190,8 @@ export abstract class Assignments extends Calls {
 
   protected assignment(n: Statement & { kind: "assign" }): Code {
     if (n.left.length === 1 && n.right.length === 1) {
-      const [left, right] = [n.left[0]!, n.right[0]!];
+      const left = n.left[0]!;
+      const right = n.right[0]!;
       if (left.kind === "name" && left.name === "_" && right.kind === "render") this.warnOfDiscardedText(right);
       const own = this.selfAppend(left, right);
       if (own !== undefined) return own;

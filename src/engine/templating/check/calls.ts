@@ -302,7 +302,8 @@ export abstract class Calls extends NativeCalls {
       }
       case "copy": {
         count(2, 2);
-        const [target, from] = [this.borrowed(x.args[0]!), this.borrowed(x.args[1]!)];
+        const target = this.borrowed(x.args[0]!);
+        const from = this.borrowed(x.args[1]!);
         if (target.type.kind !== "slice" && target.type.kind !== "any")
           this.fail(x.args[0]!.at, `invalid argument for copy: ${typeName(target.type)} is not a slice`);
         if (from.type.kind !== "slice" && from.type.kind !== "any" && !isString(from.type))

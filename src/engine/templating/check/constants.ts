@@ -13,7 +13,8 @@ export class Fraction {
 
   constructor(n: bigint, d = 1n) {
     const sign = d < 0n ? -1n : 1n;
-    let [a, b] = [n < 0n ? -n : n, d * sign];
+    let a = n < 0n ? -n : n;
+    let b = d * sign;
     while (b !== 0n) [a, b] = [b, a % b];
     const divisor = a === 0n ? 1n : a;
     this.n = (n * sign) / divisor;

@@ -238,13 +238,15 @@ export abstract class Expressions extends Composites {
       case "<=":
       case ">":
       case ">=": {
-        const [left, right] = [this.borrowed(x.left), this.borrowed(x.right)];
+        const left = this.borrowed(x.left);
+        const right = this.borrowed(x.right);
         return this.comparison(x.op, coerced(left, right.type), coerced(right, left.type), x.at);
       }
       case "contains":
         return this.containment(this.borrowed(x.left), this.borrowed(x.right), x.at);
       default: {
-        const [left, right] = [this.borrowed(x.left), this.borrowed(x.right)];
+        const left = this.borrowed(x.left);
+        const right = this.borrowed(x.right);
         if (x.op === "|" && right.type.kind === "func" && (x.right.kind === "name" || x.right.kind === "selector")) {
           const hint = `write ${x.right.name}() with parentheses`;
           this.fail(x.right.at, "syntax error: the right side of a pipe must be a call", hint);

@@ -424,7 +424,8 @@ export abstract class Operators extends UnitContext {
     if (equality) {
       const primitive = a ?? b;
       if (primitive === "number") {
-        const [x, y] = [this.plainNumber(left, at), this.plainNumber(right, at)];
+        const x = this.plainNumber(left, at);
+        const y = this.plainNumber(right, at);
         return { code: [op === "==" ? "" : "!", "$.same(", x, ", ", y, ")"], type: BOOL };
       }
       if (primitive !== undefined)

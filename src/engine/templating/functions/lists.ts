@@ -80,7 +80,8 @@ function compareKeys(a: unknown, b: unknown): number {
   if (a === b) return 0;
   if (a === null) return 1;
   if (b === null) return -1;
-  const [x, y] = [numberIn(a), numberIn(b)];
+  const x = numberIn(a);
+  const y = numberIn(b);
   if (x !== undefined && y !== undefined) return x < y ? -1 : x > y ? 1 : 0;
   return compareText(plain(a), plain(b));
 }

@@ -96,7 +96,9 @@ class SchemaTable implements Schemas {
 
   #addDefinition(definition: Json): boolean {
     const spec = definition["spec"];
-    const [group, names, versions] = [own(spec, "group"), own(spec, "names"), own(spec, "versions")];
+    const group = own(spec, "group");
+    const names = own(spec, "names");
+    const versions = own(spec, "versions");
     let used = false;
     for (const version of Array.isArray(versions) ? (versions as unknown[]) : []) {
       const schema = own(own(version, "schema"), "openAPIV3Schema");

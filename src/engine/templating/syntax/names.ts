@@ -26,7 +26,8 @@ function assignedBy(node: Node): string[] {
 
 function isSelfAppend(node: Node): boolean {
   if (node.kind !== "assign" || node.left.length !== 1) return false;
-  const [left, right] = [node.left[0], node.right[0]];
+  const left = node.left[0];
+  const right = node.right[0];
   return (
     left?.kind === "name" &&
     right?.kind === "call" &&

@@ -84,7 +84,8 @@ export class ExposureChanges {
       open,
     );
     if (guarded !== undefined) {
-      const [old, now] = [guarded.pods.get(key), way.pods.get(key)];
+      const old = guarded.pods.get(key);
+      const now = way.pods.get(key);
       const alias = old === now ? "" : ` The Service ${now} leads to the same pods.`;
       const detail = `${guarded.rule.route} admitted only some clients to the Service ${old}.${alias}`;
       return { cause: "bypass", subject, object, detail };

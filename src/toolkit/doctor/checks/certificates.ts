@@ -40,7 +40,8 @@ export async function listCertificateNotes(release: Release): Promise<Note[]> {
   const settings = (await release.resolved()).assembled.spec.templatingSettings?.extraContext ?? {};
   const notes = new Map<string, Note | undefined>();
   for (const { path, bytes } of await release.servedCertificates()) {
-    const [details, id] = [readCertificate(bytes), secretOfCertificateFile(path, settings)];
+    const details = readCertificate(bytes);
+    const id = secretOfCertificateFile(path, settings);
     const object = id === undefined ? `File ${path}` : `Secret ${id}`;
     if (details?.missingIssuer === undefined || notes.has(object)) continue;
     const [namespace = "", name] = id?.split("/") ?? [];

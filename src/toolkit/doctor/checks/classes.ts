@@ -41,7 +41,8 @@ function* checkOwners(
 ): Generator<Finding> {
   const { kind, field, usedBy } = rule;
   for (const each of classes.filter((candidate) => isOfRelease(candidate, rule))) {
-    const [isOwn, named] = [ownNames.includes(each.metadata.name), String(fieldOf(each, field))];
+    const isOwn = ownNames.includes(each.metadata.name);
+    const named = String(fieldOf(each, field));
     if (!isOwn && named === controller)
       yield error(
         "ClassOfAnotherRelease",

@@ -24,7 +24,8 @@ const readTemplate = (root: unknown, path: string): [string, string | undefined]
   entriesAt(root, path).map(([name, text]) => [name, String(text).includes("{{") ? undefined : String(text)]);
 
 function readSops(object: KubeObject): SecretSource | undefined {
-  const [data, stringData] = [entriesAt(object, "data"), entriesAt(object, "stringData")];
+  const data = entriesAt(object, "data");
+  const stringData = entriesAt(object, "stringData");
   if (![...data, ...stringData].some(([, value]) => isEncrypted(value))) return undefined;
   const read = (entries: [string, unknown][], encoding: BufferEncoding): [string, string | undefined][] =>
     entries.map(([name, value]) => [

@@ -153,7 +153,8 @@ export function compareUnread(before: VersionFiles, after: VersionFiles, recursi
       [...listObjects(version.loaded, prefixes), ...listFiles(version, recursive, prefixes)],
       ({ subject }) => subject,
     );
-  const [old, now] = [index(before), index(after)];
+  const old = index(before);
+  const now = index(after);
   const subjects = new Set([...old.keys(), ...now.keys()]);
   return [
     ...[...subjects].flatMap((subject) => findGap(old.get(subject) ?? [], now.get(subject) ?? [])),

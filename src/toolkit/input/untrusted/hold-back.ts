@@ -39,7 +39,8 @@ function compareConfiguration({ files, loaded }: Trusted, edited: LoadedFiles): 
   const watched = new Set(allWatches(loaded.spec).map(({ target }) => target.resource));
   const matters = (source: LoadedObject): boolean =>
     isConfiguration(source) && stringsAt(source.object.spec, "names.plural").every((name) => watched.has(name));
-  const [before, after] = [groupByName(files.objects.filter(matters)), groupByName(edited.objects.filter(matters))];
+  const before = groupByName(files.objects.filter(matters));
+  const after = groupByName(edited.objects.filter(matters));
   const specsOf = (same: readonly LoadedObject[] = []): unknown[] => same.map(({ object }) => object.spec);
   return [...new Map([...before, ...after])]
     .filter(([name]) => !isDeepStrictEqual(specsOf(before.get(name)), specsOf(after.get(name))))

@@ -27,7 +27,8 @@ export function targetsOf(
   if (!route.backend) return [{ backendRefs: [] }];
   const main = backendRefOf(installation, route, route.backend);
   if (!route.canary) return [{ backendRefs: [main] }];
-  const [canary, own] = [backendRefOf(installation, route, route.canary.path.backend), route.canary.settings];
+  const canary = backendRefOf(installation, route, route.canary.path.backend);
+  const own = route.canary.settings;
   if (route.settings["affinity"] !== undefined && own["canary-sticky"] !== false)
     throw new Unconvertible(`The canary ${route.canary.name} is sticky. Use sessionPersistence with weights.`);
   const { "canary-by-header": name, "canary-by-header-value": value, "canary-by-header-pattern": pattern } = own;

@@ -30,7 +30,8 @@ const formatStep = ({ text, commands }: MoveStep, index: number): string[] => [
 ];
 
 export function formatReport({ ingresses, requests, notes, steps }: Conversion, file: string): string {
-  const [converted, others] = [ingresses.filter((each) => each.converted), ingresses.filter((each) => !each.converted)];
+  const converted = ingresses.filter((each) => each.converted);
+  const others = ingresses.filter((each) => !each.converted);
   const section = (title: string, lines: readonly string[]): string[] =>
     lines.length === 0 ? [] : [title, ...lines, ""];
   const differing = converted.filter(({ differences }) => differences.length > 0).length;

@@ -249,7 +249,8 @@ export class GatewayBuilder {
       [secret.namespace, parent.kind, parent.namespace].join(),
     );
     return [...groups.values()].flatMap((same) => {
-      const [namespace, { parent }] = [same[0]!.secret.namespace!, same[0]!];
+      const namespace = same[0]!.secret.namespace!;
+      const { parent } = same[0]!;
       const wanted = `${this.#options.target.name}-certificates`;
       return chunks([...new Set(same.map(({ secret }) => secret.name))], MAX_GRANT_TARGETS).map((some) => ({
         apiVersion: `${GROUP}/v1beta1`,

@@ -59,7 +59,8 @@ export function readFiles(
   const existing = files.objects
     .map(({ object }) => ({ ...object, metadata: { namespace: namespace ?? "default", ...object.metadata } }))
     .filter(isExistingKind);
-  const [input, members] = [fromFiles(files, rules, namespace), files.objects.filter(isMember)];
+  const input = fromFiles(files, rules, namespace);
+  const members = files.objects.filter(isMember);
   return { input, members, existing, listed: new Set(), absent: new Set() };
 }
 
@@ -110,7 +111,8 @@ async function readExisting(kube: KubeClient, namespace: string | undefined) {
     ...(namespace !== undefined && { Ingress: ["networking.k8s.io/v1", "ingresses"] as const }),
   };
   const [existing, forbidden]: [KubeObject[], string[]] = [[], []];
-  const [listed, absent] = [new Set<string>(), new Set<string>()];
+  const listed = new Set<string>();
+  const absent = new Set<string>();
   for (const [kind, [apiVersion, resource]] of Object.entries(kinds)) {
     let found = await tryListing(kube, kind, { apiVersion, resource });
     if (found === 403) forbidden.push(resource);

@@ -35,7 +35,8 @@ function literalStart(route: IngressRoute): string {
 }
 
 function mayOverlap(a: IngressRoute, b: IngressRoute): boolean {
-  const [first, second] = [literalStart(a), literalStart(b)];
+  const first = literalStart(a);
+  const second = literalStart(b);
   return first.startsWith(second) || second.startsWith(first);
 }
 

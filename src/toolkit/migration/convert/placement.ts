@@ -27,7 +27,8 @@ function withPolicyLimit(settings: Settings): Settings {
   const periods = { "rate-limit-rps": 1000, "rate-limit-rpm": 60_000 };
   const [only, other] = Object.entries(periods).filter(([name]) => settings.has(name));
   if (only === undefined || other !== undefined || settings.has("rate-limit-requests")) return settings;
-  const [source, result] = [settings.get(only[0])!, new Map(settings)];
+  const source = settings.get(only[0])!;
+  const result = new Map(settings);
   const burst = Number(settings.get("rate-limit-burst-multiplier")?.value ?? 1) || 1;
   for (const name of [only[0], "rate-limit-burst-multiplier"]) result.delete(name);
   result.set("rate-limit-requests", { ...source, value: Number(source.value) * burst });

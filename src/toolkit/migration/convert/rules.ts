@@ -218,7 +218,8 @@ export class RuleConverter {
       ["default-backend-redirect", "temporary-redirect", "PathPrefix", "default-backend-redirect-code"],
     ] as const;
     for (const [from, to, type, code] of this.#byHost.get(route.host)!.some(isRoot) ? [] : redirects) {
-      const [location, status] = [settings.get(from), code && settings.get(code)];
+      const location = settings.get(from);
+      const status = code && settings.get(code);
       if (location === undefined) continue;
       const own: Settings = new Map([[to, { ...location, isClusterDefault: false }]]);
       if (status !== undefined) own.set(`${to}-code`, { ...status, isClusterDefault: false });
@@ -234,7 +235,8 @@ export class RuleConverter {
   /** Returns whether the redirect becomes a route of the HTTP listener. Otherwise it stays an annotation. */
   #convertHTTPSRedirect(route: IngressRoute, settings: Settings, style: Style): boolean {
     const { routeDefaults = {}, trustedProxies } = this.#installation.context;
-    const [isOn, isInherited] = [redirectsToHTTPS(route), String(routeDefaults["https-redirect"]) === "true"];
+    const isOn = redirectsToHTTPS(route);
+    const isInherited = String(routeDefaults["https-redirect"]) === "true";
     for (const name of ["https-redirect", "https-redirect-tls-hosts"]) settings.delete(name);
     // Behind a proxy that ends TLS, the HTTP listener also gets the requests that must not be redirected.
     // Only such a route can have a snippet's headers on the redirect.

@@ -82,7 +82,9 @@ function refusal(scope: keyof Programs, { settings }: IngressRoute, context: Con
 /** Returns whether settings can express the directive. */
 function applyHeader(settings: Settings, { name, args }: Directive, constants: ReadonlyMap<string, string>): boolean {
   const [header = "", text = "", option = ""] = args;
-  const [side, value, key] = [sideOf(name)!, expand(text, constants), PREFIX + SNIPPETS.location.name];
+  const side = sideOf(name)!;
+  const value = expand(text, constants);
+  const key = PREFIX + SNIPPETS.location.name;
   const isCopy = text.toLowerCase() === `$http_${header.toLowerCase().replaceAll("-", "_")}`;
   if (side === "request" && (isCopy || WITHOUT_EFFECT.test(`${header} ${text}`))) return true;
   if (side === "request" && /^host$/i.test(header) && /^(\$host|[-.:\w]+)$/.test(value)) {

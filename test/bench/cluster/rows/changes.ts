@@ -39,7 +39,8 @@ export async function timeChanges(untilIdle, { hasWebhook }) {
     }
     const endpoint = endpointChange();
     await time("endpoint change after a new route", endpoint.write, endpoint.isServed);
-    const [host, marker] = [hostOf(idOf(1)), `v${round}.example.com`];
+    const host = hostOf(idOf(1));
+    const marker = `v${round}.example.com`;
     const renewed = secret(idOf(1), await authority.issue([host, marker], "server"));
     await time(
       "certificate renewal",
@@ -57,7 +58,9 @@ export async function timeChanges(untilIdle, { hasWebhook }) {
 
 /** Runs in the first minute after a start, while the leader writes statuses and the standby renders. */
 export async function measureFirstRoutes(haptic) {
-  const [ids, samples, created] = [await prepareRoutes(options.rounds), [], []];
+  const ids = await prepareRoutes(options.rounds);
+  const samples = [];
+  const created = [];
   await haptic.registerWebhook();
   for (const round of rounds()) {
     await sleep(PAUSE_MS);

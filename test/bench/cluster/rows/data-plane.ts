@@ -16,7 +16,8 @@ import { cpuMs, pssMiB, untilIdle } from "../usage.ts";
 import { sendLoad } from "../vegeta.ts";
 import { ALONE, CHANGING, WORKLOADS } from "../workloads.ts";
 
-const [ROUNDS, SECONDS] = [Math.min(3, options.rounds), 4];
+const ROUNDS = Math.min(3, options.rounds);
+const SECONDS = 4;
 /** A run of one workload gets one route change and one endpoint change. */
 const CHANGE_INTERVAL_MS = (SECONDS * 1000) / 2;
 /** More paths than HAProxy's pattern cache holds. */
@@ -106,7 +107,8 @@ async function startAwsLcPod({ release }): Promise<HaproxyPod> {
 export async function measureDataPlane(haptic) {
   const [changedId] = await prepareRoutes(1);
   await haptic.untilIdle();
-  const [reloads, figures] = [await haptic.reloads(), {}];
+  const reloads = await haptic.reloads();
+  const figures = {};
   const awsLc = options["aws-lc"] && (await startAwsLcPod(haptic));
   const traefik = options.traefik && startTraefik("10.123.2.1");
   const subjects = [

@@ -17,7 +17,8 @@ async function sendEvents(end: number) {
   const addresses = new Map<number, string>();
   const writes = new Map();
   const start = performance.now();
-  let [count, lastId] = [0, 0];
+  let count = 0;
+  let lastId = 0;
   await forAll(range((options.burst * DURATION_MS) / 1000), async (index) => {
     const delay = start + (index * 1000) / options.burst - performance.now();
     if (delay > 0) await sleep(delay);
@@ -39,7 +40,8 @@ async function sendEvents(end: number) {
 }
 
 export async function measureEndpointBurst(haptic) {
-  const [reloads, cpuBefore] = [await haptic.reloads(), cpuMs(haptic.leader.process)];
+  const reloads = await haptic.reloads();
+  const cpuBefore = cpuMs(haptic.leader.process);
   const end = performance.now() + DURATION_MS;
   const [{ addresses, count, perSecond, lastLag }, { served, watched }] = await Promise.all([
     sendEvents(end),

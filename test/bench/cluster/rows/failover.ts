@@ -8,7 +8,8 @@ import { timeChange } from "../timing.ts";
 export async function measureFailover(haptic, signal: "SIGTERM" | "SIGKILL") {
   const reloads = await haptic.reloads();
   const leader = haptic.controllers.shift();
-  const [released, acquired] = [Promise.withResolvers(), Promise.withResolvers()];
+  const released = Promise.withResolvers();
+  const acquired = Promise.withResolvers();
   const onLease = ({ spec: { holderIdentity: holder } }) => {
     if (holder === leader.name) return;
     released.resolve();

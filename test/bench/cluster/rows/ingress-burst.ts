@@ -10,7 +10,8 @@ import { cpuMs } from "../usage.ts";
 async function timeBurst(haptic, ids: number[]) {
   await haptic.untilIdle();
   const statuses = await watchStatuses(ingress(0, false));
-  const [reloads, cpuBefore] = [await haptic.reloads(), cpuMs(haptic.leader.process)];
+  const reloads = await haptic.reloads();
+  const cpuBefore = cpuMs(haptic.leader.process);
   const admitted = [];
   let lastError;
   const start = Date.now();

@@ -13,7 +13,8 @@ const { values } = parseArgs({
     haproxy: { type: "string", default: "3.4" },
   },
 });
-const [count, seed] = [Number(values.count), Number(values.seed)];
+const count = Number(values.count);
+const seed = Number(values.seed);
 if (!(count > 0) || Number.isNaN(seed)) throw new Error("--count and --seed are numbers");
 const binary = testHaproxy(values.haproxy as HaproxyVersion);
 if (binary === undefined) throw new Error(`HAProxy ${values.haproxy} is not there`);

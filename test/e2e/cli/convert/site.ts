@@ -3,8 +3,10 @@ import { ingress, issue, secret, service } from "../../../libraries/harness/obje
 
 const prefixed = (prefix: string) => (settings: Record<string, string>) =>
   Object.fromEntries(Object.entries(settings).map(([name, value]) => [prefix + name, value]));
-export const [native, nginx] = [prefixed("haproxy-haptic.org/"), prefixed("nginx.ingress.kubernetes.io/")];
-const [haproxytech, haproxyIngress] = [prefixed("haproxy.org/"), prefixed("haproxy-ingress.github.io/")];
+export const native = prefixed("haproxy-haptic.org/");
+export const nginx = prefixed("nginx.ingress.kubernetes.io/");
+const haproxytech = prefixed("haproxy.org/");
+const haproxyIngress = prefixed("haproxy-ingress.github.io/");
 
 const users = (name: string, immutable: boolean) => ({
   apiVersion: "v1",

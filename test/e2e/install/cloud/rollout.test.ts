@@ -129,7 +129,8 @@ const rollUnderLoad = (platform: string) =>
       },
     );
     const { late, lost } = state();
-    const [requests, failed] = [h1.requests + h2.requests, h1.failed + h2.failed];
+    const requests = h1.requests + h2.requests;
+    const failed = h1.failed + h2.failed;
     console.log(`\n  note: ${requests} requests, ${failed} failed; ${late} connections to stopping pods, ${lost} lost`);
     return { late, lost, failed, failures: [...h1.failures, ...h2.failures] };
   });

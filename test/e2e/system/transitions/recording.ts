@@ -155,7 +155,8 @@ export class Recording {
     const before = this.conditions;
     const id = `probe-${++this.#requests}`;
     const outcome = await outcomeOf(this.system.pods[pod]!.address, probe, id);
-    const [to, conditions] = [this.writes.length, before.length > 0 ? before : this.conditions];
+    const to = this.writes.length;
+    const conditions = before.length > 0 ? before : this.conditions;
     const key = [probe.name, pod, String(outcome), from, enforced, to, conditions].join("|");
     const response = this.responses.get(key) ?? { probe, pod, outcome, from, enforced, to, conditions, id, count: 0 };
     response.count += 1;

@@ -35,7 +35,8 @@ async function locate(
 }
 
 test("an HAProxy binary given on the command line takes precedence over HAPTIC_HAPROXY, which takes precedence over PATH", async () => {
-  const [newer, older] = [pretending("3.3.1"), pretending("3.1.0")];
+  const newer = pretending("3.3.1");
+  const older = pretending("3.1.0");
   const named = pretending("3.4.7");
   const environment = { HAPTIC_HAPROXY: newer, PATH: dirname(older) };
   assert.equal((await locate(named, environment)).slice(0, 2), [named, "flag"]);
@@ -44,7 +45,8 @@ test("an HAProxy binary given on the command line takes precedence over HAPTIC_H
 });
 
 test("an HAProxy on PATH that is too old is skipped with a message", async () => {
-  const [old, good] = [pretending("2.6.12"), pretending("3.2.0")];
+  const old = pretending("2.6.12");
+  const good = pretending("3.2.0");
   const [path, , lines] = await locate(undefined, { PATH: `${dirname(old)}:${dirname(good)}` });
   assert.is(path, good);
   assert.match(lines.join("\n"), `${old} is HAProxy 2.6.12`);
@@ -60,7 +62,8 @@ test("the cache under XDG_CACHE_HOME supplies the requested HAProxy version, or 
 });
 
 test("a build without Lua is used only for templates that need none", async () => {
-  const [plain, withLua] = [pretending("3.4.9", "-LUA +OPENSSL"), pretending("3.2.0")];
+  const plain = pretending("3.4.9", "-LUA +OPENSSL");
+  const withLua = pretending("3.2.0");
   const PATH = `${dirname(plain)}:${dirname(withLua)}`;
   const problem = `${plain} is HAProxy 3.4.9 built without Lua, which the templates need`;
   assert.equal(await locate(undefined, { PATH }), [plain, "path", []]);
@@ -98,7 +101,8 @@ test("a configured HAProxy binary that is missing, too old or another program is
 });
 
 test("searching PATH for an HAProxy 3.2 binary picks version 3.2.4, not 3.20.1", async () => {
-  const [other, matching] = [pretending("3.20.1"), pretending("3.2.4")];
+  const other = pretending("3.20.1");
+  const matching = pretending("3.2.4");
   assert.equal(await locate("3.2", { PATH: `${dirname(other)}:${dirname(matching)}` }), [matching, "path", []]);
 });
 

@@ -13,7 +13,8 @@ const now = new Date("2030-05-05T00:00:00Z");
 test("a generated certificate is signed by its CA, has the requested SANs and matches its private key", async () => {
   const authority = await createAuthority("dev", now);
   const issued = await authority.issue(["agent.example.svc", "127.0.0.1"], "server");
-  const [root, leaf] = [new X509Certificate(authority.certificate), new X509Certificate(issued.certificate)];
+  const root = new X509Certificate(authority.certificate);
+  const leaf = new X509Certificate(issued.certificate);
   assert.ok(leaf.verify(root.publicKey) && leaf.checkIssued(root) && root.ca);
   assert.is(leaf.subjectAltName, "DNS:agent.example.svc, IP Address:127.0.0.1");
   assert.ok(leaf.checkPrivateKey(createPrivateKey(issued.key)));
@@ -23,7 +24,8 @@ test("a generated certificate is signed by its CA, has the requested SANs and ma
 });
 
 test("mutual TLS 1.3 succeeds with certificates of one CA, and fails for a client of another CA", async () => {
-  const [authority, other] = [await createAuthority("dev", new Date()), await createAuthority("other", new Date())];
+  const authority = await createAuthority("dev", new Date());
+  const other = await createAuthority("other", new Date());
   const server = await authority.issue(["agent.example.svc"], "server");
   const listener = createServer(
     { cert: server.certificate, key: server.key, ca: authority.certificate, requestCert: true, minVersion: "TLSv1.3" },

@@ -593,7 +593,8 @@ test("a private key in any rendered file is stored only in Secrets, never in a c
 test("the template variable currentFiles holds the files of the latest render that HAProxy did not reject", async () => {
   const s = await scene();
   const withKey = (key) => plan("global\n", [file("general/key", "general", key)]);
-  const [store, term] = [startPlanStore(), { epoch: 0 }];
+  const store = startPlanStore();
+  const term = { epoch: 0 };
   const ports = { kube: s.api, namespace: NAMESPACE, configName: "main" };
   const source = new DeployedStateSource(ports, s.plans, store.state, term);
   const key = async () => (await source.get(signal))?.currentFiles.key;

@@ -109,7 +109,8 @@ test("a validation test can mock what is already deployed to HAProxy with curren
 
 test("a template error fails a validation test, unless the test expects it with target rendering_error", async () => {
   const expects = { type: "contains", target: "rendering_error", pattern: "boom" };
-  const [extraContext, fixtures] = [{ fail: true }, { services: [service("a")] }];
+  const extraContext = { fail: true };
+  const fixtures = { services: [service("a")] };
   const result = await run({
     haproxyConfig: {
       template: `${HEAD}{% if extraContext["fail"] == true %}{{ fail("boom") }}{% end %}{{ render "each" }}`,

@@ -24,7 +24,8 @@ function held(texts: readonly string[]): StoredFile {
 }
 
 function patchTo(from: readonly string[], to: readonly string[]): { file: ManifestFile; part: Part } {
-  const [before, after] = [blocksOf(from), blocksOf(to)];
+  const before = blocksOf(from);
+  const after = blocksOf(to);
   const found = splices(before, after);
   const bytes = Buffer.concat(found.flatMap((splice) => splice.insert.map((block) => block.bytes)));
   const file: ManifestFile = {

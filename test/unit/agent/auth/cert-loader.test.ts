@@ -46,7 +46,8 @@ for (const [way, turn] of Object.entries(WAYS))
   for (const given of ["", "..data"]) {
     if (given !== "" && way !== "turned by another link") continue;
     test(`replaced TLS files (${way}) are reloaded from ${given === "" ? "the directory" : given}`, async () => {
-      const [dir, next] = [await identity(), await identity()];
+      const dir = await identity();
+      const next = await identity();
       const directory = new CredentialDirectory(join(dir, given));
       assert.not(directory.refresh());
       turn(next, dir);
@@ -72,7 +73,8 @@ test("TLS files are reloaded when the kubelet updates the Secret volume, even wi
 });
 
 test("incomplete or mismatched TLS files are reported once, and the agent keeps its previous certificate", async () => {
-  const [dir, next] = [await identity(), await identity()];
+  const dir = await identity();
+  const next = await identity();
   const heard: string[] = [];
   const directory = new CredentialDirectory(dir, (error) => heard.push(String(error.cause)));
   const before = told(directory);
@@ -97,7 +99,8 @@ test("loading TLS files fails if their directory is empty or the key does not ma
   const empty = join(base, "empty");
   mkdirSync(empty);
   assert.throws(() => new CredentialDirectory(empty), /certificates in .*empty cannot be used/);
-  const [dir, other] = [await identity(), await identity()];
+  const dir = await identity();
+  const other = await identity();
   copyFileSync(join(other, "tls.key"), join(dir, "tls.key"));
   assert.throws(() => new CredentialDirectory(dir), /cannot be used/);
 });

@@ -17,7 +17,8 @@ const sorted = (files) => [...files].sort((a, b) => (a.path < b.path ? -1 : 1));
 test("the agent's state file lists exactly the current files after any sequence of changes", async () => {
   await fc.assert(
     fc.property(fc.array(changes, { maxLength: 8 }), (steps) => {
-      const [model, encoder] = [emptyModel(), new StateEncoder()];
+      const model = emptyModel();
+      const encoder = new StateEncoder();
       for (const step of steps) {
         changeFiles(
           model.files,

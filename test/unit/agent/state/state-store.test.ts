@@ -247,7 +247,8 @@ test("patching a map file on disk preserves its unchanged parts, and fails if th
   const base = await twoSets();
   const store = holdingAt(base);
   await store.recover();
-  const [path, file] = ["maps/b.map", join(base, "current", "maps", "b.map")];
+  const path = "maps/b.map";
+  const file = join(base, "current", "maps", "b.map");
   const pieces = [700_001, 300_000, 1_200_003].map((size) => randomBytes(size));
   const stay = pieces.map(blockOf);
   const foldWith = (text: string): Promise<void> => {

@@ -8,7 +8,9 @@ const actor = (value: string): AnyActorRef => ({ getSnapshot: () => ({ value }) 
 test("looking up a name shared by several state machines returns the newest one that is still registered", () => {
   const added: string[] = [];
   const actors = new RunningActors((name) => added.push(name));
-  const [serving, tried, triedAgain] = [actor("serving"), actor("tried"), actor("tried again")];
+  const serving = actor("serving");
+  const tried = actor("tried");
+  const triedAgain = actor("tried again");
   actors.add("watcher:things", serving);
   actors.add("watcher:things", tried);
   actors.add("watcher:things", triedAgain);

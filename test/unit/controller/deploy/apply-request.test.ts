@@ -120,7 +120,8 @@ test("a pod whose reload is still pending after its cause was undone gets a revo
 });
 
 test("a reload request to a pod carries the ID of the configuration that the controller expects HAProxy to be running", () => {
-  const [before, after] = [planWith({ "general/a": "1\n" }), planWith({ "general/a": "2\n" })];
+  const before = planWith({ "general/a": "1\n" });
+  const after = planWith({ "general/a": "2\n" });
   const { manifest } = deltaDelivery(after, before, podAt(before, { workerOps: "waits" }), token);
   assert.is(manifest.mode, "reload");
   assert.is(manifest.expected_worker_ops_plan_id, "waits");
@@ -158,7 +159,8 @@ test("2,500 certificate updates through the Runtime API are sent to an HAProxy p
         fileDigest,
       ),
     });
-  const [before, after] = [certs("old"), certs("new")];
+  const before = certs("old");
+  const after = certs("new");
   const many = podAt(before, { agentOps, features: ["file_patch", "worker_fence", "runtime_batches"] });
   const { manifest, verdict } = deltaDelivery(after, before, many, token);
   assert.is(verdict, "runtime");
@@ -196,7 +198,8 @@ test("updating 9,000 certificates needs no HAProxy reload if the pod's agent adv
 });
 
 test("an update sent to a pod carries the checksums of both the new and the previous configuration", () => {
-  const [before, after] = [planWith({ "general/a": "old\n" }), planWith({ "general/a": "new\n" })];
+  const before = planWith({ "general/a": "old\n" });
+  const after = planWith({ "general/a": "new\n" });
   const checksums = { applied: planChecksum(before), workerOps: planChecksum(before), lastGood: "" };
   const { manifest } = deltaDelivery(after, before, podAt(before, { checksums }), token);
   assert.is(manifest.plan_proof, planChecksum(after));
@@ -237,7 +240,8 @@ test("a rollback request to an HAProxy pod carries the ID of that pod's last goo
 
 test("sending 5,001 files to an older agent that accepts only 4,096 fails with advice to upgrade the HAProxy pods", () => {
   const texts = Object.fromEntries(Array.from({ length: 5_000 }, (_, i) => [`general/${i}`, "x\n"]));
-  const [before, after] = [planWith(texts), planWith({ ...texts, "general/new": "y\n" })];
+  const before = planWith(texts);
+  const after = planWith({ ...texts, "general/new": "y\n" });
   const old = podAt(before);
   const full = fullDelivery(after, old, token, []);
   assert.not.throws(() => assertWithinLimits(deltaDelivery(after, before, old, token), old));

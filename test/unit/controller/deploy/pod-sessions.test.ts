@@ -8,7 +8,9 @@ import { FakeAgent, planOf } from "../../../simulation/world.ts";
 
 /** Sends a plan to a fake agent, and lets `respond` change the result. */
 function send(respond) {
-  const [port, plans, plan] = [new FakeAgent().port(), new PlanCache(), planOf("global", [])];
+  const port = new FakeAgent().port();
+  const plans = new PlanCache();
+  const plan = planOf("global", []);
   const apply = async (...request) => ({ kind: "result", result: respond((await port.apply(...request)).result) });
   const sessions = new PodSessions({
     connect: () => ({ ...port, apply }),

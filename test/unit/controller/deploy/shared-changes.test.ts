@@ -42,7 +42,8 @@ test("the requests to pods with one plan have the very same operations", async (
 test("a plan is serialized once for all pods, and its buffer is reused only after every upload has ended", async () => {
   const pause = async () => {};
   const snapshot = new SharedSnapshot(pause);
-  const [one, other] = [snapshot.acquire(first), snapshot.acquire(first)];
+  const one = snapshot.acquire(first);
+  const other = snapshot.acquire(first);
   assert.is(await one.blob, await other.blob);
   one.release();
   const next = snapshot.acquire(second);

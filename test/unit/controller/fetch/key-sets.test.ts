@@ -74,7 +74,10 @@ test("a JWKS download follows a redirect only to an allowed URL, at every hop", 
 });
 
 test("a newly elected controller adopts the JWKS saved by the previous leader, unless it has fetched a newer JWKS itself", async () => {
-  const [behind, leader, ahead, fresh] = [replica(), replica(), replica(), replica()];
+  const behind = replica();
+  const leader = replica();
+  const ahead = replica();
+  const fresh = replica();
   await behind.refresh(keySet("1"));
   await leader.refresh(keySet("2"));
   await ahead.refresh(keySet("3"));

@@ -37,7 +37,8 @@ test("saving the list of quarantined objects causes no API write if a previous c
   const stored = { validated: "mark", records: [record("one")] };
   assert.equal(await open("config").read(signal), { validated: "", records: [] });
   await open("config").write(stored, uid, signal);
-  const [other, before] = [open("config"), writes()];
+  const other = open("config");
+  const before = writes();
   assert.equal((await other.read(signal)).records, stored.records);
   await other.write(stored, uid, signal);
   assert.is(writes(), before);

@@ -15,11 +15,17 @@ import { podRef } from "./plan-store.ts";
 const isValid = (planId: string) => !planId.startsWith("bad");
 
 function startLoop() {
-  const [clock, actors, verdicts, failures] = [new SimulatedClock(), new RunningActors(() => {}), new Map(), []];
+  const clock = new SimulatedClock();
+  const actors = new RunningActors(() => {});
+  const verdicts = new Map();
+  const failures = [];
   const bus = new Bus({ now: () => 0, onFailure: (...failure) => failures.push(failure) });
   const planState = () => actors.context("planStore");
   const start = (machine, reads, input) => createActor(onBus(machine, reads, bus, actors), { clock, input }).start();
-  let [seq, check, deployment, deployed] = [0, undefined, undefined, undefined];
+  let seq = 0;
+  let check = undefined;
+  let deployment = undefined;
+  let deployed = undefined;
   const runCheck = ({ input: { planId }, signal }) =>
     new Promise((resolve, reject) => (check = { planId, resolve, reject, signal }));
   const describeRender = (planId) => ({ mayCrashHAProxy: planId.endsWith("risky"), verdict: verdicts.get(planId) });
@@ -82,7 +88,8 @@ test("however renders, checks and rollouts interleave, the newest configuration 
     const loop = startLoop();
     const settle = [["wait", 5_000], ["endCheck", true], ["endDeployment"]];
     for (const each of [...steps, last, ...settle, ...settle, ...settle]) await loop.run(each);
-    const [planId, { validated, rejection, isOpen }] = [last[1], loop.planState()];
+    const planId = last[1];
+    const { validated, rejection, isOpen } = loop.planState();
     assert.equal(loop.failures, []);
     assert.is(isOpen, isValid(planId));
     if (isValid(planId)) assert.equal([validated?.planId, loop.deployed(), rejection], [planId, planId, undefined]);

@@ -25,7 +25,8 @@ const standIn = (loaded: object, planned: object, shared: World = {}) =>
   );
 
 test("until a reload adds its backend, a new route borrows a running backend only if Service, ACLs and protocol are equal", () => {
-  const [deny, marked] = [{ body: "http-request deny" }, { body: "http-request set-header a b # haptic:no-guard" }];
+  const deny = { body: "http-request deny" };
+  const marked = { body: "http-request set-header a b # haptic:no-guard" };
   const connecting = (extra: string) => app({ servers: [server("s", "10.0.0.1", { extra })] });
   assert.is(standIn(app(), app(marked)), "loaded");
   assert.is(standIn(app(deny), app(deny)), "loaded");
@@ -42,7 +43,8 @@ test("until a reload adds its backend, a new route borrows a running backend onl
 });
 
 test("if a new route's backend forwards to a backend that awaits a reload, the route uses an equivalent running backend", () => {
-  const [relay, structural] = [{ forwardsTo: "planned" }, app({ shape: "structural" })];
+  const relay = { forwardsTo: "planned" };
+  const structural = app({ shape: "structural" });
   const before = plan({ backends: { loaded: app() }, maps: { [ROUTES]: "" } });
   const after = plan({ backends: { loaded: app(), relay, planned: structural }, maps: { [ROUTES]: "new relay\n" } });
   const { ops } = diffInPlace(after, workerView(before), OPTIONS);
@@ -53,10 +55,8 @@ test("until a reload adds its backend, a new route does not borrow a running bac
   const path = "maps/haptic-setting-limit.map";
   const lookUp = `http-request set-var(txn.limit) be_name,map_str(${path})`;
   const profiles = (rule: string) => [planProfile(PROFILE.name, `mode http\n${lookUp}\n${rule}\n`)];
-  const [guard, timeout] = [
-    "http-request deny if { var(txn.limit) -m found }",
-    "http-request set-timeout server var(txn.limit)",
-  ];
+  const guard = "http-request deny if { var(txn.limit) -m found }";
+  const timeout = "http-request set-timeout server var(txn.limit)";
   assert.is(standIn(app(), app(), { profiles: profiles(guard), maps: { [path]: "planned 1\n" } }), CLOSED);
   assert.is(standIn(app(), app(), { profiles: profiles(guard), maps: { [path]: "loaded 1\nplanned 1\n" } }), "loaded");
   assert.is(standIn(app(), app(), { profiles: profiles(timeout), maps: { [path]: "planned 1\n" } }), "loaded");
@@ -91,10 +91,11 @@ test("a map value's reference to a backend that HAProxy has not loaded yet is re
 test("while a backend's new crl-file awaits a reload, a server added through the Runtime API uses the old crl-file", () => {
   const verified = (crl: string, ...names: string[]) =>
     app({ servers: names.map((name) => server(name, "10.0.0.1", { extra: `ssl crl-file ${crl}` })) });
-  const [before, after] = [
-    plan({ backends: { old: verified("old.pem", "s") }, maps: { [ROUTES]: "own old\n" } }),
-    plan({ backends: { planned: verified("new.pem", "s", "t") }, maps: { [ROUTES]: "new planned\nown planned\n" } }),
-  ];
+  const before = plan({ backends: { old: verified("old.pem", "s") }, maps: { [ROUTES]: "own old\n" } });
+  const after = plan({
+    backends: { planned: verified("new.pem", "s", "t") },
+    maps: { [ROUTES]: "new planned\nown planned\n" },
+  });
   const none = new Set<string>();
   const loaded = {
     maps: new Set([ROUTES]),
@@ -121,11 +122,9 @@ test("the saved list of Runtime API changes made to an HAProxy worker is discard
     maps: { [ROUTES]: `new ${name}\n` },
     structure: { "frontend a": name },
   });
-  const [first, second, third] = [
-    plan(world("a", "10.0.0.1")),
-    plan(world("b", "10.0.0.1")),
-    plan(world("c", "10.0.0.2")),
-  ];
+  const first = plan(world("a", "10.0.0.1"));
+  const second = plan(world("b", "10.0.0.1"));
+  const third = plan(world("c", "10.0.0.2"));
   const { view } = diffInPlace(second, workerView(first), options);
   const stored = encodeView("worker", view);
   const { ops } = diffInPlace(third, decodeView(stored, "worker", second)!, options);

@@ -47,7 +47,8 @@ test("the Runtime API commands computed for a changed map file turn its old entr
   let single = 0;
   await fc.assert(
     fc.property(keys, keys, fc.nat({ max: 4 }), fc.nat({ max: 4 }), (first, then, from, to) => {
-      const [old, now] = [lines(first, from), lines(then, to)];
+      const old = lines(first, from);
+      const now = lines(then, to);
       // One block replaces another. They may have common leading and trailing lines.
       const { ops } = diffPlans(planOf(fresh([now])), planOf(fresh([old])), OPTIONS);
       const entries = entriesOf(old);

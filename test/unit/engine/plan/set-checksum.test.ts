@@ -14,7 +14,8 @@ const proof = (...files: ReturnType<typeof file>[]): string =>
   formatChecksum(files.reduce((sum, each) => sum + checksumTerm(each, each.reloads), 0n));
 
 test("the combined checksum of several files does not depend on their order", () => {
-  const [a, b] = [file(), file({ path: "maps/b.map" })];
+  const a = file();
+  const b = file({ path: "maps/b.map" });
   assert.match(proof(a, b), /^[0-9a-f]{64}$/);
   assert.is(proof(a, b), proof(b, a));
   assert.is.not(proof(a, b), proof(a));

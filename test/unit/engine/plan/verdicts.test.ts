@@ -324,7 +324,8 @@ test("adding or removing a crt-list entry needs no reload, but adding or removin
   const inserted = diff(list(`d.pem *\na.pem a.example\n${narrowed}`), list(`d.pem *\n${narrowed}`), inList);
   assert.equal([inserted.verdict, kinds(inserted.ops)], ["runtime", ["crtlist_add"]]);
   for (const b of ["b.pem b.example A.example", "b.pem", "b.pem !c.example", "b.pem a.example !c.example"]) {
-    const [old, now] = [`d.pem *\na.pem a.example\n${b}\n`, `d.pem *\n${b}\na.pem a.example\n`];
+    const old = `d.pem *\na.pem a.example\n${b}\n`;
+    const now = `d.pem *\n${b}\na.pem a.example\n`;
     reloads(diff(list(now), list(old), inList), /changed its order/);
   }
   reloads(diff(before, {}), "crt-list general/list.txt is new");
@@ -333,7 +334,8 @@ test("adding or removing a crt-list entry needs no reload, but adding or removin
 
 test("a new crt-list entry needs a reload if its certificate is neither loaded in HAProxy nor rendered by HAPTIC", () => {
   const certs = { "a.pem": "a", "d.pem": "d" };
-  const [before, after] = [list("d.pem\n"), list("d.pem\na.pem a.example\n")];
+  const before = list("d.pem\n");
+  const after = list("d.pem\na.pem a.example\n");
   const options = { loaded: loadedWith({ crtLists: ["general/list.txt"], certs: ["d.pem"] }) };
   const found = diff({ ...after, certs }, { ...before, certs }, options);
   assert.equal([found.verdict, kinds(found.ops)], ["runtime", ["cert_new", "crtlist_add"]]);

@@ -160,7 +160,8 @@ test("after random writes and relists, the object cache matches a reference mode
         for (const newer of taken.slice(i)) {
           const differing = new Set<string>();
           for (const id of new Set([...older.ids.keys(), ...newer.ids.keys()])) {
-            const [a, b] = [older.ids.get(id), newer.ids.get(id)];
+            const a = older.ids.get(id);
+            const b = newer.ids.get(id);
             if (a === undefined || b === undefined || !sameContent(a as KubeObject, b as KubeObject)) differing.add(id);
           }
           const changes = newer.snapshot.changesSince(older.snapshot);

@@ -151,7 +151,8 @@ test("a statement parses to the same syntax tree whether its block is closed by 
     ],
   ] as const;
   for (const [tags, braces] of pairs) {
-    const [left, right] = [parseTemplate(tags), parseTemplate(braces)];
+    const left = parseTemplate(tags);
+    const right = parseTemplate(braces);
     assert.equal([left.faults, right.faults], [[], []]);
     assert.equal(shape(left.body), shape(right.body[0]?.kind === "sequence" ? right.body[0].body : []));
   }

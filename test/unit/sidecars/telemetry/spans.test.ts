@@ -18,7 +18,8 @@ const recordWith = (flags) => ({
 });
 
 async function countSpans(status, records, reply) {
-  const [registry, collector] = [new Registry(), await startCollector(status, reply)];
+  const registry = new Registry();
+  const collector = await startCollector(status, reply);
   const writer = createSpanWriter(
     { url: collector.endpoint, serviceName: "edge" },
     registry,

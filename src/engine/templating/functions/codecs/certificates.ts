@@ -134,7 +134,8 @@ export function certificateInfo(certificate: string, keyText: string, now: numbe
 }
 
 function validatePair(certificate: string, keyText: string): PairValidation {
-  let [from, to] = [Number.NaN, Number.NaN];
+  let from = Number.NaN;
+  let to = Number.NaN;
   const info: CertificateInfo = {
     valid: false,
     reason: "",

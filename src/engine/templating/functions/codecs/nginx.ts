@@ -24,7 +24,8 @@ function reject(line: number, problem: string): never {
 function readWord(text: string, start: number, line: number): [word: string, end: number] {
   const quote = `"'`.includes(text[start]!) ? text[start] : undefined;
   const first = quote ? start + 1 : start;
-  let [at, isVariable] = [first, false];
+  let at = first;
+  let isVariable = false;
   for (; at < text.length; at++) {
     const character = text[at]!;
     if (character === "{" && isVariable) continue;
@@ -43,7 +44,8 @@ export function parseNginx(text: string): Directive[] {
   if (text.length > MAX_LENGTH) reject(1, `the text is longer than ${MAX_LENGTH} characters`);
   const blocks: Directive[][] = [[]];
   let words: string[] = [];
-  let [line, firstLine] = [1, 1];
+  let line = 1;
+  let firstLine = 1;
   for (let at = 0; at < text.length;) {
     const character = text[at]!;
     let end = at + 1;

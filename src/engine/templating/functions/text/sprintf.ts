@@ -61,7 +61,9 @@ export function sprintf(runtime: Runtime, text: string, values: readonly unknown
       verb: string,
     ) => {
       if (verb === "%") return "%";
-      let [width, precision, errors] = [size(w ?? "0"), size(p ?? "-1"), ""];
+      let width = size(w ?? "0");
+      let precision = size(p ?? "-1");
+      let errors = "";
       if (!Number.isInteger(width)) [width, errors] = [0, "%!(BADWIDTH)"];
       if (!Number.isInteger(precision)) [precision, errors] = [-1, `${errors}%!(BADPREC)`];
       const value = take(index);

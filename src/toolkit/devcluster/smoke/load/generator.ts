@@ -23,7 +23,11 @@ export function startLane(plan: LanePlan): LoadGenerator {
   const latencies: number[] = [];
   const failures: string[] = [];
   const statuses: Record<string, number> = {};
-  let [requests, failed, repeated, started, stopping] = [0, 0, 0, 0, false];
+  let requests = 0;
+  let failed = 0;
+  let repeated = 0;
+  let started = 0;
+  let stopping = false;
 
   const fail = (reason: string): void => {
     failed += 1;

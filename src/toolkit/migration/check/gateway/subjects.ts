@@ -130,7 +130,8 @@ export class GatewayCheck {
   }
 
   #annotationFindings(object: KubeObject | undefined): Finding[] {
-    const [foreign, protective] = [foreignPattern(this.#rules), protectivePattern(this.#rules)];
+    const foreign = foreignPattern(this.#rules);
+    const protective = protectivePattern(this.#rules);
     return Object.keys(object?.metadata.annotations ?? {})
       .filter((key) => foreign.test(key) && !key.startsWith("nginx.ingress."))
       .map((key) =>

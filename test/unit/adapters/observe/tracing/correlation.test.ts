@@ -17,7 +17,8 @@ test("an internal event inherits the correlation id of the event that caused it,
 
 test("a render keeps the correlation id of the change that started it, even if more changes arrive meanwhile", () => {
   const correlator = new Correlator("t");
-  const [first, second] = [changed(), changed()];
+  const first = changed();
+  const second = changed();
   correlator.note(first, undefined);
   correlator.note(triggered(), first);
   assert.equal(correlator.renderStarted(), { id: "t-1", merged: [] });

@@ -40,7 +40,8 @@ test("a route gets one Event however long it fails, and a flapping one at most o
 });
 
 test("an idle cluster is assessed once an hour, and a busy one with 10,000 routes every 50 seconds", async () => {
-  const [idle, busy] = [start(), start()];
+  const idle = start();
+  const busy = start();
   for (let poll = 0; poll < 1_000; poll++) await idle.poll();
   busy.assessed = 10_000;
   while (busy.now < 600_000) await busy.poll([]);

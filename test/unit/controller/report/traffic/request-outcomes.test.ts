@@ -4,7 +4,8 @@ import { RequestOutcomes } from "../../../../../src/controller/report/traffic/re
 
 const record = { name: "web", upstream: "shop/web:80", servers: [{ name: "pod", port: 80 }] };
 const plan = { backends: new Map([["web", { record }]]) };
-const [ONE_CLIENT, TWO_CLIENTS] = [0b01, 0b11];
+const ONE_CLIENT = 0b01;
+const TWO_CLIENTS = 0b11;
 
 const served = (requests: number) => ({ requests, successes: requests });
 const failed = (kind: string, ending: string, count: number, clients: number, successes = 0) => ({
@@ -92,7 +93,8 @@ test("two failed requests are no finding", () => {
 });
 
 test("a total failure ends with the first success, and a partial one after a run of successes", () => {
-  const [total, partial] = [start(), start()];
+  const total = start();
+  const partial = start();
   assert.equal([total.poll(podErrors(50)), total.poll(served(1))], ["error", undefined]);
   assert.equal(
     [partial.poll(podErrors(10, TWO_CLIENTS, 90)), partial.poll(served(20)), partial.poll(served(30))],
@@ -263,7 +265,8 @@ test("a failing guard and failing pods are two findings", () => {
 });
 
 test("a backend's minute has the status classes and times of all HAProxy pods, and none from an older agent", () => {
-  const [run, old] = [start(), start()];
+  const run = start();
+  const old = start();
   const timed = (outcome: object, ms: number) => ({
     ...outcome,
     http: { redirects: 1, average_ms: ms, longest_ms: ms },

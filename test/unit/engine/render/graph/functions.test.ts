@@ -35,7 +35,8 @@ async function observe(service, on) {
 }
 
 test("a function runs once for all its callers, which rerun only when its value changes", async () => {
-  const [service, on] = [serviceOf(ENTRIES), onOneService(3)];
+  const service = serviceOf(ENTRIES);
+  const on = onOneService(3);
   assert.equal(await observe(service, on), ["true true true |s=first", 5]);
   on.put("services", target("ns", "s", "random"));
   assert.equal(await observe(service, on), ["true true true |s=random", 1]);
@@ -47,7 +48,8 @@ test("a function runs once for all its callers, which rerun only when its value 
 
 test("what a function published goes away with its last caller, also through another function", async () => {
   const relay = fn('{{ shared.Return(shared.Call("read", props)) }}');
-  const [service, on] = [serviceOf({ ...ENTRIES, relay, caller: [`{{ ${call("relay")} }} `, {}] }), onOneService(2)];
+  const service = serviceOf({ ...ENTRIES, relay, caller: [`{{ ${call("relay")} }} `, {}] });
+  const on = onOneService(2);
   await observe(service, on);
   on.drop("routes", "ns", "r0");
   assert.equal(await observe(service, on), ["true |s=first", 0]);
@@ -58,7 +60,8 @@ test("what a function published goes away with its last caller, also through ano
 });
 
 test("a failed function fails its callers, names what it read, and recovers", async () => {
-  const [service, on] = [serviceOf(ENTRIES), onOneService(2)];
+  const service = serviceOf(ENTRIES);
+  const on = onOneService(2);
   await observe(service, on);
   on.put("services", target("ns", "s", "broken"));
   const failed = await service.begin(context(on), never);
@@ -79,7 +82,8 @@ test("a function that reads a group sees all of its values", async () => {
     caller: [`{{ ${call("count")} }} `, { consumes: ["claim"] }],
     count: fn('{{ shared.Return(shared.Count("claim", "names")) }}', { consumes: ["claim"] }),
   };
-  const [service, on] = [serviceOf(entries), onOneService(2)];
+  const service = serviceOf(entries);
+  const on = onOneService(2);
   assert.is((await observe(service, on))[0], "2 2");
   on.put("routes", route("ns", "r2", "h", "s"));
   assert.is((await observe(service, on))[0], "3 3 3");
@@ -99,7 +103,8 @@ test("only the first run that asks about an object is told that it has no other 
     `{{ hasOtherReaders("services", "ns", "s") }}${read}={{ hasOtherReaders("services", "ns", "s") }} `,
     {},
   ];
-  const [service, on] = [serviceOf({ "haproxy.cfg": '{{ render "caller" }}', caller }), onOneService(2)];
+  const service = serviceOf({ "haproxy.cfg": '{{ render "caller" }}', caller });
+  const on = onOneService(2);
   assert.is((await observe(service, on))[0], "false=false true=true");
   on.put("routes", route("ns", "r2", "h", "s"));
   assert.is((await observe(service, on))[0], "false=false true=true true=true");

@@ -3,7 +3,8 @@ import * as assert from "uvu/assert";
 import { takeAddresses } from "../../../../../src/toolkit/devcluster/host/addresses.ts";
 
 test("two concurrent dev clusters get different IP addresses, and a released address range is reused", async () => {
-  const [one, two] = [await takeAddresses(), await takeAddresses()];
+  const one = await takeAddresses();
+  const two = await takeAddresses();
   assert.is.not(one.api, two.api);
   assert.is.not(one.pod(0), two.pod(0));
   assert.is.not(one.take(), two.take());

@@ -73,7 +73,8 @@ export function trafficOf(source, hasStatuses = false) {
   };
   if (total.requests === 0) return figure(source, muted(`no request was seen in the last ${minutes.length} minutes.`));
   const bars = minutes.map((minute) => {
-    const [redirect, warning] = [countClass(minute, "3"), countClass(minute, "4")];
+    const redirect = countClass(minute, "3");
+    const warning = countClass(minute, "4");
     const other = minute.requests - minute.errors - redirect - warning;
     return { title: describe(minute), parts: { other, redirect, warning, failing: minute.errors } };
   });

@@ -46,7 +46,8 @@ async function bareServer(act: (n: number) => string | undefined): Promise<{ por
 const plain = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok";
 
 test("the load generator reuses connections in keep-alive mode, and opens one connection per request in one-shot mode", async () => {
-  let [connections, posted] = [0, ""];
+  let connections = 0;
+  let posted = "";
   const server = createServer((request, response) => {
     request.on("data", (chunk: Buffer) => (posted += chunk.toString()));
     request.on("end", () => response.end(`${request.method} ${request.headers.host}${request.url}`));
@@ -128,7 +129,8 @@ test("the load generator retries and counts HTTP/2 streams that the server refus
 });
 
 test("after an HTTP/2 GOAWAY, the load generator opens a new connection and loses no request", async () => {
-  let [sessions, n] = [0, 0];
+  let sessions = 0;
+  let n = 0;
   const server = createHttp2Server();
   server.on("session", () => (sessions += 1));
   server.on("stream", (stream) => {
