@@ -125,7 +125,8 @@ export function wireAgent(deps: AgentDeps): AgentActor {
         });
         await store.checkpoint();
         if (isOther) return "diverged";
-        return store.dirty ? "more" : isReloadWanted(store.model) ? "reloadPending" : "whole";
+        if (store.dirty) return "more";
+        return isReloadWanted(store.model) ? "reloadPending" : "whole";
       }),
       writeFilesForHAProxyStart: fromPromise(({ input }: { input: ById }) => starts.serve(input.id)),
       removals,

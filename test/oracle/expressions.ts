@@ -599,7 +599,8 @@ export abstract class Expressions {
     // Functions see whole floats as ints.
     const given = args.map((a, i) => {
       const to = native.params[Math.min(i, last)]!;
-      return to.k === "any" ? (name.startsWith("sprint") ? a.v : settle(a.v)) : convert(a, to);
+      if (to.k === "any") return name.startsWith("sprint") ? a.v : settle(a.v);
+      return convert(a, to);
     });
     const t = native.typed?.(args.map((a) => a.t)) ?? native.results[0]!;
     const result = native.run({ seen: this.seen }, ...given);

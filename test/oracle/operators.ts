@@ -46,7 +46,8 @@ export function defaultType(t: Type): Type {
   if (t.k !== "untyped") return t;
   if (t.of === "int") return INT;
   if (t.of === "rune") return { k: "int", name: "int32" };
-  return t.of === "float" ? FLOAT : t.of === "string" ? STRING : BOOL;
+  if (t.of === "float") return FLOAT;
+  return t.of === "string" ? STRING : BOOL;
 }
 
 export function zero(t: Type): Value {

@@ -55,13 +55,11 @@ export class Table {
   get keys(): Value[] {
     return [...this.entries.values()]
       .map((entry) => entry.key)
-      .sort((a, b) =>
-        typeof a === "string" && typeof b === "string"
-          ? bytewise(a, b)
-          : typeof a === "bigint" && typeof b === "bigint"
-            ? Number(a - b)
-            : bytewise(keyText(a), keyText(b)),
-      );
+      .sort((a, b) => {
+        if (typeof a === "string" && typeof b === "string") return bytewise(a, b);
+        if (typeof a === "bigint" && typeof b === "bigint") return Number(a - b);
+        return bytewise(keyText(a), keyText(b));
+      });
   }
 }
 
@@ -281,14 +279,11 @@ export function verb(v: Value): string {
 }
 
 /** Text inside a concatenation. */
-export const text = (v: Value): string =>
-  v === null
-    ? ""
-    : v instanceof Slice || v instanceof Table
-      ? verb(v)
-      : typeof v === "object" && !(v instanceof Failure)
-        ? verb(v)
-        : show(v);
+export const text = (v: Value): string => {
+  if (v === null) return "";
+  if (v instanceof Slice || v instanceof Table) return verb(v);
+  return typeof v === "object" && !(v instanceof Failure) ? verb(v) : show(v);
+};
 
 export function truth(v: Value): boolean {
   if (v === null || v === false || v === "" || v === 0n || v === 0) return false;
@@ -317,7 +312,10 @@ export function order(a: Value, b: Value): number {
   const x = settle(a);
   const y = settle(b);
   if (typeof x === "string" && typeof y === "string") return bytewise(x, y);
-  if (isNumber(x) && isNumber(y)) return x < y ? -1 : x > y ? 1 : 0;
+  if (isNumber(x) && isNumber(y)) {
+    if (x < y) return -1;
+    return x > y ? 1 : 0;
+  }
   throw new Stop("type", "cannot order");
 }
 

@@ -61,12 +61,10 @@ const noAmbientTime = {
 const subscribeHandlesErrors = {
   meta: { type: "problem", messages: { missing: "Give `subscribe` an error handler: `subscribe({ next, error })`." } },
   create(context) {
-    const nameOf = (node) =>
-      node.type === "Identifier"
-        ? node.name
-        : node.type === "MemberExpression" && !node.computed
-          ? node.property.name
-          : "";
+    const nameOf = (node) => {
+      if (node.type === "Identifier") return node.name;
+      return node.type === "MemberExpression" && !node.computed ? node.property.name : "";
+    };
     return {
       CallExpression(node) {
         const { callee } = node;

@@ -32,7 +32,10 @@ interface TransitionLocation {
   readonly index: number;
 }
 
-const listOf = (value: unknown): unknown[] => (value === undefined ? [] : Array.isArray(value) ? value : [value]);
+const listOf = (value: unknown): unknown[] => {
+  if (value === undefined) return [];
+  return Array.isArray(value) ? value : [value];
+};
 
 /**
  * Calls `visit` for each transition in a machine's definition. It also normalizes the transitions in place to lists of
@@ -90,7 +93,8 @@ function wrongTargets(location: TransitionLocation): AnyStateNode[] {
     const candidates = siblings(target).filter(
       (other) => target.parent?.type !== "parallel" || other !== location.node,
     );
-    return candidates.length > 0 ? candidates : target === location.node ? [] : [location.node];
+    if (candidates.length > 0) return candidates;
+    return target === location.node ? [] : [location.node];
   }
   const candidates = siblings(location.node);
   return (candidates.length > 0 ? candidates : Object.values(location.node.states)).slice(0, 1);

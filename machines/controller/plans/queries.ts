@@ -62,7 +62,8 @@ export function plansInUse(state: PlanState): string[] {
 /** `closed`: plans must pass first. `holding`: so, and one was rejected. `pinned`: so, and several were. */
 export function gateOf({ isOpen, rejections }: PlanState): "open" | "closed" | "holding" | "pinned" {
   if (isOpen) return "open";
-  return rejections === 0 ? "closed" : rejections === 1 ? "holding" : "pinned";
+  if (rejections === 0) return "closed";
+  return rejections === 1 ? "holding" : "pinned";
 }
 
 /** The step at which the newest render attempt is stuck. A deployment fails if it fails on every pod. */

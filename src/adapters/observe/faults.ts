@@ -61,6 +61,9 @@ export class FaultRegistry {
 
   /** Oldest first. */
   list(): readonly ActiveFault[] {
-    return [...this.#bySource.values()].flat().sort((a, b) => (a.since < b.since ? -1 : a.since > b.since ? 1 : 0));
+    return [...this.#bySource.values()].flat().sort((a, b) => {
+      if (a.since < b.since) return -1;
+      return a.since > b.since ? 1 : 0;
+    });
   }
 }

@@ -50,6 +50,9 @@ export function selectOutputs(
     );
   const isSelected = (output: Output): boolean =>
     patterns.length === 0 || patterns.some((pattern) => matches(pattern, output));
-  const rank = ({ path, kind }: PlanFile): number => (path === MAIN_TEMPLATE ? 0 : kind === "map" ? 1 : 2);
+  const rank = ({ path, kind }: PlanFile): number => {
+    if (path === MAIN_TEMPLATE) return 0;
+    return kind === "map" ? 1 : 2;
+  };
   return { files: files.filter(isSelected).sort((a, b) => rank(a) - rank(b)), objects: objects.filter(isSelected) };
 }

@@ -36,8 +36,10 @@ export function findWord(plan: RenderPlan, word: string): Location[] {
     .slice(0, MAX_OCCURRENCES);
 }
 
-const stringsOf = (value: unknown): string[] =>
-  typeof value === "string" ? [value] : typeof value === "object" ? Object.values(value ?? {}).flatMap(stringsOf) : [];
+const stringsOf = (value: unknown): string[] => {
+  if (typeof value === "string") return [value];
+  return typeof value === "object" ? Object.values(value ?? {}).flatMap(stringsOf) : [];
+};
 
 /**
  * Whether the object has the body of the file's PEM blocks, as text or in base64. Templates may rewrap and reorder

@@ -33,7 +33,10 @@ export interface InputPolicy {
 }
 
 const createdAt = ({ object }: Input): string => (object.metadata["creationTimestamp"] as string | undefined) ?? "";
-const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
+const compare = (a: string, b: string): number => {
+  if (a < b) return -1;
+  return a > b ? 1 : 0;
+};
 
 /** Deletions first, then older objects: of two inputs that fail only together, the later one is rejected. */
 export const byPrecedence = (a: Input, b: Input): number =>

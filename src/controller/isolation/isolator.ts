@@ -24,8 +24,10 @@ const CONSEQUENCES = {
 
 export type Serving = keyof typeof CONSEQUENCES;
 
-export const servingOf = (input: Input): Serving =>
-  isRetained(input) ? "last accepted revision" : isClosed(input) ? "closed form" : "nothing";
+export const servingOf = (input: Input): Serving => {
+  if (isRetained(input)) return "last accepted revision";
+  return isClosed(input) ? "closed form" : "nothing";
+};
 
 export const describeRejection = ({ input, message }: Rejection): string =>
   `${CONSEQUENCES[servingOf(input)]}: ${message}`;

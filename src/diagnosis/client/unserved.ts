@@ -29,8 +29,10 @@ const NO_CAUSE = new Set([
 /** The Gateways and ListenerSets that declare the request's port. Those that cover its host come first. */
 export function findPortOwners(objects: readonly KubeObject[], { port, hostname, gateway }: Request): KubeObject[] {
   const suffix = gateway === undefined ? "" : gateway.includes("/") ? ` ${gateway}` : `/${gateway}`;
-  const rank = (object: KubeObject): number =>
-    namesHost(object, hostname) ? 0 : declaredHosts(object).length === 0 ? 1 : 2;
+  const rank = (object: KubeObject): number => {
+    if (namesHost(object, hostname)) return 0;
+    return declaredHosts(object).length === 0 ? 1 : 2;
+  };
   return objects
     .filter((object) => declaredPorts(object).includes(port) && nameOf(object).endsWith(suffix))
     .sort((a, b) => rank(a) - rank(b));

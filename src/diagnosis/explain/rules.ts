@@ -80,7 +80,10 @@ export function listRules(data: RouteData, { log, candidates }: Observation, isG
     else if (entry.scope !== chosen.scope) rules.push({ ...rule, reason: "a more specific host wins" });
     else rules.push({ ...rule, reason: chosen.match === "exact" ? "an exact path wins" : "a longer prefix wins" });
   }
-  const rank = ({ reason }: Rule): number => (reason === undefined ? 0 : reason === OTHER_PATH ? 2 : 1);
+  const rank = ({ reason }: Rule): number => {
+    if (reason === undefined) return 0;
+    return reason === OTHER_PATH ? 2 : 1;
+  };
   // A GRPCRoute's path is in the map twice, with and without the key prefix `grpc|`. List each rule only once.
   const distinct = new Map(rules.map((rule) => [`${rule.id} ${rule.match}`, rule]));
   return [...distinct.values()].sort((a, b) => rank(a) - rank(b));

@@ -45,7 +45,8 @@ async function withoutUsers({ blocks }: PlanFile): Promise<Uint8Array[]> {
       if (sectionKeyword(keyword) !== undefined) section = keyword;
       if (section !== "userlist" || keyword === "userlist") return line.replace(/\stls-ticket-keys\s+\S+/, "");
       // Rules may name a group, so it stays, without its members.
-      return keyword === "group" ? line.replace(/\susers\s.*/, "") : keyword.startsWith(".") ? line : "";
+      if (keyword === "group") return line.replace(/\susers\s.*/, "");
+      return keyword.startsWith(".") ? line : "";
     });
     return void chunks.push(Buffer.from(lines.join("\n")));
   });

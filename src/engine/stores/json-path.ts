@@ -103,7 +103,10 @@ function without(value: unknown, segments: readonly PathSegment[], at: number): 
     if (segment.type === "key") return value;
     const index = segment.type === "index" ? (segment.index < 0 ? value.length + segment.index : segment.index) : -1;
     if (segment.type === "index" && (index < 0 || index >= value.length)) return value;
-    if (last) return segment.type === "all" ? (value.length === 0 ? value : []) : value.toSpliced(index, 1);
+    if (last) {
+      if (segment.type === "all") return value.length === 0 ? value : [];
+      return value.toSpliced(index, 1);
+    }
     let copy: unknown[] | undefined;
     for (let i = segment.type === "all" ? 0 : index; i < (segment.type === "all" ? value.length : index + 1); i++) {
       const item = without(value[i], segments, at + 1);

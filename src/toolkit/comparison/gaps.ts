@@ -51,8 +51,10 @@ function findMissingTarget({ spec, metadata }: KubeObject, names: ReadonlySet<st
 }
 
 function describeWithoutPorts({ metadata, spec }: KubeObject): unknown {
-  const omitPort = (key: string, value: unknown): unknown =>
-    key === "port" ? undefined : key === "parentRefs" ? JSON.stringify(value) : value;
+  const omitPort = (key: string, value: unknown): unknown => {
+    if (key === "port") return undefined;
+    return key === "parentRefs" ? JSON.stringify(value) : value;
+  };
   return [metadata.annotations ?? {}, JSON.parse(JSON.stringify(spec ?? {}, omitPort))];
 }
 

@@ -59,8 +59,10 @@ export const handWritten = ({ endpoint }) =>
     "routes.map": "plain.test/ app\n",
   });
 
-export const portOf = ({ tls, isHttpRoute }: Route, gatewayPort = 8080): number =>
-  isHttpRoute ? gatewayPort : tls ? 8443 : 8080;
+export const portOf = ({ tls, isHttpRoute }: Route, gatewayPort = 8080): number => {
+  if (isHttpRoute) return gatewayPort;
+  return tls ? 8443 : 8080;
+};
 
 export function requestFor({ host, prefix = "/items/", headers, credentials, hasNewUsers }: Route, n: number) {
   const user = credentials?.(hasNewUsers ? n : n % USERS);

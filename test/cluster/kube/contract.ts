@@ -88,9 +88,10 @@ class Follower {
 
   async until(what: string, condition: () => boolean, limitMs?: number): Promise<void> {
     const story = () =>
-      this.signals.map((s) =>
-        s.type === "FAULT" ? `FAULT ${s.error.message}` : s.type === "RELIST" ? `RELIST ${s.reason}` : s.type,
-      );
+      this.signals.map((s) => {
+        if (s.type === "FAULT") return `FAULT ${s.error.message}`;
+        return s.type === "RELIST" ? `RELIST ${s.reason}` : s.type;
+      });
     await until(
       () => `${what}; holds ${this.content.join(" ")}; saw ${story().slice(-15).join(", ")}`,
       condition,

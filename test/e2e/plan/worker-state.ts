@@ -149,7 +149,10 @@ async function readMaps(socket: string, ordered: (map: string) => boolean, put: 
 /** Sorts by key. Entries with the same key keep their order, because HAProxy uses the first one. */
 function byKey(entries: readonly string[]): string[] {
   const key = (entry: string): string => entry.split(" ", 1)[0]!;
-  return entries.toSorted((a, b) => (key(a) < key(b) ? -1 : key(a) > key(b) ? 1 : 0));
+  return entries.toSorted((a, b) => {
+    if (key(a) < key(b)) return -1;
+    return key(a) > key(b) ? 1 : 0;
+  });
 }
 
 /** Parses `Name: value` lines. */

@@ -79,7 +79,8 @@ async function request(incident): Promise<number | string> {
     const { headers } = incident;
     return (await send(system.pods[0].address, { host, path, port, tls, headers, from: BALANCER })).outcome;
   } catch ({ code }) {
-    return code === "ECONNREFUSED" ? "refused" : code.includes("CERT") ? "untrusted" : code;
+    if (code === "ECONNREFUSED") return "refused";
+    return code.includes("CERT") ? "untrusted" : code;
   }
 }
 

@@ -39,8 +39,10 @@ export class Tenant {
 
   expected(): Expected {
     const host = `${this.name}.test`;
-    const withKey = (isValid: boolean) =>
-      this.keys === "deleted" ? REFUSED : this.keys === "valid" && isValid ? this.color : [this.color, 503];
+    const withKey = (isValid: boolean) => {
+      if (this.keys === "deleted") return REFUSED;
+      return this.keys === "valid" && isValid ? this.color : [this.color, 503];
+    };
     return {
       ...this.guarded(),
       [`${host}/`]: this.color,

@@ -53,7 +53,10 @@ test("removing any feature is a change, and removing a guard loses protection", 
   const redirecting = sites.filter(({ placed: [row] }) => row.form.startsWith("Gateway") && row.name === "redirect");
   assertEach(
     await compare(full, bare),
-    (name) => (protects(name) ? "lost" : name === "header removal" ? "unverified" : "kept"),
+    (name) => {
+      if (protects(name)) return "lost";
+      return name === "header removal" ? "unverified" : "kept";
+    },
     redirecting,
   );
 });

@@ -20,7 +20,10 @@ const apps = await startApps("app", 15);
 const a = apps.slice(0, 5);
 const b = apps.slice(5, 10);
 const c = apps.slice(10);
-const zoneOf = (app: App) => (a.includes(app) ? "a" : b.includes(app) ? "b" : "c");
+const zoneOf = (app: App) => {
+  if (a.includes(app)) return "a";
+  return b.includes(app) ? "b" : "c";
+};
 const names = (pods: readonly App[]) => pods.map(({ name }) => name).toSorted();
 const pairs = [a, b, c].flatMap((zone) => zone.slice(0, 2));
 

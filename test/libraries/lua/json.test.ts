@@ -10,7 +10,8 @@ const utf8 = (bytes) => Buffer.from(bytes, "latin1").toString();
 function fromLua({ type, text, members }) {
   if (type === "array") return Object.values(members).map(fromLua);
   if (type === "object") return new Map(Object.entries(members).map(([key, node]) => [utf8(key), fromLua(node)]));
-  return type === "string" ? utf8(text) : type === "number" ? Number(text) : JSON.parse(text);
+  if (type === "string") return utf8(text);
+  return type === "number" ? Number(text) : JSON.parse(text);
 }
 
 /** UTF-8 has no lone surrogates, so Lua replaces them. */

@@ -89,7 +89,10 @@ const objects = [
   ]),
 ];
 
-const portOf = (rendered, name, tls) => (name in rules ? podPort(rendered, tls ? 443 : 80) : tls ? 8443 : 8080);
+const portOf = (rendered, name, tls) => {
+  if (name in rules) return podPort(rendered, tls ? 443 : 80);
+  return tls ? 8443 : 8080;
+};
 const send = ({ proxy, rendered }, name, options) =>
   proxy.request({ host: `${name}.test`, port: portOf(rendered, name, options.tls), ...options });
 

@@ -65,10 +65,16 @@ function sorted(items: readonly Value[], compare: (a: Value, b: Value) => number
 }
 
 function ranked(a: Value, b: Value): number {
-  if (a === null || b === null) return a === b ? 0 : a === null ? 1 : -1;
+  if (a === null || b === null) {
+    if (a === b) return 0;
+    return a === null ? 1 : -1;
+  }
   const x = settle(a);
   const y = settle(b);
-  if (isNumber(x) && isNumber(y)) return x < y ? -1 : x > y ? 1 : 0;
+  if (isNumber(x) && isNumber(y)) {
+    if (x < y) return -1;
+    return x > y ? 1 : 0;
+  }
   return bytewise(typeof x === "string" ? x : verb(x), typeof y === "string" ? y : verb(y));
 }
 
@@ -79,7 +85,8 @@ function sortBy(items: Value, criteria: Value): Slice {
         const answer = criteria.call(a, b);
         if (isNumber(answer)) return Number(answer);
         if (typeof answer !== "boolean") return failing("sort_by: the function gives no order");
-        return answer ? -1 : criteria.call(b, a) === true ? 1 : 0;
+        if (answer) return -1;
+        return criteria.call(b, a) === true ? 1 : 0;
       }),
     );
   const all = (criteria instanceof Slice ? criteria.items : [criteria]).map(scalar);
@@ -91,7 +98,8 @@ function sortBy(items: Value, criteria: Value): Slice {
         if (modifiers.includes("exists")) return v === null ? "false" : "true";
         if (!expression.includes(" | length")) return v;
         if (typeof v === "string") return BigInt(bytes(v).length);
-        return v instanceof Slice ? BigInt(v.length) : v instanceof Table ? BigInt(v.entries.size) : 0n;
+        if (v instanceof Slice) return BigInt(v.length);
+        return v instanceof Table ? BigInt(v.entries.size) : 0n;
       };
       const c = ranked(read(a), read(b));
       if (c !== 0) return modifiers.includes("desc") ? -c : c;
@@ -152,7 +160,8 @@ export const listFunctions: Readonly<Record<string, Row>> = {
       listOf(
         itemsOf(items).flatMap((item) => {
           const made = invoke(f, item);
-          return made instanceof Slice ? made.items : made === null ? [] : [made];
+          if (made instanceof Slice) return made.items;
+          return made === null ? [] : [made];
         }),
       ),
   ],

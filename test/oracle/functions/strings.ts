@@ -116,22 +116,15 @@ function indent(given: Value, ...[width = 4n, first = false, blank = false]: Val
     .join("\n");
 }
 
-const kind = (v: Value): string =>
-  v === null
-    ? "nil"
-    : typeof v === "bigint"
-      ? "int"
-      : typeof v === "number"
-        ? "float64"
-        : typeof v === "boolean"
-          ? "bool"
-          : typeof v === "string"
-            ? "string"
-            : v instanceof Slice
-              ? "[]any"
-              : v instanceof Table
-                ? "map[string]any"
-                : "func";
+const kind = (v: Value): string => {
+  if (v === null) return "nil";
+  if (typeof v === "bigint") return "int";
+  if (typeof v === "number") return "float64";
+  if (typeof v === "boolean") return "bool";
+  if (typeof v === "string") return "string";
+  if (v instanceof Slice) return "[]any";
+  return v instanceof Table ? "map[string]any" : "func";
+};
 
 function sprintf(format: string, given: readonly Value[]): string {
   const values = given.map(settle);
@@ -176,8 +169,11 @@ function sprintf(format: string, given: readonly Value[]): string {
 }
 
 function formatted(c: string, v: Value, flags: string, precision: number | undefined): string {
-  const signed = (s: string): string =>
-    s.startsWith("-") ? s : flags.includes("+") ? `+${s}` : flags.includes(" ") ? ` ${s}` : s;
+  const signed = (s: string): string => {
+    if (s.startsWith("-")) return s;
+    if (flags.includes("+")) return `+${s}`;
+    return flags.includes(" ") ? ` ${s}` : s;
+  };
   if (c === "v") return verb(v);
   if (c === "T") return kind(v);
   if (c === "s" && typeof v === "string") return precision === undefined ? v : chars(v).slice(0, precision).join("");

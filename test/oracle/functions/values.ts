@@ -91,7 +91,10 @@ export const valueFunctions: Readonly<Record<string, Row>> = {
   floor: ["any -> float64", (_, v: Value) => Math.floor(num(v))],
   abs: [
     "any -> float64",
-    (_, v: Value) => (typeof v === "bigint" ? (v < 0n ? wrap(-v) : v) : Math.abs(num(v))),
+    (_, v: Value) => {
+      if (typeof v === "bigint") return v < 0n ? wrap(-v) : v;
+      return Math.abs(num(v));
+    },
     kindOfResult,
   ],
   min: ["any, ...any -> float64", (_, ...v: Value[]) => extreme(1, v), kindOfResult],
@@ -118,7 +121,13 @@ export const valueFunctions: Readonly<Record<string, Row>> = {
       return Table.of(m.keys.map((key) => [keyText(key), scalar(m.find(key)!.value)]));
     },
   ],
-  toSlice: ["any -> []any", (_, v: Value) => (v instanceof Slice ? v : v === null ? listOf([]) : null)],
+  toSlice: [
+    "any -> []any",
+    (_, v: Value) => {
+      if (v instanceof Slice) return v;
+      return v === null ? listOf([]) : null;
+    },
+  ],
   toStringSlice: ["any -> []string", (_, v: Value) => listOf(itemsOf(v).map(scalar))],
   semver_gte: [
     "any, any -> bool",

@@ -484,11 +484,9 @@ export abstract class Expressions {
     const q = (list: readonly string[]): string => JSON.stringify(r.pick(list));
     switch (kind) {
       case "scalar":
-        return r.chance(0.6)
-          ? e("string")
-          : r.chance(0.6)
-            ? e("int")
-            : r.pick(["one.name", "one.w", "one.f", "cfg.on", "nil", "count", "true"]);
+        if (r.chance(0.6)) return e("string");
+        if (r.chance(0.6)) return e("int");
+        return r.pick(["one.name", "one.w", "one.f", "cfg.on", "nil", "count", "true"]);
       case "value":
       case "maybe":
         return r.chance(0.3) ? "nil" : e(r.pick(["any", "string", "int", "[]any", "map[string]any"]));

@@ -24,8 +24,10 @@ function printFailures({ name: job, output, complaints }: JobResult): void {
 
 export function printRows(rows: readonly Row[]): void {
   const columns = ["name", "objects", "p50", "p95", "p99", "max", "floor", "ratio"] as const;
-  const text = (value: string | number | undefined): string =>
-    typeof value === "number" ? (Number.isInteger(value) ? String(value) : value.toFixed(2)) : (value ?? "");
+  const text = (value: string | number | undefined): string => {
+    if (typeof value === "number") return Number.isInteger(value) ? String(value) : value.toFixed(2);
+    return value ?? "";
+  };
   const table = [columns as readonly string[], ...rows.map((row) => columns.map((column) => text(row[column])))];
   const widths = columns.map((_, index) => Math.max(...table.map((line) => line[index]!.length)));
   for (const line of table) {

@@ -227,4 +227,7 @@ export class ActorStates {
   }
 }
 
-const byName = (a: ActorView, b: ActorView): number => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0);
+const byName = (a: ActorView, b: ActorView): number => {
+  if (a.name < b.name) return -1;
+  return a.name > b.name ? 1 : 0;
+};

@@ -64,5 +64,8 @@ export function candidatesOf(pods: readonly KubeObject[], agentPort: number): re
       address: `${address.includes(":") ? `[${address}]` : address}:${agentPort}`,
     });
   }
-  return candidates.sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0));
+  return candidates.sort((a, b) => {
+    if (a.name < b.name) return -1;
+    return a.name > b.name ? 1 : 0;
+  });
 }

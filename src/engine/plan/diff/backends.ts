@@ -227,13 +227,11 @@ const FIELDS = Object.keys(FIXED) as readonly FixedField[];
 /** Describes the old and new values of these fields, except the free-text `body`. */
 const changesOf = (fields: readonly FixedField[], was: BackendRecord, is: BackendRecord): string =>
   fields
-    .flatMap((field) =>
-      field === "body"
-        ? []
-        : field === "defaultServer"
-          ? [changedKeywords(was.defaultServer, is.defaultServer)]
-          : [changeOf(was[field], is[field])],
-    )
+    .flatMap((field) => {
+      if (field === "body") return [];
+      if (field === "defaultServer") return [changedKeywords(was.defaultServer, is.defaultServer)];
+      return [changeOf(was[field], is[field])];
+    })
     .join(", ");
 
 function changed(before: PlanBackend, after: PlanBackend, context: DiffContext): void {

@@ -68,8 +68,10 @@ function describeChange(name: string, gone: readonly string[], fresh: readonly s
   const isOpen = OPEN.has(name.replace(/ .*/, ""));
   const valueOf = (line: string | undefined): string | undefined => line?.slice(name.length).trim();
   if (gone.length > 1 || fresh.length > 1) return `${name} (${gone.length} lines removed, ${fresh.length} added)`;
-  if (!isOpen || valueOf(was ?? is) === "")
-    return was === undefined ? `${name} is new` : is === undefined ? `${name} is gone` : name;
+  if (!isOpen || valueOf(was ?? is) === "") {
+    if (was === undefined) return `${name} is new`;
+    return is === undefined ? `${name} is gone` : name;
+  }
   return `${name} ${changeOf(valueOf(was), valueOf(is))}`;
 }
 

@@ -57,7 +57,8 @@ export function isBorder(key: string): boolean {
 
 /** Order of keys: by UTF-16 code unit, the same everywhere. */
 export function compareKeys(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0;
+  if (a < b) return -1;
+  return a > b ? 1 : 0;
 }
 
 /** Length of a digest in hex. */

@@ -137,7 +137,8 @@ export function compareNumbers(a: bigint | Fraction, b: bigint | Fraction): numb
   const y = Fraction.of(b);
   const left = x.n * y.d;
   const right = y.n * x.d;
-  return left < right ? -1 : left > right ? 1 : 0;
+  if (left < right) return -1;
+  return left > right ? 1 : 0;
 }
 
 const MAX_SAFE = BigInt(Number.MAX_SAFE_INTEGER);

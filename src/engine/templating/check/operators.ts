@@ -383,8 +383,11 @@ export abstract class Operators extends UnitContext {
         this.fail(at, `invalid operation: cannot compare ${typeName(other.type)} with nil`, "it is never nil");
       return { code: ["(", other.nullable ?? other.code, op === "==" ? " === null)" : " !== null)"], type: BOOL };
     }
-    const known = (side: Value): string | undefined =>
-      isString(side.type) ? "string" : isNumber(side.type) ? "number" : isBool(side.type) ? "bool" : undefined;
+    const known = (side: Value): string | undefined => {
+      if (isString(side.type)) return "string";
+      if (isNumber(side.type)) return "number";
+      return isBool(side.type) ? "bool" : undefined;
+    };
     const a = known(left);
     const b = known(right);
     if (a !== undefined && b !== undefined) {

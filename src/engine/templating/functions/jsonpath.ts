@@ -26,9 +26,10 @@ export function jsonPathSegments(path: string, fn: string): PathSegment[] {
 }
 
 export function jsonPath(path: string, fn: string): Step[] {
-  return jsonPathSegments(path, fn).map((each) =>
-    each.type === "key" ? each.key : each.type === "index" ? each.index : undefined,
-  );
+  return jsonPathSegments(path, fn).map((each) => {
+    if (each.type === "key") return each.key;
+    return each.type === "index" ? each.index : undefined;
+  });
 }
 
 export function follow(runtime: Runtime, value: unknown, steps: readonly Step[]): unknown {

@@ -28,7 +28,10 @@ function sortWith(runtime: Runtime, items: unknown, less: unknown): unknown[] {
   chargeSort(runtime, list.length);
   if (less === null) return list.toSorted(compareKeys);
   const before = (a: unknown, b: unknown): boolean => runtime.call(less, [a, b]) === true;
-  return list.toSorted((a, b) => (before(a, b) ? -1 : before(b, a) ? 1 : 0));
+  return list.toSorted((a, b) => {
+    if (before(a, b)) return -1;
+    return before(b, a) ? 1 : 0;
+  });
 }
 
 const plain = (v: unknown): string => (typeof v === "string" ? v : format(v));
@@ -82,7 +85,10 @@ function compareKeys(a: unknown, b: unknown): number {
   if (b === null) return -1;
   const x = numberIn(a);
   const y = numberIn(b);
-  if (x !== undefined && y !== undefined) return x < y ? -1 : x > y ? 1 : 0;
+  if (x !== undefined && y !== undefined) {
+    if (x < y) return -1;
+    return x > y ? 1 : 0;
+  }
   return compareText(plain(a), plain(b));
 }
 
@@ -94,7 +100,10 @@ function sortBy(runtime: Runtime, items: unknown, criteria: unknown): unknown[] 
       const order = runtime.call(criteria, [a, b]);
       const number = numberIn(order);
       if (number !== undefined) return Number(number);
-      if (typeof order === "boolean") return order ? -1 : runtime.call(criteria, [b, a]) === true ? 1 : 0;
+      if (typeof order === "boolean") {
+        if (order) return -1;
+        return runtime.call(criteria, [b, a]) === true ? 1 : 0;
+      }
       throw new TemplateFault(`sort_by: the function returned ${kindOf(order)}, not an int or a bool`);
     });
   }
@@ -343,7 +352,10 @@ export const listFunctions: readonly TemplateFunction[] = [
       chargeSort(runtime, listOf(items).length);
       return listOf(items)
         .map(integerOf)
-        .sort((a, b) => (a < b ? -1 : a > b ? 1 : 0));
+        .sort((a, b) => {
+          if (a < b) return -1;
+          return a > b ? 1 : 0;
+        });
     },
   }),
   define({

@@ -306,7 +306,8 @@ export abstract class Collections extends Operations {
   slice_(v: unknown, low: unknown, high: unknown, max: unknown = null): unknown {
     const bound = (given: unknown, otherwise: number): number => {
       const value = given === null ? otherwise : this.asInt(given);
-      return typeof value === "bigint" ? (value < 0n ? -1 : Number.MAX_SAFE_INTEGER) : value;
+      if (typeof value === "bigint") return value < 0n ? -1 : Number.MAX_SAFE_INTEGER;
+      return value;
     };
     const from = bound(low, 0);
     if (typeof v === "string") {

@@ -184,7 +184,10 @@ function floats(op: string, x: number, y: number): number {
 }
 
 export function unary(op: string, x: unknown): unknown {
-  if (isInteger(x)) return op === "-" ? minus(0, x) : op === "^" ? bits("^", x, -1) : x;
+  if (isInteger(x)) {
+    if (op === "-") return minus(0, x);
+    return op === "^" ? bits("^", x, -1) : x;
+  }
   const number = numberIn(x);
   if (number === undefined || op === "^") throw new TemplateFault(`operator ${op} not defined on ${kindOf(x)}`);
   return op === "-" ? FloatValue.of(-Number(number)) : x;

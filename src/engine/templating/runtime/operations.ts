@@ -332,7 +332,11 @@ export abstract class Operations extends Budget {
     const x = numberIn(a);
     const y = numberIn(b);
     // Return NaN for unordered operands, so that every comparison with the result is false.
-    if (x !== undefined && y !== undefined) return x < y ? -1 : x > y ? 1 : x == y ? 0 : Number.NaN; // oxlint-disable-line eqeqeq -- forms of numbers
+    if (x !== undefined && y !== undefined) {
+      if (x < y) return -1;
+      if (x > y) return 1;
+      return x == y ? 0 : Number.NaN;
+    } // oxlint-disable-line eqeqeq -- forms of numbers
     if (typeof a === "string" && typeof b === "string") return text.compareText(a, b);
     throw new TemplateFault(
       `cannot order ${text.kindOf(a)} and ${text.kindOf(b)}`,

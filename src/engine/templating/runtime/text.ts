@@ -34,9 +34,13 @@ export function formatNumber(v: number): string {
 export function sortedKeys(map: object): unknown[] {
   if (map instanceof Map) {
     const numeric = (v: unknown): v is number | bigint => typeof v === "number" || typeof v === "bigint";
-    return [...(map as Map<unknown, unknown>).keys()].sort((a, b) =>
-      numeric(a) && numeric(b) ? (a < b ? -1 : a > b ? 1 : 0) : compareText(format(a), format(b)),
-    );
+    return [...(map as Map<unknown, unknown>).keys()].sort((a, b) => {
+      if (numeric(a) && numeric(b)) {
+        if (a < b) return -1;
+        return a > b ? 1 : 0;
+      }
+      return compareText(format(a), format(b));
+    });
   }
   const keys = Object.keys(map);
   if (keys.length > 16) return keys.sort(compareText);

@@ -33,8 +33,10 @@ const unknown: Rating = () => "unverified";
 /** For a restriction that applies only while it has a value. */
 const optional =
   (rate: Rating): Rating =>
-  (before, after) =>
-    before.items.length === 0 ? "kept" : after.items.length === 0 ? "lost" : rate(before, after);
+  (before, after) => {
+    if (before.items.length === 0) return "kept";
+    return after.items.length === 0 ? "lost" : rate(before, after);
+  };
 
 /** By the direction in which a step's catalog entry says that a field gets `looser`. */
 const DIRECTIONS: ReadonlyMap<string | undefined, Rating> = new Map([

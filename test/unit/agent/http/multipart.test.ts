@@ -43,8 +43,10 @@ function read(
   return readApplyBody(request, { onManifest, stagingPath: () => join(dir, String((staged += 1))) });
 }
 
-const bytesOf = (part: Part | undefined): Buffer | undefined =>
-  part === undefined ? undefined : "bytes" in part ? part.bytes : readFileSync(part.path);
+const bytesOf = (part: Part | undefined): Buffer | undefined => {
+  if (part === undefined) return undefined;
+  return "bytes" in part ? part.bytes : readFileSync(part.path);
+};
 
 test("the agent reads the client's multipart body however it is split into chunks", async () => {
   await fc.assert(

@@ -106,9 +106,11 @@ export const encodingFunctions: readonly TemplateFunction[] = [
     doc: "Escapes & < > and quotes for HTML.",
     examples: [['{{ htmlEscape("<a href=\\"x\\">") }}', "&lt;a href=&#34;x&#34;&gt;"]],
     run: (_: Runtime, s: string) =>
-      s.replace(/[&<>"']/g, (c) =>
-        c === "&" ? "&amp;" : c === "<" ? "&lt;" : c === ">" ? "&gt;" : `&#${c.charCodeAt(0)};`,
-      ),
+      s.replace(/[&<>"']/g, (c) => {
+        if (c === "&") return "&amp;";
+        if (c === "<") return "&lt;";
+        return c === ">" ? "&gt;" : `&#${c.charCodeAt(0)};`;
+      }),
   }),
   define({
     name: "hex",

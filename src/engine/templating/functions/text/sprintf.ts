@@ -124,7 +124,10 @@ function formatScalar(v: unknown, directive: Directive): string | undefined {
   return typeof number === "bigint" || Number.isInteger(number) ? formatInteger(BigInt(number), directive) : undefined;
 }
 
-const plusSign = (flags: string): string => (flags.includes("+") ? "+" : flags.includes(" ") ? " " : "");
+const plusSign = (flags: string): string => {
+  if (flags.includes("+")) return "+";
+  return flags.includes(" ") ? " " : "";
+};
 
 const BASES: Readonly<Record<string, readonly [radix: number, prefix: string]>> = {
   d: [10, ""],

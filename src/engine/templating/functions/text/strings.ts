@@ -402,8 +402,10 @@ export const stringFunctions: readonly TemplateFunction[] = [
     signature: "func(path string) string",
     doc: "Returns the last element of a path, ignoring trailing slashes.",
     examples: [['{{ basename("/etc/maps/host.map") }} {{ basename("") }}', "host.map ."]],
-    run: (_: Runtime, path: string) =>
-      path === "" ? "." : path.replace(/\/+$/, "") === "" ? "/" : path.replace(/\/+$/, "").split("/").at(-1),
+    run: (_: Runtime, path: string) => {
+      if (path === "") return ".";
+      return path.replace(/\/+$/, "") === "" ? "/" : path.replace(/\/+$/, "").split("/").at(-1);
+    },
   }),
   define({
     name: "strings_contains",

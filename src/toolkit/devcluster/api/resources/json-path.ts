@@ -50,6 +50,7 @@ export function evaluateJsonPath(path: string): (value: unknown) => readonly unk
 
 /** The keys of a path of the scale subresource, such as `.spec.replicas`. */
 export const jsonPathKeys = (path: string): readonly string[] =>
-  parseSegments(path, DIALECT).segments.map((segment) =>
-    segment.type === "key" ? segment.key : segment.type === "index" ? String(segment.index) : "*",
-  );
+  parseSegments(path, DIALECT).segments.map((segment) => {
+    if (segment.type === "key") return segment.key;
+    return segment.type === "index" ? String(segment.index) : "*";
+  });

@@ -51,7 +51,10 @@ export class History {
     for (const change of changes) if (!before.has(change.after.key)) before.set(change.after.key, change.before);
     const kept = records.filter((record) => !before.has(record.key));
     for (const record of before.values()) if (record !== undefined) kept.push(record);
-    kept.sort((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0));
+    kept.sort((a, b) => {
+      if (a.key < b.key) return -1;
+      return a.key > b.key ? 1 : 0;
+    });
     return kept;
   }
 

@@ -16,8 +16,10 @@ const TONES = { 3: "redirect", 4: "busy", 5: "bad" };
 const sum = (counts) => counts.reduce((a, b) => a + b, 0);
 
 /** @param {number} ms */
-const duration = (ms) =>
-  ms < 1 ? "under 1\u00a0ms" : ms < 1_000 ? `${ms}\u00a0ms` : `${(ms / 1_000).toFixed(1)}\u00a0s`;
+const duration = (ms) => {
+  if (ms < 1) return "under 1\u00a0ms";
+  return ms < 1_000 ? `${ms}\u00a0ms` : `${(ms / 1_000).toFixed(1)}\u00a0s`;
+};
 
 /** @param {Pick<Minute, "requests" | "errors">} minute */
 const describe = ({ requests, errors }) => `${counted(requests, "request")}, ${number(errors)} failed`;

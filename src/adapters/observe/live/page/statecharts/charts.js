@@ -194,4 +194,7 @@ export class Charts {
 }
 
 /** Sorts the root actor first, and actors with several instances (`NAME:ID`) last. @param {Actor} actor */
-const rank = (actor) => (actor.machine === "controller" ? 0 : actor.name.includes(":") ? 2 : 1);
+const rank = (actor) => {
+  if (actor.machine === "controller") return 0;
+  return actor.name.includes(":") ? 2 : 1;
+};

@@ -62,14 +62,11 @@ export const isEmptyDriftCheck = ({ reasons, state, pods }) =>
   pods.every(({ mode }) => modeLabel(mode) === "unchanged");
 
 /** @param {RenderTrace} trace */
-const tone = ({ state, pods }) =>
-  state === "in force" || state === "nothing to deploy"
-    ? "good"
-    : state === "failed" || state === "refused by HAProxy" || pods.some((pod) => !pod.ok)
-      ? "bad"
-      : state === "replaced by a newer one"
-        ? "quiet"
-        : "busy";
+const tone = ({ state, pods }) => {
+  if (state === "in force" || state === "nothing to deploy") return "good";
+  if (state === "failed" || state === "refused by HAProxy" || pods.some((pod) => !pod.ok)) return "bad";
+  return state === "replaced by a newer one" ? "quiet" : "busy";
+};
 
 /** @param {RenderTrace} trace */
 function segments(trace) {
