@@ -100,8 +100,9 @@ if (!node) {
 const source = join(home, "src", "main.ts");
 const bundle = join(home, "dist", "main.mjs");
 const fromSource = existsSync(source) && process.env.HAPTIC_BUNDLE !== "1";
-if (!fromSource && !existsSync(bundle))
+if (!fromSource && !existsSync(bundle)) {
   fail(["haptic: neither " + source + " nor " + bundle + " is there: the installation is incomplete."]);
+}
 if (fromSource && !existsSync(join(home, "node_modules"))) {
   fail(["haptic: the packages are not installed. Run `npm ci` in " + home + " first."]);
 }
@@ -117,8 +118,9 @@ if (!environment.NODE_COMPILE_CACHE) {
 }
 const args = flags.concat([fromSource ? source : bundle], process.argv.slice(2));
 // In a container, HAPTIC replaces this process, so it receives signals directly and no launcher stays in memory.
-if (process.env.HAPTIC_EXEC === "1" && node === process.execPath && process.execve)
+if (process.env.HAPTIC_EXEC === "1" && node === process.execPath && process.execve) {
   process.execve(node, [node].concat(args), environment);
+}
 const child = spawn(node, args, {
   // The IPC channel carries no messages. When it closes, the child knows that this launcher has exited or been killed.
   stdio: ["inherit", "inherit", "inherit", "ipc"],

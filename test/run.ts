@@ -107,8 +107,9 @@ async function runTests(jobs: readonly Job[], options: Options): Promise<boolean
   const current = record?.findCurrent(jobs, new Dependencies(root, pathsOf(withAllFiles(jobs)))) ?? [];
   // A job that skipped all its tests costs nothing to try again, and its part may be there by now.
   const reused = current.filter((result) => result.passed > 0 && checkParts(result).failed === 0);
-  if (record !== undefined)
+  if (record !== undefined) {
     console.log(`reusing ${reused.length} of ${jobs.length} jobs; delete ${record.path} to start a new run`);
+  }
 
   const done = new Set(reused.map(({ name }) => name));
   const pending = jobs.filter(({ name }) => !done.has(name));
@@ -202,9 +203,10 @@ await new Command("npm test --")
   .parseAsync()
   .catch((error: Error) => {
     console.error(error.message);
-    if (error instanceof HaproxyNotFoundError)
+    if (error instanceof HaproxyNotFoundError) {
       console.error(
         "  The tests need Linux and HAProxy: see docs/reference/haproxy-binary.md, or use the devcontainer.",
       );
+    }
     process.exitCode = 2;
   });

@@ -73,8 +73,9 @@ cpSync(join(root, "src/adapters/observe/live/page"), join(dist, "live"), {
   filter: (path) => !path.endsWith("tsconfig.json"),
 });
 const diagrams = join(root, "machines/diagrams");
-for (const name of readdirSync(diagrams).filter((one) => one.endsWith(".svg")))
+for (const name of readdirSync(diagrams).filter((one) => one.endsWith(".svg"))) {
   cpSync(join(diagrams, name), join(dist, "live", "charts", name));
+}
 
 execFileSync(process.execPath, [join(root, "tools/bundle-playground.ts"), join(dist, "playground")], {
   stdio: "inherit",

@@ -175,8 +175,9 @@ export const leaderElectionMachine = setup({
     stopAfterLimit: raise({ type: "CONTROLLER.STOPPING" }, { delay: "publicationLimit" }),
     storeLease: enqueueActions(({ context, enqueue }, { lease }: { lease: LeaseView | undefined }) => {
       if (lease === undefined) return;
-      if (lease.holder !== context.lease?.holder)
+      if (lease.holder !== context.lease?.holder) {
         enqueue.emit({ type: "LEASE.OBSERVED", holder: lease.holder, epoch: lease.epoch });
+      }
       enqueue.assign({ lease, expired: context.expired && context.lease?.version === lease.version });
     }),
     /** The API server answered. */

@@ -94,11 +94,12 @@ interface Reply {
  */
 export function createAgentClient(options: AgentClientOptions): AgentClient {
   const { tls, basic } = options;
-  if (options.url.startsWith("https:") === (tls === undefined))
+  if (options.url.startsWith("https:") === (tls === undefined)) {
     throw new AgentClientError(
       `agent ${options.url}: HTTP Basic requires http://, and certificates require https://`,
       0,
     );
+  }
   const directory = tls !== undefined && "dir" in tls ? new CredentialDirectory(tls.dir, tls.onUnusable) : undefined;
   const secure = (): object => {
     if (tls === undefined) return {};
@@ -197,8 +198,9 @@ export function createAgentClient(options: AgentClientOptions): AgentClient {
         signal,
       );
       if (reply.status === 200) return { kind: "stored", planId };
-      if (reply.status === 409)
+      if (reply.status === 409) {
         return { kind: "moved", appliedPlanId: (reply.body as { applied_plan_id: string }).applied_plan_id };
+      }
       throw statusError("plan", reply);
     },
     async getPlan(planId, signal) {
@@ -228,10 +230,11 @@ export function createAgentClient(options: AgentClientOptions): AgentClient {
 
 /** @throws AgentClientError if there are no credentials. Errors never contain credentials. */
 function authorizationOf(credentials: BasicCredentials | undefined, url: string): string {
-  if (credentials === undefined)
+  if (credentials === undefined) {
     throw new AgentClientError(`agent ${url}: username and password for HTTP Basic are not known`, 0, {
       hint: "the Secret of --secret-name must hold dataplane_username and dataplane_password",
     });
+  }
   return `Basic ${Buffer.from(`${credentials.username}:${credentials.password}`).toString("base64")}`;
 }
 

@@ -51,8 +51,9 @@ async function start(services: AgentServices, lock: LocalLock): Promise<RunningA
   monitor.checkMounts(paths.baseDir);
   if (paths.stateFile !== undefined) {
     const why = linkState(paths.baseDir, paths.stateFile);
-    if (why !== undefined)
+    if (why !== undefined) {
       log.warn({ event: "agent.state_link_failed", stateFile: paths.stateFile, why }, "Failed to link the state file");
+    }
   }
   await services.plans.load();
   lock.serve((method, url) => handleLocalRequest(services, method, url));
@@ -71,8 +72,9 @@ async function start(services: AgentServices, lock: LocalLock): Promise<RunningA
     log.debug({ event: "agent.ejection_failed", err }, "Ejection round failed"),
   );
   log.info({ event: "agent.listening", url, baseDir: paths.baseDir }, "listening");
-  if (options.basic !== undefined)
+  if (options.basic !== undefined) {
     log.warn({ event: "tls.disabled" }, "TLS is off: the password, keys and files cross the network in clear text");
+  }
   return {
     url,
     isReady: () => services.isReady,
@@ -85,12 +87,13 @@ async function start(services: AgentServices, lock: LocalLock): Promise<RunningA
       await drains?.close();
       server.closeAllConnections();
       await new Promise<void>((resolve) => server.close(() => resolve()));
-      if (services.isReady)
+      if (services.isReady) {
         await store
           .checkpoint()
           .catch((error: unknown) =>
             log.error({ event: "agent.checkpoint_failed", err: error }, "Failed to checkpoint the journal at shutdown"),
           );
+      }
       store.close();
       await lock.release();
     },

@@ -108,8 +108,9 @@ export class AgentServices {
       starts,
       reloadIntervalMs: () => pacer.minIntervalMs,
       onReady: () => {
-        if (!this.isReady)
+        if (!this.isReady) {
           log.info({ event: "agent.ready", worker: store.session?.info.pid, plan: store.model.planId }, "ready");
+        }
         this.isReady = true;
         onWorkerReplaced();
       },
@@ -131,11 +132,12 @@ export class AgentServices {
     if (old === undefined) return pacer.restMs;
     const restMs = pacer.weigh(old);
     const { intervalMs } = pacer;
-    if (intervalMs !== before)
+    if (intervalMs !== before) {
       log.info(
         { event: "agent.reload_interval_changed", ...old, intervalMs },
         "Reload interval adjusted for old workers",
       );
+    }
     if (handler.reloadPendingAt !== undefined) handler.reloadPendingAt = this.options.now() + restMs;
     return restMs;
   }

@@ -78,8 +78,9 @@ export function wireAgent(deps: AgentDeps): AgentActor {
       restore: fromPromise(async ({ input }: { input: ByReload }) => {
         // The master re-executes itself even for a rejected reload. That ends a runtime API connection that goes
         // through the master socket, so reconnect.
-        if (store.session?.isRelayed === true)
+        if (store.session?.isRelayed === true) {
           await store.attach().catch((error: unknown) => deps.onFailure("attach", error));
+        }
         store.note({ what: "rollback" });
         return handler.restore(input.id);
       }),

@@ -90,12 +90,14 @@ function upToAMinute(name: string, text: string): number {
 function readIdentity(flags: FlagValues<typeof flagSpecs>, env: NodeJS.ProcessEnv): AgentIdentity {
   const { "tls-dir": tlsDir, "tls-client-name": tlsClientName } = flags;
   const isTlsOff = flags["no-tls"];
-  if (isTlsOff && (tlsDir ?? tlsClientName) !== undefined)
+  if (isTlsOff && (tlsDir ?? tlsClientName) !== undefined) {
     throw new UsageError("--no-tls excludes --tls-dir and --tls-client-name; use one or the other");
+  }
   const basic = chosenBasic(isTlsOff, env, "--no-tls");
   if (basic !== undefined) return { basic };
-  if (tlsClientName === undefined)
+  if (tlsClientName === undefined) {
     throw new UsageError("--tls-client-name is missing", "e.g. haptic-controller-tls.haptic.svc");
+  }
   return { tlsDir: tlsDir ?? TLS_DIR, tlsClientName };
 }
 

@@ -21,12 +21,13 @@ import { clusterFlags } from "./program/flags.ts";
 
 async function readPublished(cluster: Cluster, config: HAProxyTemplateConfig): Promise<string | Buffer> {
   const published = await getPublished(cluster, config.metadata.name);
-  if (published === undefined)
+  if (published === undefined) {
     throw new ConfigError(
       `${objectName(config)} has no published HAProxyCfg`,
       [],
       "Check its status with `kubectl describe htplcfg`, or print the input with --input.",
     );
+  }
   const { content, compressed } = published["spec"] as { readonly content: string; readonly compressed?: boolean };
   try {
     return compressed === true
@@ -51,9 +52,11 @@ export const command = defineCommand({
   run: (flags) =>
     withCluster(flags, async (cluster) => {
       const config = await getConfig(cluster, flags["crd-name"]);
-      if (flags.input)
+      if (flags.input) {
         process.stdout.write(formatYaml(toMergedConfig(config, mergeLibraries(config, await listLibraries(cluster)))));
-      else process.stdout.write(await readPublished(cluster, config));
+      } else {
+        process.stdout.write(await readPublished(cluster, config));
+      }
       return 0;
     }),
 });

@@ -21,8 +21,9 @@ function parsePortMapping(name: string, text: string): [port: number, hostPort: 
 
 function publishFlags(ports: readonly number[], hostPorts: ReadonlyMap<number, number>): string[] {
   for (const [port, hostPort] of hostPorts) {
-    if (!ports.includes(port))
+    if (!ports.includes(port)) {
       throw new UsageError(`--publish: ${port} is not among the command's ports (${ports.join(", ") || "none"})`);
+    }
     say(`Use port ${hostPort} where the output below says ${port}.`);
   }
   return ports.map((port) => `--publish=127.0.0.1:${hostPorts.get(port) ?? port}:${port}`);

@@ -50,11 +50,12 @@ function redirectedTo(): string | undefined {
 function objectsFile(inputs: readonly string[], isYaml: boolean): string {
   const isInput = (path: string): boolean => inputs.some((each) => resolve(each) === resolve(path));
   const output = redirectedTo();
-  if (output !== undefined && isInput(output))
+  if (output !== undefined && isInput(output)) {
     throw new UsageError(
       `${relative(".", output)} is both an input and the output`,
       "Write each run to a file of its own. If the shell has emptied this one, restore it first.",
     );
+  }
   if (output !== undefined && isYaml) return relative(".", output);
   let name = "gateway.yaml";
   for (let number = 2; isInput(name); number++) name = `gateway-${number}.yaml`;
@@ -103,8 +104,9 @@ export const command = defineCommand({
   errorExitCode: 2,
   async run(flags) {
     const { file, namespace, class: classes, values, library } = flags;
-    for (const name of ["kubeconfig", "context", "crd-name"] as const)
+    for (const name of ["kubeconfig", "context", "crd-name"] as const) {
       if (file.length > 0 && flags[name] !== undefined) throw new UsageError(`pass either -f or --${name}`);
+    }
     if (flags.recursive && file.length === 0) throw new UsageError("-R needs -f");
     const output = objectsFile(file, flags.output === "yaml");
     const rules = loadRules();
@@ -144,8 +146,9 @@ export const command = defineCommand({
     }).finally(() => showProgress(""));
     const unused = noteUnusedClasses(classes, installation.ingresses.map(classOf));
     const result = { ...conversion, notes: [...input.notes, ...unused, ...conversion.notes] };
-    if (flags.output === "json") printJson(result);
-    else {
+    if (flags.output === "json") {
+      printJson(result);
+    } else {
       process.stdout.write(formatObjects(result));
       say(formatReport(result, output));
     }

@@ -23,8 +23,9 @@ import { defineCommand } from "./program/command.ts";
 function parseLocal(name: string, text: string): LocalMapping {
   const [, namespace, service, servicePort, port = ""] =
     /^(?:([\w-]+)\/)?([\w-]+)(?::([\w-]+))?=(\d+)$/.exec(text) ?? [];
-  if (service === undefined)
+  if (service === undefined) {
     throw new UsageError(`${name}: expected [NAMESPACE/]SERVICE[:PORT]=PORT, such as web=3000, but got "${text}"`);
+  }
   return { text, namespace, service, servicePort, port: integer(1, 65_535)(name, port) };
 }
 
@@ -90,8 +91,9 @@ const SMOKE_TEST_MS = 30_000;
 function manifestFolder(wanted: string | undefined): string {
   if (wanted === undefined) return packagePath("examples/demo");
   const folder = resolve(wanted);
-  if (!existsSync(folder) || !statSync(folder).isDirectory())
+  if (!existsSync(folder) || !statSync(folder).isDirectory()) {
     throw new UsageError(`--manifests: ${folder} is not a directory`);
+  }
   return folder;
 }
 
@@ -170,8 +172,9 @@ export const command = defineCommand({
   epilog: `With --once, the last line is JSON: {ok, haproxy, requests, failed, reloads, inForceMs: {endpoint, host}, startMs}`,
   async run(flags) {
     if (process.platform !== "linux") throw new DevClusterError("haptic dev needs Linux", containerHint());
-    if (flags["listen-port"].length > 0 && flags.listen === undefined)
+    if (flags["listen-port"].length > 0 && flags.listen === undefined) {
       throw new UsageError("--listen-port requires --listen");
+    }
     const sink = createSink(flags.json);
     const stopped = stopSignal();
     const cluster = startDevCluster(
@@ -220,8 +223,9 @@ export const command = defineCommand({
     else process.stdout.write(`\n${lines.join("\n")}\n`);
     // Pending requests must not delay Ctrl-C.
     const trafficSummary = await Promise.race([traffic(cluster), stopped.then(() => undefined)]);
-    if (trafficSummary !== undefined)
+    if (trafficSummary !== undefined) {
       sink.line(`${trafficSummary} after ${(age() / 1_000).toFixed(1)} s; press Ctrl-C to stop`, { type: "note" });
+    }
     await cluster.ended;
     sink.line("stopped all processes", { type: "stopped" });
     return 0;

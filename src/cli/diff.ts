@@ -101,11 +101,12 @@ async function sidesOf(flags: Flags, words: readonly string[]): Promise<Sides> {
   const pod = await podOf(flags);
   const options: LoadOptions = { bundled: flags.library, schemaDirs: flags["schema-dir"] };
   if (flags.cluster || pod !== undefined) {
-    if (words.length > 0)
+    if (words.length > 0) {
       throw new UsageError(
         `${words.join(" ")}: OLD and NEW cannot be combined with --cluster, --state or --agent`,
         "Pass the new files with -f.",
       );
+    }
     if (flags.cluster) return clusterSides(flags, options, pod);
     if (common.length === 0) throw new UsageError("--state and --agent require -f or --cluster");
     return { before: pod!, after: fileSide(common.join(", "), load(common, options)) };
@@ -121,35 +122,40 @@ function checkMode(flags: Flags): void {
   const live = findGiven("cluster", "state", "agent");
   const ofFiles = findGiven("requests", "values", "recursive");
   if (live && ofFiles) throw new UsageError(`--${ofFiles} cannot be combined with --${live}`, "Pass OLD and NEW.");
-  if (flags.requests && findGiven("haproxy-version"))
+  if (flags.requests && findGiven("haproxy-version")) {
     throw new UsageError("--requests cannot be combined with --haproxy-version", "Choose one version with --haproxy.");
+  }
   const ofRequests =
     flags.output === "markdown" ? "output markdown" : findGiven("fail-on", "haproxy", "run-lua", "untrusted");
   if (ofRequests && !flags.requests) throw new UsageError(`--${ofRequests} requires --requests`);
 }
 
 async function podOf(flags: Flags): Promise<PodSide | undefined> {
-  if (flags.state !== undefined && flags.agent !== undefined)
+  if (flags.state !== undefined && flags.agent !== undefined) {
     throw new UsageError("--state and --agent cannot be combined");
+  }
   if (flags.state !== undefined) return stateSide(flags.state);
   if (flags.agent === undefined) return undefined;
   // The part before an @ could be a password, so do not echo the URL.
-  if (flags.agent.includes("@"))
+  if (flags.agent.includes("@")) {
     throw new UsageError(
       "--agent: the URL must not contain credentials",
       "For HTTP Basic, set DATAPLANE_USERNAME and DATAPLANE_PASSWORD",
     );
+  }
   if (/^http:\/\/[^/]+$/.test(flags.agent)) {
-    if ((flags["agent-tls-dir"] ?? flags["agent-tls-name"]) !== undefined)
+    if ((flags["agent-tls-dir"] ?? flags["agent-tls-name"]) !== undefined) {
       throw new UsageError("--agent-tls-dir and --agent-tls-name require an https:// URL");
+    }
     const basic = chosenBasic(true, process.env, "--agent http://…");
     return agentSide({ url: flags.agent, basic: () => basic });
   }
-  if (!/^https:\/\/[^/]+$/.test(flags.agent))
+  if (!/^https:\/\/[^/]+$/.test(flags.agent)) {
     throw new UsageError(
       `--agent: ${JSON.stringify(flags.agent)} is not a valid URL`,
       "Example: https://10.0.0.7:5555",
     );
+  }
   return agentSide({
     url: flags.agent,
     tls: {
@@ -160,11 +166,12 @@ async function podOf(flags: Flags): Promise<PodSide | undefined> {
 }
 
 function clusterSides(flags: Flags, options: LoadOptions, pod: PodSide | undefined): Promise<Sides> {
-  if (flags.file.length === 0 && (pod === undefined || flags["crd-name"] === undefined))
+  if (flags.file.length === 0 && (pod === undefined || flags["crd-name"] === undefined)) {
     throw new UsageError(
       "--cluster requires the edited configuration: -f FILE",
       "To compare the cluster with a pod instead, pass --crd-name and --state or --agent.",
     );
+  }
   const files = loadFiles(flags.file);
   const own = files.objects.find(({ object }) => object.kind === CONFIG_KIND)?.object.metadata;
   return withCluster({ ...flags, namespace: flags.namespace ?? own?.namespace }, async (cluster) => {
@@ -193,8 +200,9 @@ function versionsOf(flags: Flags, before: Side | PodSide): readonly string[] {
   const wanted = flags["haproxy-version"];
   const own = "state" in before && before.state.haproxyVersion !== "" ? [before.state.haproxyVersion] : VERSIONS;
   for (const version of wanted) {
-    if (!/^3\.(0|2|4)(\.\d+)?$/.test(version))
+    if (!/^3\.(0|2|4)(\.\d+)?$/.test(version)) {
       throw new UsageError(`--haproxy-version: ${JSON.stringify(version)} must be one of ${VERSIONS.join(", ")}`);
+    }
   }
   return wanted.length > 0 ? wanted : own;
 }
@@ -210,8 +218,9 @@ function diffOf(before: Side | PodSide, now: RenderPlan, old: RenderPlan | undef
     diff.verdict === "reload" &&
     old?.schemaVersion === now.schemaVersion &&
     options.features?.has("in_place_files") !== false
-  )
+  ) {
     diff = { ...diff, inPlaceOps: diffInPlace(now, workerView(old), options).ops };
+  }
   if (!("state" in before) || diff.verdict === "noop" || before.state.workerOps === before.state.applied) return diff;
   const { pendingReload } = before.state;
   const behind = pendingReload === "" ? WORKER_BEHIND : agentReload(pendingReload);
@@ -236,9 +245,9 @@ async function compare(flags: Flags, words: readonly string[], json: boolean): P
   }
   const notes = [...new Set([...before.notes, ...after.notes])];
   const changes = diffs.some(({ diff }) => diff.verdict !== "noop");
-  if (json)
+  if (json) {
     printJson({ ok: true, changes, before: before.name, after: after.name, notes, versions: diffs.map(diffJson) });
-  else {
+  } else {
     for (const note of notes) say(note);
     process.stdout.write(diffText(diffs));
     if (changes && words.length > 0) say("To see what this change does to requests, add --requests.");

@@ -50,8 +50,9 @@ export const command = defineCommand({
   async run(flags, [url]) {
     const probe = parseRequest(url!, flags);
     const usesFiles = flags.file.length + flags.library.length + flags.values.length > 0;
-    if (usesFiles && (flags.kubeconfig ?? flags.context ?? flags["crd-name"]) !== undefined)
+    if (usesFiles && (flags.kubeconfig ?? flags.context ?? flags["crd-name"]) !== undefined) {
       throw new UsageError("--values, -f and --library cannot be combined with the flags that select a cluster");
+    }
     const content = usesFiles
       ? await fromFiles(loadApplication(flags.file, flags))
       : await withCluster(flags, (cluster) => fromCluster(cluster, flags["crd-name"]));
@@ -64,8 +65,9 @@ export const command = defineCommand({
     try {
       const settings = content.loaded.spec.templatingSettings?.extraContext ?? {};
       const explanation = await explainForClient(subject, sandbox, settings, { ...probe, gateway: flags.gateway });
-      if (flags.output === "json") printJson({ ...explanation, notes });
-      else {
+      if (flags.output === "json") {
+        printJson({ ...explanation, notes });
+      } else {
         for (const note of notes) say(note);
         process.stdout.write(formatExplanation(explanation));
       }

@@ -57,12 +57,14 @@ export const command = defineCommand({
   errorExitCode: 2,
   async run(flags, args) {
     const { file, namespace, accept } = flags;
-    for (const name of ["kubeconfig", "context"] as const)
+    for (const name of ["kubeconfig", "context"] as const) {
       if (file.length > 0 && flags[name] !== undefined) throw new UsageError(`pass either -f or --${name}`);
+    }
     if (flags.recursive && file.length === 0) throw new UsageError("-R needs -f");
     if (args.length !== (flags.compare ? 2 : 0)) throw new UsageError("pass two addresses as --compare OLD NEW");
-    if (flags.compare && (flags.output === "values" || flags.values.length > 0 || accept.length > 0))
+    if (flags.compare && (flags.output === "values" || flags.values.length > 0 || accept.length > 0)) {
       throw new UsageError("--compare takes none of -o values, --values and --accept");
+    }
     if (flags.compare && flags["go-values"].length > 0) throw new UsageError("--compare takes no --go-values");
     const [old, next] = args.map(parseAddress);
     const failing = new Set(VERDICTS.slice(VERDICTS.indexOf(flags["fail-on"])));
@@ -91,8 +93,9 @@ export const command = defineCommand({
     if (flags.output === "json") printJson(report);
     else process.stdout.write(flags.output === "values" ? formatHelmValues(report) : formatReport(report));
     const failed = report.objects.filter(({ verdict }) => failing.has(verdict)).length;
-    if (failed > 0 && flags.output === "values")
+    if (failed > 0 && flags.output === "values") {
       say(`The values were written, but ${failed} of the objects fail the check. Run it without -o values to see why.`);
+    }
     return failed > 0 ? 1 : 0;
   },
 });

@@ -65,10 +65,12 @@ const WORKERS = 4;
 function readRelease(flags: FlagValues<typeof flagSpecs>): LoadedFiles | undefined {
   const hasValues = flags.values.length + flags.set.length > 0;
   const stored = flags["stored-release"];
-  if ([hasValues, flags.rendered.length > 0, stored !== undefined].filter(Boolean).length !== 1)
+  if ([hasValues, flags.rendered.length > 0, stored !== undefined].filter(Boolean).length !== 1) {
     throw new UsageError("pass either Helm values (-f, --set) or --rendered or --stored-release");
-  if (stored === undefined)
+  }
+  if (stored === undefined) {
     return hasValues ? renderRelease(flags) : resolveBundledReferences(loadFiles(flags.rendered));
+  }
   if (existsSync(stored)) return readStoredRelease(stored);
   if (!flags["skip-if-missing"]) throw new UsageError(`--stored-release: ${stored} does not exist`);
   return undefined;
@@ -87,13 +89,15 @@ export const command = defineCommand({
   epilog:
     "It changes nothing in the cluster. Exit codes: 0 passed; 1 the values, a template, a test or a resource failed; 2 usage error.",
   async run(flags) {
-    if (flags["resources-from-cluster"])
+    if (flags["resources-from-cluster"]) {
       throw new UsageError(
         "--resources-from-cluster is not supported",
         "Save the watched objects with `kubectl get KINDS -A -o yaml`, and pass that file with --resources.",
       );
-    if (flags.from !== undefined && !VERSION.test(flags.from))
+    }
+    if (flags.from !== undefined && !VERSION.test(flags.from)) {
       throw new UsageError(`--from: "${flags.from}" is not a version`, "Use a form such as 0.3.0.");
+    }
     const { namespace, "schema-dir": schemaDirs, "expect-chart-version": expected } = flags;
     const release = readRelease(flags);
     if (release === undefined) {
@@ -116,8 +120,9 @@ export const command = defineCommand({
     const loaded = loadObjects(files, "the release", { namespace, ...inputs });
     process.stderr.write(listing(loaded.warnings));
     // Only a warning: the CRD may be installed together with the release.
-    for (const alias of loaded.resolution.missing)
+    for (const alias of loaded.resolution.missing) {
       say(`watchedResources.${alias} is not served. Install its CRD, or set optional: true.`);
+    }
     if (flags.from !== undefined || !installed.isNew) {
       const installation = describeInstallation(loaded, installed, inputs.clusterLibraries);
       process.stdout.write(formatUpgradeSteps(RELEASES, flags.from ?? installed.version, installation));

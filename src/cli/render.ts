@@ -72,11 +72,12 @@ function write(files: readonly Output[], directory: string, isComplete: boolean)
     createOutputDirectory(dirname(target));
     writeFileSync(target, joinBlocks(blocks), secret ? { mode: 0o600 } : {});
   }
-  if (isComplete)
+  if (isComplete) {
     warnAboutStaleFiles(
       directory,
       files.map(({ path }) => path),
     );
+  }
 }
 
 export const command = defineCommand({
@@ -119,8 +120,9 @@ export const command = defineCommand({
     const { files, objects } =
       result === undefined ? { files: [], objects: [] } : selectOutputs(planFiles, listObjects(result), flags.only);
     const directory = flags["output-dir"];
-    if (directory !== undefined && result !== undefined)
+    if (directory !== undefined && result !== undefined) {
       write([...files, ...objects], directory, flags.only.length === 0);
+    }
     const single = (flags.snippet !== undefined || flags.only.length > 0) && files.length + objects.length === 1;
     return printReport({
       form,

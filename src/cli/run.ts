@@ -126,13 +126,15 @@ function chosenSecret(isTlsOff: boolean, name: string | undefined, hasTls: boole
     if (name === undefined || name === "") return undefined;
     throw new UsageError("--secret-name (SECRET_NAME) requires --agent-no-tls", "Remove it to use mutual TLS.");
   }
-  if (hasTls)
+  if (hasTls) {
     throw new UsageError("--agent-no-tls excludes --agent-tls-dir and --agent-tls-name; use one or the other");
-  if (name === undefined || name === "")
+  }
+  if (name === undefined || name === "") {
     throw new UsageError(
       "--agent-no-tls: --secret-name (SECRET_NAME) is missing",
       "Name a Secret with dataplane_username and dataplane_password, in the controller's namespace",
     );
+  }
   return name;
 }
 
@@ -145,8 +147,9 @@ function readAdmissionTimeout(name: string, text: string): number {
 
 function logLevel(text: string | undefined): string {
   const level = (text ?? "info").toLowerCase();
-  if (!isLogLevel(level))
+  if (!isLogLevel(level)) {
     throw new UsageError(`LOG_LEVEL: ${JSON.stringify(text)} must be one of ${LOG_LEVELS.join(", ")}`);
+  }
   return level;
 }
 

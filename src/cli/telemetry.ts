@@ -10,8 +10,9 @@ const port = integer(1, 65_535);
 
 function tracesUrl(name: string, text: string): string {
   const url = URL.parse(text);
-  if (url === null || !/^https?:$/.test(url.protocol))
+  if (url === null || !/^https?:$/.test(url.protocol)) {
     throw new UsageError(`${name} requires a URL such as http://collector:4318`);
+  }
   if (url.pathname === "/") url.pathname = "/v1/traces";
   return url.href;
 }

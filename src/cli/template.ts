@@ -139,8 +139,9 @@ export const command = defineCommand({
   run(flags) {
     const form = flags.output;
     const files = flags.file;
-    if ((flags.expression === undefined) === (files.length === 0))
+    if ((flags.expression === undefined) === (files.length === 0)) {
       throw new UsageError("pass either -e EXPRESSION or -f FILE", "Run `haptic template --help` for usage.");
+    }
     const problems: ReportedProblem[] = [];
     const values = valuesOf(flags.values, problems);
     const typed = loadOfflineApi({ schemaDirs: flags["schema-dir"] });

@@ -35,10 +35,12 @@ export const command = defineCommand({
   epilog:
     "Exit codes: 0 all tests passed; 1 a test failed, there is no test or no route, the input is invalid, or --strict found a warning; 2 usage error.",
   async run(flags, paths) {
-    if (paths.length === 0 || flags.file.length === 0)
+    if (paths.length === 0 || flags.file.length === 0) {
       throw new UsageError("a test file and manifests are required", "Run `haptic test tests.yaml -f manifests/`.");
-    if (paths.includes("-") && [...flags.file, ...flags.values].includes("-"))
+    }
+    if (paths.includes("-") && [...flags.file, ...flags.values].includes("-")) {
       throw new UsageError("only one input can come from standard input");
+    }
     const all = readTestFiles(paths, flags.recursive);
     const names = all.flatMap(({ tests }) => tests.map(({ name }) => name));
     const selected = new Set(selectTests(names, flags.test));

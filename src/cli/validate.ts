@@ -86,26 +86,29 @@ async function validate(flags: Flags, signal: AbortSignal): Promise<number> {
     instrumentation: { coverage: executed, ...(profile && { profile }) },
     signal,
   });
-  if (result.totalTests === 0)
+  if (result.totalTests === 0) {
     throw new ConfigError(
       "the configuration has no validation tests",
       [],
       "Add spec.validationTests, or check it with `haptic render --check`.",
     );
+  }
   const coverage = executed && measureCoverage(loaded, executed);
   const ok = checkStrict(flags.strict, warnings, result) && result.failedTests === 0;
   if (flags.output === "summary") process.stdout.write(formatSummary(result, flags.verbose));
   else if (flags.output === "junit") process.stdout.write(formatJunit(result, loaded.config.metadata.name));
   else printData({ ok, ...result, warnings, coverage, ...(notes.length > 0 && { notes }) }, flags);
-  if (coverage !== undefined)
+  if (coverage !== undefined) {
     (flags.output === "summary" ? process.stdout : process.stderr).write(formatCoverage(coverage));
+  }
   if (flags["profile-includes"]) process.stderr.write(formatProfile(profile!));
   return ok ? 0 : 1;
 }
 
 async function validateOnChange(flags: Flags, stop: AbortSignal): Promise<number> {
-  if (flags.file.length === 0 || flags.file.includes("-"))
+  if (flags.file.length === 0 || flags.file.includes("-")) {
     throw new UsageError("--watch requires -f with files or directories");
+  }
   const { watchFiles } = await import("./validate/watch.ts");
   await watchFiles([...flags.file, ...flags["schema-dir"]], stop, async (signal) => {
     try {

@@ -76,8 +76,9 @@ function scanName(text: string, at: number, dialect: Dialect<unknown>, isFirst: 
   const char = text[at];
   if (char === "\\") return { offset: at + 1, message: "a backslash must be followed by the character it escapes" };
   if (char === ".") return { offset: at, message: "a field name is missing before this dot" };
-  if (char !== undefined && char !== dialect.terminator)
+  if (char !== undefined && char !== dialect.terminator) {
     return { offset: at, message: `"${char}" is not part of a field name` };
+  }
   const message = isFirst ? "the expression names no field" : "a field name is missing after the last dot";
   return { offset: at, message };
 }
@@ -95,7 +96,8 @@ function scanBracket<Filter>(text: string, open: number, dialect: Dialect<Filter
   const index = matchAt(dialect.index, text, at);
   if (index !== undefined) return close({ type: "index", index: Number(index) }, index);
   const filter = matchAt(FILTER, text, at);
-  if (filter !== undefined && dialect.parseFilter !== undefined)
+  if (filter !== undefined && dialect.parseFilter !== undefined) {
     return close(dialect.parseFilter(filter.slice(2, -1)), filter);
+  }
   return { offset: at, message: 'expected a number, "*" or a quoted name' };
 }

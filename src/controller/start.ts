@@ -178,8 +178,9 @@ export async function startController(options: ControllerOptions): Promise<Contr
       const disconnect = connectInspector(options.inspectorUrl, core.observation.feed, log);
       closers.push(async () => disconnect());
     }
-    if ("tls" in options.agents && "dir" in options.agents.tls)
+    if ("tls" in options.agents && "dir" in options.agents.tls) {
       exportCertificateExpiry(core.observation.metrics.registry, options.agents.tls.dir);
+    }
     const metrics = await openMetrics(core, options);
     if (metrics !== undefined) closers.push(() => metrics.close());
     log.info(
@@ -225,11 +226,12 @@ function transportOf(
     // Log each problem once, although the client of every pod runs into it.
     const onUnusable = (error: Error): void => {
       const problem = String(error.cause);
-      if (problem !== lastLogged)
+      if (problem !== lastLogged) {
         log.warn(
           { event: "tls.reload_failed", err: error },
           "Failed to load new client certificates; keeping the previous ones",
         );
+      }
       lastLogged = problem;
     };
     return { tls: { ...agents.tls, onUnusable } };

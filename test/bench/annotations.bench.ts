@@ -87,12 +87,13 @@ test("the annotation libraries add little render time and HAProxy CPU to routes 
   for (const [name, host] of [
     ["plain route", "site-0.test"],
     ["allow list and CORS", "listed.test"],
-  ])
+  ]) {
     await compare(
       `${name}, HAProxy CPU per ${REQUESTS} requests`,
       () => sendRequests(full, host),
       () => sendRequests(floor, "site-0.test"),
     );
+  }
   for (const each of [floor.pool, full.pool, floor.proxy, full.proxy, origin]) await each.close();
 });
 

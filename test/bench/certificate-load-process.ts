@@ -49,8 +49,9 @@ const folder = mkdtempSync(join(tmpdir(), "haptic-certificates-"));
 try {
   await writeFiles(folder);
   const results = [];
-  for (let round = 0; round < ROUNDS; round++)
+  for (let round = 0; round < ROUNDS; round++) {
     for (const binary of binaries) results.push(await measure(binary, folder));
+  }
   for (const [binary, runs] of Map.groupBy(results, (result) => result.binary)) {
     const median = (key) => Math.round(runs.map((run) => run[key]).sort((a, b) => a - b)[(ROUNDS - 1) / 2]);
     console.log(`${binary}: ${median("loadMs")} ms, ${median("cpuMs")} ms of CPU, ${median("rssMiB")} MiB`);

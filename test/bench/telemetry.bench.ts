@@ -80,8 +80,9 @@ test("the CPU time that telemetry adds to a request is measured", async () => {
     for (const [name, extraContext] of Object.entries(VARIANTS)) variants.push(await startVariant(name, extraContext));
     for (const { pool } of variants) await sendRequests(pool, 2 * REQUESTS);
     // The variants take turns, so that a change in the machine's speed affects all of them.
-    for (let round = 0; round < ROUNDS; round++)
+    for (let round = 0; round < ROUNDS; round++) {
       for (const { pool, rounds } of variants) rounds.push(await measure(pool));
+    }
     console.log();
     for (const { name, rounds, metrics } of variants) {
       const cpu = (part) => `${median(rounds.map((each) => each[part])).toFixed(1)} µs`;

@@ -111,8 +111,9 @@ const callApi = async (pod, headers) =>
 /** The limit is far below the five minutes between periodic downloads of the keys. */
 async function untilStatus(status, headers) {
   const describe = () => `both pods respond with ${status}\n${output.slice(-3_000)}`;
-  for (const pod of [0, 1])
+  for (const pod of [0, 1]) {
     await eventually(describe, async () => (await callApi(pod, headers)) === status, 60_000, 100);
+  }
 }
 
 test.before(async () => {

@@ -217,8 +217,9 @@ test("selecting an EndpointSlice change on the dashboard shows its progress from
     "PLAN.RELEASED",
     "DEPLOYMENT.SCHEDULED",
     "DEPLOYMENT.COMPLETED",
-  ])
+  ]) {
     assert.ok(types.includes(type), `${type} is among ${types.join(", ")}`);
+  }
   assert.is(types.filter((type) => type === "POD.APPLIED").length, 2);
   await picture("live-following", page, { stir: false });
   await page.keyboard.press("Escape");
@@ -260,8 +261,9 @@ test("the dashboard's diagram highlights each controller component that handles 
     "passed coordinator.rendering",
     // The finished render leads back to idle.
     "taken coordinator.rendering#1",
-  ])
+  ]) {
     await untilPage(mark, `window.seen.has(${JSON.stringify(mark)})`);
+  }
   assert.equal(complaints, []);
   await page.keyboard.press("Escape");
   await page.evaluate("document.activeElement.blur()");
@@ -299,8 +301,9 @@ test("Secret data never appears in the dashboard, the controllers' event streams
     ["the stream", streamed],
     ["the inspector relay", JSON.stringify(inspector.messages)],
   ] as const) {
-    for (const word of [SECRET, encoded, key, keyText, "PRIVATE KEY"])
+    for (const word of [SECRET, encoded, key, keyText, "PRIVATE KEY"]) {
       assert.not.ok(text.includes(word), `${where} holds ${word.slice(0, 24)}`);
+    }
   }
   await page.keyboard.press("a");
 });
@@ -431,8 +434,9 @@ test("the dashboard fits laptop and phone screens in both themes, and is usable 
     await fresh.keyboard.press("Tab");
     reached.add(String(await fresh.evaluate("document.activeElement.id || document.activeElement.dataset.component")));
   }
-  for (const wanted of ["pause", "theme", "coordinator", "podApply"])
+  for (const wanted of ["pause", "theme", "coordinator", "podApply"]) {
     assert.ok(reached.has(wanted), `Tab reaches ${wanted}`);
+  }
 });
 
 test.run();

@@ -19,8 +19,9 @@ const cwd = mkdtempSync(join(tmpdir(), "haptic-playground-test-"));
 const folder = join(cwd, "my-templates");
 
 test.before(async () => {
-  for (const example of ["snippet", "demo"])
+  for (const example of ["snippet", "demo"]) {
     cpSync(join(import.meta.dirname, "../../examples", example), folder, { recursive: true });
+  }
   [playground, browser] = await Promise.all([startPlayground(["my-templates"], undefined, { cwd }), launch(chromium)]);
   page = await browser.newPage({ viewport: { width: 1400, height: 800 } });
   page.setDefaultTimeout(30_000);

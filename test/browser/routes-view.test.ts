@@ -26,8 +26,9 @@ const site = (await demoSite()).put(
   ingress("wiki", { "wiki.example.com/": "web" }, { ingressClassName: "hatpic" }),
 );
 // Give the Gateway its Service and an address, as the controller and a cloud would.
-for (const { object } of (await site.render()).result.effects.resources.values())
+for (const { object } of (await site.render()).result.effects.resources.values()) {
   if (object.kind === "Service") site.put({ ...object, status: { loadBalancer: { ingress: [{ ip: "192.0.2.10" }] } } });
+}
 const refusing = {
   name: "default_api_80",
   object: "Service default/api",
@@ -192,8 +193,9 @@ test("a route's dashboard page shows its certificate, rule, servers and problems
   assert.match(await answer(), "401");
   await visit(`route?id=${(await server.list("search=api-v2")).rows[0].id}`);
   assert.match(await text("#servers"), /up 127.94.0.2_8080 refusing .*2 of 2 HAProxy pods 127.94.0.1_8080 up /);
-  for (const { id } of (await server.list()).rows)
+  for (const { id } of (await server.list()).rows) {
     assert.not.match(JSON.stringify(await server.get(`route?id=${id}`)), SECRET);
+  }
 });
 
 test("the dashboard shows a split's weights, a route's statuses, and its backends' response times", async () => {
@@ -286,8 +288,9 @@ async function picture(name: string) {
     await page.emulateMedia({ colorScheme });
     assert.is(await page.evaluate("document.documentElement.scrollWidth - document.documentElement.clientWidth"), 0);
     const folder = process.env["HAPTIC_EXTRA_PICTURES"];
-    if (folder !== undefined)
+    if (folder !== undefined) {
       await page.screenshot({ path: join(folder, `outcomes-${name}${suffix}.png`), fullPage: true });
+    }
   }
 }
 

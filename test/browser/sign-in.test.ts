@@ -29,13 +29,14 @@ const writeSecret = (entries) => writeObjects("sso.yaml", signInSecret("sso", pr
 /** Waits until both pods respond to a page load with the status. */
 async function untilStatus(status, cookie = "") {
   const request = { host: HOST, tls: true, headers: { accept: "text/html", cookie } };
-  for (const address of addresses())
+  for (const address of addresses()) {
     await eventually(
       () => `${address} responds with ${status}\n${output.slice(-3_000)}`,
       async () => (await send(address, request)).status === status,
       60_000,
       100,
     );
+  }
 }
 
 test.before(async () => {
@@ -128,8 +129,9 @@ test("parallel sign-ins in four tabs each return to their own URL and leave no t
   const first = await openTab("/0");
   const tabs = [first, ...(await Promise.all([1, 2, 3].map((tab) => openTab(`/${tab}`, first.context()))))];
   for (const tab of [2, 0, 3, 1]) await logIn(tabs[tab], "alice");
-  for (const [index, tab] of tabs.entries())
+  for (const [index, tab] of tabs.entries()) {
     assert.equal([tab.url(), await userOn(tab)], [`${SITE}/${index}`, "alice"]);
+  }
   assert.is((await cookiesOf(first)).length, 3);
 });
 
@@ -221,8 +223,9 @@ test("OIDC sessions survive a cookie secret rotation until the previous secret i
 
 test("no process logs a secret, authorization code or token during OIDC sign-ins", () => {
   assert.match(output, /provider.s discovery failed|sign_in_provider_unavailable/);
-  for (const each of [CLIENT_SECRET, "cookie secret, long", ...provider.secrets])
+  for (const each of [CLIENT_SECRET, "cookie secret, long", ...provider.secrets]) {
     assert.not.ok(output.includes(each), each);
+  }
 });
 
 test.run();

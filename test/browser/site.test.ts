@@ -68,20 +68,22 @@ test("every link, anchor and image of every page exists", () => {
   );
   assert.is(texts.size, pages.size + 1, "each page, and that for 404");
   const broken = new Set<string>();
-  for (const [file, html] of texts)
+  for (const [file, html] of texts) {
     for (const [, target] of html.matchAll(/<(?:a|img)\b[^>]*? (?:href|src)="([^"]*)"/g)) {
       const { href, hostname, pathname, hash } = new URL(target, `http://site.test${BASE}${file.slice(dist.length)}`);
-      if (href.startsWith(SOURCE) && !existsSync(root + pathname.slice(new URL(SOURCE).pathname.length)))
+      if (href.startsWith(SOURCE) && !existsSync(root + pathname.slice(new URL(SOURCE).pathname.length))) {
         broken.add(href);
+      }
       if (hostname !== "site.test") continue;
       const id = decodeURIComponent(hash.slice(1));
       const hasAnchor = id === "" || texts.get(fileOf(pathname))?.includes(` id="${id}"`);
       if (!pathname.startsWith(`${BASE}/`) || !existsSync(fileOf(pathname)) || !hasAnchor) broken.add(href);
     }
+  }
   assert.equal([...broken], []);
 });
 
-for (const width of [1440, 390])
+for (const width of [1440, 390]) {
   test(`at ${width} pixels, the first result for "upload limit" opens its recipe`, () =>
     visit(
       "docs/README.md",
@@ -95,6 +97,7 @@ for (const width of [1440, 390])
       },
       width,
     ));
+}
 
 /** The first three results, as in `guides/install#configure`. */
 async function search(page: Page, query: string): Promise<string[]> {
@@ -110,18 +113,20 @@ async function search(page: Page, query: string): Promise<string[]> {
 for (const [title, queries, allowedMisses] of [
   ["27 of 30 ordinary questions", QUESTIONS, 3],
   ["each search for keywords", KEYWORDS, 0],
-] as const)
+] as const) {
   test(`the first three results answer ${title}`, () =>
     visit("docs/guides/troubleshooting.md", async (page) => {
       await page.getByRole("button", { name: "Search" }).click();
       const misses = [];
       for (const [query, answers] of Object.entries(queries)) {
         const links = await search(page, query);
-        if (!links.some((link) => answers.includes(link) || answers.includes(link.split("#")[0])))
+        if (!links.some((link) => answers.includes(link) || answers.includes(link.split("#")[0]))) {
           misses.push(`${query}: ${links.join(", ")}`);
+        }
       }
       assert.ok(misses.length <= allowedMisses, misses.join("\n"));
     }));
+}
 
 test("the sidebar leads to a statechart, which is shown", () =>
   visit("docs/getting-started.md", async (page) => {
@@ -142,7 +147,7 @@ test("every Mermaid block is drawn, and fits the page at three quarters of its s
     readFileSync(join(root, file), "utf8").split("\n```mermaid").length - 1,
   ]);
   assert.ok(counts.some(([, count]) => count > 0));
-  for (const [file, count] of counts.filter(([, each]) => each > 0))
+  for (const [file, count] of counts.filter(([, each]) => each > 0)) {
     await visit(file, async (page) => {
       await page
         .locator(".diagram > svg")
@@ -153,9 +158,10 @@ test("every Mermaid block is drawn, and fits the page at three quarters of its s
         .evaluateAll((all) => all.map((svg) => svg.parentElement.clientWidth / svg.viewBox.baseVal.width));
       assert.ok(Math.min(...scales) >= 0.75, `${file} has room for its diagrams at the scales ${scales.join(", ")}`);
     });
+  }
 });
 
-for (const width of [1440, 800, 390])
+for (const width of [1440, 800, 390]) {
   test(`at ${width} pixels, the home page fits and leads to the tutorial`, () =>
     visit(
       "docs/index.md",
@@ -166,6 +172,7 @@ for (const width of [1440, 800, 390])
       },
       width,
     ));
+}
 
 test("template syntax outside code blocks is shown as it is written", async () => {
   const file = "docs/reference/template-language.md";
@@ -179,7 +186,7 @@ test("template syntax outside code blocks is shown as it is written", async () =
   });
 });
 
-for (const width of [1440, 390])
+for (const width of [1440, 390]) {
   test(`at ${width} pixels, the annotation reference does not scroll sideways`, () =>
     visit(
       "docs/reference/annotations.md",
@@ -189,5 +196,6 @@ for (const width of [1440, 390])
       },
       width,
     ));
+}
 
 test.run();

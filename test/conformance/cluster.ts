@@ -74,9 +74,12 @@ export async function install(node: RealNode, values: readonly string[], files: 
   const flags = [...files.map((file) => `--values=${file}`), ...settings.map((value) => `--set=${value}`)];
   await node.helm("install", "haptic", chart, "--wait", "--timeout=3m", ...flags);
   // Helm does not wait for the Valkey StatefulSet, which the controller creates.
-  if (await node.kubectl("get", "service/haptic-valkey", "--ignore-not-found"))
-    for (const state of ["create", "jsonpath={.status.readyReplicas}=3"])
+  if (await node.kubectl("get", "service/haptic-valkey", "--ignore-not-found")) {
+    for (const state of ["create", "jsonpath={.status.readyReplicas}=3"]) {
       await node.kubectl("wait", "statefulset/haptic-valkey", `--for=${state}`, "--timeout=90s");
-  for (const state of ["create", "condition=Accepted"])
+    }
+  }
+  for (const state of ["create", "condition=Accepted"]) {
     await node.kubectl("wait", "gatewayclass/haptic", `--for=${state}`);
+  }
 }

@@ -24,8 +24,9 @@ const tally = fuzz({
   seed: Number(flags.seed),
   ...(flags.seconds === undefined ? {} : { seconds: Number(flags.seconds) }),
   onProgress: ({ programs, rss }) => {
-    if (programs % 50_000 === 0)
+    if (programs % 50_000 === 0) {
       process.stdout.write(`${programs} programs, ${Math.round((performance.now() - began) / 1_000)} s, ${rss} MiB\n`);
+    }
   },
 });
 const { failures, ...counts } = tally;
@@ -33,7 +34,8 @@ process.stdout.write(`${JSON.stringify({ ...counts, seconds: Math.round((perform
 for (const failure of failures) {
   process.stdout.write(`\nseed ${failure.seed}, input ${failure.input}: ${failure.what}\n`);
   for (const [name, text] of Object.entries(failure.files)) process.stdout.write(`--- ${name}\n${text}\n`);
-  if (flags.keep)
+  if (flags.keep) {
     writeFileSync(join(import.meta.dirname, "corpus", corpusName(failure)), `${JSON.stringify(failure, null, 2)}\n`);
+  }
 }
 process.exitCode = failures.length > 0 ? 1 : 0;

@@ -118,8 +118,9 @@ export function tryProgram(
   let ran = false;
   try {
     const set = timed(() => compileFiles(files));
-    for (const { line, column, message } of set.problems)
+    for (const { line, column, message } of set.problems) {
       if (!(line > 0 && column > 0 && message !== "")) return { what: `problem without a place: ${message}`, input };
+    }
     compiled = set.problems.length === 0;
     if (!compiled) return undefined;
     for (input of which) {

@@ -6,8 +6,9 @@ let next = 0;
 
 /** Returns a stable ID for an object or function, and the type and value for a primitive. */
 function identity(value: unknown): string {
-  if ((typeof value !== "object" && typeof value !== "function") || value === null)
+  if ((typeof value !== "object" && typeof value !== "function") || value === null) {
     return `${typeof value} ${String(value)}`;
+  }
   let id = identities.get(value);
   if (id === undefined) identities.set(value, (id = next++));
   return `#${id}`;
@@ -40,8 +41,9 @@ export function fingerprint(): string {
   }
   const more = [(function* () {})(), [][Symbol.iterator](), new Map().entries(), ""[Symbol.iterator](), async () => {}];
   for (const [i, value] of more.entries()) {
-    for (let at: unknown = Object.getPrototypeOf(value); at !== null; at = Object.getPrototypeOf(at))
+    for (let at: unknown = Object.getPrototypeOf(value); at !== null; at = Object.getPrototypeOf(at)) {
       describe(at as object, lines, `hidden ${i}`);
+    }
   }
   return createHash("sha256").update(lines.join("\n")).digest("hex");
 }

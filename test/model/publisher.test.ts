@@ -122,8 +122,9 @@ test("while the rendered configuration changes constantly, the HAProxyCfg resour
     await advance(100);
   }
   assert.ok(published.length >= 4, `${published.length} times in a minute`);
-  for (const [index, at] of published.entries())
+  for (const [index, at] of published.entries()) {
     if (index > 0) assert.ok(at - (published[index - 1] ?? 0) >= 10_000, `${at - (published[index - 1] ?? 0)} ms`);
+  }
 });
 
 test("without changes, the HAProxyCfg resource is reread every five minutes and never written", async () => {

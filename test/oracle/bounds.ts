@@ -206,15 +206,17 @@ export function brokenBound(): string | undefined {
     if (error !== "HAPTIC_E_TEMPLATE_LIMIT") return `${text} ends with ${error}`;
   }
   const long = run("{% for i := 0; i < 5000; i++ %}{{ i }},{% end %}");
-  if (long.error !== undefined || long.output.length !== 23_890)
+  if (long.error !== undefined || long.output.length !== 23_890) {
     return `a long loop gives ${long.output.length} (${long.error})`;
+  }
   if (long.looks < 7 || long.looks > 60) return `the clock was looked at ${long.looks} times`;
   if (long.slices < 3 || long.slices > 30) return `${long.slices} slices`;
   const nested = run(
     "{% var f func(int) int %}{% f = func(n int) int { if n < 1 { return 0 }; return f(n - 1) + 1 } %}{% macro M(n int) %}{% if n > 0 %}{{ M(n - 1) }}{% end %}{% end %}{% for i := 0; i < 50; i++ %}{{ f(40) }}{{ M(40) }}{% end %}",
   );
-  if (nested.error !== undefined || nested.looks < 20 || nested.looks > 800)
+  if (nested.error !== undefined || nested.looks < 20 || nested.looks > 800) {
     return `the clock was looked at ${nested.looks} times in calls`;
+  }
   const wide = run('{% for i := 0; i < 3000; i++ %}{{ "0123456789012345678901234567890123456789" }}{% end %}');
   if (wide.chunks.length < 4 || Math.max(...wide.chunks) > 40_000) return `chunks of ${wide.chunks.join()}`;
   if (
@@ -222,12 +224,14 @@ export function brokenBound(): string | undefined {
       "{% macro M(n int) %}{% if n > 0 %}{{ M(n - 1) }}{% end %}{% end %}{% for i := 0; i < 9; i++ %}{{ M(40) }}{% end %}",
       { depth: 50 },
     ).error !== undefined
-  )
+  ) {
     return "calls that end count as nested";
+  }
   if (
     run("{% macro M(n int) %}{% if n > 0 %}{{ M(n - 1) }}{% end %}{% end %}{{ M(60) }}", { depth: 50 }).error ===
     undefined
-  )
+  ) {
     return "calls nest deeper than allowed";
+  }
   return brokenMount() ?? brokenType() ?? brokenHost();
 }

@@ -18,8 +18,9 @@ let reason = brokenBound() ?? wrongKnownResult() ?? brokenCorner();
 const tally: Tally = { programs: 0, compiled: 0, agreed: 0, left: 0 };
 const steps = agreement({ seed: Number(values.seed), coverage: new Coverage() }, tally);
 while (reason === undefined && tally.programs < Number(values.programs)) reason = steps.next().value;
-if (reason === undefined && tally.compiled < tally.programs * 0.9)
+if (reason === undefined && tally.compiled < tally.programs * 0.9) {
   reason = `only ${tally.compiled} of ${tally.programs} programs compiled`;
+}
 if (reason !== undefined) {
   process.stdout.write(`${reason.slice(0, 4_000)}\n`);
   process.exitCode = 1;

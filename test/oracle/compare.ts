@@ -220,17 +220,20 @@ export function difference(engine: Outcome, oracle: Result): string | undefined 
   const { stop } = oracle;
   if (stop?.kind === "unsupported") return undefined;
   if (stop === undefined) {
-    if (engine.error !== undefined)
+    if (engine.error !== undefined) {
       return `engine: ${engine.error} (${engine.message}); oracle: ${JSON.stringify(oracle.output)}`;
+    }
     return engine.output === oracle.output
       ? undefined
       : `engine: ${JSON.stringify(engine.output)}\noracle: ${JSON.stringify(oracle.output)}`;
   }
   const wanted = named(stop);
-  if (engine.error === undefined)
+  if (engine.error === undefined) {
     return `engine: ${JSON.stringify(engine.output)}; oracle stops: ${stop.kind} (${stop.message})`;
-  if (engine.error === wanted && ((stop.kind !== "fail" && stop.kind !== "panic") || engine.message === stop.message))
+  }
+  if (engine.error === wanted && ((stop.kind !== "fail" && stop.kind !== "panic") || engine.message === stop.message)) {
     return undefined;
+  }
   return `engine stops: ${engine.error} (${engine.message}); oracle stops: ${stop.kind} (${stop.message})`;
 }
 

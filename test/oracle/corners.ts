@@ -51,7 +51,7 @@ const SNIPPETS = {
 };
 
 function* programs(): Generator<string> {
-  for (const a of BIG)
+  for (const a of BIG) {
     for (const b of BIG) {
       const typed = `{% var a, b = ${a}, ${b} %}`;
       const dynamic = `{% var a any = ${a} %}{% var b any = ${b} %}`;
@@ -63,6 +63,7 @@ function* programs(): Generator<string> {
       }
       yield `${typed}{{ min(a, b) }} {{ max(a, b) }} {{ float64(a) + float64(b) }} {{ -a }} {{ ^b }} {{ float64(a) < float64(b) }}`;
     }
+  }
   for (const v of HELD) {
     yield `${any(v)}{{ h }}`;
     yield `${any(v)}{{ toJSON(h) }}`;
@@ -115,8 +116,9 @@ function* programs(): Generator<string> {
     yield `${any(v)}{% var x, ok = h[0] %}{{ toJSON(x) }}{{ ok }}`;
     yield `${any(v)}{% var x, ok = h[1] %}{{ toJSON(x) }}{{ ok }}`;
     for (const t of ["int8", "uint8", "int32", "int64", "uint64", "float32"]) yield `${any(v)}{{ ${t}(h) }}`;
-    for (const f of ["ceil", "seq", "sort_strings", "toUpper", "keys", "isNil", "tostring"])
+    for (const f of ["ceil", "seq", "sort_strings", "toUpper", "keys", "isNil", "tostring"]) {
       yield `${any(v)}{% var f = ${f} %}{{ toJSON(f(h)) }}{{ toJSON(map([]any{h}, ${f})) }}`;
+    }
     yield `${any(v)}{{ toJSON(map([]any{h}, x => x)) }}{% var f = filter %}{{ toJSON(f([]any{1, 0, h}, x => x)) }}`;
     yield `${any(v)}{% var f = filter %}{{ toJSON(f([]any{1}, h)) }}`;
     yield `${any(v)}{% var f = indent %}{{ f(h, 2, h) }}`;
@@ -133,8 +135,9 @@ function* programs(): Generator<string> {
       "keys",
       "toJSON",
       "formatInt(toint(h), 10) + toJSON",
-    ])
+    ]) {
       yield `${any(v)}{{ toJSON(${f}(h)) }}`;
+    }
     yield `${any(v)}{{ min(h, 1) }}{{ max(1, h) }}{{ pow(h, 2) }}`;
     yield `${any(v)}{{ toUpper(h) }}`;
     yield `${any(v)}{{ seq(h) | join(",") }}`;
@@ -176,8 +179,9 @@ function* programs(): Generator<string> {
     "[\\\\-a]*",
     "a\\\\",
     "[^]*",
-  ])
+  ]) {
     yield `{{ glob_match([]any{"a", "b", "ab", "abc", "a/b", "x1", "*", "-", "zz", "", "é", "adc"}, "${pattern}") | toJSON() }}`;
+  }
   for (const bytes of [
     "4ICA",
     "8ICAgA==",
@@ -191,8 +195,9 @@ function* programs(): Generator<string> {
     "gIA=",
     "w6nDqQ==",
     "4oKs9JKAgA==",
-  ])
+  ]) {
     yield `{% var s = b64decode("${bytes}") %}{{ len(s) }} {{ hex(s) }} {{ b64encode(s) }} {{ len(s + "x") }} {{ s[0] }} {{ hex(s[1:]) }} {{ s == s[:1] + s[1:] }}{% for i, c := range s %} {{ i }}:{{ c }}{% end %}`;
+  }
   yield* [
     '{% var m = map[int]string{3: "c", 1: "a", 20: "t"} %}{% m[2] = "b" %}{{ m[1] }}{{ m[9] }}|{{ len(m) }}{% for k, v := range m %}{{ k }}{{ v }}{% end %}{% delete(m, 3) %}{{ m contains 3 }}{{ m contains 2 }}{% var v, ok = m[20] %}{{ v }}{{ ok }}',
     "{% var m = map[bool]int{true: 1} %}{% m[false]++ %}{{ m[true] }}{{ m[false] }}{% for k, v := range m %}{{ k }}{{ v }}{% end %}",

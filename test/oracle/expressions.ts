@@ -101,8 +101,9 @@ const BASIC: Readonly<Record<string, Type>> = {
   rune: { k: "int", name: "int32" },
   byte: { k: "int", name: "uint8" },
 };
-for (const name of ["int", "int8", "int16", "int32", "int64", "uint", "uint8", "uint16", "uint32", "uint64"])
+for (const name of ["int", "int8", "int16", "int32", "int64", "uint", "uint8", "uint16", "uint32", "uint64"]) {
   Object.assign(BASIC, { [name]: { k: "int", name } });
+}
 
 export abstract class Expressions {
   readonly program: Program;
@@ -264,13 +265,16 @@ export abstract class Expressions {
   private binary(x: Expression & { kind: "binary" }, env: Env, frame: Frame): Typed {
     this.meet(`operator ${x.op}`);
     const left = this.value(x.left, env, frame);
-    if (x.op === "and" || x.op === "&&")
+    if (x.op === "and" || x.op === "&&") {
       return { v: truth(left.v) && truth(this.value(x.right, env, frame).v), t: BOOL };
-    if (x.op === "or" || x.op === "||")
+    }
+    if (x.op === "or" || x.op === "||") {
       return { v: truth(left.v) || truth(this.value(x.right, env, frame).v), t: BOOL };
+    }
     const right = this.value(x.right, env, frame);
-    if (["==", "!=", "<", "<=", ">", ">="].includes(x.op))
+    if (["==", "!=", "<", "<=", ">", ">="].includes(x.op)) {
       return comparison(x.op, coerced(left, right.t), coerced(right, left.t));
+    }
     if (x.op === "contains") return { v: contains(left.v, right.v), t: BOOL };
     return arithmetic(x.op, left, right);
   }
@@ -319,13 +323,15 @@ export abstract class Expressions {
 
   select(given: Typed, name: string): Typed {
     const object = given.t.k === "pointer" || given.v instanceof Pointer ? this.target(given) : given;
-    if (object.v instanceof Composite)
+    if (object.v instanceof Composite) {
       return { v: object.v.parts.get(name) ?? null, t: object.t.k === "struct" ? object.t.fields.get(name)! : ANY };
+    }
     const t = object.t.k === "map" ? object.t.e : ANY;
     if (object.v === null) return { v: zero(t), t };
     if (object.v instanceof Table) return { v: object.v.find(name)?.value ?? zero(t), t };
-    if (object.v instanceof Host && object.v.members.has(name))
+    if (object.v instanceof Host && object.v.members.has(name)) {
       return { v: object.v.members.get(name)!, t: { k: "host" } };
+    }
     throw new Stop("type", `no member ${name}`);
   }
 
@@ -368,15 +374,18 @@ export abstract class Expressions {
       typeof object.v === "string" ? bytes(object.v).length : object.v instanceof Slice ? object.v.length : 0;
     const low = bound(x.low, 0);
     const high = bound(x.high, size);
-    if (object.v !== null && typeof object.v !== "string" && !(object.v instanceof Slice))
+    if (object.v !== null && typeof object.v !== "string" && !(object.v instanceof Slice)) {
       throw new Stop("type", "cannot be sliced");
+    }
     if (low < 0 || low > high || high > size) throw new Stop("range", "slice bounds out of range");
-    if (typeof object.v === "string")
+    if (typeof object.v === "string") {
       return { v: fromBytes(bytes(object.v).subarray(low, high)), t: isString(object.t) ? STRING : ANY };
+    }
     if (object.v === null) return object;
     const max = bound(x.max, object.v.room);
-    if (x.max !== undefined && (max < high || max > object.v.room))
+    if (x.max !== undefined && (max < high || max > object.v.room)) {
       throw new Stop("range", "slice bounds out of range");
+    }
     const part = new Slice(object.v.store, object.v.from + low, high - low, max - low);
     part.frozen = object.v.frozen;
     return { v: part, t: object.t };
@@ -397,8 +406,9 @@ export abstract class Expressions {
 
   /** Whether an `any` holds a value of the type. */
   holds(v: Value, t: Type, exact = true): boolean {
-    if (exact && t.k !== "any" && (v instanceof Slice || v instanceof Table) && v.type !== undefined)
+    if (exact && t.k !== "any" && (v instanceof Slice || v instanceof Table) && v.type !== undefined) {
       return isDeepStrictEqual(v.type, t);
+    }
     if (v === null) return false;
     switch (t.k) {
       case "any":
@@ -463,8 +473,9 @@ export abstract class Expressions {
       if (t.k === "slice") return declared(new Slice(all), t);
       return { v: new Composite(all.map((v, i) => [BigInt(i), v])), t: { k: "array", n, e: t.e } };
     }
-    if (t.k === "slice")
+    if (t.k === "slice") {
       return declared(new Slice(x.elements.map((e) => stored(convert(this.value(e.value, env, frame, t.e), t.e)))), t);
+    }
     if (t.k !== "map") throw new Stop("unsupported", "composite literal");
     const pairs = x.elements.map(
       (e) =>
@@ -554,8 +565,9 @@ export abstract class Expressions {
         if (builtin !== undefined) return builtin;
         const native = functionTable.get(fn.name);
         if (x.piped && native?.results.length === 2) return this.several(x, 2, env, frame)[0]!;
-        if (native !== undefined && !this.program.globals.has(fn.name))
+        if (native !== undefined && !this.program.globals.has(fn.name)) {
           return this.native(fn.name, native, this.arguments(x, env, frame, native.params));
+        }
         const basic = Object.hasOwn(BASIC, fn.name) ? BASIC[fn.name] : undefined;
         if (basic !== undefined) return conversion(basic, this.value(x.args[0]!, env, frame));
       }
@@ -594,8 +606,9 @@ export abstract class Expressions {
   native(name: string, native: Native, args: readonly Typed[]): Typed {
     this.meet(`function ${name}`);
     const last = native.params.length - 1;
-    if (args.length < (native.variadic ? last : last + 1) || (!native.variadic && args.length > last + 1))
+    if (args.length < (native.variadic ? last : last + 1) || (!native.variadic && args.length > last + 1)) {
       throw new Stop("type", `wrong number of arguments of ${name}`);
+    }
     // Functions see whole floats as ints.
     const given = args.map((a, i) => {
       const to = native.params[Math.min(i, last)]!;
@@ -649,7 +662,9 @@ export abstract class Expressions {
         if (map.v instanceof Table) {
           if (map.v.frozen) throw new Stop("frozen", "watched data");
           map.v.entries.delete(Table.id(key));
-        } else if (map.v !== null) throw new Stop("type", "cannot delete");
+        } else if (map.v !== null) {
+          throw new Stop("type", "cannot delete");
+        }
         return { v: null, t: VOID };
       }
       case "make": {

@@ -137,8 +137,9 @@ export class Interpreter extends Expressions {
       case "jump":
         return { k: n.word, label: n.label };
       case "return": {
-        if (n.values.length === 1 && frame.results.length > 1)
+        if (n.values.length === 1 && frame.results.length > 1) {
           return { k: "return", values: this.several(n.values[0]!, frame.results.length, env, frame).map((x) => x.v) };
+        }
         const values = n.values.map((x, i) => {
           const t = frame.results[i] ?? ANY;
           return convert(this.value(x, env, frame, t), t);
@@ -278,8 +279,9 @@ export class Interpreter extends Expressions {
           return object.v.put(key, v);
         }
         if (!(object.v instanceof Slice)) throw new Stop("type", "cannot assign to a member");
-        if (typeof key !== "bigint" || key < 0n || key >= BigInt(object.v.length))
+        if (typeof key !== "bigint" || key < 0n || key >= BigInt(object.v.length)) {
           throw new Stop("range", "index out of range");
+        }
         if (object.v.frozen) throw new Stop("frozen", "watched data");
         object.v.store[object.v.from + Number(key)] = v;
         return;
@@ -297,11 +299,14 @@ export class Interpreter extends Expressions {
   }
 
   private show(x: Expression, env: Env, frame: Frame): void {
-    if (x.kind === "render") frame.out.push(this.rendered(x, env, frame));
-    else if (x.kind === "default" && x.x.kind === "render") {
+    if (x.kind === "render") {
+      frame.out.push(this.rendered(x, env, frame));
+    } else if (x.kind === "default" && x.x.kind === "render") {
       this.meet("default");
       this.show(this.files(x.x, env, frame) === undefined ? x.otherwise : x.x, env, frame);
-    } else frame.out.push(show(this.value(x, env, frame).v));
+    } else {
+      frame.out.push(show(this.value(x, env, frame).v));
+    }
   }
 
   // --- loops and branches --------------------------------------------------------------------------------------------
@@ -341,21 +346,24 @@ export class Interpreter extends Expressions {
             ? [ANY, ANY]
             : [INT, { k: "int", name: "int32" }];
     if (v === null) return [];
-    if (v instanceof Composite)
+    if (v instanceof Composite) {
       return [...v.parts.values()].map((item, i) => [
         { v: BigInt(i), t: INT },
         { v: item, t: t.k === "array" ? t.e : ANY },
       ]);
-    if (v instanceof Slice)
+    }
+    if (v instanceof Slice) {
       return v.items.map((item, i) => [
         { v: BigInt(i), t: keyType },
         { v: item, t: element },
       ]);
-    if (v instanceof Table)
+    }
+    if (v instanceof Table) {
       return v.keys.map((key) => [
         { v: key, t: keyType },
         { v: v.find(key)!.value, t: element },
       ]);
+    }
     if (typeof v !== "string") throw new Stop("type", "cannot range");
     let offset = 0;
     return [...v].map((c) => {
@@ -394,10 +402,11 @@ export class Interpreter extends Expressions {
     const tag = n.tag === undefined ? undefined : this.settled(this.value(n.tag, scope, frame));
     const isNil = (type: TypeNode): boolean => type.kind === "named" && type.name === "nil";
     let chosen = n.cases.findIndex((c) => {
-      if (n.ofType)
+      if (n.ofType) {
         return (
           c.types?.some((type) => (isNil(type) ? tag!.v === null : this.holds(tag!.v, this.type(scope, type)))) ?? false
         );
+      }
       return (
         c.values?.some((x) => {
           const given = this.value(x, scope, frame);
@@ -438,9 +447,11 @@ export class Interpreter extends Expressions {
       const scope = new Env(env);
       n.params.forEach((p, i) => {
         const t = types[i]!;
-        if (variadic && i === n.params.length - 1)
+        if (variadic && i === n.params.length - 1) {
           scope.names.set(p.name, { v: new Slice(args.slice(i).map((a) => convert(a, t))), t: { k: "slice", e: t } });
-        else scope.names.set(p.name, { v: stored(convert(args[i] ?? { v: null, t: ANY }, t)), t });
+        } else {
+          scope.names.set(p.name, { v: stored(convert(args[i] ?? { v: null, t: ANY }, t)), t });
+        }
       });
       const out: string[] = [];
       this.list(n.body, scope, { out, file: frame.file, results: [] });
@@ -459,10 +470,13 @@ export class Interpreter extends Expressions {
       exports = this.declarations(this.program.files.get(name)!, scope, inner);
       this.modules.set(name, exports);
     }
-    if (n.alias !== undefined && n.alias !== ".") env.names.set(n.alias, { v: null, t: ANY, module: exports });
-    else
-      for (const own of n.names.length > 0 ? n.names.map((x) => x.name) : exports.keys())
+    if (n.alias !== undefined && n.alias !== ".") {
+      env.names.set(n.alias, { v: null, t: ANY, module: exports });
+    } else {
+      for (const own of n.names.length > 0 ? n.names.map((x) => x.name) : exports.keys()) {
         if (exports.has(own)) env.names.set(own, exports.get(own)!);
+      }
+    }
   }
 
   globNames(pattern: string): string[] {
@@ -492,13 +506,15 @@ export class Interpreter extends Expressions {
   private renderedFiles(names: readonly string[], inherit: boolean, env: Env): string {
     const out: string[] = [];
     for (const name of names) {
-      if (inherit)
+      if (inherit) {
         this.list(this.program.files.get(name)!, new Env(copyAssigned(env, this.program.files.get(name)!)), {
           out,
           file: name,
           results: [],
         });
-      else this.file(name, out);
+      } else {
+        this.file(name, out);
+      }
     }
     return out.join("");
   }

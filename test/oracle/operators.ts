@@ -99,8 +99,9 @@ export function declared(v: Slice | Table, t: Type): Typed {
 
 /** Converts a value for assignment to type `to`. An `any` must hold that type, and nil becomes the zero value. */
 export function convert(x: Typed, to: Type): Value {
-  if (to.k === "any" && x.v === null && (x.t.k === "slice" || x.t.k === "map"))
+  if (to.k === "any" && x.v === null && (x.t.k === "slice" || x.t.k === "map")) {
     throw new Stop("unsupported", "typed nil");
+  }
   if (to.k === "any" || to.k === "error" || to.k === "host" || to.k === "void") return x.v;
   if (isFloat(to) && typeof x.v === "bigint") return Number(x.v);
   if (isInt(to) && x.t.k === "untyped" && typeof x.v === "number") return BigInt(x.v);
@@ -210,8 +211,9 @@ function floats(op: string, a: number, b: number): number {
 }
 
 export function arithmetic(op: string, left: Typed, right: Typed): Typed {
-  if (op === "+" && (isString(left.t) || isString(right.t)))
+  if (op === "+" && (isString(left.t) || isString(right.t))) {
     return { v: concatenate(left.v, right.v), t: left.t.k === "untyped" && right.t.k === "untyped" ? left.t : STRING };
+  }
   if (isNumeric(left.t) && isNumeric(right.t)) {
     const shift = op === "<<" || op === ">>";
     let t: Type;
@@ -281,11 +283,13 @@ export function contains(container: Value, item: Value): boolean {
     if (typeof wanted === "string") return bytes(container).includes(bytes(wanted));
     throw new Stop("type", "contains on a string");
   }
-  if (container instanceof Slice)
+  if (container instanceof Slice) {
     return container.items.some((own) =>
       typeof own === "object" || typeof wanted === "object" ? own === wanted : settle(own) === wanted,
     );
-  if (container instanceof Table)
+  }
+  if (container instanceof Table) {
     return container.find(typeof wanted === "number" ? decimal(wanted) : wanted) !== undefined;
+  }
   throw new Stop("type", "contains");
 }

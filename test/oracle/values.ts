@@ -297,8 +297,9 @@ const scalar = (v: Value): boolean => v === null || typeof v !== "object" || v i
 /** Compares scalars, structs and arrays by value, and pointers by identity. Two slices or maps cannot be compared. */
 export function equal(a: Value, b: Value): boolean {
   if (a instanceof Pointer || b instanceof Pointer) return a === b;
-  if (a instanceof Composite && b instanceof Composite)
+  if (a instanceof Composite && b instanceof Composite) {
     return a.parts.size === b.parts.size && [...a.parts].every(([key, v]) => equal(v, b.parts.get(key) ?? null));
+  }
   if (scalar(a) || scalar(b)) {
     if (typeof a === "object" || typeof b === "object") return a === b;
     const x = settle(a);

@@ -100,8 +100,9 @@ export async function imitateDefaultBases(): Promise<string[]> {
     await buildah("manifest", "create", list);
     for (const architecture of ["amd64", "arm64"]) {
       const container = await buildah("from", "--pull-never", base);
-      if (program === "node")
+      if (program === "node") {
         await appendFile(join(await buildah("mount", container), "usr/local/bin/node"), architecture);
+      }
       await buildah("config", `--arch=${architecture}`, container);
       await buildah("commit", "--quiet", "--rm", "--timestamp=0", container, `${base}-${architecture}`);
       await buildah("manifest", "add", list, `containers-storage:${base}-${architecture}`);

@@ -100,7 +100,8 @@ export async function providePrograms(programs: readonly string[]): Promise<Miss
 export async function provideOldestKubernetes(): Promise<Missing | { readonly folder: string }> {
   const spec = `kubernetes-server=${OLDEST_KUBERNETES}`;
   const kubelet = (await fromConda("kubelet", spec)) ?? fromPath("kubelet");
-  if (kubelet !== undefined && (await run(kubelet, ["--version"])).stdout.includes(`v${OLDEST_KUBERNETES}.`))
+  if (kubelet !== undefined && (await run(kubelet, ["--version"])).stdout.includes(`v${OLDEST_KUBERNETES}.`)) {
     return { folder: dirname(kubelet) };
+  }
   return { reason: howToInstall(`the server programs of Kubernetes ${OLDEST_KUBERNETES}`, [spec]) };
 }

@@ -189,13 +189,15 @@ export async function realNode(images: readonly string[], options: NodeOptions =
         child.stderr!.setEncoding("utf8").on("data", (part: string) => (err += part));
         child.on("error", failed);
         child.on("close", (code) => {
-          if (code === 0) done(out);
-          else
+          if (code === 0) {
+            done(out);
+          } else {
             failed(
               new Error(
                 `${command.join(" ").slice(0, 300)} ended with ${code}: ${err.slice(-2_000)}${out.slice(-500)}`,
               ),
             );
+          }
         });
         child.stdin!.on("error", () => undefined);
         child.stdin!.end(input ?? "");

@@ -320,18 +320,28 @@ for (const seed of [201, 202, 203, 204]) {
     for (let step = 0; step < 60; step += 1) {
       const roll = world.random();
       const replica = pick(all);
-      if (roll < 0.3) world.setObject(pick(["a", "b", "c"]), step);
-      else if (roll < 0.4 && replica.runs) replica.kube.cut = !replica.kube.cut;
-      else if (roll < 0.52 && replica.runs && !replica.frozen) replica.freeze();
-      else if (roll < 0.64 && replica.frozen && replica.runs) replica.thaw();
-      else if (roll < 0.72 && replica.runs) replica.kill();
-      else if (roll < 0.78 && replica.runs && !replica.frozen) await replica.stop();
-      else if (roll < 0.9 && !replica.runs) replica.start();
-      else if (roll < 0.94) replica.kube.losesAnswers += 1;
-      else if (roll < 0.97) {
+      if (roll < 0.3) {
+        world.setObject(pick(["a", "b", "c"]), step);
+      } else if (roll < 0.4 && replica.runs) {
+        replica.kube.cut = !replica.kube.cut;
+      } else if (roll < 0.52 && replica.runs && !replica.frozen) {
+        replica.freeze();
+      } else if (roll < 0.64 && replica.frozen && replica.runs) {
+        replica.thaw();
+      } else if (roll < 0.72 && replica.runs) {
+        replica.kill();
+      } else if (roll < 0.78 && replica.runs && !replica.frozen) {
+        await replica.stop();
+      } else if (roll < 0.9 && !replica.runs) {
+        replica.start();
+      } else if (roll < 0.94) {
+        replica.kube.losesAnswers += 1;
+      } else if (roll < 0.97) {
         deleted = true;
         world.api.remove("leases", LEASE);
-      } else for (const agent of world.agents.values()) agent.silent += 1;
+      } else {
+        for (const agent of world.agents.values()) agent.silent += 1;
+      }
       await replicas.advance(Math.floor(world.random() * 12_000), () => {
         const awake = replicas.leaders().filter(({ frozen }) => !frozen);
         // After the Lease is deleted, two replicas can briefly lead. Only the agents' epoch check separates them then.
@@ -367,7 +377,7 @@ const PAUSE_POINTS = [
   "PUBLICATION.WRITTEN",
 ] as const;
 
-for (const point of PAUSE_POINTS)
+for (const point of PAUSE_POINTS) {
   test(`the only controller leads and deploys again after a pause beyond the Lease's duration at ${point}`, async () => {
     const replicas = await begin(7, 1);
     const { world } = replicas;
@@ -387,6 +397,7 @@ for (const point of PAUSE_POINTS)
     );
     await replicas.close();
   });
+}
 
 test("a leader keeps its term if the response to its first apply is lost", async () => {
   const world = makeWorld(8);

@@ -23,8 +23,9 @@ test("a former leader lists none of the faults of its term", async () => {
   await replicas.advance(100);
   leader.kube.cut = true;
   await replicas.advance(15_000);
-  for (const reason of ["ApplyFailed", "PublishFailed", "EventWriteFailed"])
+  for (const reason of ["ApplyFailed", "PublishFailed", "EventWriteFailed"]) {
     assert.ok(reasonsOf(leader.core).includes(reason), reason);
+  }
   await replicas.advance(25_000);
   assert.equal(reasonsOf(leader.core), ["LeaseUnreachable"]);
   assert.ok(reasonsOf(replicas.leaders()[0].core).includes("ApplyFailed"), "the new leader finds the pod's fault");

@@ -27,20 +27,23 @@ test("while HAProxyTemplateLibraries are upgraded one by one, HAProxy never gets
     const write = (member: string, revision: string): void => {
       const templateSnippets = { [member]: { template: revision } };
       const config = world.api.at("haproxytemplateconfigs", CONFIG);
-      if (member === "relist") world.api.relist();
-      else if (member === "delete") world.api.remove("haproxytemplatelibraries", "waf");
-      else if (member === "config")
+      if (member === "relist") {
+        world.api.relist();
+      } else if (member === "delete") {
+        world.api.remove("haproxytemplatelibraries", "waf");
+      } else if (member === "config") {
         world.api.put("haproxytemplateconfigs", {
           ...config,
           spec: { ...config.spec, templateSnippets, libraryRefs: LIBRARIES.map((name) => ({ name, revision })) },
         });
-      else
+      } else {
         world.api.put("haproxytemplatelibraries", {
           apiVersion: config.apiVersion,
           kind: "HAProxyTemplateLibrary",
           metadata: { name: member, namespace: NAMESPACE },
           spec: { revision, templateSnippets },
         });
+      }
     };
     const compiled: string[] = [];
     const { compile } = world.ports({});

@@ -185,11 +185,12 @@ test("1,000 events a second reach the live debug page in about 10 frames a secon
   const before = observation.history.count;
   const began = performance.now();
   for (let burst = 0; burst < 50; burst += 1) {
-    for (let number = 0; number < 20; number += 1)
+    for (let number = 0; number < 20; number += 1) {
       bus.publish(
         { type: "RESOURCES.CHANGED", watch: "w", alias: "things", count: 1, revision: number },
         "watcher:things",
       );
+    }
     bus.publish({ type: "DRIFT.FIRED" }, "driftMonitor");
     await new Promise((done) => setTimeout(done, 20));
   }

@@ -18,8 +18,9 @@ const files = (world: World): string[] =>
   world.api.all("haproxygeneralfiles").map((object) => (object as HAProxyGeneralFile).spec.content);
 const wanted = (world: World): string[] => {
   const found: string[] = [];
-  for (const [, { kind, blocks }] of world.wanted().files.entries())
+  for (const [, { kind, blocks }] of world.wanted().files.entries()) {
     if (kind === "general") found.push(Buffer.concat(blocks.map(({ bytes }) => bytes)).toString());
+  }
   return found;
 };
 const pods = (world: World): (string | undefined)[][] =>
@@ -201,16 +202,23 @@ for (let seed = 201; seed <= 208; seed += 1) {
     const names = ["a", "b", "c", "d"];
     for (let step = 0; step < 40; step += 1) {
       const act = Math.floor(world.random() * 10);
-      if (act < 5) world.setObject(pick(names), Math.floor(world.random() * 1_000));
-      else if (act === 5) faulty = pick([0, 0.3, 0.9]);
-      else if (act === 6) world.api.down = !world.api.down;
-      else if (act === 7) {
+      if (act < 5) {
+        world.setObject(pick(names), Math.floor(world.random() * 1_000));
+      } else if (act === 5) {
+        faulty = pick([0, 0.3, 0.9]);
+      } else if (act === 6) {
+        world.api.down = !world.api.down;
+      } else if (act === 7) {
         const agent = pick([...world.agents.values()]);
         if (world.random() < 0.5) agent.maxEpoch += 3;
         else agent.silent = 3;
-      } else if (act === 8 && !world.api.down) await world.restart();
-      else if (world.agents.size === 1) world.addPod(`pod-${step}`);
-      else world.removePod([...world.agents.keys()].at(-1) as string);
+      } else if (act === 8 && !world.api.down) {
+        await world.restart();
+      } else if (world.agents.size === 1) {
+        world.addPod(`pod-${step}`);
+      } else {
+        world.removePod([...world.agents.keys()].at(-1) as string);
+      }
       // The publisher must also repair changes that others make to published objects.
       if (world.random() < 0.1) {
         const object = world.api.all("haproxygeneralfiles")[0];

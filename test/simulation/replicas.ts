@@ -86,8 +86,9 @@ class ReplicaApi implements KubeClient {
 
   create(target: ResourceTarget, object: KubeObject): Promise<KubeObject> {
     return this.#write(target, async () => {
-      if (this.#api.at(target.resource, object.metadata.name, target.namespace) !== undefined)
+      if (this.#api.at(target.resource, object.metadata.name, target.namespace) !== undefined) {
         throw new KubeError("HAPTIC_E_KUBE_CONFLICT", "it is there already", { status: 409 });
+      }
       return this.#api.create(target, object);
     });
   }
@@ -114,8 +115,9 @@ class ReplicaApi implements KubeClient {
     return new Observable((subscriber) => {
       let held: WatchSignal[] = [];
       const tell = (signal: WatchSignal): void => {
-        if (!this.#gate.frozen && held.length === 0) subscriber.next(signal);
-        else {
+        if (!this.#gate.frozen && held.length === 0) {
+          subscriber.next(signal);
+        } else {
           held.push(signal);
           if (held.length > 1) return;
           void this.#gate
@@ -246,8 +248,9 @@ export class Replica {
               signal.throwIfAborted();
               const answer = await port.apply(manifest, parts, signal);
               const { leader_epoch: epoch } = manifest.token;
-              if (answer.kind === "result" && answer.result.ok)
+              if (answer.kind === "result" && answer.result.ok) {
                 this.#accepted.push({ replica: this.name, address, epoch, plan: manifest.plan_id });
+              }
               return answer;
             }),
           close: () => port.close(),

@@ -18,6 +18,7 @@ for (const name of ["gzip", "gunzip"] as const) {
 syncBuiltinESMExports();
 
 export async function settle(): Promise<void> {
-  for (let idleTurns = 0; idleTurns < 12; idleTurns = compressionJobs > 0 ? 0 : idleTurns + 1)
+  for (let idleTurns = 0; idleTurns < 12; idleTurns = compressionJobs > 0 ? 0 : idleTurns + 1) {
     await new Promise((resolve) => setImmediate(resolve));
+  }
 }

@@ -99,8 +99,9 @@ export class FakeApi implements KubeClient {
   get(target: ResourceTarget, name: string): Promise<KubeObject> {
     this.#refuseWhenDown();
     const object = this.at(target.resource, name, target.namespace);
-    if (object === undefined)
+    if (object === undefined) {
       return Promise.reject(new KubeError("HAPTIC_E_KUBE_NOT_FOUND", "not there", { status: 404 }));
+    }
     return Promise.resolve(object);
   }
 
@@ -118,8 +119,9 @@ export class FakeApi implements KubeClient {
 
   async create(target: ResourceTarget, object: KubeObject): Promise<KubeObject> {
     this.#refuse("create", target.resource);
-    if (this.at(target.resource, object.metadata.name, target.namespace) !== undefined)
+    if (this.at(target.resource, object.metadata.name, target.namespace) !== undefined) {
       throw new KubeError("HAPTIC_E_KUBE_CONFLICT", "it is there", { status: 409, reason: "AlreadyExists" });
+    }
     return this.#write(target, object);
   }
 
@@ -144,8 +146,9 @@ export class FakeApi implements KubeClient {
     this.#refuse("apply", `${target.resource}${subresource === "" ? "" : `/${subresource}`}`);
     const held = this.at(target.resource, object.metadata.name, target.namespace);
     const { resourceVersion } = object.metadata;
-    if (resourceVersion !== undefined && resourceVersion !== held?.metadata.resourceVersion)
+    if (resourceVersion !== undefined && resourceVersion !== held?.metadata.resourceVersion) {
       throw new KubeError("HAPTIC_E_KUBE_CONFLICT", "written meanwhile", { status: 409 });
+    }
     return this.#write(
       target,
       { ...held, ...object, metadata: { ...held?.metadata, ...object.metadata } },
@@ -158,8 +161,9 @@ export class FakeApi implements KubeClient {
     this.#refuseWhenDown();
     const held = this.at(target.resource, name, target.namespace);
     if (held === undefined) throw new KubeError("HAPTIC_E_KUBE_NOT_FOUND", "not there", { status: 404 });
-    if (uid !== undefined && uid !== held.metadata.uid)
+    if (uid !== undefined && uid !== held.metadata.uid) {
       throw new KubeError("HAPTIC_E_KUBE_CONFLICT", "another one", { status: 409 });
+    }
     this.counters.writes[target.resource] = (this.counters.writes[target.resource] ?? 0) + 1;
     this.remove(target.resource, name, target.namespace);
   }
@@ -242,8 +246,9 @@ export class FakeApi implements KubeClient {
 
   #refuse(verb: string, resource: string): void {
     const status = this.refuses(verb, resource);
-    if (status !== undefined)
+    if (status !== undefined) {
       throw new KubeError("HAPTIC_E_KUBE_INVALID", `${verb} ${resource}: ${status}`, { status });
+    }
   }
 
   #refuseWhenDown(): void {
@@ -357,8 +362,9 @@ export class FakeAgent {
     });
     if (manifest.token.leader_epoch < this.maxEpoch) return conflict("stale_epoch");
     this.maxEpoch = manifest.token.leader_epoch;
-    if (manifest.validated_plan_id !== undefined && manifest.validated_plan_id === this.applied)
+    if (manifest.validated_plan_id !== undefined && manifest.validated_plan_id === this.applied) {
       this.lastGood = this.applied;
+    }
     if (manifest.mode === "revert_lkg") {
       if (this.lastGood === "") return conflict("unknown_baseline");
       this.applied = this.lastGood;
@@ -369,8 +375,9 @@ export class FakeAgent {
     if (manifest.plan_id === this.applied && manifest.mode === "auto") return this.#result(manifest, "noop");
     const { leader_epoch: epoch, render_seq: seq } = manifest.token;
     if (epoch === this.token.leader_epoch && seq < this.token.render_seq) return conflict("prev_mismatch");
-    if (this.applied === "" && (manifest.files === undefined || manifest.mode !== "reload"))
+    if (this.applied === "" && (manifest.files === undefined || manifest.mode !== "reload")) {
       return conflict("unknown_baseline");
+    }
     if (manifest.expected_prev_plan_id !== this.applied) return conflict("prev_mismatch");
     if (manifest.mode === "reload" && this.refuses(manifest.plan_id)) {
       return this.#result(manifest, "rejected", "[ALERT] the new worker did not start");
@@ -476,8 +483,9 @@ export function makeWorld(seed: number): World {
   const address = new Map<string, FakeAgent>();
 
   const render = (template: string, { snapshot }: RenderContext): RenderOutcome => {
-    if (template.includes("fails"))
+    if (template.includes("fails")) {
       return { result: undefined, problems: [problem("the template failed")], isolated: [] };
+    }
     const objects = snapshot.alias("things")?.list() ?? [];
     const plan = planOf(template, objects);
     texts.set(plan.id, `${template} ${JSON.stringify(objects.map((object) => object["spec"]))}`);
@@ -579,14 +587,16 @@ export function makeWorld(seed: number): World {
       api.remove("pods", name);
     },
     setObject: (name, value) => {
-      if (value === undefined) api.remove("things", name);
-      else
+      if (value === undefined) {
+        api.remove("things", name);
+      } else {
         api.put("things", {
           apiVersion: "example.com/v1",
           kind: "Thing",
           metadata: { name, namespace: NAMESPACE },
           spec: { value },
         });
+      }
     },
     setConfig: (template, drift = "60s", also = "") => {
       api.put("haproxytemplateconfigs", {

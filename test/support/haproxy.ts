@@ -56,9 +56,10 @@ export function spawnHaproxy(options: HaproxyOptions) {
     env: { ...process.env, HAPTIC_WORKER_SOCKET: workerSocket, ...options.environment },
   });
   const output = { stdout: "", stderr: "" };
-  for (const name of ["stdout", "stderr"] as const)
+  for (const name of ["stdout", "stderr"] as const) {
     if (log === undefined) child[name].on("data", (chunk) => (output[name] += chunk));
     else child[name].pipe(log, { end: false });
+  }
   // A master's old worker may keep the pipes open.
   const ended = once(child, withMaster ? "exit" : "close");
   const cleanUp = (): void => {

@@ -73,12 +73,13 @@ const demoMinutes = (name: string) =>
     const good = 300 + ((minute * name.length * 7) % 120);
     const hasChanged = minute > 10;
     const rejected = hasChanged ? { "413 (body_size)": 60 } : {};
-    if (name.includes("/"))
+    if (name.includes("/")) {
       return {
         requests: good + 8 + 60 * Number(hasChanged),
         errors: 0,
         statuses: { "2xx or 3xx": good, 404: 8, ...rejected },
       };
+    }
     const statuses = { "2xx": 2 * good, "3xx": 25, "4xx": 14 };
     return {
       requests: 2 * good + 39,

@@ -145,8 +145,9 @@ for (const dialect of dialects) {
     formatUnsupported(dialect),
   ].join("\n");
   const file = resolve(import.meta.dirname, "../..", page);
-  if (!process.argv.includes("--check")) writeFileSync(file, text);
-  else if (!existsSync(file) || readFileSync(file, "utf8") !== text) {
+  if (!process.argv.includes("--check")) {
+    writeFileSync(file, text);
+  } else if (!existsSync(file) || readFileSync(file, "utf8") !== text) {
     console.error(`${page} is outdated. Run npm run generate pages.`);
     process.exitCode = 1;
   }

@@ -27,8 +27,9 @@ const text = [
   ...sections(await buildProgram(commands)),
 ].join("\n");
 
-if (!process.argv.includes("--check")) writeFileSync(page, text);
-else if (readFileSync(page, "utf8") !== text) {
+if (!process.argv.includes("--check")) {
+  writeFileSync(page, text);
+} else if (readFileSync(page, "utf8") !== text) {
   console.error("docs/reference/cli-flags.md is out of date; run node tools/generate/cli-page.ts");
   process.exitCode = 1;
 }

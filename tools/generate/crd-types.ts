@@ -98,8 +98,9 @@ function convert(schema: JSONSchema, kind: string, path: string, name?: string):
   const base = { type, description, ...(schema.enum && { enum: schema.enum }) } as JSONSchema;
   if (type === "array") return { ...base, items: child(items, "*") };
   if (type !== "object") return base;
-  if (properties === undefined)
+  if (properties === undefined) {
     return { ...base, additionalProperties: additionalProperties ? child(additionalProperties, "*") : true };
+  }
 
   const title = name ?? NAMES_OF_KIND[kind]?.[path] ?? NAMES[path];
   if (title === undefined) throw new Error(`${kind}: add a name for ${path} to NAMES`);
@@ -143,8 +144,9 @@ const source = compiled
   .replaceAll(/^\}\n/gm, "}\n\n");
 const { code } = await format(TARGET, source, { printWidth: 120 });
 
-if (!process.argv.includes("--check")) writeFileSync(TARGET, code);
-else if (readFileSync(TARGET, "utf8") !== code) {
+if (!process.argv.includes("--check")) {
+  writeFileSync(TARGET, code);
+} else if (readFileSync(TARGET, "utf8") !== code) {
   console.error(`${TARGET} is out of date; run npm run generate crds`);
   process.exitCode = 1;
 }

@@ -58,8 +58,9 @@ ${code}
 `;
 
 const target = new URL("../../src/toolkit/input/crd-validator.generated.ts", import.meta.url);
-if (!process.argv.includes("--check")) writeFileSync(target, text);
-else if (readFileSync(target, "utf8") !== text) {
+if (!process.argv.includes("--check")) {
+  writeFileSync(target, text);
+} else if (readFileSync(target, "utf8") !== text) {
   console.error("src/toolkit/input/crd-validator.generated.ts is out of date; run npm run generate crds");
   process.exitCode = 1;
 }

@@ -20,8 +20,9 @@ function buildRows(map: YAMLMap<Scalar<string>, Node>, prefix = ""): { section: 
       .at(-1)
       ?.replace(/\s+/g, " ")
       .trim();
-    if (comment === undefined && isMap<Scalar<string>, Node>(value) && value.items.length > 0)
+    if (comment === undefined && isMap<Scalar<string>, Node>(value) && value.items.length > 0) {
       return buildRows(value, `${path}.`);
+    }
     if (comment === undefined) errors.push(`charts/haptic/values.yaml: ${path} needs a comment`);
     const initial = JSON.stringify(value, null, 1).replace(/\n */g, " ");
     return [{ section: prefix.split(".")[0] || "General", text: `| \`${path}\` | \`${initial}\` | ${comment} |\n` }];
@@ -55,17 +56,21 @@ const outputs = new Map([
   ...crds.map((name) => [`charts/haptic/crds/${name}`, chartCrd(name)] as const),
 ]);
 for (const [path, text] of outputs) {
-  if (!process.argv.includes("--check")) writeFileSync(join(root, path), text);
-  else if (!existsSync(join(root, path)) || read(path) !== text)
+  if (!process.argv.includes("--check")) {
+    writeFileSync(join(root, path), text);
+  } else if (!existsSync(join(root, path)) || read(path) !== text) {
     errors.push(`${path} is out of date: run \`npm run generate helm\``);
+  }
 }
-for (const name of readdirSync(join(root, "charts/haptic/crds")))
+for (const name of readdirSync(join(root, "charts/haptic/crds"))) {
   if (!crds.includes(name)) errors.push(`charts/haptic/crds/${name} is not in crds/: delete it`);
+}
 
 const { version } = JSON.parse(read("package.json")) as { version: string };
 const { appVersion } = parse(read("charts/haptic/Chart.yaml")) as { appVersion: string };
-if (appVersion !== version)
+if (appVersion !== version) {
   errors.push(`Chart.yaml has appVersion ${appVersion}, but package.json has version ${version}`);
+}
 
 for (const error of errors) process.stderr.write(`${error}\n`);
 process.exitCode = errors.length === 0 ? 0 : 1;

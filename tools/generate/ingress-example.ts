@@ -33,8 +33,9 @@ spec:
 
 ${spec.replaceAll(/^(?=.)/gm, "  ")}`;
 
-if (!process.argv.includes("--check")) writeFileSync(locate(TARGET), example);
-else if (readFileSync(locate(TARGET), "utf8") !== example) {
+if (!process.argv.includes("--check")) {
+  writeFileSync(locate(TARGET), example);
+} else if (readFileSync(locate(TARGET), "utf8") !== example) {
   console.error(`${TARGET} is out of date; run npm run generate examples`);
   process.exitCode = 1;
 }

@@ -73,8 +73,9 @@ for (const [file, text] of [
   [STABLE_FILE, formatStableNames(root, libraries)],
 ] as const) {
   const path = join(root, file);
-  if (!process.argv.includes("--check")) writeFileSync(path, text);
-  else if (!existsSync(path) || readFileSync(path, "utf8") !== text) {
+  if (!process.argv.includes("--check")) {
+    writeFileSync(path, text);
+  } else if (!existsSync(path) || readFileSync(path, "utf8") !== text) {
     console.error(`${file} is outdated. Run npm run generate interface.`);
     process.exitCode = 1;
   }

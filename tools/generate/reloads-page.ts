@@ -30,8 +30,9 @@ for (const rule of Object.keys(RELOAD_RULES)) {
 const before = readFileSync(page, "utf8");
 const from = before.indexOf(begin);
 const to = before.indexOf(end);
-if (from < 0 || to < from)
+if (from < 0 || to < from) {
   throw new Error(`docs/reference/reloads.md: the markers for the table are missing (${begin.trim()} … ${end})`);
+}
 const after = before.slice(0, from + begin.length) + table + before.slice(to);
 if (!process.argv.includes("--check")) {
   if (after !== before) writeFileSync(page, after);

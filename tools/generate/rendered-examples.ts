@@ -43,8 +43,9 @@ for (const file of new Set([...rendered.keys(), ...committed.keys()])) {
   if (process.argv.includes("--check")) {
     console.error(`${relative(root, file)} is out of date; run npm run generate rendered`);
     process.exitCode = 1;
-  } else if (text === undefined) rmSync(file);
-  else {
+  } else if (text === undefined) {
+    rmSync(file);
+  } else {
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, text);
   }

@@ -99,8 +99,9 @@ for (const [file, text] of [
   [NAMES, formatNames()],
   [FEATURES, formatFeatures()],
 ] as const) {
-  if (!process.argv.includes("--check")) writeFileSync(join(root, file), text);
-  else if (!existsSync(join(root, file)) || read(file) !== text) {
+  if (!process.argv.includes("--check")) {
+    writeFileSync(join(root, file), text);
+  } else if (!existsSync(join(root, file)) || read(file) !== text) {
     console.error(`${file} is outdated. Run npm run generate.`);
     process.exitCode = 1;
   }

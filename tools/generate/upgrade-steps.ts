@@ -50,8 +50,9 @@ ${releases
 ];
 `;
 
-if (!process.argv.includes("--check")) writeFileSync(join(root, FILE), text);
-else if (!existsSync(join(root, FILE)) || read(FILE) !== text) {
+if (!process.argv.includes("--check")) {
+  writeFileSync(join(root, FILE), text);
+} else if (!existsSync(join(root, FILE)) || read(FILE) !== text) {
   console.error(`${FILE} is outdated. Run npm run generate steps.`);
   process.exitCode = 1;
 }

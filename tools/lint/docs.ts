@@ -16,13 +16,15 @@ function checkErrors(): void {
   const inDocs = [...read("docs/reference/errors.md").matchAll(/^\| `(HAPTIC_E_[A-Z0-9_]+)` \|(.*)\|$/gm)];
   const documented = inDocs.map(([, code]) => code!);
   for (const code of new Set(inCode)) {
-    if (!documented.includes(code))
+    if (!documented.includes(code)) {
       problems.push(`docs/reference/errors.md: no row for ${code} of src/common/errors.ts`);
+    }
   }
   for (const code of new Set(documented)) {
     if (!inCode.includes(code)) problems.push(`docs/reference/errors.md: ${code} is not in src/common/errors.ts`);
-    if (documented.filter((other) => other === code).length > 1)
+    if (documented.filter((other) => other === code).length > 1) {
       problems.push(`docs/reference/errors.md: ${code} has two rows`);
+    }
   }
   for (const [, code, rest] of inDocs) {
     if (rest!.split(/(?<!\\)\|/).filter((cell) => cell.trim() !== "").length !== 2) {
@@ -32,8 +34,9 @@ function checkErrors(): void {
 }
 
 function checkTarget(source: string, file: string, anchor: string | undefined): void {
-  if (!existsSync(join(root, file))) problems.push(`${source}: the link to ${file} is broken`);
-  else if (anchor !== undefined && statSync(join(root, file)).isFile()) {
+  if (!existsSync(join(root, file))) {
+    problems.push(`${source}: the link to ${file} is broken`);
+  } else if (anchor !== undefined && statSync(join(root, file)).isFile()) {
     const headings = [...read(file).matchAll(/^#+ (.*)$/gm)].map(([, heading]) => anchorOf(heading!));
     if (!headings.includes(anchor)) problems.push(`${source}: ${file} has no heading #${anchor}`);
   }
@@ -54,11 +57,13 @@ function checkLinks(page: string): void {
 /** Checks the pages that messages, chart notes and comments name, as `PAGE#ANCHOR` or `"Heading" in PAGE`. */
 function checkProductLinks(): void {
   const files = globSync("{src,machines,charts,crds,examples,bin}/**/*.{ts,js,mjs,yaml,tpl,txt,lua}", { cwd: root });
-  for (const file of files)
+  for (const file of files) {
     for (const [, heading, page, anchor] of read(file).matchAll(
       /(?:"([^"]+)" in )?(?<![\w/])(docs\/[\w./-]+\.md)(?:#([\w-]+))?/g,
-    ))
+    )) {
       checkTarget(file, page!, heading === undefined ? anchor : anchorOf(heading));
+    }
+  }
 }
 
 /** Checks that each `npm run X` and `haptic X` in a page is a command that exists, and uses only flags in its help. */
@@ -66,11 +71,13 @@ function checkCommands(page: string, scripts: ReadonlySet<string>): void {
   const text = read(page);
   for (const [, script] of text.matchAll(/\bnpm (?:run (?:-s )?)([a-z][a-z:-]*)/g)) {
     // Entries of earlier releases name the scripts of their time.
-    if (!scripts.has(script!) && !page.startsWith("docs/releases/"))
+    if (!scripts.has(script!) && !page.startsWith("docs/releases/")) {
       problems.push(`${page}: package.json has no script ${JSON.stringify(script)}`);
+    }
   }
-  if (/\bnpx haptic\b/.test(text))
+  if (/\bnpx haptic\b/.test(text)) {
     problems.push(`${page}: write \`npx --no -- haptic\`, because npm's package of that name is another project`);
+  }
   const code = [...text.matchAll(/^```[a-z]*\n([\s\S]*?)^```/gm), ...text.matchAll(/`([^`\n]+)`/g)].map(
     ([, body]) => body!,
   );
@@ -86,8 +93,9 @@ function checkCommands(page: string, scripts: ReadonlySet<string>): void {
     }
     const known = new Set([found, ...found.commands].flatMap(({ options }) => options.map(({ long }) => long)));
     for (const [, flag] of flags!.matchAll(/--([a-z][a-z-]*)/g)) {
-      if (!known.has(`--${flag}`) && flag !== "help")
+      if (!known.has(`--${flag}`) && flag !== "help") {
         problems.push(`${page}: \`haptic ${command}\` has no flag --${flag}`);
+      }
     }
   }
 }
@@ -108,8 +116,9 @@ function checkWords(): void {
     exclude: (path) => ["node_modules", ".git", "dist", "coverage", "LICENSE", ".haptic"].includes(basename(path)),
   });
   for (const file of files.concat(globSync([".ci/*", "tools/**"], { cwd: root }), [".npmrc"])) {
-    if (file === "tools/lint/docs.ts" || !existsSync(join(root, file)) || !statSync(join(root, file)).isFile())
+    if (file === "tools/lint/docs.ts" || !existsSync(join(root, file)) || !statSync(join(root, file)).isFile()) {
       continue;
+    }
     const text = read(file);
     for (const [pattern, description] of forbidden) {
       const found = pattern.exec(text);
@@ -130,8 +139,9 @@ const scripts = new Set(Object.keys((JSON.parse(read("package.json")) as { scrip
 checkErrors();
 checkWords();
 checkProductLinks();
-for (const page of findUnlistedPages())
+for (const page of findUnlistedPages()) {
   problems.push(`${page}: no index lists it. Add it to docs/README.md, or to the README of its folder`);
+}
 for (const page of pages) {
   checkLinks(page);
   checkCommands(page, scripts);

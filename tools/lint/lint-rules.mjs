@@ -95,8 +95,9 @@ const noSkippedTests = {
         const { callee } = node;
         if (callee.type !== "MemberExpression" || callee.object.type !== "Identifier" || callee.computed) return;
         const name = `${callee.object.name}.${callee.property.name}`;
-        if (/^(test|suite|it|describe)\.(only|skip|todo)$/.test(name))
+        if (/^(test|suite|it|describe)\.(only|skip|todo)$/.test(name)) {
           context.report({ node, messageId: "skipped", data: { name } });
+        }
       },
     };
   },
@@ -113,8 +114,9 @@ const throwsNeedsMatcher = {
       CallExpression(node) {
         if (node.callee.object?.name !== "assert" || node.callee.property?.name !== "throws") return;
         const matcher = node.arguments[1];
-        if (typeof matcher?.value === "string" || matcher?.type === "TemplateLiteral")
+        if (typeof matcher?.value === "string" || matcher?.type === "TemplateLiteral") {
           context.report({ node, messageId: "any" });
+        }
       },
     };
   },

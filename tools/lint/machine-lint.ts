@@ -81,8 +81,9 @@ export function lintMachine(machine: AnyStateMachine, reads: readonly string[] =
     if (node.type === "atomic" || node.type === "final") states += 1;
     for (const type of node.transitions.keys()) handled.add(type);
     for (const { delay } of node.after) {
-      if (typeof delay !== "string" || !Object.hasOwn(known.delays, delay))
+      if (typeof delay !== "string" || !Object.hasOwn(known.delays, delay)) {
         report(node, "unknown-delay", String(delay));
+      }
     }
     for (const invoke of node.invoke) {
       if (typeof invoke.src !== "string" || invoke.src.startsWith("xstate.")) report(node, "inline-actor", invoke.id);
@@ -103,8 +104,9 @@ export function lintMachine(machine: AnyStateMachine, reads: readonly string[] =
 
   enterState(machine.root);
   walk(machine.root);
-  if (states > MAX_STATES)
+  if (states > MAX_STATES) {
     report(machine.root, "too-large", `${states} states; split a machine that has more than ${MAX_STATES}`);
+  }
   for (const type of reads) if (!handled.has(type)) report(machine.root, "unhandled-event", type);
   return problems;
 }

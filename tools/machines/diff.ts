@@ -45,8 +45,9 @@ function behaviourOf(machine: AnyStateMachine): Behaviour {
   >;
   const code = new Map<string, string>();
   for (const [kind, named] of Object.entries({ guard: guards, delay: delays, action: actions })) {
-    for (const [name, implementation] of Object.entries(named ?? {}))
+    for (const [name, implementation] of Object.entries(named ?? {})) {
       code.set(`${kind} ${name}`, normalizeCode(textOf(implementation)));
+    }
   }
   return { model: toModel(machine), code };
 }
@@ -100,23 +101,27 @@ function compareTransitions(before: StateModel, after: StateModel): string[] {
       } else if (now === undefined && old !== undefined) {
         lines.push(`${at}transition removed: ${guarded(old)} ${targetOf(old)}`);
       } else if (old !== undefined && now !== undefined) {
-        if (old.target !== now.target)
+        if (old.target !== now.target) {
           lines.push(`${at}${guarded(now)} is retargeted from ${targetName(old)} to ${targetName(now)}`);
-        if (old.guard !== now.guard)
+        }
+        if (old.guard !== now.guard) {
           lines.push(
             `${at}${event} ${targetOf(now)} is guarded by ${now.guard ?? "nothing"} instead of ${old.guard ?? "nothing"}`,
           );
-        if (!isSameList(old.actions, now.actions))
+        }
+        if (!isSameList(old.actions, now.actions)) {
           lines.push(
             `${at}${guarded(now)} ${targetOf(now)} runs ${formatList(now.actions)} instead of ${formatList(old.actions)}`,
           );
+        }
       }
     }
     const order = (node: StateModel): string[] => of(node).map((one) => `${guarded(one)} ${targetOf(one)}`);
     const earlier = order(before);
     const now = order(after);
-    if (!isSameList(earlier, now) && isSameList(earlier.toSorted(), now.toSorted()))
+    if (!isSameList(earlier, now) && isSameList(earlier.toSorted(), now.toSorted())) {
       lines.push(`${at}${event} tries its transitions in another order: ${now.join("; ")}`);
+    }
   }
   return lines;
 }
@@ -125,10 +130,11 @@ function compareStates(before: StateModel, after: StateModel): string[] {
   const at = `${shortId(after.id)}: `;
   const lines: string[] = [];
   if (before.type !== after.type) lines.push(`${at}is ${after.type} now, was ${before.type}`);
-  if (before.initial !== after.initial)
+  if (before.initial !== after.initial) {
     lines.push(
       `${at}initial state is ${shortId(after.initial ?? "nothing")}, was ${shortId(before.initial ?? "nothing")}`,
     );
+  }
   for (const [label, earlier, now] of [
     ["on entry", before.entry, after.entry],
     ["on exit", before.exit, after.exit],
@@ -149,8 +155,9 @@ export function compareMachines(before: AnyStateMachine, after: AnyStateMachine)
   for (const [id, node] of current) {
     if (old.has(id)) continue;
     lines.push(`state added: ${shortId(id)}`);
-    for (const transition of node.transitions)
+    for (const transition of node.transitions) {
       lines.push(`${shortId(id)}: transition added: ${guarded(transition)} ${targetOf(transition)}`);
+    }
   }
   for (const id of old.keys()) if (!current.has(id)) lines.push(`state removed: ${shortId(id)}`);
   for (const [id, node] of current) {
@@ -159,9 +166,9 @@ export function compareMachines(before: AnyStateMachine, after: AnyStateMachine)
   }
   for (const [name, text] of now.code) {
     const former = earlier.code.get(name);
-    if (former === undefined)
+    if (former === undefined) {
       lines.push(`${name} added${name.startsWith("delay") && /^\d+$/.test(text) ? `: ${text} ms` : ""}`);
-    else if (former !== text) {
+    } else if (former !== text) {
       const isNumber = /^\d+$/.test(text) && /^\d+$/.test(former);
       lines.push(isNumber ? `${name} is ${text} ms, was ${former} ms` : `${name}: code changed`);
     }

@@ -65,8 +65,9 @@ function misspell(name: string): string {
 const files = readLibraryFiles();
 const fields = files.filter(({ path }) => path.endsWith(flags.only)).flatMap(fieldsOf);
 const count = Number(flags.count);
-if (!Number.isInteger(count) || count < 1 || fields.length === 0)
+if (!Number.isInteger(count) || count < 1 || fields.length === 0) {
   throw new Error("--count takes a positive whole number, and --only takes yaml or lua");
+}
 if (checkNames(files).length > 0) throw new Error("the libraries have unknown names; run npm run check libraries");
 
 /** luacheck reports unknown members of Lua's standard library as warning 143. */

@@ -54,8 +54,9 @@ function eachTransition(config: Config, node: AnyStateNode, visit: (location: Tr
   const on = config["on"] as Config | undefined;
   for (const event of Object.keys(on ?? {})) visitKey(on, event, event, `on ${event}`);
   const after = config["after"] as Config | undefined;
-  for (const delay of Object.keys(after ?? {}))
+  for (const delay of Object.keys(after ?? {})) {
     visitKey(after, delay, `xstate.after.${delay}.${node.id}`, `after ${delay}`);
+  }
   visitKey(config, "always", "always", "always");
   visitKey(config, "onDone", `xstate.done.state.${node.id}`, "done");
   for (const invoke of listOf(config["invoke"]) as Config[]) {
@@ -129,8 +130,9 @@ export function mutantsOf(machine: AnyStateMachine): Mutant[] {
           eachTransition(config, machine.root, (location) => {
             if (location.label === label) found.push(location);
           });
-          for (const location of found)
+          for (const location of found) {
             edit((location.parent[location.key] as Config[])[location.index] ?? {}, location);
+          }
           return build(config);
         },
       });

@@ -84,8 +84,9 @@ function splitSource(source: string): Part[] {
   const readTemplate = (): void => {
     from = i;
     while (i < source.length && source[i] !== "`") {
-      if (source[i] === "\\") i++;
-      else if (source.startsWith("${", i)) {
+      if (source[i] === "\\") {
+        i++;
+      } else if (source.startsWith("${", i)) {
         cut("text", i);
         i += 2;
         templates.push(depth);
@@ -159,12 +160,16 @@ function mutantsOf(file: string, emits: boolean): Mutant[] {
   const number = (at: number): number => source.slice(0, at).split("\n").length;
   const found: Mutant[] = [];
   const add = (at: number, length: number, text: string, description: string): void => {
-    if (!EQUIVALENT.some(([part, line]) => file.includes(part) && line.test(lineOf(at))))
+    if (!EQUIVALENT.some(([part, line]) => file.includes(part) && line.test(lineOf(at)))) {
       found.push({ file, at, length, text, description: `${file}:${number(at)} ${description}` });
+    }
   };
   const operators = (from: number, to: number): void => {
-    for (const { 0: all, 1: op, index } of source.slice(from, to).matchAll(/ (===|!==|&&|\|\||<=|>=|<|>|\+|-|\?\?) /g))
+    for (const { 0: all, 1: op, index } of source
+      .slice(from, to)
+      .matchAll(/ (===|!==|&&|\|\||<=|>=|<|>|\+|-|\?\?) /g)) {
       add(from + index, all.length, ` ${REPLACEMENTS[op!]!} `, `${op} → ${REPLACEMENTS[op!]}`);
+    }
   };
   for (const { kind, from, to } of splitSource(source)) {
     const text = source.slice(from, to);

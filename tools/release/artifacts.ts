@@ -47,8 +47,9 @@ function run(cwd: string, program: string, ...args: string[]): void {
 /** Untracked files, such as a local values file with passwords, must not end up in a release. */
 function copyTrackedFiles(root: string, source: string): void {
   for (const file of capture(root, "git", "ls-files", "-z").split("\0")) {
-    if (file !== "" && existsSync(join(root, file)))
+    if (file !== "" && existsSync(join(root, file))) {
       cpSync(join(root, file), join(source, file), { verbatimSymlinks: true });
+    }
   }
 }
 
@@ -115,8 +116,9 @@ function buildImages(root: string, source: string, sbom: Sbom, options: ReleaseO
   };
   build(options.version);
   const variant = build(`${options.version}-aws-lc`, "--build-arg=HAPROXY_IMAGE=aws-lc");
-  if (variant["aws-lc"] === undefined)
+  if (variant["aws-lc"] === undefined) {
     throw new Error("HAProxy in the Dockerfile's stage aws-lc does not run on AWS-LC. Choose another base image");
+  }
 }
 
 /** Writes SHA256SUMS in the format of `sha256sum`, and returns its text. */

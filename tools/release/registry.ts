@@ -4,8 +4,9 @@ import { isScalar, parseDocument } from "yaml";
 const REGISTRY = /^[a-z\d][a-z\d.-]*(?::\d+)?(?:\/[a-z\d](?:[a-z\d._-]*[a-z\d])?)*$/;
 
 export function checkRegistry(registry: string): void {
-  if (!REGISTRY.test(registry))
+  if (!REGISTRY.test(registry)) {
     throw new Error(`--registry: "${registry}" is not a registry. Use a lower-case form such as ghcr.io/example`);
+  }
 }
 
 /** Edits the text of values.yaml in place, because `helm show values` prints its layout and comments. */

@@ -40,8 +40,9 @@ function updateVersion(version: string): void {
 function checkPlatforms(list: string): void {
   // A platform can end with a variant, as in linux/arm64/v8.
   const unknown = list.split(",").find((platform) => !PLATFORMS.includes(platform.replace(/\/v\d+$/, "")));
-  if (unknown !== undefined)
+  if (unknown !== undefined) {
     throw new Error(`--platform: "${unknown}" is not supported. Use ${PLATFORMS.join(" or ")}`);
+  }
 }
 
 function checkOutput(output: string): void {

@@ -23,8 +23,9 @@ async function runCheck({ name, commands }: Task): Promise<boolean> {
   let passed = true;
   for (const command of commands) {
     const child = spawn("sh", ["-c", command], { cwd, stdio: ["ignore", "pipe", "pipe"] });
-    for (const stream of [child.stdout, child.stderr])
+    for (const stream of [child.stdout, child.stderr]) {
       stream.setEncoding("utf8").on("data", (text) => (output += text));
+    }
     const [status] = await once(child, "close");
     passed &&= status === 0;
   }

@@ -94,8 +94,9 @@ export const planStoreMachine = setup({
       const message = findRender(context, planId)?.verdict?.message ?? "";
       enqueue.assign(updates.reject(context, planId, message));
       enqueue.emit({ type: "PLAN.REJECTED", planId, iteration: candidateOf(context)?.iteration ?? 0, message });
-      if (context.rejections < 2)
+      if (context.rejections < 2) {
         enqueue.emit({ type: context.rejections === 0 ? "GATE.HELD" : "GATE.PINNED", planId });
+      }
     }),
     announceNextCheck: emit(({ context }) => ({ type: "CHECK.SELECTED", ...nextCheck(context) })),
     markExpedited: assign(({ context }, event: BusEventOf<"PLAN.EXPEDITED">) => updates.expedite(context, event)),

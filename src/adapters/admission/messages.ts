@@ -15,11 +15,12 @@ const deny = (reasons: readonly string[], details: readonly { readonly text: str
 export function denyRender(proposal: Proposal, { transaction, faults }: Trial): Decision {
   const own = faults.filter((fault) => isOwnFault(proposal, fault)).map(({ problem }) => problem);
   const problems = own.length > 0 ? own : transaction.outcome.problems;
-  if (problems.length > 0)
+  if (problems.length > 0) {
     return deny(
       problems.map(({ message }) => message),
       problems,
     );
+  }
   const shown = faults.slice(0, 5);
   const reasons = shown.map(({ object, id, problem }) =>
     isInNamespace(proposal, { id })

@@ -30,12 +30,14 @@ export function decodeReview(body: string, now: Date): Review | undefined {
   } catch {
     return undefined;
   }
-  if (!isRecord(review) || review["apiVersion"] !== ENVELOPE.apiVersion || !isRecord(review["request"]))
+  if (!isRecord(review) || review["apiVersion"] !== ENVELOPE.apiVersion || !isRecord(review["request"])) {
     return undefined;
+  }
   const { uid, operation, resource, subResource, namespace, object, oldObject, dryRun } = review["request"];
   if (typeof uid !== "string" || !isRecord(resource)) return undefined;
-  if (operation === "DELETE" || operation === "CONNECT" || text(subResource) !== "")
+  if (operation === "DELETE" || operation === "CONNECT" || text(subResource) !== "") {
     return { uid, decision: { result: "allowed", warnings: [] } };
+  }
   if (!isObject(object) || text(object.metadata.name) + text(object.metadata["generateName"]) === "") {
     const message = "request.object needs apiVersion, kind, and metadata.name or metadata.generateName.";
     return { uid, decision: { result: "malformed", message } };

@@ -97,14 +97,17 @@ class GroupReview {
     const failing = group.filter((proposal) => singles.get(proposal)?.isRendered === false);
     if (failing.length > 0) return this.#split(group, failing);
     const takeovers = new Map([...singles].map(([proposal, single]) => [proposal, findTakeovers(proposal, single)]));
-    for (const [proposal, { denial }] of takeovers)
+    for (const [proposal, { denial }] of takeovers) {
       if (denial !== undefined) proposal.decide({ result: "denied", message: denial });
-    if ([...takeovers.values()].some(({ denial }) => denial !== undefined))
+    }
+    if ([...takeovers.values()].some(({ denial }) => denial !== undefined)) {
       return this.decide(group.filter((proposal) => takeovers.get(proposal)?.denial === undefined));
+    }
 
     const verdict = trial.isUnchanged ? undefined : await this.#check(group, trial);
-    if (verdict?.passed === false)
+    if (verdict?.passed === false) {
       return this.#reject(group, trial, locateDiagnostics(splitDiagnostics(verdict.message), trial.transaction));
+    }
     const notes = locateDiagnostics(verdict?.warnings ?? [], trial.transaction);
     for (const proposal of group) {
       const warnings = [
@@ -113,8 +116,9 @@ class GroupReview {
         ...validatorWarnings(proposal, notes),
       ];
       const single = singles.get(proposal);
-      if (single !== undefined)
+      if (single !== undefined) {
         warnings.push(...eventWarnings(proposal, single), ...sideEffectWarnings([proposal], single));
+      }
       proposal.decide({ result: "allowed", warnings });
     }
     if (verdict !== undefined && !group[0]!.request.isDryRun) this.#base = trial.transaction;
@@ -122,8 +126,9 @@ class GroupReview {
 
   async #renderEach(group: readonly Proposal[], together: Trial): Promise<Map<Proposal, Trial>> {
     const trials = new Map<Proposal, Trial>();
-    for (const proposal of group)
+    for (const proposal of group) {
       trials.set(proposal, group.length === 1 ? together : await renderTrial(this.#base, [proposal], this.#signal));
+    }
     return trials;
   }
 
@@ -134,8 +139,9 @@ class GroupReview {
     } catch (error) {
       // Objects that leave the output alone, such as Ingresses of another class, are allowed even if the check cannot
       // run.
-      for (const [proposal, single] of await this.#renderEach(group, trial))
+      for (const [proposal, single] of await this.#renderEach(group, trial)) {
         if (single.isUnchanged) proposal.decide({ result: "allowed", warnings: eventWarnings(proposal, single) });
+      }
       throw error;
     }
   }
@@ -154,8 +160,9 @@ class GroupReview {
         diagnostics.some((each) => concerns(proposal, each)),
     );
     if (failsWithout && suspects.length === 0) {
-      for (const proposal of group)
+      for (const proposal of group) {
         proposal.decide({ result: "allowed", warnings: [NOT_VALIDATED, ...eventWarnings(proposal, trial)] });
+      }
       return;
     }
     if (group.length > 1) return this.#split(group, suspects);

@@ -133,9 +133,11 @@ export class WebhookServer {
       size += chunk.length;
       this.#bufferedBytes += chunk.length;
       chunks.push(chunk);
-      if (size > MAX_BODY_BYTES) reply(response, 413, `The body exceeds ${MAX_BODY_BYTES} bytes.`);
-      else if (this.#bufferedBytes > MAX_BUFFERED_BYTES)
+      if (size > MAX_BODY_BYTES) {
+        reply(response, 413, `The body exceeds ${MAX_BODY_BYTES} bytes.`);
+      } else if (this.#bufferedBytes > MAX_BUFFERED_BYTES) {
         reply(response.setHeader("retry-after", "1"), 429, "Too many large requests. Try again.");
+      }
       if (response.writableEnded) chunks.length = 0;
     }
     return response.writableEnded || response.destroyed ? undefined : Buffer.concat(chunks).toString();
@@ -158,9 +160,11 @@ export class WebhookServer {
       return this.#requests.delete(sent);
     });
     this.#requests.add(sent);
-    if (this.handler === undefined)
+    if (this.handler === undefined) {
       decide({ result: "unavailable", message: "The controller is not ready. Try again." });
-    else this.handler({ request, closed: closed.signal, decision, decide });
+    } else {
+      this.handler({ request, closed: closed.signal, decision, decide });
+    }
     return decision;
   }
 }

@@ -37,11 +37,12 @@ function parseRule(entry: string): Rule {
   const [, text = entry, port] = /^\[(.+)\](?::(\d+))?$/.exec(entry) ?? /^([^:]+):(\d+)$/.exec(entry) ?? [];
   const isName = /^(\*|(\*\.)?([\w-]+\.)*[\w-]+)$/.test(text) && !/^[\d.]+$/.test(text);
   const host = isName ? text.toLowerCase() : parseNetwork(text);
-  if (host === undefined || Number(port) < 1 || Number(port) > 65_535)
+  if (host === undefined || Number(port) < 1 || Number(port) > 65_535) {
     throw new UsageError(
       `invalid HTTP allow-list entry ${JSON.stringify(entry)}`,
       "Use a host name, *.domain, *, an IP address or a CIDR range, each with an optional :port.",
     );
+  }
   return { host, port: port === undefined ? undefined : Number(port) };
 }
 

@@ -99,12 +99,14 @@ async function fetchWithRedirects(
       response.body.on("error", () => {});
       const { statusCode: status, headers } = response;
       if (status === 304 && cached !== undefined) return cached;
-      if ((status >= 200 && status < 300 && !INCOMPLETE.has(status)) || request.acceptStatus.includes(status))
+      if ((status >= 200 && status < 300 && !INCOMPLETE.has(status)) || request.acceptStatus.includes(status)) {
         return { body: await readBody(response, request), conditions: conditionsOf(response), href: url.href };
+      }
       if (!REDIRECTS.has(status)) throw new StatusError(response);
       const next = redirectTarget(url, headers["location"]);
-      if (request.redirects?.some((allowed) => URL.parse(allowed)?.href === next.href) === false)
+      if (request.redirects?.some((allowed) => URL.parse(allowed)?.href === next.href) === false) {
         throw new Error(`redirect to ${redactUrl(next.href)}, which is not one of the allowed URLs`);
+      }
       if (next.origin !== url.origin) credentials = undefined;
       url = next;
     } finally {
@@ -117,8 +119,9 @@ async function fetchWithRedirects(
 export function redirectTarget(from: URL, location: unknown): URL {
   const to = typeof location === "string" ? URL.parse(location, from.href) : null;
   if (to === null) throw new Error("redirect without a valid Location header");
-  if (to.protocol !== "https:" && to.protocol !== from.protocol)
+  if (to.protocol !== "https:" && to.protocol !== from.protocol) {
     throw new Error(`redirect from ${from.protocol} to ${to.protocol} is not allowed`);
+  }
   return to;
 }
 

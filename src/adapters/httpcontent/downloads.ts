@@ -151,8 +151,9 @@ export class Downloads {
     } catch (error) {
       source.failures += 1;
       source.retryAfterMs = error instanceof StatusError ? error.retryAfterMs : 0;
-      if (source.failures > request.retries || source.retryAfterMs > MAX_SILENT_WAIT_MS)
+      if (source.failures > request.retries || source.retryAfterMs > MAX_SILENT_WAIT_MS) {
         source.error = messageOf(error);
+      }
     }
     source.attempts += 1;
     source.finishedAt = this.#deps.now();

@@ -147,8 +147,9 @@ class Client implements KubeClient {
   }
 
   listWatch(target: ResourceTarget, options: WatchOptions = {}): Observable<WatchSignal> {
-    if (options.namespaces !== undefined && target.namespace === undefined)
+    if (options.namespaces !== undefined && target.namespace === undefined) {
       return watchNamespaces(options.namespaces, (namespace) => this.listWatch({ ...target, namespace }, options));
+    }
     return listWatch(
       {
         transport: this.#transport,

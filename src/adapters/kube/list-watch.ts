@@ -122,8 +122,9 @@ class ListWatchSession {
         if (this.#status.version === undefined) await this.#list();
         else if (end === "interrupted") await this.#probe();
         end = await this.#watch();
-        if (end === "closed") await this.#pause(undefined, clock.now() - started);
-        else {
+        if (end === "closed") {
+          await this.#pause(undefined, clock.now() - started);
+        } else {
           this.#retries = 0;
           this.#update({ phase: "connecting" });
         }
@@ -160,7 +161,9 @@ class ListWatchSession {
       this.#emit({ type: "SYNCED", resourceVersion: "" });
       this.#update({ phase: "gone", version: undefined });
       await this.#sleep(this.#nextBackoffMs());
-    } else await this.#pause(failure, livedMs);
+    } else {
+      await this.#pause(failure, livedMs);
+    }
     return "interrupted";
   }
 
@@ -310,8 +313,9 @@ class ListWatchSession {
     }
     if (event.type === "ERROR") throw watchError(what, event.object);
     const version = event.object?.metadata?.resourceVersion;
-    if (version === undefined)
+    if (version === undefined) {
       throw new KubeError("HAPTIC_E_KUBE_PROTOCOL", `${what}: an event has no resourceVersion`);
+    }
     if (isOlderVersion(version, this.#status.version)) throw new Relist("stale");
     if (event.type === "BOOKMARK") this.#emit({ type: "BOOKMARK", resourceVersion: version });
     else this.#emit({ type: event.type, object: this.#withKind(event.object) });

@@ -26,9 +26,11 @@ const KIND = "x-kubernetes-group-version-kind";
 /** Removes four fifths of a document in place: the descriptions, and all of each operation except its kind. */
 function compact(document: unknown): unknown {
   const { paths, components } = (isRecord(document) ? document : {}) as Record<string, unknown>;
-  for (const item of Object.values(isRecord(paths) ? paths : {}).filter(isRecord))
-    for (const [method, operation] of Object.entries(item))
+  for (const item of Object.values(isRecord(paths) ? paths : {}).filter(isRecord)) {
+    for (const [method, operation] of Object.entries(item)) {
       (item as Record<string, unknown>)[method] = isRecord(operation) ? { [KIND]: operation[KIND] } : undefined;
+    }
+  }
   const pending = [components];
   while (pending.length > 0) {
     const node = pending.pop();

@@ -94,8 +94,9 @@ export async function startDebugServer(options: DebugServerOptions): Promise<Deb
     if (path === "/debug/events" && options.events !== undefined) return events(searchParams);
     if (path === "/debug/log-level" && logLevel !== undefined) return [200, { level: logLevel.get() }];
     const name = /^\/debug\/vars\/([A-Za-z]+)$/.exec(path)?.[1];
-    if (name === "all")
+    if (name === "all") {
       return [200, Object.fromEntries(Object.entries(variables).map(([key, value]) => [key, value()]))];
+    }
     if (name !== undefined && Object.hasOwn(variables, name)) return [200, variables[name]?.()];
     return [404, { error: `not found: ${path}` }];
   };
@@ -120,17 +121,20 @@ export async function startDebugServer(options: DebugServerOptions): Promise<Deb
     if (url === null) return send([400, { error: "invalid URL" }]);
     const { pathname } = url;
     if (/^\/(debug|live)(\/|$)/.test(pathname)) {
-      if (!isLocalConnection(request.socket))
+      if (!isLocalConnection(request.socket)) {
         return send([403, { error: "available on loopback only; use kubectl port-forward" }]);
-      if (!isLocalName(request.headers.host))
+      }
+      if (!isLocalName(request.headers.host)) {
         return send([403, { error: "the Host header must be localhost or an IP address" }]);
+      }
     }
     if (pathname.startsWith("/live/api/")) {
       const { status, body } = await serveRoutes(options.routes, url, request, response);
       return send([status, body]);
     }
-    if (request.method === "PUT" && pathname === "/debug/log-level" && logLevel !== undefined)
+    if (request.method === "PUT" && pathname === "/debug/log-level" && logLevel !== undefined) {
       return send(await setLevel(request, logLevel));
+    }
     if (request.method !== "GET") return send([405, { error: "method not allowed" }]);
     if (live !== undefined && /^\/live(\/|$)/.test(pathname)) return live.answer(pathname, request, response);
     return send(route(url));

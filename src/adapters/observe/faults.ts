@@ -38,8 +38,9 @@ export class FaultRegistry {
     if (after.length === 0) this.#bySource.delete(source);
     else this.#bySource.set(source, after);
     const alreadyReported = new Set(before.map((old) => `${keyOf(old)}\u0000${old.message}`));
-    for (const fault of after)
+    for (const fault of after) {
       if (!alreadyReported.has(`${keyOf(fault)}\u0000${fault.message}`)) this.#onChange(fault, "began", source);
+    }
     const activeKeys = new Set(after.map(keyOf));
     for (const old of before) if (!activeKeys.has(keyOf(old))) this.#onChange(old, "ended", source);
   }

@@ -367,8 +367,9 @@ export class ControllerMetrics {
     counters.queueSeconds.observe(trace.renderBeganMs / 1_000);
     if (trace.completedMs === undefined) return;
     counters.reconciliationSeconds.observe(trace.completedMs / 1_000);
-    if (trace.scheduledMs !== undefined)
+    if (trace.scheduledMs !== undefined) {
       counters.deploymentSeconds.observe((trace.completedMs - trace.scheduledMs) / 1_000);
+    }
   }
 
   /** Removes the series of a deleted pod. */

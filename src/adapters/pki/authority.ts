@@ -109,8 +109,9 @@ export function writeIdentity(folder: string, identity: Identity, authority: Aut
   writeFileSync(join(folder, revision, "tls.key"), `${identity.key}\n`, { mode: 0o600 });
   writeFileSync(join(folder, revision, "ca.crt"), `${authority.certificate}\n`);
   linkOver(folder, revision, "..data");
-  for (const name of readdirSync(folder))
+  for (const name of readdirSync(folder)) {
     if (name.startsWith("..revision_") && name !== revision) rmSync(join(folder, name), { recursive: true });
+  }
   for (const name of ["tls.crt", "tls.key", "ca.crt"]) linkOver(folder, `..data/${name}`, name);
 }
 

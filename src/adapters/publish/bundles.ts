@@ -50,8 +50,9 @@ async function partition(
   if (files.length <= MAX_MEMBERS && files.reduce((sum, { file }) => sum + file.size, 0) <= MAX_BYTES) return [files];
   await pause();
   const parts: (readonly PublishedFile[])[] = [];
-  for (const half of Map.groupBy(files, (file) => hashBit(file, depth)).values())
+  for (const half of Map.groupBy(files, (file) => hashBit(file, depth)).values()) {
     parts.push(...(await partition(half, pause, depth + 1)));
+  }
   return parts;
 }
 

@@ -36,8 +36,9 @@ export async function checksumOf(file: PlanFile, pause: Pause): Promise<string> 
   const hash = createHash("sha256");
   let since = 0;
   for (const block of file.blocks) {
-    if (block.bytes.length !== block.size)
+    if (block.bytes.length !== block.size) {
       throw new PublishError("Outdated", `the content of ${file.path} is not available`);
+    }
     hash.update(block.bytes);
     since += block.size;
     if (since < SLICE) continue;

@@ -169,11 +169,12 @@ class FilesOnPods {
         consecutiveErrors: hasIt ? 0 : consecutiveErrors,
       };
     });
-    if (JSON.stringify(pods).length + pods.length * file.checksum.length > MAX_ENTRIES_BYTES)
+    if (JSON.stringify(pods).length + pods.length * file.checksum.length > MAX_ENTRIES_BYTES) {
       pods = pods.map(({ lastError, ...rest }) => ({
         ...rest,
         ...(lastError !== undefined && { lastError: cut(lastError) }),
       }));
+    }
     const ready = readyOf(having, running, pods.length);
     return { pods, ready, key: keyOf(pods, ready) };
   }

@@ -7,8 +7,9 @@ export function toPublishProblem(error: unknown): { readonly reason: PublishFail
   if (error instanceof PublishError) return { reason: error.reason, message };
   if (!(error instanceof KubeError)) return { reason: "Failed", message };
   const { status } = error;
-  if (status === 413 || /request is too large|Request entity too large/i.test(message))
+  if (status === 413 || /request is too large|Request entity too large/i.test(message)) {
     return { reason: "TooLarge", message };
+  }
   if (status === 403) return { reason: /exceeded quota/i.test(message) ? "QuotaExceeded" : "Forbidden", message };
   if (status === 404) return { reason: "NotServed", message };
   if (status === 409) return { reason: "Conflict", message };

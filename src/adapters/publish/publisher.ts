@@ -289,8 +289,9 @@ export class Publisher {
 
   #owner(): Owner {
     const uid = this.#deps.configUid();
-    if (uid === undefined || uid === "")
+    if (uid === undefined || uid === "") {
       throw new PublishError("Outdated", `HAProxyTemplateConfig ${this.#deps.configName} does not exist`);
+    }
     return { name: this.#deps.configName, uid };
   }
 

@@ -78,8 +78,9 @@ function parseReferences(text = ""): HAProxyCfgStatus["auxiliaryFiles"] {
 }
 
 function verify({ path, checksum, bytes }: StoredFile, kind: FileKind, secret: boolean): PlanFile {
-  if (checksum !== `sha256:${sha256(bytes)}`)
+  if (checksum !== `sha256:${sha256(bytes)}`) {
     throw new PublishError("Invalid", `published file ${path} does not match its checksum`);
+  }
   return planFile(path, kind, cutBytes(bytes), { secret });
 }
 
@@ -108,8 +109,9 @@ export async function readPublication(
   const annotations = cfg.metadata.annotations ?? {};
   let references = cfg.status?.auxiliaryFiles;
   if (references?.setID !== annotations[SET_ANNOTATION]) references = parseReferences(annotations[FILES_ANNOTATION]);
-  if (references === undefined || references.setID !== annotations[SET_ANNOTATION])
+  if (references === undefined || references.setID !== annotations[SET_ANNOTATION]) {
     throw new PublishError("Outdated", `the publication of HAProxyCfg ${cfg.metadata.name} is incomplete`);
+  }
   const files: PlanFile[] = [];
   let config: PlanFile | undefined;
   for (const [list, fileKind] of LISTS) {

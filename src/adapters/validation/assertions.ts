@@ -60,8 +60,9 @@ export function targetOf({ type, target = "" }: TestAssertion): string | undefin
 /** Undefined when the assertion passes. */
 export async function evaluate(assertion: TestAssertion, subject: Subject): Promise<Failure | undefined> {
   const { rendered } = subject;
-  if ((assertion.request ?? assertion.expect ?? assertion.verdicts) !== undefined)
+  if ((assertion.request ?? assertion.expect ?? assertion.verdicts) !== undefined) {
     return { error: "request, verdicts and expect need type: request" };
+  }
   try {
     if (assertion.type === "not_exists") {
       if (!assertion.target) throw new DefinitionError("target is required");
@@ -71,8 +72,9 @@ export async function evaluate(assertion: TestAssertion, subject: Subject): Prom
     if (assertion.type === "haproxy_valid") return await checkWithHaproxy(rendered, subject.checks);
     if (assertion.type === "deterministic") return compareRenders(rendered, await subject.renderAgain());
     if (assertion.type === "jsonpath") return checkJsonPath(subject.context(), assertion);
-    if (assertion.type === "request" || targetOf(assertion) === undefined)
+    if (assertion.type === "request" || targetOf(assertion) === undefined) {
       return { error: `unknown assertion type "${assertion.type}"` };
+    }
     return textAssertions[assertion.type](output, assertion);
   } catch (error) {
     if (error instanceof DefinitionError || error instanceof JsonPathError) return { error: error.message };

@@ -26,8 +26,9 @@ export function buildCurrentConfig({
   currentServers,
   currentConfig = "",
 }: Partial<ValidationTest>): DeployedState["currentConfig"] {
-  if (currentServers === undefined)
+  if (currentServers === undefined) {
     return currentConfig === "" ? null : deployedStateFromText(currentConfig, new Map()).currentConfig;
+  }
   if (currentConfig !== "") throw new DefinitionError("set currentServers or currentConfig, not both", "currentConfig");
   return {
     ServerIndex: mapValues(currentServers, (servers) =>

@@ -35,17 +35,19 @@ export function createFixtureLoader(spec: HAProxyTemplateConfigSpec, schemas: Sc
     const stores = new Map(watches.map((watch) => [watch.alias, new ObjectStore(watch, watch.apiVersion)]));
     for (const [alias, fixtures] of layers.flatMap((layer) => Object.entries(layer.fixtures ?? {}))) {
       const watch = watches.find((each) => each.alias === alias);
-      if (watch === undefined)
+      if (watch === undefined) {
         throw new DefinitionError(
           `resource type "${alias}" in fixtures not found in watched resources`,
           "fixtures",
           alias,
         );
+      }
       const { apiVersion, kind, indexBy } = watch;
       const scope = indexBy.includes("metadata.namespace") ? { namespace: "default" } : {};
       for (const [index, { metadata, ...content }] of fixtures.entries()) {
-        if (!isRecord(metadata) || typeof metadata["name"] !== "string")
+        if (!isRecord(metadata) || typeof metadata["name"] !== "string") {
           throw new DefinitionError("the fixture needs a metadata.name", "fixtures", alias, index);
+        }
         stores.get(alias)!.upsert({ apiVersion, kind, ...content, metadata: { ...scope, ...metadata } } as KubeObject);
       }
     }

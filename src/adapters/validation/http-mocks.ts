@@ -32,8 +32,9 @@ export function mockHttp(
 ): Record<string, ExternalSource> {
   return serve(({ url }) => {
     const found = findMock(resources, url);
-    if (found === undefined && strict)
+    if (found === undefined && strict) {
       throw new TemplateFault(`no httpResources entry for ${redactUrl(url)}`, "mock the URL in the test or in _global");
+    }
     return found ?? { url };
   });
 }
@@ -62,11 +63,12 @@ export function mockSources(
       : `no content for ${redactUrl(url)}: mock it in the httpResources of a test`;
     if (!noted.has(url)) note(message);
     noted.add(url);
-    if (found === undefined && critical)
+    if (found === undefined && critical) {
       throw new TemplateFault(
         `${call}: ${redactUrl(url)} is critical and has no content yet`,
         "mock it in the httpResources of a test",
       );
+    }
     return found ?? { url, pending: true };
   });
 }

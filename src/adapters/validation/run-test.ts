@@ -92,32 +92,37 @@ async function runAssertions(
     environment.prefersDeployed === true && scenario.restoresDefaults && test.assertions.every(readsOnlyOutput);
   const deployed = triesDeployed ? await scenario.render("deployed") : undefined;
   if (deployed !== undefined && (await passesAll(test.assertions, toSubject(deployed)))) {
-    for (const [index, assertion] of test.assertions.entries())
+    for (const [index, assertion] of test.assertions.entries()) {
       record(toCheck(assertion), undefined, "assertions", index);
+    }
     return {};
   }
   const rendered = await scenario.render();
   const subject = toSubject(rendered);
   const expectsError = test.assertions.some((assertion) => targetOf(assertion) === RENDERING_ERROR);
-  if (rendered.error !== "" && !expectsError)
+  if (rendered.error !== "" && !expectsError) {
     record(RENDERING, { error: rendered.error, position: rendered.settingPosition });
+  }
   const requests = rendered.hasOutput ? test.assertions.filter(({ type }) => type === "request") : [];
   const responses = requests.length === 0 ? [] : [...(await environment.send(rendered, requests))];
   const warnings = [...scenario.warnings];
   const blameCopy = createCopyCheck(name, test, environment);
   for (const [index, assertion] of test.assertions.entries()) {
     const check = toCheck(assertion);
-    if (requests.includes(assertion)) record(check, responses.shift(), "assertions", index);
-    else if (rendered.hasOutput || check.target === RENDERING_ERROR) {
+    if (requests.includes(assertion)) {
+      record(check, responses.shift(), "assertions", index);
+    } else if (rendered.hasOutput || check.target === RENDERING_ERROR) {
       const failure = await evaluate(assertion, subject);
       const excuse = failure && check.target && (await blameCopy(assertion, subject));
       if (excuse) warnings.push(`assertion ${index + 1} on ${check.target} is not met, because ${excuse}`);
       record(check, excuse ? undefined : failure, "assertions", index);
-    } else if (expectsError)
+    } else if (expectsError) {
       record(check, { error: "there is no output to check, because rendering failed" }, "assertions", index);
+    }
   }
-  if (rendered.error === "" && scenario.differsFromDeployed)
+  if (rendered.error === "" && scenario.differsFromDeployed) {
     record(DEPLOYED, await checkDeployed(test, deployed ?? (await scenario.render("deployed")), checks));
+  }
   return {
     events: rendered.outputs.get("events")?.text.split("\n").filter(Boolean) ?? [],
     ...(rendered.error !== "" && { renderError: rendered.error }),

@@ -34,8 +34,9 @@ function readClock({ now, assertions = [] }: ValidationTest, inherited: string |
   const text = now ?? inherited ?? (assertions.some(({ type }) => type === "request") ? DEFAULT_NOW : undefined);
   if (text === undefined) return undefined;
   const time = parseStrictTimestamp(text);
-  if (time === undefined || time < 0)
+  if (time === undefined || time < 0) {
     throw new DefinitionError(`now must be a time since 1970 with its zone, such as ${DEFAULT_NOW}`, "now");
+  }
   return time;
 }
 

@@ -58,8 +58,9 @@ function* effectOutputs(result: RenderResult, k8sTemplates: readonly string[]): 
       }),
     ),
   );
-  for (const [target, group] of Map.groupBy(statuses, (each) => each.target))
+  for (const [target, group] of Map.groupBy(statuses, (each) => each.target)) {
     yield [target, { text: group.map(({ status }) => canonicalJson(status)).join("\n") }];
+  }
 }
 
 export class Rendered {
@@ -98,11 +99,13 @@ export class Rendered {
       const target = kind === "config" ? MAIN_TEMPLATE : PREFIXES[kind] + path.slice(path.indexOf("/") + 1);
       const output = { text: joinBlocks(blocks).toString("utf8"), secret, path };
       this.outputs.set(target, output);
-      if (secret && kind in SECRET_PREFIXES)
+      if (secret && kind in SECRET_PREFIXES) {
         this.#secrets.set(SECRET_PREFIXES[kind] + target.slice(PREFIXES[kind].length), output);
+      }
     }
-    if (result !== undefined)
+    if (result !== undefined) {
       for (const [target, output] of effectOutputs(result, k8sTemplates)) this.outputs.set(target, output);
+    }
     // Messages only: a pattern must not match the template source that the full text quotes.
     this.outputs.set(RENDERING_ERROR, { text: errors.map(({ message }) => message).join("\n") });
   }

@@ -59,12 +59,13 @@ export const textAssertions = {
     for (const [index, pattern] of patterns.entries()) {
       const offset = findFirst(output, pattern);
       if (offset === undefined) return noMatch(output, pattern);
-      if (offset < previous)
+      if (offset < previous) {
         return failAt(
           output,
           offset,
           `/${pattern}/ matches before /${patterns[index - 1]}/ (line ${lineAt(output.text, previous)})`,
         );
+      }
       previous = offset;
     }
     return undefined;

@@ -74,8 +74,9 @@ export class ApplyHandler {
           this.#contexts.delete(id);
           resolve(given);
           // Delete the request's temporary files. Those that are still needed have been hard-linked into the file set.
-          for (const part of [...body.parts.values(), body.plan])
+          for (const part of [...body.parts.values(), body.plan]) {
             if (part !== undefined && "path" in part) rmSync(part.path, { force: true });
+          }
         },
       });
     });
@@ -206,8 +207,9 @@ export class ApplyHandler {
       if (this.#store.removals.add(context.ops, manifest)) this.#options.onRemovals();
       // Force a reload if a map or ACL operation failed. A missing server or certificate affects only itself, but a
       // missing map entry may be the access restriction of a route that is added later.
-      if (outcomes.some(({ ok }, index) => !ok && /^(map|acl)_/.test(context.ops[index]!.kind)))
+      if (outcomes.some(({ ok }, index) => !ok && /^(map|acl)_/.test(context.ops[index]!.kind))) {
         this.#store.requireReload("an in-place operation was rejected", this.#store.model.workerRecord);
+      }
       context.marks.operated = this.#options.monotonic();
     }
     this.reloadPendingAt ??= this.#options.nextReloadAt();
@@ -242,10 +244,12 @@ export class ApplyHandler {
     const startedAt = this.#options.monotonic();
     const verdict = await changes.reloadMaster(this.#store, this.#options.reloadTimeoutMs());
     const { knownBad, model } = this.#store;
-    if (verdict.ok && verdict.hasAlert)
+    if (verdict.ok && verdict.hasAlert) {
       this.#store.note({ what: "reload alert", text: summarizeRejection(verdict.output).message });
-    if (verdict.hasConfigAlert && this.#verdict === undefined)
+    }
+    if (verdict.hasConfigAlert && this.#verdict === undefined) {
       knownBad.remember(checksumOf(model, model.planId), verdict.output, this.#options.now());
+    }
     // A rejection may be followed by a reload of the restored set. Report the first result.
     this.#verdict ??= { ...verdict, tookMs: this.#options.monotonic() - startedAt };
     const context = id === undefined ? undefined : this.#contexts.get(id);
@@ -325,8 +329,9 @@ export class ApplyHandler {
     const result = resultOf(this.#store, context, mode, times, error, scheduledAt);
     const { inventory, options, model } = this.#store;
     const hasSnapshot = context.planBlob !== undefined && context.manifest.plan_is_delta !== true;
-    if (hasSnapshot && context.manifest.plan_id === model.planId)
+    if (hasSnapshot && context.manifest.plan_id === model.planId) {
       this.#tryStoring((plans) => plans.publish(model.planId));
+    }
     result.applied_plan_recorded = this.#options.plans.describes(model.planId);
     Object.assign(result, reportInventory(options.baseDir, inventory, context.manifest.inventory_generation));
     // A reload that the agent started itself is reported only once. Do not report it in a `noop` response, because the

@@ -74,8 +74,9 @@ export async function stage(
   const removed = removals(files, manifest);
   for (const path of removed) changes.set(path, null);
   // The manifest's paths were validated against each other. A delta must also not collide with the stored paths.
-  if (manifest.files === undefined && [...changes.keys()].some((path) => mayCollide(files, path)))
+  if (manifest.files === undefined && [...changes.keys()].some((path) => mayCollide(files, path))) {
     checkPathSet([...files.keys(), ...changes.keys()].filter((path) => changes.get(path) !== null));
+  }
   large ||= blocks.reduce((sum, block) => sum + block.length, 0) > JOURNAL_LIMIT;
   return { ok: true, set: { changes, journal, blocks, removed, large } };
 }
@@ -132,10 +133,11 @@ function patchFile(
       insert: splice.insert.map((ref) => ({ digest: ref.digest, size: ref.size, bytes: content.next().value! })),
     })),
   );
-  if (next === undefined)
+  if (next === undefined) {
     throw new AgentRequestError(
       `patch of ${wanted.path}: its splices do not fit the base's ${held.blocks.length} blocks`,
     );
+  }
   checkRoot(wanted, next, held.blocks);
   const file = heldFile(wanted, next);
   const journalSplices = splices.map((splice) => ({
@@ -171,10 +173,12 @@ function journalFile(wanted: ManifestFile, prev: string, splices: JournalFile["s
 const pair = (ref: BlockRef): readonly [string, number] => [ref.digest, ref.size];
 
 function checkRoot(wanted: ManifestFile, blocks: readonly BlockRef[], before: readonly BlockRef[] = []): void {
-  if (rootDigest(blocks, before) !== wanted.digest)
+  if (rootDigest(blocks, before) !== wanted.digest) {
     throw new AgentRequestError(`${wanted.path}: its blocks do not have the digest ${wanted.digest}`);
-  if (totalSize(blocks) !== wanted.size)
+  }
+  if (totalSize(blocks) !== wanted.size) {
     throw new AgentRequestError(`${wanted.path}: its blocks are not ${wanted.size} bytes`);
+  }
 }
 
 /** Cuts a part into its blocks and verifies each. */
@@ -184,8 +188,9 @@ function cut(path: string, bytes: Buffer, refs: readonly BlockRef[]): Uint8Array
   for (const ref of refs) {
     const block = bytes.subarray(at, at + ref.size);
     if (block.length !== ref.size) throw new AgentRequestError(`${path}: its part is shorter than its blocks`);
-    if (sha256(block) !== ref.digest)
+    if (sha256(block) !== ref.digest) {
       throw new AgentRequestError(`${path}: a block does not have the digest ${ref.digest}`);
+    }
     blocks.push(block);
     at += ref.size;
   }

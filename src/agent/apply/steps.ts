@@ -212,11 +212,13 @@ export async function operateEntry(
     for (let at = 0; at < entry.ops.length; at += LIMITS.opsPerBatch) {
       const batch = entry.ops.slice(at, at + LIMITS.opsPerBatch);
       // After a rejection a reload follows, so skip the remaining batches, unless they are in-place operations.
-      if (entry.scheduled || outcomes.every((outcome) => outcome.ok)) outcomes.push(...(await barrier.run(batch)));
-      else
+      if (entry.scheduled || outcomes.every((outcome) => outcome.ok)) {
+        outcomes.push(...(await barrier.run(batch)));
+      } else {
         outcomes.push(
           ...batch.map(() => ({ ok: false, output: "skipped: an operation in an earlier batch was rejected" })),
         );
+      }
     }
     return { ok: outcomes.every((outcome) => outcome.ok), outcomes };
   } catch (error) {

@@ -88,11 +88,12 @@ export function chosenBasic(
       `unset both, or use HTTP Basic without TLS with ${flag}`,
     );
   }
-  if (lacking.length > 0)
+  if (lacking.length > 0) {
     throw new UsageError(
       `${flag}: ${lacking.join(" and ")} ${lacking.length > 1 ? "are" : "is"} missing`,
       "HTTP Basic needs both variables",
     );
+  }
   const wrong = checkBasic({ username, password }, "DATAPLANE_USERNAME", "DATAPLANE_PASSWORD");
   if (wrong !== undefined) throw new UsageError(wrong);
   return { username, password };

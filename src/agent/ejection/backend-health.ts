@@ -112,8 +112,9 @@ export class BackendHealth {
     });
     this.#track(all, (server, stats) => this.#update(server, stats, now, isNewWorker));
     for (const { name } of failedToConnect) this.#servers.get(name)!.connectionFailedAt = now;
-    if (isNewWorker)
+    if (isNewWorker) {
       for (const { name } of this.ejected) this.#actions.push({ kind: "eject", server: name, isNew: false });
+    }
   }
 
   hasStranded(now: number): boolean {

@@ -16,8 +16,9 @@ export class EjectionFile {
   write(lines: readonly string[]): void {
     const text = lines.map((line) => `${line}\n`).join("");
     if (text === this.#written) return;
-    if (text === "") rmSync(this.#path, { force: true });
-    else {
+    if (text === "") {
+      rmSync(this.#path, { force: true });
+    } else {
       writeFileSync(`${this.#path}.new`, text, { mode: 0o644 });
       renameSync(`${this.#path}.new`, this.#path);
     }

@@ -77,8 +77,9 @@ export class Ejector {
       else if (now - readAt > FORGET_AFTER_MS) this.#watched.delete(name);
     }
     const backends: string[] = [];
-    for (const name of [...this.#queue].slice(0, MAX_BACKENDS))
+    for (const name of [...this.#queue].slice(0, MAX_BACKENDS)) {
       if (await this.#read(session, name)) backends.push(name);
+    }
     this.#round = { session, backends };
     await session.batch(this.#samplingChanges());
     this.#save();
@@ -145,8 +146,9 @@ export class Ejector {
     const dead = backends
       .flatMap((backend) => healthOf(backend).decideDead(peers, now))
       .filter(({ name }) => NAME.test(name));
-    for (const { backend, name } of dead)
+    for (const { backend, name } of dead) {
       this.#deps.note({ what: "ejection", action: "disconnected", backend, server: name });
+    }
     await session.batch(dead.map(({ backend, name }) => `shutdown sessions server ${backend}/${name}`));
     await this.#send(session, backends);
   }
@@ -174,8 +176,9 @@ export class Ejector {
         .health.takeActions()
         .flatMap((action) => {
           const { kind, server, isNew } = action;
-          if (isNew)
+          if (isNew) {
             this.#deps.note({ what: "ejection", action: kind === "eject" ? "ejected" : "restored", backend, server });
+          }
           return commandsFor(`${backend}/${server}`, action);
         }),
     );

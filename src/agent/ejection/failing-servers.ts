@@ -66,8 +66,9 @@ export class FailingServers {
           .filter(([name, servers]) => watched.has(name) || servers.values().some(({ state }) => state !== undefined))
           .map(([name]) => name),
       ];
-      for (const name of due.slice(0, MAX_BACKENDS))
+      for (const name of due.slice(0, MAX_BACKENDS)) {
         this.#update(name, await readServerStats(session, name), watched.get(name));
+      }
     } finally {
       session.close();
     }
@@ -90,8 +91,9 @@ export class FailingServers {
       ({ name, connectionFailures: count }) => count > 0 && count !== before?.get(name)?.stats.connectionFailures,
     );
     const track = (stats: ServerStats): Tracked => {
-      if (stats.isDown)
+      if (stats.isDown) {
         return { stats, state: ejected.includes(stats.name) ? "ejected" : "down", needsProbe: false, probedAt: 0 };
+      }
       const known = before?.get(stats.name);
       const { state, needsProbe = false, probedAt = 0 } = known?.stats.address === stats.address ? known : {};
       return {

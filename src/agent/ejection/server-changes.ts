@@ -35,10 +35,15 @@ export function statsAfter(all: readonly ServerStats[], ops: readonly Op[]): Ser
         ...known,
         address: addressOf(op),
       });
-    } else if (op.kind === "server_set_addr") change({ address: addressOf(op) });
-    else if (op.kind === "server_enable") change({ isEnabled: !weightless.has(name) });
-    else if (op.kind === "server_set_state") change({ isEnabled: op.state === "ready" && !weightless.has(name) });
-    else if (op.kind === "server_disable" || op.kind === "server_del" || op.weight === 0) change({ isEnabled: false });
+    } else if (op.kind === "server_set_addr") {
+      change({ address: addressOf(op) });
+    } else if (op.kind === "server_enable") {
+      change({ isEnabled: !weightless.has(name) });
+    } else if (op.kind === "server_set_state") {
+      change({ isEnabled: op.state === "ready" && !weightless.has(name) });
+    } else if (op.kind === "server_disable" || op.kind === "server_del" || op.weight === 0) {
+      change({ isEnabled: false });
+    }
   }
   return [...servers.values()];
 }

@@ -47,8 +47,9 @@ export function createHandlers(services: AgentServices): ServerHandlers {
       const before = monitor.observe(store);
       actor.send({ type: "APPLY.REQUESTED", id });
       const response = await promised;
-      if (response.status === 200)
+      if (response.status === 200) {
         monitor.checkInvariants(response.body as ApplyResult, before, monitor.observe(store));
+      }
       return response;
     },
     onApplied: (response) => monitor.recordResponse(response),

@@ -55,10 +55,12 @@ class PartSink {
   write(chunk: Buffer): void {
     if (chunk.length === 0) return;
     this.#size += chunk.length;
-    if (this.field.name === "manifest" && this.#size > MANIFEST_BYTES)
+    if (this.field.name === "manifest" && this.#size > MANIFEST_BYTES) {
       throw new AgentRequestError("the manifest is too large", 413);
-    if (this.field.name === "plan" && this.#size > LIMITS.planBlobBytes)
+    }
+    if (this.field.name === "plan" && this.#size > LIMITS.planBlobBytes) {
       throw new AgentRequestError("the plan is too large", 413);
+    }
     if (
       this.#file === undefined &&
       (this.field.name === "manifest" || this.#body.staysInMemory(this.#size, chunk.length))
@@ -175,8 +177,9 @@ export async function readApplyBody(request: IncomingMessage, options: BodyOptio
       }
       const last = rest[after] === 0x2d && rest[after + 1] === 0x2d;
       const headerEnd = last ? after + 2 : rest.indexOf("\r\n\r\n", after);
-      if ((headerEnd < 0 ? rest.length : headerEnd) - after > HEADER_BYTES)
+      if ((headerEnd < 0 ? rest.length : headerEnd) - after > HEADER_BYTES) {
         throw new AgentRequestError("a part's header is too long");
+      }
       if (headerEnd < 0) {
         if (sink !== undefined && at > 0) sink.write(rest.subarray(0, at));
         rest = rest.subarray(at);
@@ -257,8 +260,9 @@ function readWhole(request: IncomingMessage, size: number, onData: BodyOptions["
 function checkParts(manifest: Manifest, parts: ReadonlyMap<string, Part>): void {
   if (parts.size === 0) return;
   const named = new Set((manifest.files ?? manifest.changed ?? []).map((file) => file.path));
-  for (const path of parts.keys())
+  for (const path of parts.keys()) {
     if (!named.has(path)) throw new AgentRequestError(`part ${JSON.stringify(path)} is not listed in the manifest`);
+  }
 }
 
 function parseField(header: string): Field {

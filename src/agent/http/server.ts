@@ -119,8 +119,9 @@ async function serve(service: Service, request: IncomingMessage, response: Serve
 
 export function errorResponse(error: unknown): AgentResponse {
   if (error instanceof EarlyResponse) return error.result;
-  if (error instanceof AgentRequestError)
+  if (error instanceof AgentRequestError) {
     return { status: error.status, body: { error: error.message, code: error.code } };
+  }
   const code = error instanceof HapticError ? error.code : "HAPTIC_E_AGENT_TREE";
   return { status: 500, body: { error: messageOf(error), code } };
 }
@@ -148,8 +149,9 @@ async function route(
   const url = URL.parse(request.url ?? "/", "https://agent");
   if (url === null) throw new AgentRequestError("invalid request URL");
   if (request.method === "GET" && url.pathname === "/healthz") return { status: 200, body: { ok: true } };
-  if (request.method === "GET" && url.pathname === "/readyz")
+  if (request.method === "GET" && url.pathname === "/readyz") {
     return handlers.isReady() ? { status: 200, body: { ok: true } } : { status: 503, body: { ok: false } };
+  }
   const rejection = gate(request);
   if (rejection !== undefined) return rejection;
   const watch = (): BodyTimeout => watchBody(request, bodyTimes, monotonic, onIdle);

@@ -145,8 +145,9 @@ export async function serveDrain(path: string, options: DrainOptions, letGo: () 
   const activeDrains = new Set<Drain>();
   let running: Drain | undefined;
   const handleRequest = async (method: string, target: string): Promise<{ status: number; body: object }> => {
-    if (method !== "GET" || target !== "/drain")
+    if (method !== "GET" || target !== "/drain") {
       return { status: 404, body: { error: "only GET /drain is supported" } };
+    }
     running ??= startDrain(options, letGo);
     activeDrains.add(running);
     const body = await running.over;

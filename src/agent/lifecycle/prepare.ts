@@ -35,10 +35,11 @@ export async function prepareStart(options: PrepareOptions): Promise<Prepared> {
   mkdirSync(options.baseDir, { recursive: true });
   for (;;) {
     const agentResponse = await requestAgent(options.localSocket, "POST", "/start");
-    if (agentResponse !== undefined)
+    if (agentResponse !== undefined) {
       return checked(options, () =>
         requestAgent(options.localSocket, "POST", "/start?fallback=1").then(() => undefined),
       );
+    }
     const lock = await LocalLock.tryTake(options.localSocket);
     if (lock !== undefined) return prepareAlone(options, lock);
     await firstValueFrom(timer(RETRY_DELAY_MS));

@@ -20,12 +20,14 @@ export function findViolations(result: ApplyResult, before: ObservedState, after
   const broken: Invariant[] = [];
   if (after.generation < before.generation) broken.push("generation_monotonic");
   const { mode } = result;
-  if ((mode === "runtime" || mode === "file_only" || mode === "noop") && result.reload?.performed === true)
+  if ((mode === "runtime" || mode === "file_only" || mode === "noop") && result.reload?.performed === true) {
     broken.push("runtime_mode_does_not_reload");
+  }
   if (mode === "reload" && result.ok) {
     const isSame = before.worker !== undefined && sameWorker(before.worker, after.worker);
-    if (result.reload?.performed !== true || after.reloads === before.reloads || isSame)
+    if (result.reload?.performed !== true || after.reloads === before.reloads || isSame) {
       broken.push("reload_mode_reloads");
+    }
   }
   if (mode === "noop" && result.op_results.length > 0) broken.push("noop_runs_no_ops");
   return broken;

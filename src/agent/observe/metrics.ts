@@ -137,8 +137,9 @@ export class AgentMetrics {
       "haptic_degraded_last_timestamp_seconds",
       "Unix time of the last degraded request",
       async (to) => {
-        for (const { feature, mode, lastSeconds } of (await sources.degraded?.()) ?? [])
+        for (const { feature, mode, lastSeconds } of (await sources.degraded?.()) ?? []) {
           if (lastSeconds > 0) to.set({ feature, mode }, lastSeconds);
+        }
       },
       labelNames,
     );
@@ -160,7 +161,7 @@ export class AgentMetrics {
         () => performance.timeOrigin / 1_000,
       ],
     ];
-    for (const [name, help, read] of figures)
+    for (const [name, help, read] of figures) {
       this.registry.registerMetric(
         new Gauge({
           name,
@@ -171,6 +172,7 @@ export class AgentMetrics {
           },
         }),
       );
+    }
     const seconds = new Counter({
       name: "process_cpu_seconds_total",
       help: "Total user and system CPU time spent in seconds.",

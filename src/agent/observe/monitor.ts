@@ -36,22 +36,27 @@ export class AgentMonitor {
       this.broken = note.invariant;
       this.#log.error({ event: "agent.invariant_violated", invariant: note.invariant }, "Internal invariant violated");
     }
-    if (note.what === "reload alert")
+    if (note.what === "reload alert") {
       this.#log.warn({ event: "agent.reload_alert", alert: note.text }, "HAProxy reloaded, but printed an alert");
-    if (note.what === "plan not stored")
+    }
+    if (note.what === "plan not stored") {
       this.#log.warn({ event: "agent.plan_not_stored", err: note.error }, "Failed to store the plan");
-    if (note.what === "divergence")
+    }
+    if (note.what === "divergence") {
       this.#log.warn(
         { event: "agent.worker_diverged", object: note.object, difference: note.text },
         "Worker state differs from the expected state; reloading",
       );
+    }
     if (note.what === "ejection") {
       const { backend, server } = note;
-      if (note.action === "ejected")
+      if (note.action === "ejected") {
         this.#log.warn({ event: "agent.server_ejected", backend, server }, "Ejected a failing server");
-      else if (note.action === "disconnected")
+      } else if (note.action === "disconnected") {
         this.#log.warn({ event: "agent.server_disconnected", backend, server }, "Ended the requests to a dead node");
-      else this.#log.info({ event: "agent.server_restored", backend, server }, "Ended the ejection of a server");
+      } else {
+        this.#log.info({ event: "agent.server_restored", backend, server }, "Ended the ejection of a server");
+      }
     }
     this.#early?.push(note);
     this.#metrics?.note(note);
@@ -73,8 +78,9 @@ export class AgentMonitor {
   /** Checks that the agent's directories are all on one file system, which renames and hard links require. */
   checkMounts(baseDir: string): void {
     const folders = [baseDir, join(baseDir, PRIVATE_DIR, "sets"), join(baseDir, PRIVATE_DIR, "staging")];
-    if (new Set(folders.map((folder) => statSync(folder).dev)).size > 1)
+    if (new Set(folders.map((folder) => statSync(folder).dev)).size > 1) {
       this.note({ what: "broken", invariant: "mount_probe_found_every_mount" });
+    }
   }
 
   /** Reports damaged files, and a journal that should be empty. Called after a state request with `verify=1`. */

@@ -129,11 +129,14 @@ export class Outcomes {
         this.#noted.clear();
         this.#scanned = stats.length;
         this.#scanAt = now + stats.length * SCAN_INTERVAL_MS_PER_BACKEND;
-      } else for (const each of stats) this.#counters.set(each.name, each);
+      } else {
+        for (const each of stats) this.#counters.set(each.name, each);
+      }
       for (const [name, at] of this.#followed) if (now - at > FOLLOW_MS) this.#followed.delete(name);
       this.#readings = this.#readings.filter(({ at }) => now - at <= KEEP_MS);
-      if (isRecent && backends.length + routes.length > 0)
+      if (isRecent && backends.length + routes.length > 0) {
         this.#readings.push({ sequence: ++this.#sequence, at: now, backends, routes });
+      }
     } finally {
       session.close();
     }

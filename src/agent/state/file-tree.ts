@@ -210,8 +210,9 @@ export class Tree {
     let retired: string[] = [];
     try {
       await this.#writeSet(name, snapshot, createdAt);
-      if (this.#lastCheckpoint !== undefined)
+      if (this.#lastCheckpoint !== undefined) {
         retired = carryOver(snapshot.retired.keys(), this.#setDir(this.#lastCheckpoint.name), this.#setDir(name));
+      }
       this.#linkTopLevel(topNames);
       replaceLink(this.currentDir, join(PRIVATE_DIR, "sets", name));
     } catch (error) {
@@ -372,8 +373,9 @@ export class Tree {
   /** Returns undefined if a newer checkpoint replaced `base` during the read. */
   async #contentIn(base: Checkpoint | undefined, file: StoredFile): Promise<Buffer | undefined> {
     if (file.staged !== undefined) return readFile(file.staged);
-    if (file.blocks.every((block) => block.bytes !== undefined))
+    if (file.blocks.every((block) => block.bytes !== undefined)) {
       return Buffer.concat(file.blocks.map((block) => block.bytes as Uint8Array));
+    }
     const bytes = base === undefined ? Buffer.alloc(0) : await readFile(join(this.#setDir(base.name), file.path));
     if (this.#lastCheckpoint !== base) return undefined;
     const offsets = offsetsOf(base?.files.get(file.path));

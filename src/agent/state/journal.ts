@@ -166,8 +166,9 @@ export class Journal {
     try {
       bytes = readFileSync(path);
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== "ENOENT")
+      if ((error as NodeJS.ErrnoException).code !== "ENOENT") {
         throw new AgentTreeError("the journal cannot be read", { cause: error });
+      }
       bytes = Buffer.alloc(0);
     }
     const { records, end } = decodeRecords(bytes);

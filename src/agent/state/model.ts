@@ -95,8 +95,9 @@ export function spliceBlocks<T>(
       index < at ||
       remove < 0 ||
       index + remove > old.length
-    )
+    ) {
       return undefined;
+    }
     for (; at < index; at++) blocks.push(old[at] as T);
     for (const block of insert) blocks.push(block);
     at = index + remove;
@@ -175,8 +176,9 @@ export function applyEntry(
   model.token = entry.token;
   model.maxEpoch = Math.max(model.maxEpoch, entry.token.leader_epoch);
   model.workerOpsPlanId = entry.worker_ops_plan_id;
-  if (entry.worker_ops_plan_proof !== undefined)
+  if (entry.worker_ops_plan_proof !== undefined) {
     model.checksums.set(entry.worker_ops_plan_id, entry.worker_ops_plan_proof);
+  }
   if (entry.scheduled) {
     model.pendingReload ??= SCHEDULED;
     model.rollbackSet ??= checkpointName;
@@ -220,8 +222,9 @@ export function applyRecord(model: Model, record: Exclude<JournalRecord, { type:
   switch (record.type) {
     case "done":
       model.worker = record.worker;
-      if (model.workerRecord !== undefined && record.missed_ops !== undefined)
+      if (model.workerRecord !== undefined && record.missed_ops !== undefined) {
         model.workerRecord = { ...model.workerRecord, missed_ops: record.missed_ops };
+      }
       if (model.pendingReload === inProgressReason(record.entry)) {
         model.pendingReload = null;
         model.rollbackSet = null;

@@ -28,8 +28,9 @@ export function checksumOf(model: ChecksumSource, planId: string): string {
 export function keepChecksums(model: ChecksumSource): void {
   const referenced = new Set([model.runningPlanId, model.workerOpsPlanId]);
   for (const planId of model.checksums.keys()) if (!referenced.has(planId)) model.checksums.delete(planId);
-  if (referenced.has(model.planId) && model.planId !== "")
+  if (referenced.has(model.planId) && model.planId !== "") {
     model.checksums.set(model.planId, checksumOf(model, model.planId));
+  }
 }
 
 /** The plan IDs and checksums that API responses report. */

@@ -160,8 +160,9 @@ export class PlanStore {
 
   #keepOnly(planIds: readonly string[]): void {
     const needed = new Set<string>();
-    for (const planId of planIds.toReversed())
+    for (const planId of planIds.toReversed()) {
       if (!needed.has(planId)) for (const blob of this.#chainOf(planId)) needed.add(blob.planId);
+    }
     for (const { planId, path } of this.#blobs.values()) {
       if (needed.has(planId)) continue;
       this.#blobs.delete(planId);

@@ -55,8 +55,9 @@ export class StateEncoder {
     this.#files = model.files;
     for (const file of removed) this.#groups[groupOf(file)]!.delete(file);
     for (const file of added) this.#groups[groupOf(file)]!.add(file);
-    for (const group of new Set([...removed, ...added].map(groupOf)))
+    for (const group of new Set([...removed, ...added].map(groupOf))) {
       this.#encoded[group] = Buffer.from(Array.from(this.#groups[group]!, encodeFile).join(""));
+    }
     const [first = Buffer.alloc(0), ...rest] = this.#encoded.filter((piece) => piece.length > 0);
     const head = `${JSON.stringify(headOf(model, createdAt, folder)).slice(0, -1)},"files":{`;
     return [Buffer.from(head), first.subarray(SEPARATOR.length), ...rest, Buffer.from("}}\n")];

@@ -15,8 +15,9 @@ export function linkState(baseDir: string, stateFile: string): string | undefine
   const target = isInside ? relative(dirname(stateFile), state) : state;
   try {
     const present = lstatSync(stateFile, { throwIfNoEntry: false });
-    if (present !== undefined && !(present.isSymbolicLink() && isStateOf(linkTarget(stateFile))))
+    if (present !== undefined && !(present.isSymbolicLink() && isStateOf(linkTarget(stateFile)))) {
       return "the path already exists";
+    }
     if (present !== undefined && linkTarget(stateFile) === target) return undefined;
     mkdirSync(dirname(stateFile), { recursive: true });
     replaceLink(stateFile, target);

@@ -395,8 +395,9 @@ export class StateStore {
       if (error instanceof RuntimeTokenError) this.note({ what: "broken", invariant: "ops_executable" });
       throw error;
     });
-    for (const [i, outcome] of outcomes.entries())
+    for (const [i, outcome] of outcomes.entries()) {
       if (!outcome.ok) this.note({ what: "operation refused", kind: ops[i]!.kind });
+    }
     recordOps(this.inventory, ops, outcomes, this.nameOf);
     const commands = weighCommands(ops, this.inventory);
     if (commands.length > 0) await session.batch(commands);

@@ -39,10 +39,12 @@ export function checkManifest(manifest: Manifest, reserved: ReadonlySet<string>)
   need(isPlanId(manifest.plan_id) && manifest.plan_id !== "", "plan_id is missing or invalid");
   need(isPlanId(manifest.expected_prev_plan_id), "expected_prev_plan_id is missing or invalid");
   need(isToken(manifest.token), "token is not two whole numbers");
-  if (manifest.expected_prev_token !== undefined)
+  if (manifest.expected_prev_token !== undefined) {
     need(isToken(manifest.expected_prev_token), "expected_prev_token is not two whole numbers");
-  for (const field of ["expected_worker_ops_plan_id", "worker_ops_plan_id", "validated_plan_id"] as const)
+  }
+  for (const field of ["expected_worker_ops_plan_id", "worker_ops_plan_id", "validated_plan_id"] as const) {
     need(manifest[field] === undefined || isPlanId(manifest[field]), `${field} is not a printable string`);
+  }
   need(Array.isArray(manifest.ops) && Array.isArray(manifest.in_place_ops), "ops and in_place_ops are not lists");
   const maxOps =
     manifest.mode === "reload" && manifest.ops.length === 0
@@ -76,8 +78,9 @@ export function checkManifest(manifest: Manifest, reserved: ReadonlySet<string>)
   const paths = [...files.map((file) => file.path), ...removed];
   need(new Set(paths).size === paths.length, "duplicate path");
   checkPathSet(files.map((file) => file.path));
-  for (const op of [...manifest.ops, ...manifest.in_place_ops, ...(manifest.op_batches ?? []).flat()])
+  for (const op of [...manifest.ops, ...manifest.in_place_ops, ...(manifest.op_batches ?? []).flat()]) {
     checkOp(op, reserved);
+  }
 }
 
 function checkRecordFields({ worker_update: update, plan_is_delta: isDelta = false }: Manifest): void {

@@ -23,8 +23,9 @@ export async function reconcile(store: StateStore): Promise<boolean> {
   if (model.planId === "" || checkpoint === undefined) return false;
   const same = store.sameWorker;
   if (!same) {
-    if (store.worker.startMicros <= checkpoint.createdAt + MARGIN_MICROS)
+    if (store.worker.startMicros <= checkpoint.createdAt + MARGIN_MICROS) {
       return requireReload(store, "the worker's configuration is unknown");
+    }
     if (model.pendingReload !== null) {
       if (store.pendingEntries.length > 0) return true;
       adoptStarted(store);

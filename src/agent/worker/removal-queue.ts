@@ -89,9 +89,11 @@ export class RemovalSchedule {
   sync(pending: Pending): void {
     for (const name of this.#entries.keys()) if (!isPending(pending, name)) this.#entries.delete(name);
     const since = this.#now();
-    for (const name of [...pending.pendingServers, ...pending.pendingBackends])
-      if (!this.#entries.has(name))
+    for (const name of [...pending.pendingServers, ...pending.pendingBackends]) {
+      if (!this.#entries.has(name)) {
         this.#entries.set(name, { since, definition: undefined, lingers: false, dueAt: since });
+      }
+    }
   }
 
   /** Servers come first, because only an empty backend can be deleted. */

@@ -68,8 +68,9 @@ function record(
 ): void {
   const ended = names.filter((_, index) => results[index] !== "busy");
   if (ended.length > 0) store.append({ type: "deleted", seq: store.nextSeq(), names: ended });
-  for (const [index, name] of names.entries())
+  for (const [index, name] of names.entries()) {
     if (results[index] !== "busy") noteRemoval(store, name, results[index] === "gone" ? success : "abandoned");
+  }
 }
 
 function noteRemoval(store: StateStore, name: string, outcome: "done" | "superseded" | "abandoned"): void {

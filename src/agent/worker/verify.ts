@@ -198,8 +198,9 @@ async function listDifference(
       const { text } = await session.command(`show ssl crt-list ${store.nameOf(path)}`);
       lists.set(path, new Set(text.split("\n").map((line) => line.split(" ", 1)[0] ?? "")));
     }
-    if (lists.get(path)!.has(store.nameOf(cert)) !== held)
+    if (lists.get(path)!.has(store.nameOf(cert)) !== held) {
       return { object: "crt-list", text: `crt-list ${path} ${held ? "lacks" : "still has"} ${cert}` };
+    }
   }
   return undefined;
 }
@@ -279,15 +280,19 @@ function expect(op: Op, { servers, entries, backends, maps, files, listed }: Exp
 function compareServer(name: string, expected: ExpectedServer, row: ServerRow | undefined): string | undefined {
   if (!expected.present) return row === undefined || row.maint ? undefined : `server ${name} still takes traffic`;
   if (row === undefined) return `server ${name} is not there`;
-  if (expected.address !== undefined && canonical(row.address) !== canonical(expected.address))
+  if (expected.address !== undefined && canonical(row.address) !== canonical(expected.address)) {
     return `server ${name} has the address ${row.address}, not ${expected.address}`;
-  if (expected.port !== undefined && row.port !== expected.port)
+  }
+  if (expected.port !== undefined && row.port !== expected.port) {
     return `server ${name} has the port ${row.port}, not ${expected.port}`;
+  }
   if (row.hasAgent) return undefined;
-  if (expected.weight !== undefined && row.weight !== expected.weight)
+  if (expected.weight !== undefined && row.weight !== expected.weight) {
     return `server ${name} has the weight ${row.weight}, not ${expected.weight}`;
-  if (expected.maint !== undefined && row.maint !== expected.maint)
+  }
+  if (expected.maint !== undefined && row.maint !== expected.maint) {
     return `server ${name} is ${row.maint ? "" : "not "}in maintenance`;
+  }
   return undefined;
 }
 

@@ -48,11 +48,12 @@ function listPorts({ names: [name], flags }: CommandLine): number[] {
 export function planInvocation(line: CommandLine): Invocation {
   const { names, command } = line;
   const given = new Map(line.given);
-  if (names[0] === "dev" && given.has("local"))
+  if (names[0] === "dev" && given.has("local")) {
     throw new UsageError(
       "--local: a container cannot reach this machine's localhost",
       "run haptic dev and the program in Linux, such as WSL 2 or a virtual machine",
     );
+  }
   const cluster = usesCluster(line)
     ? { kubeconfig: given.get("kubeconfig")?.[0], context: given.get("context")?.[0] }
     : undefined;

@@ -41,8 +41,9 @@ export class ClusterSides {
     const merged = mergeLibraries(config, libraries);
     assertValid(checkStructure(config, merged));
     const side = await this.edited(objectName(config), merged);
-    if (config.status?.validationStatus === "Invalid")
+    if (config.status?.validationStatus === "Invalid") {
       side.notes.add(`${side.name} was rejected: the cluster still serves the previous configuration`);
+    }
     try {
       const planId = (await getPublished(this.#cluster, name))?.metadata.annotations?.[PLAN_ANNOTATION];
       if (planId !== undefined) side.published = planId;
@@ -85,8 +86,9 @@ export class ClusterSides {
       serves: (version, resource) => served.has(`${version} ${resource}`),
       hasField: () => undefined,
     });
-    for (const { alias, target } of watchSpecs(assembled.spec))
+    for (const { alias, target } of watchSpecs(assembled.spec)) {
       if (resolution.empty.includes(alias)) this.#absent.add(qualifiedResource(target));
+    }
     return assembled;
   }
 
@@ -96,11 +98,12 @@ export class ClusterSides {
     if (this.#absent.has(qualifiedResource(target))) return [];
     const scoped = alias === PODS_ALIAS ? { ...target, namespace } : target;
     const key = JSON.stringify([scoped, labelSelector, namespaces]);
-    if (!this.#lists.has(key))
+    if (!this.#lists.has(key)) {
       this.#lists.set(
         key,
         (await kube.list(scoped, { namespaces, ...(labelSelector !== "" && { labelSelector }) })).items,
       );
+    }
     return this.#lists.get(key)!;
   }
 }

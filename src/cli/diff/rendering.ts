@@ -87,8 +87,9 @@ export class RenderedSide implements Side {
       },
       never,
     );
-    for (const { source, id, problem } of outcome.isolated)
+    for (const { source, id, problem } of outcome.isolated) {
       this.notes.add(`not rendered: ${source} ${id}: ${problem.message}`);
+    }
     if (outcome.result === undefined) throw new InputError(outcome.problems.map(ofTemplate));
     return outcome.result.plan;
   };

@@ -147,8 +147,9 @@ export function formatMarkdown(comparison: LocatedComparison, notes: readonly st
     text += isFolded ? `\n<details><summary>${title} (${items.length})</summary>\n\n` : `\n### ${title}\n\n`;
     for (const lines of items) {
       const next = `- ${lines.join("\n  - ")}\n`;
-      if (text.length + next.length > MAX_MARKDOWN_LENGTH)
+      if (text.length + next.length > MAX_MARKDOWN_LENGTH) {
         return `${text}${end}\nThis report is cut short. \`-o text\` prints all of it.\n`;
+      }
       text += next;
     }
     text += end;

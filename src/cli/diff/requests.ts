@@ -30,9 +30,11 @@ interface Options {
 const LARGE_INPUT = 400;
 
 function reportProgress(done: number, total: number): void {
-  if (process.stderr.isTTY) showProgress(progressBar(done, total));
-  else if (total >= LARGE_INPUT && (done * 10) % total < 10)
+  if (process.stderr.isTTY) {
+    showProgress(progressBar(done, total));
+  } else if (total >= LARGE_INPUT && (done * 10) % total < 10) {
     say(`sending requests: ${Math.floor((100 * done) / total)}%`);
+  }
 }
 
 async function compareFiles(versions: Versions, options: Options, notes: Set<string>): Promise<LocatedComparison> {

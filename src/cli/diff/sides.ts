@@ -40,7 +40,7 @@ export async function agentSide(options: AgentClientOptions): Promise<PodSide> {
   try {
     return await podSide(`the pod at ${options.url}`, await client.state({ plan: true }));
   } catch (error) {
-    if (error instanceof AgentClientError && error.status === 0 && error.hint === undefined)
+    if (error instanceof AgentClientError && error.status === 0 && error.hint === undefined) {
       throw new AgentClientError(error.message, 0, {
         cause: error,
         hint: `${
@@ -49,6 +49,7 @@ export async function agentSide(options: AgentClientOptions): Promise<PodSide> {
             : "--agent-tls-dir must contain a controller's tls.crt, tls.key and ca.crt"
         }; alternatively, run \`haptic agent state --plan\` in the pod and use --state`,
       });
+    }
     throw error;
   } finally {
     await client.close();
@@ -63,20 +64,22 @@ export async function stateSide(file: string): Promise<PodSide> {
   } catch (error) {
     throw new UsageError(`--state: ${file} cannot be read: ${messageOf(error)}`);
   }
-  if (typeof state.applied_plan_id !== "string" || !Array.isArray(state.agent_ops))
+  if (typeof state.applied_plan_id !== "string" || !Array.isArray(state.agent_ops)) {
     throw new UsageError(`--state: ${file} is not the output of \`haptic agent state --plan\``);
+  }
   return podSide(`the pod of ${file}`, { worker_ops_plan_id: state.applied_plan_id, ...state } as AgentState);
 }
 
 async function podSide(name: string, state: AgentState): Promise<PodSide> {
   const notes = new Set<string>();
   const blob = state.applied_plan;
-  if (blob === undefined)
+  if (blob === undefined) {
     notes.add(
       state.applied_plan_stored
         ? `${name}: its plan is not in the state; print it with \`haptic agent state --plan\``
         : `${name} has no stored plan, so its configuration is unknown`,
     );
+  }
   const plan = blob === undefined ? undefined : await decodePlan(Buffer.from(blob, "base64"), async () => {});
   return { name, plan: async () => plan, notes, state: podStateOf(state) };
 }

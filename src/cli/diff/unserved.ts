@@ -47,14 +47,16 @@ export function describeNoRoutes(gaps: readonly Unverified[]): UsageError {
     const others = new Set(same.map(({ subject }) => subject)).size - 1;
     return toOneLine(`${same[0]!.subject}${others > 0 ? ` and ${others} more` : ""}: ${reason}`);
   });
-  if (gaps.some(({ detail }) => detail?.includes(FOREIGN_CLASS)))
+  if (gaps.some(({ detail }) => detail?.includes(FOREIGN_CLASS))) {
     reasons.push(
       "If HAPTIC serves that class, pass your platform's --values, or its IngressClass or GatewayClass with -f.",
     );
-  if (!gaps.some(({ cause }) => cause === "unserved"))
+  }
+  if (!gaps.some(({ cause }) => cause === "unserved")) {
     reasons.push(
       "Pass Ingresses or Gateway API routes, with -R for subdirectories. Render charts and kustomizations first.",
     );
+  }
   return new UsageError(
     "neither version has a route that HAPTIC serves, so nothing was compared",
     reasons.join("\n  "),

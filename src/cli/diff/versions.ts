@@ -23,17 +23,19 @@ export interface Versions {
 }
 
 function checkTrustedInputs(flags: Flags, now: string): void {
-  if (flags.fetch)
+  if (flags.fetch) {
     throw new UsageError("--untrusted cannot be combined with --fetch", "NEW could choose the URLs. Remove --fetch.");
+  }
   const isInNew = (path: string): boolean =>
     [now, path].every((each) => existsSync(each)) &&
     [relative(now, path), relative(now, realpathSync(path))].some((each) => each.split(sep)[0] !== "..");
   const inside = [...flags.file, ...flags.values, ...flags["schema-dir"]].find(isInNew);
-  if (inside !== undefined)
+  if (inside !== undefined) {
     throw new UsageError(
       `${inside} is part of NEW, but -f, --values and --schema-dir are trusted`,
       "With --untrusted, take it from the target branch.",
     );
+  }
 }
 
 function loadUntrusted(flags: Flags, old: string, now: string): [Loaded, Loaded, InputGap[]] {
@@ -49,8 +51,9 @@ const toUnverified = (cause: Unverified["cause"], gaps: readonly InputGap[]): Un
   gaps.map((gap) => ({ cause, ...gap, isAffected: true, protection: "unverified" }));
 
 export function loadVersions(flags: Flags, [before, after]: readonly string[]): Versions {
-  if (before === undefined || after === undefined)
+  if (before === undefined || after === undefined) {
     throw new UsageError("OLD and NEW are required", "Pass files that both sides share with -f.");
+  }
   if (before === "-" && after === "-") throw new UsageError("OLD and NEW cannot both come from standard input");
   const [old, edited, held] = flags.untrusted
     ? loadUntrusted(flags, before, after)

@@ -51,10 +51,12 @@ function loadPlatform(values: readonly string[]): readonly LoadedObject[] {
  */
 export function loadApplication(paths: readonly string[], flags: ApplicationFlags, content?: LoadedFiles): Loaded {
   const { library: bundled, "schema-dir": schemaDirs, values, namespace } = flags;
-  if (values.length > 0 && bundled.length > 0)
+  if (values.length > 0 && bundled.length > 0) {
     throw new UsageError("--values cannot be combined with --library", "Enable the library in the values.");
-  if (values.includes("-") && paths.includes("-"))
+  }
+  if (values.includes("-") && paths.includes("-")) {
     throw new UsageError("the manifests and --values cannot both come from standard input");
+  }
   const files = content ?? loadRepository(paths, flags.recursive);
   const name = paths.join(", ");
   if (values.length === 0) return loadWithDefaults(files, name, { bundled, schemaDirs, namespace });

@@ -5,8 +5,9 @@ import { printJson } from "./print.ts";
 
 /** Only unexpected errors get a stack trace. System errors already name the path and the cause. */
 function formatError(error: unknown): string {
-  if (error instanceof HapticError)
+  if (error instanceof HapticError) {
     return `${error.message} (${error.code})${error.hint === undefined ? "" : `\n  ${error.hint}`}`;
+  }
   if (!(error instanceof Error)) return String(error);
   return "syscall" in error ? error.message : (error.stack ?? error.message);
 }

@@ -13,6 +13,7 @@ export function warnAboutStaleFiles(directory: string, written: readonly string[
     .filter((path) => !current.has(path))
     .sort();
   const more = stale.length > MAX_LISTED ? ` and ${stale.length - MAX_LISTED} more` : "";
-  if (stale.length > 0)
+  if (stale.length > 0) {
     say(`warning: ${directory} has files that this run did not write: ${stale.slice(0, MAX_LISTED).join(", ")}${more}`);
+  }
 }

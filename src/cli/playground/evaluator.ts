@@ -170,8 +170,9 @@ export class Evaluator {
     const loaded = this.#load(files);
     const key = keyOf(baseline);
     try {
-      if (this.#baseline?.key !== key)
+      if (this.#baseline?.key !== key) {
         this.#baseline = { key, loaded: key === keyOf(files) ? loaded : this.#load(baseline) };
+      }
       return await modelVersions(this.#baseline.loaded, loaded, { standIns: false });
     } catch (error) {
       problemsOf(error, baseline);
@@ -192,12 +193,13 @@ export class Evaluator {
       this.#baselines.set(key, { plan: rendering?.outcome.result?.plan });
     }
     const before = this.#baselines.get(key)?.plan;
-    if (before === undefined)
+    if (before === undefined) {
       return {
         type: "compared",
         verdict: "unknown",
         details: "The deployed version does not render. Mark this one as deployed.",
       };
+    }
     const haproxy = this.#version;
     const diff = diffPlans(plan, before, {
       haproxyVersion: haproxy,
@@ -209,8 +211,9 @@ export class Evaluator {
 
   async #check(plan: RenderPlan, explained: readonly ExplainedFile[], signal: AbortSignal): Promise<Update> {
     const checker = this.#checker;
-    if (checker === undefined)
+    if (checker === undefined) {
       return { type: "checked", version: "", message: "HAProxy is not installed.", problems: [] };
+    }
     const verdict = await checker.check(plan.files.values(), signal);
     const { accepted } = verdict;
     const message = verdict.unmasked();

@@ -74,8 +74,9 @@ export async function sendForm(
         assertion: formatYaml([{ ...assertion, expect: { backend } }]),
       };
     }
-    if (exchange === undefined || doubt !== undefined)
+    if (exchange === undefined || doubt !== undefined) {
       return { summary: doubt!.replace(/add \{service: (\S+), .*/, 'add "$1: allow" to the verdicts'), trace };
+    }
     const { status, reason, forwarded, isSplit } = exchange;
     const backend = exchange.backend[0];
     const expect = {

@@ -54,8 +54,9 @@ function send(response: ServerResponse, type: string, body: string | Buffer, sta
 
 function checkOrigin({ headers: { host = "", origin } }: IncomingMessage): void {
   // Any port, so that an SSH tunnel works. A page that rebinds its DNS name still sends that name.
-  if (!/^(127\.0\.0\.1|localhost)(:\d+)?$/.test(host))
+  if (!/^(127\.0\.0\.1|localhost)(:\d+)?$/.test(host)) {
     throw new HttpError(403, "Open the playground on 127.0.0.1 or localhost.");
+  }
   if (origin !== undefined && origin !== `http://${host}`) throw new HttpError(403, "Other origins are not allowed.");
 }
 
@@ -97,8 +98,9 @@ async function readCursor(evaluator: Evaluator, request: IncomingMessage): Promi
 async function saveFile(ownFiles: OwnFiles | undefined, request: IncomingMessage): Promise<void> {
   const { name, text, previous } = await readJson(request);
   const result = ownFiles?.save({ name: toText(name), text: toText(text), previous: toText(previous) });
-  if (result === "changed")
+  if (result === "changed") {
     throw new HttpError(409, "The file has changed on disk. Download your version, or restart the playground.");
+  }
   if (result !== "saved") throw new HttpError(403, "The playground saves only the files that it was started with.");
 }
 
@@ -108,8 +110,9 @@ function readLibraryFile(path: string): string {
     !file.startsWith(`${packagePath("charts/haptic/charts/libraries")}/`) ||
     !/\.(yaml|lua)$/.test(file) ||
     !existsSync(file)
-  )
+  ) {
     throw new HttpError(404, "This is not a file of the bundled libraries.");
+  }
   return readFileSync(file, "utf8");
 }
 
@@ -140,8 +143,9 @@ async function route(
   checkOrigin(request);
   const { pathname, searchParams } = new URL(request.url ?? "/", "http://localhost");
   const [, given = "", name = ""] = /^\/([^/]*)\/(.*)$/.exec(pathname) ?? [];
-  if (given.length !== token.length || !timingSafeEqual(Buffer.from(given), Buffer.from(token)))
+  if (given.length !== token.length || !timingSafeEqual(Buffer.from(given), Buffer.from(token))) {
     throw new HttpError(404, "Open the address that haptic playground printed.");
+  }
   switch (`${request.method} ${name}`) {
     case "GET workspaces":
       return send(response, "application/json", JSON.stringify(workspaces));

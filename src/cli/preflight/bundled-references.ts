@@ -15,12 +15,13 @@ function resolveReference(loaded: LoadedObject): LoadedObject {
   if (object.kind !== LIBRARY_KIND || !isRecord(reference) || !isRecord(reference["bundled"])) return loaded;
   const { name, checksum, omit } = reference["bundled"];
   const bundled = findBundledSpec(String(name), String(checksum));
-  if (bundled === undefined)
+  if (bundled === undefined) {
     throw new ConfigError(
       `${LIBRARY_KIND} ${object.metadata.name} differs between the chart and this image`,
       [],
       "Use the image of the chart's commit, or set preRolloutValidation.copyLibraries=true.",
     );
+  }
   const paths = Array.isArray(omit) ? omit.filter((path) => Array.isArray(path)) : [];
   const spec = paths.reduce<unknown>(omitPath, { ...bundled, revision: reference["revision"] });
   return { ...loaded, object: { ...object, spec } };

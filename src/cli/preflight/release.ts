@@ -52,17 +52,19 @@ export function findConfig(
 ): HAProxyTemplateConfig {
   assertValid(problems);
   const found = objects.find(({ object }) => object.kind === CONFIG_KIND);
-  if (found === undefined)
+  if (found === undefined) {
     throw new ConfigError(
       `the release has no ${CONFIG_KIND}`,
       [],
       "With config.create=false, check your own with `haptic validate`.",
     );
+  }
   const { object, problems: invalid } = decodeConfigObject(found);
   assertValid(invalid);
   const chart = object.metadata.labels?.["helm.sh/chart"] ?? "unknown";
-  if (chartVersion !== undefined && !chart.endsWith(`-${chartVersion.replaceAll("+", "_")}`))
+  if (chartVersion !== undefined && !chart.endsWith(`-${chartVersion.replaceAll("+", "_")}`)) {
     throw new ConfigError(`the chart is ${chart}, not version ${chartVersion}`, [], "Select it with --chart.");
+  }
   return object as HAProxyTemplateConfig;
 }
 
@@ -75,12 +77,13 @@ export async function readClusterInputs(
   const schemas = await cluster.kube.openApi([...versions]);
   // Every cluster serves v1. Going on without it would silently skip the tests of all optional resources.
   const core = schemas.get("v1");
-  if (core !== undefined && "missing" in core)
+  if (core !== undefined && "missing" in core) {
     throw new ConfigError(
       `cannot read the cluster's schemas: ${core.missing}`,
       [],
       "Check the connection, or pass --offline.",
     );
+  }
   const included = new Set(
     release.objects.flatMap(({ object }) => (object.kind === LIBRARY_KIND ? [object.metadata.name] : [])),
   );

@@ -24,11 +24,12 @@ function decodeManifest(text: string): unknown {
 /** `file` holds the key `release` of the Secret. */
 export function readStoredRelease(file: string): LoadedFiles {
   const manifest = decodeManifest(readFileSync(file, "utf8"));
-  if (typeof manifest !== "string")
+  if (typeof manifest !== "string") {
     throw new UsageError(
       `--stored-release: ${file} is not a Helm release`,
       "Pass the key `release` of a Secret sh.helm.release.v1.NAME.vREVISION.",
     );
+  }
   // Other documents are the API server's to validate.
   const documents = manifest
     .split(/^---$/m)

@@ -59,8 +59,9 @@ export function formatUpgradeSteps(
   installed: string | undefined,
   installation: Installation,
 ): string {
-  if (installed === undefined)
+  if (installed === undefined) {
     return `The installed version is unknown. If it is older than ${releases.at(-1)?.version}, pass --from VERSION for its required steps.\n`;
+  }
   const selected = releases.filter(({ version }) => isNewer(version, installed));
   return selected.map((each) => formatRelease(each, installation)).join("");
 }

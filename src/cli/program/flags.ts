@@ -99,8 +99,9 @@ export function byteCount(name: string, text: string): number {
     Gi: 2 ** 30,
   };
   const [, amount, unit] = /^(\d+(?:\.\d+)?)([kMG]|[KMG]i|)$/.exec(text) ?? [];
-  if (amount === undefined || unit === undefined)
+  if (amount === undefined || unit === undefined) {
     throw new UsageError(`${name}: ${JSON.stringify(text)} is not an amount of memory such as 512Mi or 1Gi`);
+  }
   return Math.round(Number(amount) * units[unit]!);
 }
 

@@ -50,8 +50,9 @@ function readFlag(program: Program, option: Option, flag: Flag): unknown {
   const source = program.getOptionValueSource(key);
   const parse = (text: string): unknown => {
     const name = source === "env" ? flag.env! : option.long!;
-    if (source === "cli" && program.options.some(({ long }) => long === text))
+    if (source === "cli" && program.options.some(({ long }) => long === text)) {
       throw new UsageError(`${name} requires a value, but is followed by ${text}`);
+    }
     return flag.parse === undefined ? text : flag.parse(name, text);
   };
   if (flag.multiple) return ((value ?? []) as string[]).filter((text) => source !== "env" || text !== "").map(parse);
@@ -76,8 +77,9 @@ function configure(program: Program, command: Command, table: CommandTable, onPa
     const given = new Map<string, string[]>();
     for (const { name, option } of options) {
       const key = option.attributeName();
-      if ((program.getOptionValueSource(key) ?? "default") !== "default")
+      if ((program.getOptionValueSource(key) ?? "default") !== "default") {
         given.set(name, [program.getOptionValue(key)].flat().map(String));
+      }
     }
     onParsed?.({ names: commandPath(program).split(" ").slice(1), command, flags, given, args: program.args, table });
   });
@@ -87,8 +89,9 @@ async function runCommand({ command, flags, args, table }: CommandLine): Promise
   try {
     return await command.run(flags as FlagValues<Flags>, args, table);
   } catch (error) {
-    if (error instanceof UsageError || error instanceof UnknownCommandError || error instanceof CommanderError)
+    if (error instanceof UsageError || error instanceof UnknownCommandError || error instanceof CommanderError) {
       throw error;
+    }
     reportError(error, "output" in flags && (flags["output"] === "json" || flags["json"] === true));
     return command.errorExitCode ?? 1;
   }

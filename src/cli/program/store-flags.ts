@@ -10,8 +10,9 @@ const hostOf = (url: URL): string => url.hostname.replace(/^\[|\]$/g, "");
 /** The errors leave out the URL, which may contain a password. */
 function parseStore(text: string): StoreOptions["connection"] {
   const url = URL.parse(text);
-  if (url === null || !/^(redis|valkey)s?:$/.test(url.protocol) || !url.hostname || !/^\/?\d*$/.test(url.pathname))
+  if (url === null || !/^(redis|valkey)s?:$/.test(url.protocol) || !url.hostname || !/^\/?\d*$/.test(url.pathname)) {
     throw new UsageError("--store is not a Valkey URL", "use redis://[USER@]HOST[:PORT][/DB], or rediss:// for TLS");
+  }
   if (url.password !== "") throw new UsageError("--store contains a password", `set ${PASSWORD_VARIABLE} instead`);
   return {
     host: hostOf(url),
@@ -53,7 +54,8 @@ export function readStoreFlags(flags: StoreFlags): Pick<StoreOptions, "connectio
     ...(store === undefined ? { name: PRIMARY_NAME, sentinels: sentinel.map(parseSentinel) } : parseStore(store)),
     ...(password && { password, sentinelPassword: password }),
   };
-  if (caFile !== undefined && connection.tls === undefined)
+  if (caFile !== undefined && connection.tls === undefined) {
     throw new UsageError("--store-ca-file needs a store with TLS", "give --store a rediss:// URL");
+  }
   return { connection, caFile };
 }

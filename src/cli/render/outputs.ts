@@ -43,11 +43,12 @@ export function selectOutputs(
     matchWildcard(pattern, [path, baseName(path)]).length > 0;
   const all = [...files, ...objects];
   const unknown = patterns.find((pattern) => !all.some((output) => matches(pattern, output)));
-  if (unknown !== undefined)
+  if (unknown !== undefined) {
     throw new UsageError(
       `--only: no output matches "${unknown}"`,
       `Outputs: ${all.map(({ path }) => path).join(", ")}`,
     );
+  }
   const isSelected = (output: Output): boolean =>
     patterns.length === 0 || patterns.some((pattern) => matches(pattern, output));
   const rank = ({ path, kind }: PlanFile): number => {

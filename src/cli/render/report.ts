@@ -21,8 +21,9 @@ import type { ObjectsOutput, Output } from "./outputs.ts";
 function print(files: readonly Output[], single: boolean, explained: readonly ExplainedFile[] | undefined): void {
   for (const { path, blocks, secret, size } of files) {
     if (!single) process.stdout.write(`==> ${path} <==\n`);
-    if (secret) process.stdout.write(`(${size} bytes hidden because they may hold a key; use --output-dir)\n`);
-    else {
+    if (secret) {
+      process.stdout.write(`(${size} bytes hidden because they may hold a key; use --output-dir)\n`);
+    } else {
       const lines = explained?.find((file) => file.path === path);
       process.stdout.write(lines === undefined ? joinBlocks(blocks) : explainedText(lines));
     }
@@ -87,14 +88,17 @@ export function printReport(report: Report): number {
   process.stderr.write(listing([...warnings, ...problems]));
   for (const note of notes) say(`left out: ${note}`);
   for (const { source, id, problem } of isolated) say(`not rendered: ${source} ${id}\n${problem.text}\n`);
-  for (const { object, reason, message } of result?.events ?? [])
+  for (const { object, reason, message } of result?.events ?? []) {
     say(`event: ${reason} ${object.kind} ${object.namespace}/${object.name}: ${message}`);
+  }
   if (profile !== undefined) process.stderr.write(formatProfile(profile));
   if (verdict !== undefined && verdict.message !== "") say(verdict.unmasked());
   for (const origin of errorOrigins) say(describeErrorOrigin(origin));
-  if (verdict !== undefined)
+  if (verdict !== undefined) {
     say(verdict.accepted ? "HAProxy accepted the configuration" : "HAProxy rejected the configuration");
-  if (directory !== undefined && result !== undefined)
+  }
+  if (directory !== undefined && result !== undefined) {
     say(`${files.length + objects.length} files written to ${directory}`);
+  }
   return ok ? 0 : 1;
 }

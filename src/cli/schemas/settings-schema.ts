@@ -76,8 +76,9 @@ function constrain(defaults: JsonMap, value: unknown, path: readonly string[]): 
     const typos = Object.keys(rejectTypos(names)["patternProperties"] ?? {});
     return { type: "string", examples: names, not: { pattern: typos.join("|") || "^$" } };
   }
-  if (findSettingRule(defaults, [...path, "*"]).fields !== undefined)
+  if (findSettingRule(defaults, [...path, "*"]).fields !== undefined) {
     return { type: "object", additionalProperties: constrainChild("*", {}) };
+  }
   const known = fields ?? value;
   if (!isRecord(known)) return describeType(known);
   const names = Object.keys(known);

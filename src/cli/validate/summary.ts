@@ -32,12 +32,15 @@ function formatTest(test: TestResult, verbose: boolean, repeated: ReadonlyMap<As
   for (const warning of test.warnings ?? []) lines.push(`  Warning: ${warning}`);
   for (const assertion of test.assertions) {
     const first = verbose ? undefined : repeated.get(assertion);
-    if (first !== undefined) lines.push(`  ${mark(false)} ${assertion.description}: the same error as in ${first}`);
-    else if (verbose || !assertion.passed)
+    if (first !== undefined) {
+      lines.push(`  ${mark(false)} ${assertion.description}: the same error as in ${first}`);
+    } else if (verbose || !assertion.passed) {
       lines.push(indent(`${mark(assertion.passed)} ${formatAssertion(assertion)}`, 2));
+    }
   }
-  if (test.assertions.some((assertion) => !assertion.passed && assertion.target !== undefined))
+  if (test.assertions.some((assertion) => !assertion.passed && assertion.target !== undefined)) {
     for (const event of test.events ?? []) lines.push(`  Event: ${event}`);
+  }
   for (const [target, text] of Object.entries(test.rendered ?? {})) {
     if (text !== "") lines.push(`==> ${test.testName}: ${target} <==`, text);
   }

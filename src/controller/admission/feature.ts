@@ -58,9 +58,11 @@ export function admissionFeature(services: ControllerServices): Feature {
     const fields = { object: `${object.kind} ${objectId(object)}`, result: outcome.result, dryRun, ms: Math.round(ms) };
     if ("warnings" in outcome) return log.debug({ event: "webhook.allowed", ...fields }, "Admission request allowed");
     const message = outcome.detail ?? outcome.message;
-    if (outcome.result === "denied")
+    if (outcome.result === "denied") {
       log.info({ event: "webhook.denied", ...fields, message }, "Admission request denied");
-    else log.warn({ event: "webhook.failed", ...fields, message }, "Failed to validate an admission request");
+    } else {
+      log.warn({ event: "webhook.failed", ...fields, message }, "Failed to validate an admission request");
+    }
   };
 
   const machine = admissionMachine.provide({

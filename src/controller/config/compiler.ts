@@ -39,8 +39,9 @@ export function createCompiler(
       { spec, schemas, strippedSnippets, sources: toTemplateSources(assembled) },
       isStartup ? { coldSliceMs: STARTUP_SLICE_MS } : {},
     );
-    for (const { template, line, message, hint } of warnings)
+    for (const { template, line, message, hint } of warnings) {
       log.warn({ event: "template.warning", template, line, message, hint }, "Template warning");
+    }
     return { service: problems.length === 0 ? service : undefined, problems, typings, tests };
   };
 }

@@ -14,8 +14,9 @@ export function withRelativeBaseDir(assembled: Assembled): Assembled {
   const { spec } = assembled;
   // Paths that start with an environment variable relocate themselves.
   const needed = new RegExp(String.raw`(?:${DIRECTIVE})\s+"?[/{]`);
-  if (spec.haproxyConfig === undefined || !toTemplateSources(assembled).some(({ text }) => needed.test(text)))
+  if (spec.haproxyConfig === undefined || !toTemplateSources(assembled).some(({ text }) => needed.test(text))) {
     return assembled;
+  }
   const baseDir = posix.dirname(dataplaneOf(spec).mapsDir);
   const params = {
     pattern: String.raw`^(\s*(?:${DIRECTIVE})\s+"?)\Q${baseDir}\E([/"\s]|$)`,

@@ -59,8 +59,9 @@ export class ConfigSource {
 
   /** Uses the result of a status write at once, without waiting for its watch event. */
   adopt(written: KubeObject): void {
-    if (this.#config !== undefined && written.metadata.uid === this.#config.metadata.uid)
+    if (this.#config !== undefined && written.metadata.uid === this.#config.metadata.uid) {
       this.#config = written as HAProxyTemplateConfig;
+    }
   }
 
   /** Assembles and validates the configuration again although no object has changed. */
@@ -85,8 +86,9 @@ export class ConfigSource {
         this.#config = config;
         this.#libraries.clear();
         for (const [key, object] of seen) {
-          if (key.startsWith("haproxytemplatelibraries/"))
+          if (key.startsWith("haproxytemplatelibraries/")) {
             this.#libraries.set(object.metadata.name, object as HAProxyTemplateLibrary);
+          }
         }
         const wanted = new Set((config?.spec.libraryRefs ?? []).map((reference) => reference.name));
         const identity =
@@ -149,8 +151,9 @@ export class ConfigSource {
 
   assemble(): AssembleReply {
     const config = this.#config;
-    if (config === undefined)
+    if (config === undefined) {
       return { kind: "invalid", generation: 0, message: "the configuration object was deleted" };
+    }
     const generation = config.metadata.generation ?? 0;
     const checked = assembleAndCheck(config, [...this.#libraries.values()]);
     if ("state" in checked) return { kind: "held", generation, message: checked.message };

@@ -17,10 +17,12 @@ export class ConfigWarnings {
 
   /** The warnings are no faults, because the configuration is usable. */
   noteLoaded({ assembled, warnings }: LoadedConfig): void {
-    for (const { field, name, by, overrode } of assembled.overrides)
+    for (const { field, name, by, overrode } of assembled.overrides) {
       this.#log.info({ event: "config.override", field, template: name, by, overrode }, "A template is replaced");
-    for (const { object, field, message } of warnings)
+    }
+    for (const { object, field, message } of warnings) {
       this.#log.warn({ event: "config.warning", object, field, message }, "Configuration warning");
+    }
     const { eventQueue, configSubject: object } = this.#reporter;
     eventQueue.state(
       "configWarnings",
@@ -39,12 +41,14 @@ export class ConfigWarnings {
     for (const { alias, resource, typed, why } of typings) {
       const old = before.get(alias);
       if (old?.resource === resource && old.typed === typed && old.why === why) continue;
-      if (typed) this.#log.debug({ event: "schema.found", alias, resource }, "Found the schema of a watched resource");
-      else
+      if (typed) {
+        this.#log.debug({ event: "schema.found", alias, resource }, "Found the schema of a watched resource");
+      } else {
         this.#log.warn(
           { event: "schema.missing", alias, resource, why },
           "No schema for a watched resource; its fields are not type-checked",
         );
+      }
     }
   }
 }

@@ -16,8 +16,9 @@ export function describeRejection(
 ): string {
   const summarize = (text: string): string => summarizeRejection(text, files).message;
   const output = reload?.output ?? "";
-  if (error !== undefined)
+  if (error !== undefined) {
     return `${error.stage}: ${output ? error.message.replace(output, summarize) : error.message}`;
+  }
   const failed = op_results.find((op) => !op.ok);
   if (failed !== undefined) return `${failed.kind}: ${summarize(failed.output ?? "")}`;
   return summarize(output) || "the agent rejected the apply";

@@ -190,8 +190,9 @@ const inPlaceChanges = new SharedChanges<ReturnType<typeof inPlaceChange>>();
 
 function differenceOf(plan: RenderPlan, baseline: RenderPlan, options: DiffOptions): Difference {
   let diff = diffPlans(plan, baseline, options);
-  if (diff.ops.length > MAX_OPS && JSON.stringify(diff.ops).length > MAX_OPS_BYTES)
+  if (diff.ops.length > MAX_OPS && JSON.stringify(diff.ops).length > MAX_OPS_BYTES) {
     diff = diffPlans(plan, baseline, { ...options, maxOps: MAX_OPS });
+  }
   const changed: ManifestFile[] = [];
   const parts: ApplyPart[] = [];
   for (const file of diff.changed) {

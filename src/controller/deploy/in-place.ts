@@ -69,8 +69,9 @@ const fitsOneUpdate = (ops: readonly Op[]): boolean =>
  */
 export function inPlaceChange({ plan, baseline, diff, options, workerOps, known }: InPlaceRequest): InPlaceChange {
   const serverOps = workerOps !== "" && diff.inPlaceOps.length <= LIMITS.opsPerBatch ? diff.inPlaceOps : [];
-  if (options.features?.has("in_place_files") !== true)
+  if (options.features?.has("in_place_files") !== true) {
     return { ops: serverOps, definitions: definitionsBetween(serverOps, baseline, plan), workers: [] };
+  }
 
   const isLarge = diff.reloads.some(({ rule }) => rule === "many-operations" || rule === "many-backends");
   const withoutNewBackends = { ...options, agentOps: options.agentOps.difference(new Set(["backend_add"])) };

@@ -28,13 +28,16 @@ const fileOf = ({ files, base }: WorkerView, path: string): PlanFile | undefined
 /** The worker after an update from `base` to `plan` that was meant to need no reload. */
 export function viewAfterRuntimeUpdate(base: RenderPlan, plan: RenderPlan, missed: readonly MissedOp[]): WorkerView {
   const before = workerView(base);
-  if (!stopsAtCertificate(missed))
+  if (!stopsAtCertificate(missed)) {
     return viewWithout(missed, { before, after: { ...before, base: plan, isAssumed: missed.some(isTlsOp) } });
+  }
   const missedPaths = new Set(missed.map(({ path }) => path));
   const files = new Map<string, PlanFile>();
-  for (const { key, after } of treeDifferences(base.files, plan.files, fileDigest))
-    if (after !== undefined && ["cert", "ca", "crtlist"].includes(after.kind) && !missedPaths.has(key))
+  for (const { key, after } of treeDifferences(base.files, plan.files, fileDigest)) {
+    if (after !== undefined && ["cert", "ca", "crtlist"].includes(after.kind) && !missedPaths.has(key)) {
       files.set(key, after);
+    }
+  }
   return { ...before, files };
 }
 
@@ -43,8 +46,9 @@ export function viewWithout(missed: readonly MissedOp[], change: WorkerChange): 
   const { before, after } = change;
   if (missed.length === 0) return after;
   const backends = new Map(after.backends);
-  for (const [name, ops] of Map.groupBy(missed, ({ backend }) => backend))
+  for (const [name, ops] of Map.groupBy(missed, ({ backend }) => backend)) {
     if (name !== undefined) backends.set(name, backendWithout(ops, backendOf(before, name), backendOf(after, name)));
+  }
   const files = new Map(after.files);
   const entries = new Map(after.entries);
   for (const [path, ops] of Map.groupBy(missed, (op) => op.path)) {

@@ -57,8 +57,9 @@ export class PodRecord {
     state: PodState,
     snapshot: SharedSnapshot,
   ): Promise<{ manifest: Manifest; blob: Buffer | undefined }> {
-    if (!state.features.includes(RECORD_FEATURE))
+    if (!state.features.includes(RECORD_FEATURE)) {
       return { manifest: bare, blob: await blobForApply(plan, workers, this.#pause) };
+    }
     const manifest = { ...bare, ...this.#describeWorker(workers) };
     if (baseline?.id === plan.id && state.isRecorded) return { manifest, blob: undefined };
     const delta = baseline !== undefined && state.isRecorded ? deltaBetween(baseline, plan) : undefined;

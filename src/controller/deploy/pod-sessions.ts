@@ -204,8 +204,9 @@ export class PodSessions {
     const isOurs = token.leader_epoch === this.#deps.epoch();
     const manifest = promotion(planId, session.state, isOurs ? token : this.#token(this.#deps.seq()));
     const response = await session.port.apply(manifest, [], signal);
-    if (response.kind !== "result" || !response.result.ok || response.result.lkg_plan_id !== planId)
+    if (response.kind !== "result" || !response.result.ok || response.result.lkg_plan_id !== planId) {
       return { kind: "moved" };
+    }
     const { mode } = response.result;
     this.#deps.onApply({
       pod: podId,
@@ -238,8 +239,9 @@ export class PodSessions {
       signal,
     );
     // The worker still runs the rejected plan, so even the last good plan would have to be sent.
-    if (reply.kind === "applied" && reply.mode === "scheduled")
+    if (reply.kind === "applied" && reply.mode === "scheduled") {
       return { ...reply, known: { ...reply.known, needsRepeat: true } };
+    }
     return reply.kind === "missing" ? { kind: "baseline_unknown" } : reply;
   }
 
@@ -263,8 +265,9 @@ export class PodSessions {
     const stored = blob !== undefined && !signal.aborted && (await session.port.storePlan(planId, blob, signal));
     snapshot.release();
     if (!stored) signal.throwIfAborted();
-    if (stored && session.state?.applied === planId)
+    if (stored && session.state?.applied === planId) {
       session.state = { ...session.state, blobStored: true, isRecorded: true };
+    }
   }
 
   async close(): Promise<void> {
@@ -312,8 +315,9 @@ export class PodSessions {
   #storeState(session: Session, state: PodState | undefined): void {
     session.state = state;
     // The old plans need not stay in memory after the reload.
-    if (state !== undefined && state.workerOps === state.applied && state.running === state.applied)
+    if (state !== undefined && state.workerOps === state.applied && state.running === state.applied) {
       session.workers = [];
+    }
     session.baseline = state?.applied ?? session.baseline;
   }
 
@@ -343,8 +347,9 @@ export class PodSessions {
     if (baseline === undefined) return fullDelivery(plan, state, token, describeReasons([UNKNOWN_BASELINE]));
     const workers = await session.record.readWorkers(state, baseline, session.workers, signal);
     // The worker may lack any guard of the baseline, so a new server or a deleted route could open a path.
-    if (session.record.isPlanTooLarge && state.worker !== undefined && workers.length === 0)
+    if (session.record.isPlanTooLarge && state.worker !== undefined && workers.length === 0) {
       return fullDelivery(plan, state, token, describeReasons([UNKNOWN_BASELINE]));
+    }
     const delivery = deltaDelivery(plan, baseline, state, token, workers);
     session.workers = delivery.workers ?? [];
     return delivery;
@@ -385,8 +390,9 @@ export class PodSessions {
       // The pod has a render of this epoch that this process never made. A restored or deleted Lease has reused the
       // epoch.
       const isSecondOfItsEpoch = epoch === this.#deps.epoch() && seq > this.#deps.seq();
-      if (conflict.reason === "stale_epoch" || isSecondOfItsEpoch)
+      if (conflict.reason === "stale_epoch" || isSecondOfItsEpoch) {
         return { kind: "deposed", epoch: Math.max(epoch, this.#deps.epoch() + 1) };
+      }
       return { kind: conflict.reason === "unknown_baseline" ? "baseline_unknown" : "moved" };
     }
     const { result } = response;

@@ -49,8 +49,9 @@ export class Preloader {
         const fields = { pod: id, plan: plan.id.slice(0, 12) };
         const startedAt = clock.now();
         try {
-          if (await this.#send(plan, connectWithTimings, address, checkEnded))
+          if (await this.#send(plan, connectWithTimings, address, checkEnded)) {
             log.info({ event: "pod.preloaded", ...fields, ms: Math.round(clock.now() - startedAt) }, "Preloaded");
+          }
         } catch (error) {
           log.debug({ event: "pod.preload_failed", ...fields, err: error }, "Failed to preload");
         }

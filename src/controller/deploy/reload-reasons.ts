@@ -30,11 +30,13 @@ export function agentReasons(
       ),
     ];
   }
-  if (name !== undefined)
+  if (name !== undefined) {
     return [reloadReason("name-in-use", `${name} is added again while the removed one is draining`)];
+  }
   if (limit !== undefined) return [reloadReason("many-removals", limit)];
-  if (failure !== undefined)
+  if (failure !== undefined) {
     return [reloadReason("operation-failed", `the agent could not finish without a reload: ${failure}`)];
+  }
   return pendingReload === undefined ? [] : [agentReload(pendingReload)];
 }
 

@@ -84,8 +84,9 @@ export class Lane {
     const changes = catalog.changes(target.snapshot, this.#servers.snapshot);
     const untried = changes.filter((input) => this.#heldAs(input, target.snapshot) === undefined);
     const { first = [], rest = [] } = Object.groupBy(untried, ({ key }) => (deployed?.has(key) ? "first" : "rest"));
-    for (const input of [...first, ...interleave(rest).slice(0, PASS_SIZE)])
+    for (const input of [...first, ...interleave(rest).slice(0, PASS_SIZE)]) {
       await this.#tryAlone(input, target, signal);
+    }
     await this.#updateMaps(target, signal);
     this.plan = withMapsOf(this.#servers.plan, this.#maps.view);
     return rest.length > PASS_SIZE;

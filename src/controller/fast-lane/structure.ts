@@ -12,8 +12,9 @@ export type Difference = "servers" | "entries" | "structure";
 
 export function classifyDifference(a: RenderPlan, b: RenderPlan): Difference {
   if (a.structure.digest !== b.structure.digest || a.profiles.digest !== b.profiles.digest) return "structure";
-  for (const { before, after } of treeDifferences(a.backends, b.backends, backendDigest))
+  for (const { before, after } of treeDifferences(a.backends, b.backends, backendDigest)) {
     if (before?.residueDigest !== after?.residueDigest) return "structure";
+  }
   // haproxy.cfg was compared above, by section.
   const files = [...treeDifferences(a.files, b.files, fileDigest)].filter(
     ({ key, after }) => after?.kind !== "config" && !isServerHintsMap(key),

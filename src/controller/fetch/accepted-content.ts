@@ -161,14 +161,17 @@ export class AcceptedContent {
       }
       const missing = requestsOf(transaction.externalReads("failed"));
       if (missing.some(({ source, critical }) => critical && sources.downloads.isLoading(source))) return;
-      for (const source of tried.keys())
+      for (const source of tried.keys()) {
         this.rejections.set(source, { reason: this.rejections.get(source)?.reason ?? "HTTPContentRejected", message });
+      }
     };
 
     await attempt(pick(candidates, (source) => read.has(source) && (hasNewUnread || due.has(source))));
-    if (hasNewUnread)
-      for (const rejection of inputs.quarantine.list())
+    if (hasNewUnread) {
+      for (const rejection of inputs.quarantine.list()) {
         await attempt(new Map(), inputs.quarantine.apply(observed(), [rejection]));
+      }
+    }
     this.#decided = open;
     // Keep all requests after a failed render, which may have stopped before it made them.
     if (baseline.outcome.result === undefined) return;
@@ -177,8 +180,9 @@ export class AcceptedContent {
       unused.map(({ key }) => key),
       sources.now(),
     );
-    for (const source of this.rejections.keys())
+    for (const source of this.rejections.keys()) {
       if (!sources.hasCandidate(this.store, source)) this.rejections.delete(source);
+    }
   }
 
   /**

@@ -42,7 +42,8 @@ export class RefreshRequests {
     this.#busy.add(port);
     const ids = await port.takeRefreshRequests(AbortSignal.timeout(TIMEOUT_MS)).finally(() => this.#busy.delete(port));
     if (ids.length === 0) return;
-    for (const request of keySets)
+    for (const request of keySets) {
       if (ids.includes(idOf(request)) && this.#sources.downloads.refresh(request.source)) this.#sources.notify();
+    }
   }
 }

@@ -77,7 +77,8 @@ export class HttpSources extends EventEmitter<SourceEvents> {
 
   /** Resolves when none of the sources is loading, or when `signal` aborts. */
   async waitFor(sources: readonly string[], signal: AbortSignal): Promise<void> {
-    while (!signal.aborted && sources.some((source) => this.downloads.isLoading(source)))
+    while (!signal.aborted && sources.some((source) => this.downloads.isLoading(source))) {
       await once(this, "changed", { signal }).catch(() => {});
+    }
   }
 }

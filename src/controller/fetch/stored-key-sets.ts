@@ -33,8 +33,9 @@ export function restoreKeySets(sources: HttpSources, keySets: readonly StoredKey
     }
     for (const store of sources.stores) {
       const own = store.accepted.get(source);
-      if (own === undefined || isOlder(own.body, body))
+      if (own === undefined || isOlder(own.body, body)) {
         store.accepted = new Map([...store.accepted, [source, { url, body }]]);
+      }
     }
   }
 }

@@ -128,8 +128,9 @@ export class AcceptedInputs {
       this.#failed ??= transaction;
       const trials = new Trials(service, context, check, signal);
       const scope = { catalog, trials, snapshot, history: this.#history, rendered: this.#rendered };
-      for (const rejection of await blameSnippetFailures(outcome.isolated, scope))
+      for (const rejection of await blameSnippetFailures(outcome.isolated, scope)) {
         this.quarantine.set(rejection, observed.snapshot);
+      }
     }
   }
 

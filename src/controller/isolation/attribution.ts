@@ -56,20 +56,23 @@ export async function attribute(
   const masked = splitDiagnostics(message);
   for (const [index, alert] of splitDiagnostics(unmasked?.() ?? message).entries()) {
     const note = (input: Input | undefined, origins: readonly Attribution[]): void => {
-      if (input !== undefined && !found.has(input.key))
+      if (input !== undefined && !found.has(input.key)) {
         found.set(input.key, { input, reason, message: masked[index] ?? message, related: sourcesOf(origins) });
+      }
     };
     const locations = findLocations(alert, plan);
     const pem = locations.find(isKeyMaterial)?.file;
     if (pem === undefined) {
       const origins = locateLines(locations, transaction);
-      if (sourcesOf(origins).length > 0) note(findAuthor(alert, locations, origins, scope), origins);
-      else
+      if (sourcesOf(origins).length > 0) {
+        note(findAuthor(alert, locations, origins, scope), origins);
+      } else {
         for (const word of quotedWords(alert)) {
           if (seenWords.has(word) || seenWords.size === FEW) continue;
           seenWords.add(word);
           for (const each of findQuoted(word, alert, transaction, scope)) note(each.author, each.origins);
         }
+      }
     } else if (!seenFiles.has(pem)) {
       seenFiles.add(pem);
       const origins = transaction.locate(pem.path);

@@ -92,11 +92,12 @@ export async function renderFirst(options: FirstRenderOptions, signal: AbortSign
     const { result, problems } = await inputs.render(signal);
     if (isExcessive(inputs.quarantine.list())) return excess!;
     const broken = served && findRegression(freshOf(inputs.quarantine.list()), served);
-    if (broken !== undefined)
+    if (broken !== undefined) {
       return {
         reason: "ConfigInvalid",
         message: `${nameOf(broken)}, which is served now, would fail:\n${broken.message}`,
       };
+    }
     const verdict = result && (await check(result.plan, signal));
     if (result !== undefined && verdict?.passed === true) {
       inputs.notePassed(inputs.attempted!.snapshot);

@@ -40,8 +40,9 @@ export class RevisionHistory {
       const current = this.#read(observed, keys);
       const was = objectOf(previous);
       const is = objectOf(current);
-      if (was === undefined || is === undefined || was.metadata.uid !== is.metadata.uid) this.#revisions.delete(key);
-      else if (was !== is) {
+      if (was === undefined || is === undefined || was.metadata.uid !== is.metadata.uid) {
+        this.#revisions.delete(key);
+      } else if (was !== is) {
         this.#arrivals.set(current, observed);
         // Revisions that arrived while the object was rejected were never served, so none of them may become a
         // fallback.

@@ -73,8 +73,9 @@ export class Quarantine {
       const current = findObject(observed, input.fallback);
       const isGone = current === undefined ? !input.isDeletion : current.metadata.uid !== input.object.metadata.uid;
       const isOutdated = isRetained(input) ? catalog.lacksTargets(input.fallback, current) : current !== input.object;
-      if (isGone) this.release(input.key);
-      else if (!input.isDeletion && isOutdated) {
+      if (isGone) {
+        this.release(input.key);
+      } else if (!input.isDeletion && isOutdated) {
         const closed = catalog.input(input.fallback[0]!, observed)!;
         this.#entries.set(input.key, { rejection: { ...rejection, input: closed }, seen });
         this.revision += 1;

@@ -65,8 +65,9 @@ export async function search(options: SearchOptions): Promise<SearchResult> {
   // Take back the exclusions that prove unnecessary. One bad line can cause alerts on its neighbours, and a bisection
   // can separate an object from one that it needs.
   if (found.size <= MAX_CONFIRMED) {
-    for (const key of found.keys())
+    for (const key of found.keys()) {
       if (found.size > 1 && (await trials.validate(without(key))) === undefined) found.delete(key);
+    }
   }
   return { rejections: [...found.values()] };
 }

@@ -37,10 +37,11 @@ export async function blameSnippetFailures(
   const changed = faults.filter(
     ({ source, id }) => snapshot.alias(source)?.get(id) !== rendered?.alias(source)?.get(id),
   );
-  if (changed.length > 0)
+  if (changed.length > 0) {
     return changed.map((fault) =>
       reject(history.stepDown(catalog.input(sourceOf(fault), snapshot, rendered)!, snapshot), fault),
     );
+  }
   const close = (fault: IsolatedFault): Rejection => reject(catalog.input(sourceOf(fault), snapshot)!, fault);
   const closable = faults.filter((fault) => catalog.isClosable(sourceOf(fault)));
   if (closable.length > 0) return closable.map(close);

@@ -25,11 +25,12 @@ export class ParsedMap {
     );
     const keys: string[] = [];
     const pending = findTouchedKeys(before, blocks);
-    for (const entries of blocks.values())
+    for (const entries of blocks.values()) {
       for (const key of pending.intersection(entries)) {
         pending.delete(key);
         if (this.#set(key, entries.get(key)!)) keys.push(key);
       }
+    }
     for (const key of pending) {
       this.entries.delete(key);
       this.replaced.delete(key);

@@ -21,8 +21,9 @@ export function apiMonitorFeature({
   const crds = fromCallback(({ sendBack }) => {
     let hasLogged = false;
     const report = (error: unknown): void => {
-      if (!hasLogged)
+      if (!hasLogged) {
         log.info({ event: "crds.watch_failed", message: String(error) }, "Cannot watch CRDs; polling for API changes");
+      }
       hasLogged = true;
     };
     const subscription = kube.listWatch(CRDS, { metadataOnly: true }).subscribe({
@@ -42,8 +43,9 @@ export function apiMonitorFeature({
   const check = fromPromise<boolean, CrdNews>(async ({ input, signal }) => {
     if (await resolver.hasChanged(input, signal)) return true;
     // Reloading cannot replace the active configuration while the newest one is invalid or missing.
-    if (faults.count("config") > 0 && (await iterations.isOutdated(signal)))
+    if (faults.count("config") > 0 && (await iterations.isOutdated(signal))) {
       bus.publish({ type: "ITERATION.OUTDATED" }, "apiMonitor");
+    }
     return false;
   });
   const machine = apiMonitorMachine.provide({

@@ -83,10 +83,13 @@ export class ApiResolver {
   async isDiscovered(name: string, signal: AbortSignal): Promise<boolean> {
     const entries = Object.values(this.#last?.input.spec.watchedResources ?? {});
     const watching = entries.filter((entry) => namesOf(entry).includes(name));
-    for (const entry of watching)
-      for (const version of candidateVersions(entry))
-        if ((await this.#kube.resources(version, signal)).some(({ resource }) => resource === entry.resources))
+    for (const entry of watching) {
+      for (const version of candidateVersions(entry)) {
+        if ((await this.#kube.resources(version, signal)).some(({ resource }) => resource === entry.resources)) {
           return true;
+        }
+      }
+    }
     return watching.length === 0;
   }
 

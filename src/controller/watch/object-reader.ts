@@ -192,8 +192,9 @@ export class ObjectReader {
         ? stub && (store.contentOf(stub) ?? (await this.#retry(stub)))
         : await unread.firstAttempt;
       const current = newest();
-      if (current !== undefined && store.revisionOf(current) !== (stub && store.revisionOf(stub)))
+      if (current !== undefined && store.revisionOf(current) !== (stub && store.revisionOf(stub))) {
         return { kind: "changed" };
+      }
       unread.result.resolve(content);
       return { kind: "done" };
     } catch (error) {

@@ -298,8 +298,9 @@ function openWatch(
     };
     const changed = (changes: number, object?: KubeObject, note = ""): void => {
       count += changes;
-      if (changes > 0 && object !== undefined && named.size < NAMED_OBJECTS)
+      if (changes > 0 && object !== undefined && named.size < NAMED_OBJECTS) {
         named.add(`${object.kind} ${objectId(object).replace(/^\//, "")}${note}`);
+      }
       if (changes === 0 || !listed || isDirtyReported) return;
       isDirtyReported = true;
       // Events that have already arrived are reported together.

@@ -61,9 +61,11 @@ export class WatchReads {
     const previous = this.#streams.get(stream)?.phase;
     this.#streams.set(stream, status);
     this.#progress.next();
-    if (status.phase === "open" && previous !== "open")
-      for (const [namespace, { actor }] of this.#scopes)
+    if (status.phase === "open" && previous !== "open") {
+      for (const [namespace, { actor }] of this.#scopes) {
         if (this.#streamOf(namespace) === stream) actor?.send({ type: "STREAM.OPENED" });
+      }
+    }
     return previous;
   }
 
@@ -201,7 +203,8 @@ export class WatchReads {
   #end(namespace: string, { actor, failure }: Scope): void {
     this.#scopes.delete(namespace);
     if (actor?.getSnapshot().status === "active") actor.stop();
-    if (failure !== undefined && this.#scopes.values().every((scope) => scope.failure === undefined))
+    if (failure !== undefined && this.#scopes.values().every((scope) => scope.failure === undefined)) {
       this.#deps.onProblem(undefined);
+    }
   }
 }

@@ -83,19 +83,21 @@ export function checkCertificate(details: CertificateDetails, use: CertificateUs
   });
   const subject = `The certificate for ${listNames(details)}`;
   // Renewing a certificate for another host would not help, so this comes first.
-  if (host !== undefined && !isValidForHost(details, host))
+  if (host !== undefined && !isValidForHost(details, host)) {
     return report(
       "CertificateHostMismatch",
       !details.hasDnsNames && details.names.length > 0
         ? `${subject} has only a common name, which browsers ignore, so it is not valid for ${host}.`
         : `${subject} is not valid for ${host}.`,
     );
+  }
   const from = Date.parse(details.notBefore);
   const to = Date.parse(details.notAfter);
   if (now > to) return report("CertificateExpired", `${subject} expired at ${details.notAfter}.`);
   if (now < from) return report("CertificateNotYetValid", `${subject} is not valid before ${details.notBefore}.`);
   // A short-lived certificate is due only in the last quarter of its lifetime.
-  if (to - now < Math.min(WARNING_MS, (to - from) / 4))
+  if (to - now < Math.min(WARNING_MS, (to - from) / 4)) {
     return report("CertificateExpiring", `${subject} expires at ${details.notAfter}.`);
+  }
   return undefined;
 }

@@ -23,8 +23,9 @@ let publicRoots: ReadonlySet<string> | undefined;
 
 /** Returns the issuer's name, unless it is a public root or in `chain`, which starts with the certificate itself. */
 export function findMissingIssuer({ issuer, subject }: X509Certificate, chain: string): string | undefined {
-  if (issuer === subject || listSubjects(chain.slice(chain.indexOf("-----END CERTIFICATE"))).includes(issuer))
+  if (issuer === subject || listSubjects(chain.slice(chain.indexOf("-----END CERTIFICATE"))).includes(issuer)) {
     return undefined;
+  }
   publicRoots ??= new Set(rootCertificates.flatMap(listSubjects));
   return publicRoots.has(issuer) ? undefined : issuer;
 }

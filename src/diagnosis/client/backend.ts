@@ -46,19 +46,21 @@ export function findMissingEndpoints(objects: readonly KubeObject[], { backend }
     );
   }
   const kubectl = `kubectl -n ${service.metadata.namespace}`;
-  if (backend!.endpoints.length > 0)
+  if (backend!.endpoints.length > 0) {
     return report(
       "has endpoints, but none is ready",
       `Find out with \`${kubectl} describe pods\` why the pods crash or fail their readiness probe.`,
     );
+  }
   const populated = slices.filter(({ endpoints }) => (endpoints?.length ?? 0) > 0);
-  if (populated.length === 0)
+  if (populated.length === 0) {
     return selector === undefined
       ? report("has no selector, and its EndpointSlices are empty", "Add spec.selector, or list the addresses.")
       : report(
           `has no endpoints: its selector ${formatSelector(selector)} matches no running pod`,
           `Compare it with \`${kubectl} get pods --show-labels\`, and correct spec.selector or start the pods.`,
         );
+  }
   const offered = new Set(populated.flatMap((slice) => slice.ports ?? []).map(({ name = "" }) => name));
   const missing = ports.filter(({ name = "" }) => !offered.has(name));
   if (missing.length === 0) return undefined;

@@ -37,8 +37,9 @@ export function findCertificateProblem(
   if (certificate.issuer === STAND_IN_ISSUER) return unusable && fromWarning(unusable);
   if (getsDefault) {
     const cause = `${host} has no certificate of its own, and the default one in ${object} is not valid for it.`;
-    if (unusable !== undefined)
+    if (unusable !== undefined) {
       return withMisplacedSecret(objects, { ...fromWarning(unusable), cause: `${unusable.message} ${cause}` }, host);
+    }
     const fix = `List ${host} in the Ingress's spec.tls, with a Secret whose certificate has this name.`;
     return { ...finding, object: rule?.object ?? object, cause, fix };
   }

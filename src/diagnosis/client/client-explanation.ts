@@ -123,8 +123,9 @@ function findDetail({ objects }: Subject, { explanation, request }: Hop, { reaso
   if (reason === "no_endpoints") return findMissingEndpoints(objects, explanation);
   if (reason === "invalid_backend") return findUnusableBackend(explanation);
   if (reason === "respond") return findBrokenGuard(explanation);
-  if (reason === "no_host" && explanation.listener.owner === undefined)
+  if (reason === "no_host" && explanation.listener.owner === undefined) {
     return findShortWildcard(objects, request.hostname);
+  }
   return reason === "no_path" ? findExactRule(explanation) : undefined;
 }
 
@@ -145,8 +146,9 @@ async function findRootCause(context: Context, hop: Hop): Promise<{ cause: Cause
     return { cause, findings };
   }
   if (cause.location !== undefined && cause.reason !== "redirect_loop") return { cause, findings: [] };
-  if (cause.reason === "address_denied")
+  if (cause.reason === "address_denied") {
     cause = await explainDenial(explanation, cause, request, (client) => isAdmitted(context, hop, client));
+  }
   const detail = findDetail(context.subject, hop, cause);
   const own = detail ?? toFinding(cause, hop);
   if (detail !== undefined) cause = toCause(cause.reason, detail);

@@ -63,12 +63,13 @@ export async function explainDenial(
   const list = lists.find(({ answered }) => answered !== undefined) ?? (lists.length === 1 ? lists[0] : undefined);
   const subject = list === undefined ? "An allow or deny list" : `The route's ${list.name} list`;
   const rejects = `${subject} rejects the address ${address}`;
-  if (header !== undefined)
+  if (header !== undefined) {
     return {
       ...cause,
       message: `${rejects}, which the route takes from ${header}.`,
       fix: "Change the route's source ranges.",
     };
+  }
 
   // Each trusted proxy moves the check one address further.
   const chain = [probe.client, ...forwardedAddresses(probe)];
@@ -91,12 +92,13 @@ export async function explainDenial(
     return { ...cause, message, fix: `${trust} ${effect} A proxy's address in an allow list would admit everyone.` };
   }
   const unread = present(probe, UNREAD_HEADERS);
-  if (checked === 0 && unread.length > 0)
+  if (checked === 0 && unread.length > 0) {
     return {
       ...cause,
       message: `${rejects}. HAProxy does not read ${unread.join(" or ")}.`,
       fix: `Let the load balancer send X-Forwarded-For${isProxyTrusted ? "" : `, and add it to ${TRUSTED_PROXIES}`}.`,
     };
+  }
   const mayBeProxy = !isProxyTrusted && PRIVATE.check(address, isIP(address) === 6 ? "ipv6" : "ipv4");
   const hint =
     " If this is a load balancer or a node, keep the client's address with externalTrafficPolicy: Local, " +

@@ -81,14 +81,16 @@ function describeLoop(hops: readonly Hop[], isEndless: boolean): Omit<Cause, "lo
   const message = isEndless
     ? `Clients give up after ${MAX_REDIRECTS} redirects by ${sources}.`
     : `Redirect loop: ${sources} ${hops.length > 1 ? "lead back to the same URL" : "redirects the request to itself"}.`;
-  if (hops.length > 1 || !isOffloaded(request))
+  if (hops.length > 1 || !isOffloaded(request)) {
     return { ...loop, message, fix: "Remove the redirect, or give it a target that it does not match again." };
-  if (explanation.client.isProxyTrusted || hasStepTrait(step ?? "", "redirects"))
+  }
+  if (explanation.client.isProxyTrusted || hasStepTrait(step ?? "", "redirects")) {
     return {
       ...loop,
       message: `${message} It also applies to requests whose TLS the load balancer has ended.`,
       fix: "Remove the redirect, or let the load balancer send HTTPS requests to another listener.",
     };
+  }
   return {
     ...loop,
     message: `${message} ${describeIgnored(["X-Forwarded-Proto"], request)}`,

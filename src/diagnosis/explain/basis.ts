@@ -55,11 +55,12 @@ function withServerStates<T extends Result>(result: T, failing: readonly Failing
   const failed = endpoints.filter(({ failure }) => failure !== undefined).length;
   if (failed === 0 || (outcome !== "forwarded" && outcome !== "passthrough")) return marked;
   const { object, reason, message, servers, reportingPods } = report;
-  if (reason !== "BackendUnavailable" || failed < readyCount)
+  if (reason !== "BackendUnavailable" || failed < readyCount) {
     return {
       ...marked,
       conditions: [...conditions, `${object}: ${message} The result holds while another one works.`],
     };
+  }
   const witnesses = Math.min(...servers.map(({ pods }) => pods));
   const partly = `${witnesses} of ${reportingPods} HAProxy pods report this. The others may not have tried to connect.`;
   return {

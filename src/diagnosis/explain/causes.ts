@@ -89,8 +89,9 @@ const BY_REASON: Readonly<Record<string, Wording>> = {
 
 function describeReason(reason: string): Wording {
   const description = stepDescription(reason);
-  if (description !== undefined)
+  if (description !== undefined) {
     return [`The step ${reason} answers. ${description}.`, "Change the request, or the step's source below."];
+  }
   return [`HAProxy answers with the reason ${reason}.`, "See docs/guides/access-log.md."];
 }
 
@@ -98,12 +99,13 @@ function withoutResponse({ log }: Observation, { tls, hostname }: Probe): Cause 
   // The test HAProxy sends TLS passthrough connections to a stub backend that does not speak TLS, so a failed handshake
   // is expected once a server was chosen.
   if (log.server !== undefined && log.server !== "<NOSRV>") return undefined;
-  if (tls && log.error !== undefined)
+  if (tls && log.error !== undefined) {
     return {
       reason: "tls_handshake",
       message: `The TLS handshake fails: ${log.error}.`,
       fix: `Add a certificate for ${hostname} or a default certificate. A listener may also require one from the client.`,
     };
+  }
   return {
     reason: "connection_closed",
     message: "HAProxy closes the connection without a response.",
@@ -112,12 +114,13 @@ function withoutResponse({ log }: Observation, { tls, hostname }: Probe): Cause 
 }
 
 function withoutRoute({ log }: Observation, hasRules: boolean): Cause {
-  if (hasRules)
+  if (hasRules) {
     return {
       reason: "no_path",
       message: `No rule for ${log.host} matches this request.`,
       fix: "Add a rule for the path, or change the request to match one of the rules below.",
     };
+  }
   return {
     reason: "no_host",
     message: `No rule on this listener has the host ${log.host}.`,
@@ -136,7 +139,7 @@ export function findCause(
   const cause = (reason: string, [message, fix]: Wording): Cause => ({ reason, message, fix });
   if (forwarded !== undefined) return undefined;
   if (status === undefined) return withoutResponse(observed, probe);
-  if (location !== undefined && status < 400)
+  if (location !== undefined && status < 400) {
     return {
       reason:
         log.route_flags?.includes(",https-redirect,") && log.scheme === "http"
@@ -146,21 +149,25 @@ export function findCause(
       fix: "Explain that URL next.",
       location,
     };
+  }
   if (log.reason === "no_route") return withoutRoute(observed, hasRules);
   if (log.reason !== undefined && log.reason !== "invalid_path") {
     const [message, fix] = BY_REASON[log.reason] ?? describeReason(log.reason);
     return cause(log.reason, [log.detail === undefined ? message : `${message} Detail: ${log.detail}.`, fix]);
   }
-  if (status === 400 && log.path === undefined)
+  if (status === 400 && log.path === undefined) {
     return cause("invalid_request", ["The request is malformed.", "Correct the URL."]);
+  }
   const hasRule = log.route_id !== undefined && !isImplicitRoute(log.path_match ?? "");
   if (status === 404 && log.path !== undefined && !hasRule) return withoutRoute(observed, hasRules);
-  if ([log.backend, log.backend_name].some((name) => name === "service_unavailable" || name === "internal_error"))
+  if ([log.backend, log.backend_name].some((name) => name === "service_unavailable" || name === "internal_error")) {
     return cause("invalid_backend", BY_REASON["invalid_backend"]!);
+  }
   // Some backends forward to the real one through an internal frontend. They answer 502 instead of 503 if that one
   // closes the connection.
-  if ((status === 502 || status === 503) && backend?.endpoints.every(({ state }) => state !== "ready"))
+  if ((status === 502 || status === 503) && backend?.endpoints.every(({ state }) => state !== "ready")) {
     return cause("no_endpoints", BY_REASON["no_endpoints"]!);
+  }
   return cause("haproxy_rule", [
     `A rule of ${log.backend ?? log.frontend} in haproxy.cfg answers.`,
     "Find it with `haptic render --explain-lines`.",
@@ -189,11 +196,13 @@ const CONDITIONS: readonly (readonly [appliesTo: (step: string) => boolean, text
 export function listConditions({ steps, log, status }: Observation): string[] {
   const names = [...steps.keys()].map((text) => decodeStep(text).name);
   const conditions = CONDITIONS.filter(([appliesTo]) => names.some(appliesTo)).map(([, text]) => text);
-  if (log.reason === "sign_in" && status === 302)
+  if (log.reason === "sign_in" && status === 302) {
     conditions.push("The sign-in sidecar was not asked. The result holds if it can reach the identity provider.");
-  if (log.explain_agent !== undefined)
+  }
+  if (log.explain_agent !== undefined) {
     conditions.push(
       `The WAF or SPOP agent ${log.explain_agent} was not asked. The result holds if it allows the request.`,
     );
+  }
   return conditions;
 }

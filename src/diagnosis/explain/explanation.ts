@@ -134,8 +134,9 @@ function outcomeOf({ forwarded, status }: Observation, cause: Cause | undefined)
 function describeInactive(object: string, hostServer: string | undefined): string {
   const gateway = gatewayOfServer(hostServer);
   if (gateway !== undefined && object.startsWith("Ingress ")) return `${gateway} serves the host on the shared address`;
-  if (hostServer === "Ingress" && /^(HTTP|GRPC)Route /.test(object))
+  if (hostServer === "Ingress" && /^(HTTP|GRPC)Route /.test(object)) {
     return "Ingresses serve the host on the shared address";
+  }
   return "it names the host, but none of its rules was considered on this listener";
 }
 

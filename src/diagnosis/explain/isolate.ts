@@ -176,12 +176,13 @@ class Rewriter {
     const words = (text.match(WORD) ?? []).filter((word) => !word.startsWith("#"));
     if (words.length === 0) return [];
     const keyword = unquote(words[0]!);
-    if (/[$\\]/.test(keyword))
+    if (/[$\\]/.test(keyword)) {
       throw new ConfigError(
         `haproxy.cfg:${line}: the keyword has a variable or an escape, so the line cannot be isolated`,
         [],
         "Write the keyword literally.",
       );
+    }
     if (keyword.startsWith(".")) return [text];
     if (sectionKeyword(keyword) !== undefined) return this.#startSection(keyword, words, line);
     if (this.#keyword === "global") return this.#global(keyword, words);
@@ -254,8 +255,9 @@ class Rewriter {
   #server(keyword: string, words: readonly string[]): string {
     const name = words[1] ?? "";
     const [address = "", ...options] = words.slice(keyword === "server" ? 2 : 3);
-    if (INTERNAL_SOCKET.test(unquote(address)))
+    if (INTERNAL_SOCKET.test(unquote(address))) {
       return `server ${name} ${address} ${partition(options, INTERNAL_SERVER_OPTIONS).listed.join(" ")}`;
+    }
     const kept = partition(options, SERVER_OPTIONS).listed;
     const state = kept.includes("disabled") ? "disabled" : /\bweight 0\b/.test(kept.join(" ")) ? "draining" : "ready";
     const time = partition(options, { slowstart: 1 }).listed.at(-1);

@@ -38,10 +38,12 @@ export function parseRequest(text: string, { request, header, client }: Options)
   // The URL parser would resolve dot segments, which HAProxy must see.
   const rest = /^https?:\/\/[^/?#]+([^#]*)/i.exec(absolute)?.[1];
   const hasBrokenScheme = /^https?(:\/|\/\/)(?!\/)/i.test(text);
-  if (url === null || rest === undefined || hasBrokenScheme)
+  if (url === null || rest === undefined || hasBrokenScheme) {
     throw new UsageError("the URL is invalid", "Use a URL such as https://shop.example.com/cart.");
-  if (url.username !== "" || url.password !== "")
+  }
+  if (url.username !== "" || url.password !== "") {
     throw new UsageError("the URL must not contain credentials", "Send them with -H 'Authorization: …'.");
+  }
   const given = [...Map.groupBy(header, ([name]) => name)].map(([name, pairs]): [string, string | string[]] => [
     name,
     pairs.length === 1 || name === "host" ? pairs[0]![1] : pairs.map(([, value]) => value),

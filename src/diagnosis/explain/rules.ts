@@ -63,11 +63,15 @@ export function listRules(data: RouteData, { log, candidates }: Observation, isG
     const rule = { id: decodeRoute(entry.value).id, match };
     const failed = candidates.get(candidate);
     const hasWon = rule.id === id && (candidates.has(candidate) || conditions.length === 0);
-    if (!coversPath(entry)) rules.push({ ...rule, reason: describeMiss(entry) });
-    else if (failed !== undefined && entry !== ofPreflight)
+    if (!coversPath(entry)) {
+      rules.push({ ...rule, reason: describeMiss(entry) });
+    } else if (failed !== undefined && entry !== ofPreflight) {
       rules.push({ ...rule, reason: `the request does not match its ${describeCondition(data.steps(failed)[0]!)}` });
-    else if (hasWon) rules.push(rule);
-    else rules.push({ ...rule, reason: candidates.has(candidate) ? PRECEDED : "the chosen rule takes precedence" });
+    } else if (hasWon) {
+      rules.push(rule);
+    } else {
+      rules.push({ ...rule, reason: candidates.has(candidate) ? PRECEDED : "the chosen rule takes precedence" });
+    }
   }
   const entries = ofHost.filter(({ candidate }) => candidate === undefined);
   const chosen = entries.findLast((entry) => entry.value === winner && coversPath(entry));

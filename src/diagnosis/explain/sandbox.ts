@@ -195,12 +195,13 @@ export async function startSandbox(
   const rendered = new Map([...plan.files.values()].map(({ path, blocks }) => [path, Buffer.from(joinBlocks(blocks))]));
   const config = isolateConfig(rendered.get("haproxy.cfg")!.toString());
   const foreign = runLua ? [] : findForeignScripts(config.scripts, rendered);
-  if (foreign.length > 0)
+  if (foreign.length > 0) {
     throw new ConfigError(
       `the configuration loads Lua that is not bundled with this version: ${foreign.join(", ")}`,
       [],
       "It would run on this machine with your permissions. If you trust it, pass --run-lua.",
     );
+  }
   const { files, certificates } = await replaceKeys(rendered, new Date());
   const rules = instruments?.rules === "deployed" ? config.text : withoutNativeRules(config.text);
   const text = instruments?.rewrite?.(rules) ?? rules;
@@ -260,8 +261,9 @@ export async function startSandbox(
     const clientPort = 10_000 + (requests++ % 50_000);
     lines.length = 0;
     const { fingerprint, ...response } = await exchange(join(directory, bind.socket), bind, probe, clientPort);
-    for (let waited = 0; waited < LOG_TIMEOUT_MS && readLog(lines, clientPort) === undefined; waited += POLL_MS)
+    for (let waited = 0; waited < LOG_TIMEOUT_MS && readLog(lines, clientPort) === undefined; waited += POLL_MS) {
       await sleep(POLL_MS).then(assertRunning);
+    }
     const certificate = certificates.get(fingerprint ?? "");
     return { ...response, certificate, log: readLog(lines, clientPort) ?? {}, ...readProbe(lines) };
   };

@@ -147,8 +147,9 @@ export async function findStepSources(
   };
   const tryEach = async (settings: readonly Setting[], base: Steps): Promise<Trial[]> => {
     const trials: Trial[] = [];
-    for (const setting of settings)
+    for (const setting of settings) {
       trials.push({ setting, changed: listMissing(base, await stepsWith(setting.object, setting.without)) });
+    }
     return trials;
   };
   const steps = await stepsWith(owner, owner);
@@ -159,8 +160,9 @@ export async function findStepSources(
     const { targetRefs } = specOf(policy);
     const emptied = { ...policy, spec: { ...NEUTRAL_POLICY, ...(targetRefs && { targetRefs }) } };
     const own = listMissing(steps, await stepsWith(policy, emptied));
-    for (const { setting, changed } of await tryEach(sectionsOf(policy), steps))
+    for (const { setting, changed } of await tryEach(sectionsOf(policy), steps)) {
       trials.push({ setting, changed, among: own });
+    }
   }
 
   /**

@@ -24,8 +24,9 @@ const NEGATIVE_CONDITIONS = new Set(["Conflicted", "PartiallyInvalid"]);
 export function fromConditions(object: string | ObjectName, status: unknown): Finding[] {
   if (typeof status !== "object" || status === null) return [];
   const { type, status: value, reason, message } = status as Record<string, unknown>;
-  if (typeof type !== "string" || typeof reason !== "string")
+  if (typeof type !== "string" || typeof reason !== "string") {
     return Object.values(status).flatMap((member) => fromConditions(object, member));
+  }
   if (value !== (NEGATIVE_CONDITIONS.has(type) ? "True" : "False")) return [];
   return [fromWarning({ object, reason, message: typeof message === "string" ? message : type })];
 }

@@ -74,8 +74,9 @@ export class Listing<T extends Assessed> {
     this.#fitsUrl = fitsUrl;
     this.#entries = entries;
     this.#keys = { health: ({ health }) => health && RANKS[health], ...keys };
-    for (const { row } of entries)
+    for (const { row } of entries) {
       if (row.health !== undefined) this.counts[row.health] = (this.counts[row.health] ?? 0) + 1;
+    }
   }
 
   /** One page of the rows that match. An offset beyond the end gives the last page. */

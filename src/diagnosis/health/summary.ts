@@ -50,8 +50,9 @@ export async function rankFindings(routes: Iterable<RouteRow>): Promise<Ranking>
   });
   let worst: RankedFinding[] = [];
   await forEachSliced(ranked.values(), (finding) => {
-    if (worst.length < MAX_FINDINGS || byImpact(finding, worst.at(-1)!) < 0)
+    if (worst.length < MAX_FINDINGS || byImpact(finding, worst.at(-1)!) < 0) {
       worst = [...worst, finding].sort(byImpact).slice(0, MAX_FINDINGS);
+    }
   });
   return { worst, total: ranked.size };
 }

@@ -20,15 +20,17 @@ const parseHeaders = (field: string, headers: TestRequest["headers"] = {}): (rea
 export function toProbe(request: TestRequest): Probe & { readonly port: number } {
   const { url, method = "GET", client = "192.0.2.1", body } = request;
   const header = parseHeaders("request.headers", request.headers);
-  if (body !== undefined && !header.some(([name]) => name === "content-length" || name === "transfer-encoding"))
+  if (body !== undefined && !header.some(([name]) => name === "content-length" || name === "transfer-encoding")) {
     header.push(["content-length", String(Buffer.byteLength(body))]);
+  }
   const options = { request: parseMethod("request.method", method), client: parseClient("request.client", client) };
   const isRaw = TCP.test(url);
-  if (isRaw && (!/^[^/?#]+:\d+\/?$/.test(url.replace(TCP, "")) || (request.method ?? request.headers) !== undefined))
+  if (isRaw && (!/^[^/?#]+:\d+\/?$/.test(url.replace(TCP, "")) || (request.method ?? request.headers) !== undefined)) {
     throw new UsageError(
       "a TCP request needs a port, and has no path, method or headers",
       "Use a URL such as tcp://db:5432.",
     );
+  }
   return { ...parseRequest(url.replace(TCP, "http://"), { ...options, header }), body, isRaw };
 }
 
@@ -38,13 +40,16 @@ export function checkVerdicts(verdicts: readonly TestVerdict[]): void {
     const field = `verdicts[${index}]`;
     const [min, max] = STATUS_RANGES[verdict];
     if (!WORD.test(service)) throw new UsageError(`${field}.service must name a Service, a host or an agent`);
-    if (verdicts.findIndex((other) => other.service === service) < index)
+    if (verdicts.findIndex((other) => other.service === service) < index) {
       throw new UsageError(`${field}: ${service} already has a verdict`);
-    if (status !== undefined && (status < min || status > max))
+    }
+    if (status !== undefined && (status < min || status > max)) {
       throw new UsageError(`${field}.status must be from ${min} to ${max} for the verdict ${verdict}`);
+    }
     parseHeaders(`${field}.headers`, headers);
-    if (!Object.entries(variables).every(([name, value]) => VARIABLE.test(name) && WORD.test(value)))
+    if (!Object.entries(variables).every(([name, value]) => VARIABLE.test(name) && WORD.test(value))) {
       throw new UsageError(`${field}.variables needs names such as txn.agent.score, and values of one word`);
+    }
   }
 }
 
@@ -54,8 +59,9 @@ export function checkAssertion(assertion: TestAssertion): void {
   if (request === undefined) throw new UsageError("request.url is required");
   const ignored = TEXT_ASSERTION_FIELDS.find((field) => assertion[field] !== undefined);
   if (ignored !== undefined) throw new UsageError(`${ignored} does not apply to type: request; use expect`);
-  if (Object.values(expect).every((value) => typeof value === "object" && Object.keys(value).length === 0))
+  if (Object.values(expect).every((value) => typeof value === "object" && Object.keys(value).length === 0)) {
     throw new UsageError("expect needs at least one field, such as status or backend");
+  }
   if (expect.backend === "") throw new UsageError("expect.backend must name a Service or a backend");
   parseHeaders("expect.requestHeaders", expect.requestHeaders);
   parseHeaders("expect.responseHeaders", expect.responseHeaders);

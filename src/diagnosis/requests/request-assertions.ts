@@ -21,28 +21,35 @@ function listDifferences(expect: TestExpectation, exchange: Exchange, masksInput
   const valueOf = (headers: Exchange["headers"], name: string): string =>
     new Map(Object.entries(headers)).get(name.toLowerCase())?.join(", ") ?? "";
 
-  if (expect.status !== undefined && expect.status !== status)
+  if (expect.status !== undefined && expect.status !== status) {
     differences.push(`expected status ${expect.status}, got ${status || "no response"}`);
-  if (expect.reason !== undefined && expect.reason !== (reason ?? ""))
+  }
+  if (expect.reason !== undefined && expect.reason !== (reason ?? "")) {
     differences.push(`expected reason ${expect.reason || "none"}, got ${reason ?? "none"}`);
-  if (expect.backend !== undefined && !backend.includes(expect.backend))
+  }
+  if (expect.backend !== undefined && !backend.includes(expect.backend)) {
     differences.push(`expected backend ${expect.backend}, ${backend.length > 0 ? `got ${backend[0]}` : NO_POD}`);
+  }
   if (expect.path !== undefined) compare("path", expect.path, forwarded?.target);
-  for (const [name, value] of Object.entries(expect.requestHeaders ?? {}))
+  for (const [name, value] of Object.entries(expect.requestHeaders ?? {})) {
     compare(`request header ${name}`, value, forwarded && valueOf(forwarded.headers, name));
-  for (const [name, value] of Object.entries(expect.responseHeaders ?? {}))
+  }
+  for (const [name, value] of Object.entries(expect.responseHeaders ?? {})) {
     compare(`response header ${name}`, value, valueOf(exchange.headers, name));
+  }
   if (expect.body === "" && exchange.body !== "") differences.push("expected an empty body");
-  if (expect.body !== undefined && !exchange.body.includes(expect.body))
+  if (expect.body !== undefined && !exchange.body.includes(expect.body)) {
     differences.push(`expected a body that contains ${JSON.stringify(expect.body)}`);
+  }
   return differences;
 }
 
 function findError({ expect = {}, verdicts = [] }: TestAssertion, exchange: Exchange, masksInput: boolean): string {
   const needsNoResponse = exchange.isStream && Object.keys(expect).every((field) => field === "backend");
   if (exchange.doubt !== undefined && !needsNoResponse) return `not judged: ${exchange.doubt}`;
-  if (exchange.isSplit && expect.backend !== undefined)
+  if (exchange.isSplit && expect.backend !== undefined) {
     return "not judged: the route chooses its backend at random; remove expect.backend";
+  }
   const unused = verdicts.filter((verdict) => !exchange.verdicts.includes(verdict));
   return [
     ...listDifferences(expect, exchange, masksInput),

@@ -73,8 +73,9 @@ function toExplainSubject({ outcome, context, service, aliases, signal }: Reques
 
 function findMissingVerdict(calls: readonly AuthCall[], agents: readonly AuthCall[]): string | undefined {
   const missing = [...agents, ...calls].find(({ verdict }) => verdict === undefined)?.service;
-  if (missing !== undefined)
+  if (missing !== undefined) {
     return `the request needs the verdict of ${missing}; add {service: ${missing}, verdict: allow} to verdicts`;
+  }
   const vague = agents.find(
     ({ verdict }) => verdict!.verdict !== "allow" && Object.keys(variablesOf(verdict!)).length === 0,
   );

@@ -86,13 +86,15 @@ export class StubPods {
     const [host = "", target = ""] = [request.headers.host, request.url];
     response.sendDate = false;
     response.shouldKeepAlive = false;
-    if (kind?.[0] === "auth") this.#authorize(backend, host.replace(/:\d+$/, ""), response);
-    else if (kind === undefined)
+    if (kind?.[0] === "auth") {
+      this.#authorize(backend, host.replace(/:\d+$/, ""), response);
+    } else if (kind === undefined) {
       response.writeHead(200, {
         [INDEX_HEADER]: this.#requests.push({ backend, target, headers }) - 1,
         [STUB_HEADERS.target]: target,
         [STUB_HEADERS.host]: host,
       });
+    }
     request.resume().on("end", () => response.end());
   }
 

@@ -44,15 +44,19 @@ function parseKey(key: string, map: string): Location {
 
 /** Yields the routes that match on a path alone, and then the candidates in their order. */
 export function* readMapRoutes(source: MapSource, data: RouteData): Generator<MapRoute> {
-  for (const map of ["path-exact", "path-prefix", "gateway-paths"])
-    for (const { key, value } of source.entries(map))
+  for (const map of ["path-exact", "path-prefix", "gateway-paths"]) {
+    for (const { key, value } of source.entries(map)) {
       yield { ...parseKey(key, map), candidate: undefined, conditions: [], value };
-  for (const { key, value: list } of source.entries("candidate-lists"))
+    }
+  }
+  for (const { key, value: list } of source.entries("candidate-lists")) {
     for (const candidate of data.candidateIds(list)) {
       const [, chain = "", value] = /^([^:]*):(.*)/.exec(source.candidate(candidate) ?? "") ?? [];
-      if (value !== undefined)
+      if (value !== undefined) {
         yield { ...parseKey(key, "candidate-lists"), candidate, conditions: data.steps(chain), value };
+      }
     }
+  }
 }
 
 /** Reads whole maps at once, which blocks the event loop. */

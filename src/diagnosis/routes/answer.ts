@@ -25,8 +25,9 @@ const PAGE_FIXES: Readonly<Record<string, string>> = {
 function describeCause({ location, ...cause }: Cause): Cause {
   const { reason, fix } = cause;
   // Hide the redirect location. It can contain a token that the route's access control keeps from clients.
-  if (location !== undefined && reason !== "redirect_loop")
+  if (location !== undefined && reason !== "redirect_loop") {
     return { reason, message: "HAProxy redirects the client.", fix: "haptic explain shows the location." };
+  }
   if (hasStepTrait(reason, "credential")) return { ...cause, fix: NO_CREDENTIALS };
   return { ...cause, fix: PAGE_FIXES[reason] ?? fix.replace("Events", "warnings") };
 }

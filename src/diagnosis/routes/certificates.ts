@@ -70,8 +70,9 @@ async function listOffered(plan: RenderPlan): Promise<Map<string, PlanFile | und
     const port = /^gateway-\w+-(\d+)\.list$/.exec(baseName(list.path))?.[1] ?? "";
     await forEachSliced(crtListLines(list), ({ cert, filters }) => {
       const file = files.get(baseName(cert));
-      for (const filter of filters.length > 0 ? filters : (detailsOf(file)?.names ?? []))
+      for (const filter of filters.length > 0 ? filters : (detailsOf(file)?.names ?? [])) {
         if (!offered.has(`${port}|${filter}`)) offered.set(`${port}|${filter}`, file);
+      }
     });
   }
   return offered;

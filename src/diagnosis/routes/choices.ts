@@ -38,8 +38,9 @@ function readStep({ name, values }: DecodedStep): { own: Fields; choices: Fields
   const read = (keys: string[], from: number): Fields =>
     Object.fromEntries(keys.map((key, index) => [key, values[from + index]]));
   const choices: Fields[] = [];
-  for (let at = names.length - 1; ofChoice.length > 0 && at < values.length; at += ofChoice.length)
+  for (let at = names.length - 1; ofChoice.length > 0 && at < values.length; at += ofChoice.length) {
     choices.push(read(ofChoice, at));
+  }
   return { own: read(names, 0), choices };
 }
 
@@ -72,10 +73,11 @@ export function listChoices(
   const canaryStep = steps.find(({ name }) => name === "canary");
   const fields = canaryStep && readStep(canaryStep).own;
   const canary = fields && data.podBackend(fields["backend"] ?? "");
-  if (fields === undefined || canary === undefined || fractions.has(canary))
+  if (fields === undefined || canary === undefined || fractions.has(canary)) {
     return [...fractions].map(([name, fraction]) =>
       fractions.size === 1 ? { name } : { name, percent: 100 * fraction, isUnused: fraction === 0 },
     );
+  }
   const weight = Math.min(1, Number(fields["weight"]) / Number(fields["total"]) || 0);
   const isSelectable = Boolean(fields["header"]) || Boolean(fields["cookie"]);
   const isReady = hasEndpoints(canary);
@@ -95,8 +97,9 @@ export async function findUnusedBackends(plan: RenderPlan, empty: ReadonlySet<st
   await forEachSliced(await listEntries(plan, data), ({ value }) => {
     if (!isEncodedRoute(value)) return;
     const { backend, chain } = decodeRoute(value);
-    for (const choice of listChoices(data, backend, data.steps(chain), (name) => !empty.has(name)))
+    for (const choice of listChoices(data, backend, data.steps(chain), (name) => !empty.has(name))) {
       (choice.isUnused === true ? unused : used).add(choice.name);
+    }
   });
   return unused.difference(used).intersection(empty);
 }

@@ -34,7 +34,7 @@ async function listModelEntries(maps: readonly PlanFile[], data: RouteData): Pro
   const entries: RouteEntry[] = [];
   const listeners = new Map<string, RouteEntry["listener"]>();
   const streams: (readonly [host: string, listener: string, value: string])[] = [];
-  for (const name of ["gateway-hosts", "gateway-wildcards"])
+  for (const name of ["gateway-hosts", "gateway-wildcards"]) {
     await forEachSliced(read(name), ({ key, value }) => {
       const [host = "", parent = ""] = key.split("|");
       const [, id, port] = /^([\da-f]{24}):(\d+):/.exec(value) ?? [];
@@ -43,8 +43,10 @@ async function listModelEntries(maps: readonly PlanFile[], data: RouteData): Pro
       if (id !== undefined) listeners.set(id, { port: Number(port), isTls: value.split(":")[3] === "tls", ...socket });
       else if (isEncodedRoute(value)) streams.push([hostOfScope(host), parent, value]);
     });
-  for (const [host, id, value] of streams)
+  }
+  for (const [host, id, value] of streams) {
     entries.push({ host, path: "", match: "stream", conditions: [], listener: listeners.get(id), value });
+  }
 
   const candidates = new Map<string, string>();
   await forEachSliced(read("candidate-entries"), ({ key, value }) => void candidates.set(key, value));
@@ -66,8 +68,9 @@ async function listModelEntries(maps: readonly PlanFile[], data: RouteData): Pro
 
   // On the shared address, the maps also have the routes that wait for a host or have handed it over.
   const servers = new Map<string, string>();
-  for (const name of ["shared-hosts", "shared-challenges"])
+  for (const name of ["shared-hosts", "shared-challenges"]) {
     await forEachSliced(read(name), ({ key, value }) => void servers.set(key, value));
+  }
   return entries.filter(({ host, path, listener }) => {
     const own = listener === undefined ? "Ingress" : listener.server;
     return own === undefined || (servers.get(host + path) ?? servers.get(host) ?? own) === own;
@@ -80,12 +83,14 @@ const HOST_AND_PATH = /^((?:[*a-z\d-]*\.)+[a-z][a-z\d-]*|localhost)?(\/.*)?$/;
 /** With custom templates, a route is a map entry that leads to a declared backend. */
 async function listCustomEntries(maps: readonly PlanFile[], plan: RenderPlan): Promise<RouteEntry[]> {
   const entries: RouteEntry[] = [];
-  for (const map of maps)
+  for (const map of maps) {
     await forEachSliced(mapEntries(map), ({ key, value }) => {
       const [found, host = "", path = ""] = HOST_AND_PATH.exec(key) ?? [];
-      if (found !== undefined && plan.backends.get(value) !== undefined)
+      if (found !== undefined && plan.backends.get(value) !== undefined) {
         entries.push({ host: hostOfScope(host), path, match: "key", conditions: [], value });
+      }
     });
+  }
   return entries;
 }
 

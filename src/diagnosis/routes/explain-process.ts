@@ -29,13 +29,15 @@ async function run({ probe, haproxy, settings, objects, events, resources, facts
 
 /** HAProxy's own messages quote the configuration, so they are not passed on. */
 function describeFailure(error: unknown): JobResult {
-  if (error instanceof UsageError)
+  if (error instanceof UsageError) {
     return { error: `${error.message.replace(/^./, (first) => first.toUpperCase())}.`, hint: error.hint ?? "" };
-  if (error instanceof ConfigError && error.hint?.includes("--run-lua") === true)
+  }
+  if (error instanceof ConfigError && error.hint?.includes("--run-lua") === true) {
     return {
       error: "The configuration loads Lua that is not bundled, and the controller does not run it.",
       hint: "Use haptic explain --run-lua.",
     };
+  }
   return {
     error: "The private HAProxy could not run the configuration. It gets no secret files and no environment variables.",
     hint: "haptic explain shows the reason.",

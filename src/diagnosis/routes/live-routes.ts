@@ -124,8 +124,9 @@ export class LiveRoutes implements RouteSource {
     if (this.#explaining !== undefined) return failure(429, "Another explanation is running.", "Try again shortly.");
     const startedAt = now();
     const waitMs = this.#budgetRestoredAt - startedAt - timeLimitMs / EXPLAIN_SHARE;
-    if (waitMs > 0)
+    if (waitMs > 0) {
       return failure(429, "Explanations have used up their time.", `Try again in ${Math.ceil(waitMs / 1_000)} s.`);
+    }
     this.#explaining = this.#run(probe, signal).finally(() => {
       this.#explaining = undefined;
       this.#budgetRestoredAt = Math.max(this.#budgetRestoredAt, startedAt) + (now() - startedAt) / EXPLAIN_SHARE;
@@ -155,10 +156,11 @@ export class LiveRoutes implements RouteSource {
     };
     const files = await listPublicFiles(render.plan, probe.hostname);
     const result = await runJob(files, job, AbortSignal.any([left, timeout, this.#closed.signal]));
-    if (result === undefined)
+    if (result === undefined) {
       return timeout.aborted
         ? failure(504, `The explanation took more than ${timeLimitMs / 1_000} s.`, "Use haptic explain.")
         : failure(500, "The process for the explanation ended early.", "Check the controller's memory limit.");
+    }
     if ("error" in result) return failure(422, result.error, result.hint);
     return { status: 200, body: publicAnswer(result.explanation, render, table.warnings) };
   }

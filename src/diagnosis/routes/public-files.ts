@@ -83,7 +83,8 @@ export async function listPublicFiles(plan: RenderPlan, host: string): Promise<P
     const chunks = secret ? [Buffer.from(withoutSecrets(file, verificationKey))] : blocks.map(({ bytes }) => bytes);
     files.push({ path, kind, chunks });
   });
-  for (const file of all.filter(({ kind }) => kind === "config"))
+  for (const file of all.filter(({ kind }) => kind === "config")) {
     files.push({ path: file.path, kind: file.kind, chunks: await withoutUsers(file) });
+  }
   return files;
 }

@@ -161,7 +161,7 @@ export async function buildTable(
     });
   });
   await forEachSliced(data.hasRouteModel ? [] : plan.backends.entries(), ([name, { origin: object = "" }]) => {
-    if (!backends.has(name))
+    if (!backends.has(name)) {
       add({
         ...NO_ROUTE,
         match: "backend",
@@ -169,6 +169,7 @@ export async function buildTable(
         ...findDestination(plan, data, name, []),
         warnings: warningsOf(object),
       });
+    }
   });
   await forEachSliced(warnings.byObject, ([object, own]) => {
     if (!objects.has(object)) add({ ...NO_ROUTE, match: "none", hosts: hostsOf(object), object, warnings: own });

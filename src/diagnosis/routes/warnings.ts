@@ -34,8 +34,9 @@ export async function collectWarnings(
   const add = ({ object, reason, message: whole, severity }: Warning): void => {
     const known = byObject.get(object) ?? [];
     const message = whole.slice(0, MAX_MESSAGE_LENGTH);
-    if (known.length < MAX_PER_OBJECT && !known.some((each) => each.message === message))
+    if (known.length < MAX_PER_OBJECT && !known.some((each) => each.message === message)) {
       byObject.set(object, [...known, { reason, message, ...(severity && { severity }) }]);
+    }
   };
   const nameOf = ({ kind, namespace, name }: { kind: string; namespace: string; name: string }): string => {
     kinds.set(kind.toLowerCase(), kind);

@@ -33,8 +33,9 @@ function listSettings({ spec }: Assembled, sources: readonly ConfigTemplate[]): 
 export function checkAnnotationReads(assembled: Assembled, skipped: ReadonlySet<string>): ConfigProblem[] {
   const sources = toTemplateSources(assembled);
   const hooks = sources.filter(({ name, origin }) => name.startsWith(HOOK_PREFIX) && !skipped.has(origin.object));
-  if (hooks.length === 0 || assembled.spec.templatingSettings?.extraContext?.["annotationSettings"] === undefined)
+  if (hooks.length === 0 || assembled.spec.templatingSettings?.extraContext?.["annotationSettings"] === undefined) {
     return [];
+  }
   const settings = listSettings(assembled, sources);
   return hooks.flatMap(({ text, origin: { object, field } }) => {
     return findInheritedAccesses(blankComments(text))

@@ -187,8 +187,9 @@ function mergeMembers(members: readonly Member[]): Assembled {
         if (!isMap(entry) || entry["template"] === undefined) continue;
         const path = fieldPath("spec", field, name, "template");
         const before = origins.get(path);
-        if (before === undefined) origins.set(path, { object: member.object });
-        else {
+        if (before === undefined) {
+          origins.set(path, { object: member.object });
+        } else {
           origins.set(path, { object: member.object, overrode: before.object });
           overrides.push({ field, name, by: member.object, overrode: before.object });
         }
@@ -209,10 +210,11 @@ function mergeMembers(members: readonly Member[]): Assembled {
     }
     for (const [name, test] of entries(member.spec["validationTests"])) {
       const before = tests.get(name);
-      if (before === undefined) tests.set(name, { object: member.object, test });
-      else if (name === GLOBAL_TEST)
+      if (before === undefined) {
+        tests.set(name, { object: member.object, test });
+      } else if (name === GLOBAL_TEST) {
         tests.set(name, { object: member.object, test: accumulate(before.test, test) ?? null });
-      else {
+      } else {
         problems.push({
           kind: "conflict",
           object: member.object,

@@ -126,11 +126,12 @@ export function readCatalog(folder = packagePath(FOLDER)): readonly ManifestEntr
 function selectLibraries(names: readonly string[], libraries: readonly ManifestEntry[]): string[] {
   const known = libraries.map(({ name }) => name);
   const unknown = names.find((name) => name !== DEFAULT_SET && !known.includes(name));
-  if (unknown !== undefined)
+  if (unknown !== undefined) {
     throw new UsageError(
       `--library: there is no bundled library ${JSON.stringify(unknown)}`,
       `use one of ${[DEFAULT_SET, ...known].join(", ")}`,
     );
+  }
   const wanted = new Set(names);
   for (const { name, enabled, requires = [] } of libraries.toReversed()) {
     if (enabled || wanted.has(name)) for (const each of [name, ...requires]) wanted.add(each);
@@ -177,8 +178,9 @@ function loadEditedLibrary(name: string, files: LibraryFiles): Library {
   const folder = join(files.folder, name);
   const fragments = listFiles(folder).flatMap((file) => {
     const source = files.read(file);
-    if (editedFragments.get(file)?.source !== source)
+    if (editedFragments.get(file)?.source !== source) {
       editedFragments.set(file, { source, documents: parseFragment(file, source) });
+    }
     return editedFragments.get(file)!.documents;
   });
   return mergeFragments(folder, fragments);

@@ -38,15 +38,16 @@ function* findWrongMarkers(text: string): Generator<Mistake> {
   for (const { 0: marker, 1: name = "", index: offset } of text.matchAll(MARKER)) {
     const line = text.slice(text.lastIndexOf("\n", offset) + 1, offset);
     const rule = REJECTING_RULE.exec(line)?.[0];
-    if (!MARKERS.includes(name))
+    if (!MARKERS.includes(name)) {
       yield { offset, message: `the marker "${marker}" is unknown; ${describeChoices(name, MARKERS)}` };
-    else if (marker !== `# haptic:${name}`)
+    } else if (marker !== `# haptic:${name}`) {
       yield { offset, message: `the marker "${marker}" has no effect; write "# haptic:${name}"` };
-    else if (name === "no-guard" && rule !== undefined)
+    } else if (name === "no-guard" && rule !== undefined) {
       yield {
         offset,
         message: `"${rule}" rejects requests, but is marked as no guard, so new routes serve without it while a reload is pending; remove the marker`,
       };
+    }
   }
 }
 

@@ -86,8 +86,9 @@ export function electionTimings(
   const leaseDurationMs = parseDuration(times.leaseDuration) ?? 0;
   const renewDeadlineMs = parseDuration(times.renewDeadline) ?? 0;
   const retryPeriodMs = parseDuration(times.retryPeriod) ?? 0;
-  if (leaseDurationMs > renewDeadlineMs && renewDeadlineMs > retryPeriodMs && retryPeriodMs > 0)
+  if (leaseDurationMs > renewDeadlineMs && renewDeadlineMs > retryPeriodMs && retryPeriodMs > 0) {
     return { leaseDurationMs, renewDeadlineMs, retryPeriodMs };
+  }
   return electionTimings({}, LEADER_ELECTION_DEFAULTS);
 }
 

@@ -39,8 +39,9 @@ const TEXT_KEYS: ReadonlySet<unknown> = new Set(["template", "bindingsTemplate",
 export function* findTemplates(value: unknown, path: readonly (string | number)[] = []): Generator<[string, string]> {
   if (typeof value === "string" && TEXT_KEYS.has(path.at(-1))) yield [fieldPath(...path), value];
   if (typeof value !== "object" || value === null || path.at(-1) === "validationTests") return;
-  for (const [key, member] of Array.isArray(value) ? value.entries() : Object.entries(value))
+  for (const [key, member] of Array.isArray(value) ? value.entries() : Object.entries(value)) {
     yield* findTemplates(member, [...path, key]);
+  }
 }
 
 class DocumentObject implements LoadedObject {
@@ -91,11 +92,13 @@ export function toConfigProblem({ file, line, message, hint }: FileProblem): Con
 function* flatten(value: unknown, prefix: string): Generator<[Record<string, unknown>, string]> {
   const object = isRecord(value) ? value : {};
   const { apiVersion, kind, items } = object;
-  if (typeof kind !== "string" || !kind.endsWith("List") || !(Array.isArray(items) || items === null))
+  if (typeof kind !== "string" || !kind.endsWith("List") || !(Array.isArray(items) || items === null)) {
     return yield [object, prefix];
+  }
   const inherited = kind === "List" ? {} : { apiVersion, kind: kind.slice(0, -"List".length) };
-  for (const [index, item] of ((items ?? []) as unknown[]).entries())
+  for (const [index, item] of ((items ?? []) as unknown[]).entries()) {
     yield* flatten(isRecord(item) ? { ...inherited, ...item } : item, `${prefix}items[${index}].`);
+  }
 }
 
 /** Helm charts often leave `namespace:` or `labels:` without a value. */
@@ -146,16 +149,17 @@ export function toObjects({ documents, problems: fileProblems }: Documents): Loa
         continue;
       }
       const { line } = document.locate(prefix);
-      if (value["kind"] === "Kustomization" || /(^|\/)kustomization\.ya?ml$/.test(file))
+      if (value["kind"] === "Kustomization" || /(^|\/)kustomization\.ya?ml$/.test(file)) {
         notes.push(`${file}:${line}: kustomizations are not evaluated`);
-      else if (metadata["name"] === undefined && metadata["generateName"] !== undefined)
+      } else if (metadata["name"] === undefined && metadata["generateName"] !== undefined) {
         notes.push(`${file}:${line}: the object has generateName but no name`);
-      else
+      } else {
         problems.push({
           file,
           line,
           message: `${prefix.slice(0, -1) || "the document"} is not a Kubernetes object: ${error}`,
         });
+      }
     }
   }
   return { objects, problems: problems.map(toConfigProblem), notes };

@@ -42,8 +42,9 @@ function checkRenamedSettings(
     const keys = path.split(".");
     if (value === undefined || alias === true) return [];
     const field = fieldPath("spec", "templatingSettings", "extraContext", ...keys);
-    if (to !== undefined)
+    if (to !== undefined) {
       return settingAt(own, to) === undefined ? [] : { field, message: `${to} is also set and takes precedence` };
+    }
     // An enabled library has a default for this setting, so it does implement it.
     if (settingAt(bundledDefaults, path) !== undefined) return [];
     if (read.has(keys[0]!) || accepts.some((accepted) => sameJson(accepted, value))) return [];

@@ -21,8 +21,9 @@ export interface SettingsContext {
 
 function describeMismatch(value: Json, standard: Json | undefined, isStrict: boolean): string | undefined {
   if (value === null) return undefined;
-  if (typeof standard === "boolean" && typeof value === "string")
+  if (typeof standard === "boolean" && typeof value === "string") {
     return 'should be true or false without quotes; the string "false" counts as true';
+  }
   if (isMap(standard)) {
     const keys = Object.keys(standard).slice(0, 8).join(", ");
     return isMap(value) ? undefined : `should be a map${keys && ` with keys such as ${keys}`}`;
@@ -30,8 +31,9 @@ function describeMismatch(value: Json, standard: Json | undefined, isStrict: boo
   if (!isStrict) return undefined;
   if (Array.isArray(standard)) return Array.isArray(value) ? undefined : "should be a list, such as [a, b]";
   if (typeof standard === "boolean") return typeof value === "boolean" ? undefined : "should be true or false";
-  if (typeof standard === "number")
+  if (typeof standard === "number") {
     return /^"?\d+(\.\d+)?"?$/.test(JSON.stringify(value)) ? undefined : `should be a number, such as ${standard}`;
+  }
   return typeof standard === "string" && typeof value === "object" ? "should be text" : undefined;
 }
 
@@ -61,8 +63,9 @@ export function checkSettings(own: JsonMap, { defaults, bundledDefaults, ownText
     if (!isOpen) return `no library defines this setting; ${describeChoices(key, known)}`;
     const suggestion = nearestName(key, known);
     // A longer name that starts with a known one, such as clientFin beside client, is probably no typo.
-    if (suggestion === undefined || (key.startsWith(suggestion) && key.length > suggestion.length + 1))
+    if (suggestion === undefined || (key.startsWith(suggestion) && key.length > suggestion.length + 1)) {
       return undefined;
+    }
     return `no library defines this setting; did you mean "${suggestion}"?`;
   }
 
@@ -85,8 +88,9 @@ export function checkSettings(own: JsonMap, { defaults, bundledDefaults, ownText
         (isUnknown ? describeUnknownKey(key, keys, isOpen) : undefined) ??
         describeMismatch(value, standard, strict !== undefined) ??
         describeUnknownValue(value, findSettingRule(defaults, inner));
-      if (message !== undefined)
+      if (message !== undefined) {
         return { field: fieldPath("spec", "templatingSettings", "extraContext", ...inner), message };
+      }
       return isMap(value) ? checkMap(value, standard, path.length === 0 && isOwn ? undefined : strict, inner) : [];
     });
   }

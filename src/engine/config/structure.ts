@@ -50,11 +50,12 @@ export function checkStructure(config: HAProxyTemplateConfig, assembled: Assembl
   for (const [name, snippet] of Object.entries(spec.templateSnippets ?? {})) checkSnippet(name, snippet, spec, reject);
   for (const field of ["maps", "files", "sslCertificates"] as const) {
     for (const name of Object.keys(spec[field] ?? {})) {
-      if (!isFileName(name))
+      if (!isFileName(name)) {
         reject(
           `${JSON.stringify(name)} is not a valid file name: use letters, digits, dots, _ and -, and do not start with a dot`,
           [field, name],
         );
+      }
     }
   }
   checkTests(spec, reject);
@@ -76,9 +77,11 @@ function checkGoFields(spec: HAProxyTemplateConfigSpec, reject: Report, warn: Re
       "leave the objects of other namespaces out of the fixtures, because tests see all fixtures",
     ],
     ["watchedResources", "namespacesSetting", "list the namespaces in the field namespaces"],
-  ] as const)
-    for (const [name, entry] of Object.entries<object>(spec[section] ?? {}))
+  ] as const) {
+    for (const [name, entry] of Object.entries<object>(spec[section] ?? {})) {
       if (Reflect.get(entry, field)) reject(message, [section, name, field], `remove it, and ${hint}`);
+    }
+  }
   if (spec.controller?.renderGateInterval) warn(message, ["controller", "renderGateInterval"], "remove it");
 }
 
@@ -112,18 +115,20 @@ function checkWatch(
     );
   }
   const indexBy = entry.indexBy ?? [];
-  if (indexBy.length === 0)
+  if (indexBy.length === 0) {
     reject(
       "at least one index expression is required",
       at("indexBy"),
       "for example metadata.namespace and metadata.name",
     );
-  if ((entry.namespaces ?? []).length > 0 && indexBy[0] !== "metadata.namespace")
+  }
+  if ((entry.namespaces ?? []).length > 0 && indexBy[0] !== "metadata.namespace") {
     reject(
       "requires metadata.namespace as the first entry of indexBy",
       at("namespaces"),
       "a cluster-scoped resource has no namespaces",
     );
+  }
   checkPaths(indexBy, at("indexBy"), reject);
   checkPaths(entry.failClosedOnNew, at("failClosedOnNew"), reject);
   checkPaths(entry.ignoreFields, at("ignoreFields"), reject);
@@ -134,12 +139,13 @@ function checkWatch(
       const trimmed = readPath(each);
       return typeof trimmed !== "string" && trims(trimmed, wanted);
     });
-    if (trimming !== undefined)
+    if (trimming !== undefined) {
       reject(
         `${expression} is removed by the ignored field ${trimming}`,
         at("indexBy", index),
         "do not trim a field that is indexed",
       );
+    }
   }
   const labels = entry.labelSelector ?? "";
   if (labels !== "" && !labels.split(",").every((part) => /^\s*[^\s=!,()]+\s*==?\s*[^\s=!,()]*\s*$/.test(part))) {
@@ -164,8 +170,9 @@ function checkWatch(
 function checkPaths(paths: readonly string[] | undefined, at: readonly (string | number)[], reject: Report): void {
   for (const [index, expression] of (paths ?? []).entries()) {
     const path = readPath(expression);
-    if (typeof path === "string")
+    if (typeof path === "string") {
       reject(path, [...at, index], "write a.b.c, with dots inside a key as \\. or the key as ['a.b']");
+    }
   }
 }
 
@@ -204,8 +211,9 @@ function checkSnippet(name: string, snippet: TemplateSnippet, spec: HAProxyTempl
     );
   }
   for (const [index, alias] of (snippet.requires ?? []).entries()) {
-    if (spec.watchedResources?.[alias] === undefined)
+    if (spec.watchedResources?.[alias] === undefined) {
       reject(`${JSON.stringify(alias)} is not a key of watchedResources`, at("requires", index));
+    }
   }
   const { incremental } = snippet;
   if (incremental === undefined) return;
@@ -217,9 +225,9 @@ function checkSnippet(name: string, snippet: TemplateSnippet, spec: HAProxyTempl
   }
   const { source } = incremental;
   if (source === undefined) return;
-  if (spec.watchedResources?.[source] === undefined)
+  if (spec.watchedResources?.[source] === undefined) {
     reject(`${JSON.stringify(source)} is not a key of watchedResources`, at("incremental", "source"));
-  else if (snippet.requires?.includes(source) !== true) {
+  } else if (snippet.requires?.includes(source) !== true) {
     reject(`must also be listed in requires: [${source}]`, at("incremental", "source"), `add requires: [${source}]`);
   }
 }
@@ -232,22 +240,24 @@ function isFileName(name: string): boolean {
 function checkTests({ validationTests = {}, watchedResources = {} }: HAProxyTemplateConfigSpec, reject: Report): void {
   for (const [name, { requires = [], requiresFields = [] }] of Object.entries(validationTests)) {
     for (const [index, alias] of requires.entries()) {
-      if (!Object.hasOwn(watchedResources, alias))
+      if (!Object.hasOwn(watchedResources, alias)) {
         reject(`${JSON.stringify(alias)} is not a key of watchedResources`, [
           "validationTests",
           name,
           "requires",
           index,
         ]);
+      }
     }
     for (const [index, field] of requiresFields.entries()) {
-      if (!Object.hasOwn(watchedResources, /^([^.]+)\../.exec(field)?.[1] ?? ""))
+      if (!Object.hasOwn(watchedResources, /^([^.]+)\../.exec(field)?.[1] ?? "")) {
         reject(`${JSON.stringify(field)} must be a watchedResources key, a dot and a field path`, [
           "validationTests",
           name,
           "requiresFields",
           index,
         ]);
+      }
     }
   }
 }
@@ -279,7 +289,9 @@ function checkDataplane(spec: HAProxyTemplateConfigSpec, reject: Report): void {
         "dataplane",
         name,
       ]);
-    } else if (taken.has(path)) reject(`${path} is already used as ${taken.get(path)}`, ["dataplane", name]);
+    } else if (taken.has(path)) {
+      reject(`${path} is already used as ${taken.get(path)}`, ["dataplane", name]);
+    }
     taken.set(path, name);
   }
 }
@@ -288,8 +300,9 @@ function checkElection(spec: HAProxyTemplateConfigSpec, reject: Report): void {
   const election = { ...LEADER_ELECTION_DEFAULTS, ...spec.controller?.leaderElection };
   const read = (name: "leaseDuration" | "renewDeadline" | "retryPeriod"): number => {
     const duration = parseDuration(election[name]) ?? 0;
-    if (duration <= 0)
+    if (duration <= 0) {
       reject(`${JSON.stringify(election[name])} must be a positive duration`, ["controller", "leaderElection", name]);
+    }
     return duration;
   };
   const lease = read("leaseDuration");

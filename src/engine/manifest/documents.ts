@@ -78,13 +78,14 @@ export function parseDocuments(input: string, file: string, budget = new MemoryB
     }
     try {
       for (const [nth, { value, line }] of buildYaml(chunk, aliases).entries()) {
-        if (value !== null)
+        if (value !== null) {
           documents.push({
             value,
             file,
             line: linesBefore + line,
             locate: createLocator(chunk, linesBefore, nth, budget),
           });
+        }
       }
     } catch (error) {
       if (!(error instanceof ParseError)) throw error;

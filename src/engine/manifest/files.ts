@@ -39,8 +39,9 @@ function readBytes(descriptor: number): Buffer {
 
 function decode(bytes: Buffer): string {
   const mark = bytes.toString("hex", 0, 2);
-  if (mark === "fffe" || mark === "feff")
+  if (mark === "fffe" || mark === "feff") {
     return new TextDecoder(mark === "fffe" ? "utf-16le" : "utf-16be").decode(bytes);
+  }
   const text = new TextDecoder().decode(bytes);
   if (isUtf8(bytes) && !bytes.includes(0)) return text;
   const line = text.slice(0, text.indexOf(bytes.includes(0) ? "\0" : "\uFFFD")).split("\n").length;

@@ -37,9 +37,13 @@ function list(directory: string, recursive: boolean, listing: Listing): void {
     if (name.startsWith(".")) continue;
     if (!isDirectory(path)) {
       if (isDataFile(name) && visit(path, listing)) listing.files.push(path);
-    } else if (isChart && name === "templates") listing.charts.push(directory);
-    else if (recursive) list(path, recursive, listing);
-    else listing.subdirectories.push(path);
+    } else if (isChart && name === "templates") {
+      listing.charts.push(directory);
+    } else if (recursive) {
+      list(path, recursive, listing);
+    } else {
+      listing.subdirectories.push(path);
+    }
   }
 }
 

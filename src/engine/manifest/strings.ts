@@ -31,8 +31,11 @@ function* readVisibleUnits(source: string, { valueStart, valueEnd, style }: Scal
       const text = hex === undefined ? escape.slice(1).replace(/[tnr]/, " ") : String.fromCodePoint(parseInt(hex, 16));
       to = from + escape.length;
       if (!isBlank(text)) yield* Array.from({ length: text.length }, () => ({ from, to }));
-    } else if (style === SCALAR_STYLE.SINGLE_QUOTED && source[from] === "'") yield { from, to: ++to };
-    else if (!isBlank(source[from]!)) yield { from, to };
+    } else if (style === SCALAR_STYLE.SINGLE_QUOTED && source[from] === "'") {
+      yield { from, to: ++to };
+    } else if (!isBlank(source[from]!)) {
+      yield { from, to };
+    }
   }
 }
 

@@ -80,8 +80,9 @@ class Builder {
     if (node === undefined) throw new ParseError(`unknown alias *${name}`, line, "quote values that start with *");
     if (node === "open") throw new ParseError(`anchor &${name} contains itself`, line);
     this.#aliases.bytes += node.bytes;
-    if (this.#aliases.bytes > MAX_ALIAS_BYTES)
+    if (this.#aliases.bytes > MAX_ALIAS_BYTES) {
       throw new ParseError(`aliases expand beyond the limit of ${MAX_ALIAS_BYTES / 2 ** 20} MiB per file`, line);
+    }
     // Copy the aliased value, so that changing one occurrence leaves the others alone. When lines are indexed, share it
     // instead, because the index is keyed by identity.
     return { ...node, line, value: this.#index === undefined ? structuredClone(node.value) : node.value };
@@ -97,9 +98,12 @@ class Builder {
       const tag = this.#source.slice(event.tagStart, event.tagEnd);
       value = resolveTagged(tag, text);
       if (value === undefined) throw new ParseError(`the value is not a valid ${tag}`, line);
-    } else if (event.style === SCALAR_STYLE.PLAIN) value = resolvePlain(text);
-    if (typeof value === "number" && !Number.isFinite(value))
+    } else if (event.style === SCALAR_STYLE.PLAIN) {
+      value = resolvePlain(text);
+    }
+    if (typeof value === "number" && !Number.isFinite(value)) {
       throw new ParseError(`${text} is not a JSON number`, line, "quote it to get a string");
+    }
     return { value, line, valueLine: line, bytes: NODE_BYTES + text.length, depth: 0 };
   }
 
@@ -135,8 +139,9 @@ class Builder {
     while (this.#hasChild()) {
       const isPlain = (this.#events[this.#next] as ScalarEvent).style === SCALAR_STYLE.PLAIN;
       const { value: rawKey, line } = this.#child(node);
-      if (typeof rawKey === "object")
+      if (typeof rawKey === "object") {
         throw new ParseError("a map key must be a string, number or boolean", line, "quote values that start with {{");
+      }
       const key = (rawKey as NonNullable<Scalar>).toString();
       const { value, valueLine } = this.#child(node);
       if (key === "<<" && isPlain) {

@@ -38,8 +38,9 @@ export function readEvents(text: string): { readonly source: string; readonly ev
       const { reason, mark: { line = 0, position = 0 } = {} } = error;
       if (reason.includes("maxDepth")) throw new ParseError(TOO_DEEP, line + 1);
       if (reason !== "deficient indentation" || reparsed > REPAIR_BUDGET) {
-        if (firstRepair === undefined || !/flow|quoted|deficient/.test(reason))
+        if (firstRepair === undefined || !/flow|quoted|deficient/.test(reason)) {
           throw explainError(reason, source, line);
+        }
         throw new ParseError(reason, firstRepair, "close the quote or bracket, or indent the lines that continue it");
       }
       firstRepair ??= line;

@@ -111,8 +111,9 @@ export async function encodePlan(
 export async function decodePlan(blob: Uint8Array, pause: Pause): Promise<RenderPlan> {
   const bytes = Buffer.from(blob.buffer, blob.byteOffset, blob.length);
   const head = MAGIC.length + 32;
-  if (bytes.length < head || !bytes.subarray(0, MAGIC.length).equals(MAGIC))
+  if (bytes.length < head || !bytes.subarray(0, MAGIC.length).equals(MAGIC)) {
     throw new PlanBlobError("it does not begin like a plan");
+  }
   const entries: Record<1 | 2 | 3 | 4 | 5, [string, unknown][]> = { 1: [], 2: [], 3: [], 4: [], 5: [] };
   const contents = new Map<string, Block>();
   let total = 0;
@@ -137,8 +138,9 @@ export async function decodePlan(blob: Uint8Array, pause: Pause): Promise<Render
     if (++count % 32 === 0) await pause();
   }
   const plan = await assemble(entries, contents, pause);
-  if (plan.id !== bytes.subarray(MAGIC.length, head).toString("hex"))
+  if (plan.id !== bytes.subarray(MAGIC.length, head).toString("hex")) {
     throw new PlanBlobError("its content is not the plan that it names");
+  }
   return plan;
 }
 
@@ -170,8 +172,9 @@ function frameEntries(content: Buffer): [string, unknown][] {
   } catch (cause) {
     throw new PlanBlobError("a frame is not JSON", cause);
   }
-  if (!Array.isArray(value) || !value.every((entry) => Array.isArray(entry) && typeof entry[0] === "string"))
+  if (!Array.isArray(value) || !value.every((entry) => Array.isArray(entry) && typeof entry[0] === "string")) {
     throw new PlanBlobError("a frame holds no entries");
+  }
   return value as [string, unknown][];
 }
 

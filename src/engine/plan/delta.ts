@@ -52,8 +52,9 @@ const NO_CONTENT = new Uint8Array(0);
 /** Stops after more than `MAX_CHANGES`. */
 function changesOf<V>(base: KeyedTree<V>, next: KeyedTree<V>, digestOf: ValueDigest<V>): Changes<V> {
   const changes: Changes<V> = [];
-  for (const { key, after } of treeDifferences(base, next, digestOf))
+  for (const { key, after } of treeDifferences(base, next, digestOf)) {
     if (changes.push([key, after ?? null]) > MAX_CHANGES) break;
+  }
   return changes;
 }
 

@@ -21,9 +21,11 @@ export function uniqueKeys(keys: readonly ObjectKey[]): ObjectKey[] {
 /** The dependency keys of a node and of the functions that it called. */
 function readsOf(graph: Graph, id: NodeId): Set<string> {
   const keys = new Set(graph.node(id)?.reads);
-  for (const key of keys)
-    if (key.startsWith(Dependency.returned))
+  for (const key of keys) {
+    if (key.startsWith(Dependency.returned)) {
       for (const next of graph.node({ order: key.slice(1) })?.reads ?? NONE) keys.add(next);
+    }
+  }
   return keys;
 }
 

@@ -36,14 +36,16 @@ export function refineOrigins(lines: readonly ExplainedLine[], sources: readonly
     const { origin } = line;
     const text = line.text.trim();
     const word = firstWord(text);
-    if (origin === undefined || sourceLines.get(origin.template)?.[origin.line - 1]?.includes(word) !== false)
+    if (origin === undefined || sourceLines.get(origin.template)?.[origin.line - 1]?.includes(word) !== false) {
       return line;
+    }
     const [best, ...others] = (literals.get(word) ?? [])
       .filter(({ start }) => text.startsWith(start))
       .sort((a, b) => b.start.length - a.start.length);
     if (best === undefined) return line;
-    if (others.some((other) => other.start === best.start && other.origin.template !== best.origin.template))
+    if (others.some((other) => other.start === best.start && other.origin.template !== best.origin.template)) {
       return line;
+    }
     return { text: line.text, origin: { ...best.origin, ...(origin.object && { object: origin.object }) } };
   });
 }

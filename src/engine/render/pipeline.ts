@@ -47,8 +47,9 @@ export async function dryRun(
 ): Promise<DryRun> {
   const transaction = await base.begin(context, signal);
   const { result, problems } = transaction.outcome;
-  if (result === undefined)
+  if (result === undefined) {
     return { transaction, failure: { reason: "RenderFailed", message: problems.map(({ text }) => text).join("\n") } };
+  }
   const verdict = await check?.(result.plan, signal);
   signal.throwIfAborted();
   if (verdict?.passed !== false) return { transaction };

@@ -104,8 +104,9 @@ export class RenderState {
     const failed = this.graph.failed().filter(({ id }) => id.kind !== "instance");
     const failures: Failure[] = failed.map(({ id, problem }) => ({ problem: problem!, owners: [id] }));
     // Other root templates may have failed only because haproxy.cfg did not render the snippets whose values they read.
-    if (failed[0]?.id === roots[0]!.id)
+    if (failed[0]?.id === roots[0]!.id) {
       return failures.filter((_, i) => !failed[i]!.reads.includes(Dependency.mainGroups));
+    }
     if (failures.length > 0) return failures;
     const usages = roots.map(({ id }) => outputOf(this.graph.node(id)).usage);
     for (const [index, { id }] of roots.entries()) {

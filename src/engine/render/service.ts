@@ -204,12 +204,13 @@ class Service implements RenderService {
     const evaluator = new Evaluator(scope, executor, slices, base?.context);
     await evaluator.evaluate();
     const { changes, causes } = evaluator.work;
-    if (changes.size > 0)
+    if (changes.size > 0) {
       await state.assemble(
         { nodes: [...changes.values()], winners: evaluator.winnerChanges, causes },
         slices,
         provenance,
       );
+    }
     slices.end();
     const outcome = state.outcome({
       cacheState: base === undefined ? "cold" : changes.size > 0 ? "warm" : "replay",

@@ -33,11 +33,12 @@ export interface KnownKind {
 /** One OpenAPI v3 document with all built-in kinds. */
 export function builtinOpenApi(): unknown {
   const schemas: Fields = {};
-  for (const { group, version, kind } of shapes)
+  for (const { group, version, kind } of shapes) {
     schemas[kind] = {
       ...openApiOfKind(builtinType(kind), schemas),
       "x-kubernetes-group-version-kind": [{ group, version, kind }],
     };
+  }
   return { components: { schemas } };
 }
 

@@ -53,9 +53,11 @@ export const own = (value: Fields, key: string): unknown => (Object.hasOwn(value
 
 /** Sets an own property, even one named `__proto__`. */
 export const setOwn = (target: Fields, key: string, value: unknown): void => {
-  if (key === "__proto__")
+  if (key === "__proto__") {
     Object.defineProperty(target, key, { value, enumerable: true, writable: true, configurable: true });
-  else target[key] = value;
+  } else {
+    target[key] = value;
+  }
 };
 
 export function deepCopy<T>(value: T): T {

@@ -20,8 +20,9 @@ function freezeDown(value: object, depth: number, deeper: object[]): void {
     return;
   }
   if (Array.isArray(value)) {
-    for (const item of value as unknown[])
+    for (const item of value as unknown[]) {
       if (typeof item === "object" && item !== null) freezeDown(item, depth + 1, deeper);
+    }
   } else {
     for (const key in value) {
       const item = (value as Json)[key];
@@ -39,8 +40,11 @@ export function sameContent(a: Json, b: Json): boolean {
   if (a === b) return true;
   const pending: unknown[] = [];
   if (!sameFields(a, b, undefined, "metadata", pending)) return false;
-  if (!sameFields((a["metadata"] ?? {}) as Json, (b["metadata"] ?? {}) as Json, "resourceVersion", undefined, pending))
+  if (
+    !sameFields((a["metadata"] ?? {}) as Json, (b["metadata"] ?? {}) as Json, "resourceVersion", undefined, pending)
+  ) {
     return false;
+  }
   return samePending(pending);
 }
 
@@ -58,7 +62,9 @@ function samePending(pending: unknown[]): boolean {
     if (Array.isArray(a)) {
       if (!Array.isArray(b) || a.length !== b.length) return false;
       for (let i = 0; i < a.length; i++) if (!compareOrDefer(a[i], b[i], pending)) return false;
-    } else if (Array.isArray(b) || !sameFields(a as Json, b as Json, undefined, undefined, pending)) return false;
+    } else if (Array.isArray(b) || !sameFields(a as Json, b as Json, undefined, undefined, pending)) {
+      return false;
+    }
   }
   return true;
 }

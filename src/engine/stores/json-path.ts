@@ -70,10 +70,13 @@ export function allValues(path: JsonPath, value: unknown): unknown[] {
   for (const segment of path.segments) {
     const next: unknown[] = [];
     for (const item of found) {
-      if (segment.type === "all") next.push(...membersOf(item));
-      else if (segment.type === "index") {
+      if (segment.type === "all") {
+        next.push(...membersOf(item));
+      } else if (segment.type === "index") {
         if (Array.isArray(item) && item.at(segment.index) !== undefined) next.push(item.at(segment.index));
-      } else if (isRecord(item) && Object.hasOwn(item, segment.key)) next.push(item[segment.key]);
+      } else if (isRecord(item) && Object.hasOwn(item, segment.key)) {
+        next.push(item[segment.key]);
+      }
     }
     found = next;
   }
@@ -139,9 +142,11 @@ function copyWith(object: Json, key: string, item: unknown): Json {
     const field = name === key ? item : object[name];
     if (field === undefined) continue;
     // A plain assignment to `__proto__` would set the prototype instead of a field.
-    if (name === "__proto__")
+    if (name === "__proto__") {
       Object.defineProperty(copy, name, { value: field, enumerable: true, configurable: true, writable: true });
-    else copy[name] = field;
+    } else {
+      copy[name] = field;
+    }
   }
   return copy;
 }

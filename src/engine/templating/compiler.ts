@@ -96,19 +96,21 @@ export class Compiler {
     const candidates = new Set(units.flatMap(({ joining }) => joining));
     if (candidates.size === 0) return;
     const trees = new Map<string, readonly Statement[]>();
-    for (const name of units.flatMap(({ parsed }) => parsed))
+    for (const name of units.flatMap(({ parsed }) => parsed)) {
       trees.set(name, (yield* this.#parse(this.#source(name))).body);
+    }
     const names = yield* findJoinedLines({
       trees,
       resolve: ({ path = "", glob }) => (glob ? (globMatches(path, this.#environment.snippets) ?? []) : [path]),
       isIncremental: this.#options.incremental,
     });
-    for (const name of names.filter((each) => candidates.has(each)))
+    for (const name of names.filter((each) => candidates.has(each))) {
       this.#warn(
         { source: this.#source(name), offset: 0 },
         "the newline after this tag is removed, so the snippet may continue the previous line",
         "add an empty line after the tag to start a new line, or give the tag a right trim marker to join them",
       );
+    }
   }
 
   *#work(): Steps<void> {
@@ -147,8 +149,9 @@ export class Compiler {
     candidates: for (const unit of this.#options.cache?.find(this.#id(request), isCurrent) ?? []) {
       const locate = (at: number): SourceLocation =>
         unpackLocation(unit.locations, at, this.#environment.sources, from)!;
-      for (const { name, at, fingerprint } of unit.imports)
+      for (const { name, at, fingerprint } of unit.imports) {
         if ((yield* this.#import(name, kind, locate(at), false))?.unit.fingerprint !== fingerprint) continue candidates;
+      }
       for (const { name, at } of unit.renders) this.#requireUnit(name, kind, locate(at));
       for (const { at, message, hint } of unit.warnings) this.#warn(locate(at), message, hint);
       this.#units.set(key, { unit, from });
@@ -204,8 +207,9 @@ export class Compiler {
     this.#open.push(key);
     const isKnown = this.#units.has(key) || (yield* this.#reuse(request));
     const kept = isKnown ? (this.#exports.get(key) ?? cache?.exports.get(this.#units.get(key)!.unit)) : undefined;
-    if (kept !== undefined) this.#exports.set(key, kept);
-    else if (!isKnown || needsExports) {
+    if (kept !== undefined) {
+      this.#exports.set(key, kept);
+    } else if (!isKnown || needsExports) {
       const { builder, checker, tree } = yield* this.#prepare(request, "import");
       const { code, exports } = yield* checker.checkImported(key, tree);
       yield* this.#build(request, builder, checker, code, exports);

@@ -103,11 +103,12 @@ export class Linker extends Eta {
     const loaded = this.templatesSync.get(key) as Unit | undefined;
     if (loaded !== undefined) return loaded;
     const problem = this.#broken.get(key);
-    if (problem !== undefined && !this.#units.has(key))
+    if (problem !== undefined && !this.#units.has(key)) {
       throw new TemplateFault(
         `${problem.template}:${problem.line}:${problem.column}: ${problem.message}`,
         problem.hint,
       );
+    }
     this.loadTemplate(key, this.compile(key));
     return this.unit(key);
   }

@@ -107,8 +107,9 @@ export class Provenance {
   told(text: string, marked: string): void {
     if (text === "") return;
     this.#texts.set(text, marked);
-    for (const { text: line, id, isMarked } of readMarks(marked))
+    for (const { text: line, id, isMarked } of readMarks(marked)) {
       if (isMarked && id !== undefined) this.#lines.set(line.trim(), id);
+    }
   }
 
   /** Removes the marks from a text, and remembers them for when the text is printed. */
@@ -125,8 +126,9 @@ export class Provenance {
 
   /** Remembers the alias of the objects that a store returned. */
   read(alias: string, answer: unknown): void {
-    for (const item of Array.isArray(answer) ? (answer as unknown[]) : [answer])
+    for (const item of Array.isArray(answer) ? (answer as unknown[]) : [answer]) {
       if (typeof item === "object" && item !== null) this.#aliases.set(item, alias);
+    }
   }
 
   /** The number of loops currently running. */

@@ -144,8 +144,9 @@ export function openStore(options: StoreOptions): { take: TakeTokens; close(): v
         },
         reportUnavailable: () => {
           const reason = lastError ?? "the connection closed or timed out";
-          if (reported !== reason)
+          if (reported !== reason) {
             log.warn({ event: "rate_limit_degraded", reason }, "The rate limit store is unavailable");
+          }
           reported = reason;
         },
       },
@@ -158,8 +159,9 @@ export function openStore(options: StoreOptions): { take: TakeTokens; close(): v
   // because it reconnects on every announcement, even a late one for the current primary.
   async function followPrimary(primary: Address): Promise<void> {
     const current = client;
-    if (!(await isConnectedTo(current?.stream, primary)) && current === client)
+    if (!(await isConnectedTo(current?.stream, primary)) && current === client) {
       actor.send({ type: "PRIMARY.CHANGED", primary });
+    }
   }
   const stopWatching = watchFailovers(connection, (primary) => void followPrimary(primary));
 

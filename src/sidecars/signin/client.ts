@@ -65,8 +65,9 @@ export class ProviderClient {
 
   async verifyAccessToken(token: string, subject: string): Promise<JWTPayload | undefined> {
     const url = this.#metadata.jwks_uri;
-    if (url === undefined || (!url.startsWith("https:") && extensionsFor(this.#settings).length === 0))
+    if (url === undefined || (!url.startsWith("https:") && extensionsFor(this.#settings).length === 0)) {
       return undefined;
+    }
     const download = async (): Promise<unknown> =>
       (await this.#fetch(url, { method: "GET", headers: {}, body: undefined, redirect: "manual" })).json();
     return this.#verifier.verify(

@@ -36,9 +36,11 @@ export async function discover(location: Location, fetch: oidc.CustomFetch): Pro
   // The document is the same for all clients of the issuer.
   const metadata = (await oidc.discovery(new URL(url), "any", undefined, undefined, options)).serverMetadata();
   // An issuer that was derived from a discovery URL has lost its trailing slash.
-  if (withoutSlash(metadata.issuer) !== withoutSlash(location.issuer))
+  if (withoutSlash(metadata.issuer) !== withoutSlash(location.issuer)) {
     throw new ProviderUnavailableError(`its document names the issuer ${metadata.issuer.slice(0, 200)}`);
-  if (!metadata.authorization_endpoint || !metadata.token_endpoint)
+  }
+  if (!metadata.authorization_endpoint || !metadata.token_endpoint) {
     throw new ProviderUnavailableError("its document lacks authorization_endpoint or token_endpoint");
+  }
   return withInternalEndpoints(metadata, url);
 }

@@ -14,8 +14,9 @@ const QUOTABLE = new Set(["ClientError", "OperationProcessingError", "Unsupporte
 export function describeFailure(error: unknown): string {
   const outage = findOutage(error);
   if (outage !== undefined) return outage.message;
-  if (error instanceof AuthorizationResponseError || error instanceof ResponseBodyError)
+  if (error instanceof AuthorizationResponseError || error instanceof ResponseBodyError) {
     return /^[a-z_]{1,40}$/.test(error.error) ? error.error : "an unknown error code";
+  }
   const { name, message, code, cause } = error as NodeJS.ErrnoException;
   if (!QUOTABLE.has(name)) return typeof code === "string" ? code : name;
   if (cause instanceof Response) return `${message}: ${cause.status}`;

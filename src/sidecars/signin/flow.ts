@@ -126,8 +126,9 @@ export async function finishFlow(providers: Providers, request: ClientRequest, s
   const flow = flowSealer(settings, host).open(cookies.received.get(flowSuffix(state)));
   // Keycloak reports a login page that has expired, or that another tab has completed.
   const hasExpired = query.get("error_description") === "authentication_expired";
-  if (flow?.state !== state || flow.expires <= request.now || hasExpired)
+  if (flow?.state !== state || flow.expires <= request.now || hasExpired) {
     return resumeStaleFlow(providers, request, settings);
+  }
   return inTurn(request, settings, flowSuffix(state), (sent) =>
     exchangeCode(providers, { ...request, query: sent }, settings, flow),
   );

@@ -68,8 +68,9 @@ function describeUser(
   { claims, sources }: User,
   previous: Refreshable | undefined,
 ): Identity {
-  if (settings.idTokenHeader && tokens.id_token === undefined)
+  if (settings.idTokenHeader && tokens.id_token === undefined) {
     throw new oidc.ClientError("the refresh returned no ID token for id-token-header");
+  }
   const headers = headersOf(claims, tokens, settings);
   const fresh = {
     groups: digestGroups(groupsOf(claims, settings)),
@@ -82,8 +83,9 @@ function describeUser(
 
   const session = openSession(previous.slot.keys, previous.slot.cookies.read(SUFFIXES.session));
   const isCurrent = session !== undefined && session.groups.salt === previous.state.salt;
-  if (!isCurrent || !missing.every((name) => sources.idTokenOnly.includes(name)))
+  if (!isCurrent || !missing.every((name) => sources.idTokenOnly.includes(name))) {
     throw new oidc.ClientError("the refresh returned no ID token, and UserInfo lacks claims of the session");
+  }
   const kept = headersFor(missing, settings);
   for (const [name, value] of session.headers) if (kept.includes(name)) headers.set(name, value);
   const sourceOf = (claim: string): Identity => (missing.includes(claim) ? session : fresh);
@@ -118,10 +120,11 @@ export function createGrant(
   const state = { ...lineage, subject, signedInAt, salt: identity.groups.salt, sources };
   const refresh = token === undefined ? "" : refreshSealer(slot).seal({ ...state, token });
   const room = MAX_COOKIE_BYTES - session.length - refresh.length;
-  if (room < 0)
+  if (room < 0) {
     throw new SessionTooLargeError(
       `the cookies need ${MAX_COOKIE_BYTES - room} bytes, and the limit is ${MAX_COOKIE_BYTES}`,
     );
+  }
 
   const idToken = tokens.id_token ?? (previous && readHint(previous.slot));
   const hint = idToken === undefined ? "" : hintSealer(slot).seal(idToken);

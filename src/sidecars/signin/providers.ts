@@ -134,8 +134,9 @@ export class Providers {
         },
         reportUnavailable: () => {
           metrics.providerUp.set({ issuer }, 0);
-          if (reported !== reason)
+          if (reported !== reason) {
             log.warn({ event: "sign_in_provider_unavailable", issuer, reason }, "The provider's discovery failed");
+          }
           reported = reason;
         },
       },

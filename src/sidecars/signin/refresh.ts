@@ -37,12 +37,13 @@ export class Refresher {
     const renewals = new Renewals(this.#store, settings, state, now);
     try {
       const outcome = await this.#share(renewals, now, () => this.#renew(request, settings, found, renewals));
-      if ("grant" in outcome)
+      if ("grant" in outcome) {
         return {
           status: 204,
           reason: "refreshed",
           cookies: withinBudget(request, grantCookies(outcome.grant, slots, now)),
         };
+      }
       const problem = outcome.rejection;
       // An expired or revoked token is the normal end of a session.
       return { status: 401, reason: "refresh_rejected", ...(problem !== "invalid_grant" && { problem }) };

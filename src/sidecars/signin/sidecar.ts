@@ -45,8 +45,9 @@ function createSteps(providers: Providers, store: Store, timeoutMs: number): Rea
 async function runStep(step: Step, headers: IncomingHttpHeaders, nowMs: number, log: Logger): Promise<Reply> {
   try {
     const request = parseRequest(headers, nowMs);
-    if (request === undefined)
+    if (request === undefined) {
       return { status: 400, reason: "invalid_host", page: formatPage("Sign-in failed", "The host name is invalid.") };
+    }
     const policies = parseSettings(headers);
     const reply = await step(request, policies);
     const { reason, problem } = reply;

@@ -52,8 +52,9 @@ export async function signOut(
       .map(readHint)
       .find((each) => each !== undefined);
     const metadata = config.serverMetadata();
-    if (token !== undefined && metadata.revocation_endpoint && revokesTokens(settings))
+    if (token !== undefined && metadata.revocation_endpoint && revokesTokens(settings)) {
       await oidc.tokenRevocation(config, token, { token_type_hint: "refresh_token" }).catch(recordProblem);
+    }
     if (settings.provider?.signOutURL) {
       const returnURL = target ?? `${request.origin}/`;
       return fillUrl(settings.provider.signOutURL, { clientID: settings.clientId, returnURL, idToken: hint ?? "" });

@@ -35,8 +35,9 @@ function connect({ connection, caFile }: ValkeyOptions): Redis {
 async function requireRoom(valkey: Redis): Promise<void> {
   const info = await valkey.info("memory");
   const limit = Number(/^maxmemory:(\d+)/m.exec(info)?.[1]);
-  if (limit > 0 && Number(/^used_memory:(\d+)/m.exec(info)?.[1]) > limit / 2)
+  if (limit > 0 && Number(/^used_memory:(\d+)/m.exec(info)?.[1]) > limit / 2) {
     throw new Error("half of its memory is in use; raise maxmemory");
+  }
 }
 
 export class Store {

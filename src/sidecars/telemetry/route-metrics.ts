@@ -112,8 +112,9 @@ export class RouteMetrics {
     series.idleSweeps = 0;
     series.requests[status >= 100 && status < 600 ? Math.floor(status / 100) : 0]!++;
     // A 5xx is an error already, so a query can add the two series.
-    if (delivery === "cut" && status < 500)
+    if (delivery === "cut" && status < 500) {
       series.incomplete[readTermination(record.state).side === "client" ? "client" : "server"]++;
+    }
     series.latency.observe(record.latencyMs);
     // An upgraded connection is logged when it closes, so its duration is not a latency.
     if (status !== 101) series.duration.observe(record.durationMs);
@@ -164,9 +165,11 @@ export class RouteMetrics {
       yield SIDES.map((side) => `${INCOMPLETE}{${labels},side="${side}"} ${incomplete[side]}\n`).join("");
     }
     yield header("haptic_route_rejections_total", "counter", "Requests that HAProxy rejected, by reason");
-    for (const { labels, rejections } of all)
-      for (const [reason, { serial, count }] of rejections)
+    for (const { labels, rejections } of all) {
+      for (const [reason, { serial, count }] of rejections) {
         yield `haptic_route_rejections_total{${labels},reason="${reason}"} ${serial <= countedUpTo ? count : 0}\n`;
+      }
+    }
     for (const { key, name, help, divisor } of HISTOGRAMS) {
       yield header(name, "histogram", help);
       for (const series of all) yield valuesOf(series)[key].format(name, series.labels, divisor);

@@ -57,8 +57,9 @@ function readPodRequest(fields: Fields, record: RequestRecord): PodRequest | und
   let port = fields.port;
   let status = fields.status ?? record.status;
   let state = record.state;
-  if (address === HOP)
+  if (address === HOP) {
     [address = "", port = "", status = "", state = record.state] = report === "-" ? [HOP] : report.split("|");
+  }
   if (address === "" || address === "-") return undefined;
   const endpoint = address === HOP ? undefined : { address, port: Number(port) };
   if (!(Number(status) > 0)) return { endpoint, ...toOutcome(-1, state, "none", 400) };

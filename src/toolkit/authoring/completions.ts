@@ -18,8 +18,9 @@ const toCompletions = (length: number, entries: readonly Entry[]): Completions =
 export function complete(cursor: Cursor): Completions {
   const { offset, region, site } = cursor;
   const key = findSnippetKey(cursor);
-  if (key !== undefined)
+  if (key !== undefined) {
     return toCompletions(offset - key.from, [...listExtensionPoints(cursor), ...listSnippets(cursor)]);
+  }
   const word = site && readWord(site, cursor);
   if (word === undefined) return toCompletions(0, []);
   const length = word.from < site!.at ? offset - toFileSpan(region!, word.from, word.to).from : 0;

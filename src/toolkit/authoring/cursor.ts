@@ -82,8 +82,9 @@ function listLiteralKeys(before: readonly Token[], site: Site, context: Context)
 function listNames(before: readonly Token[], site: Site, context: Context): Entry[] {
   const { template } = site;
   const previous = before.at(-1)!;
-  if (previous.text === ".")
+  if (previous.text === ".") {
     return listFields({ template, at: previous.at }, context).filter(({ label }) => /^\w+$/.test(label));
+  }
   const { imports } = analyze(template);
   const listStart =
     previous.kind === "name" ? -1 : before.findLastIndex(({ kind, text }) => kind !== "name" && text !== ",");

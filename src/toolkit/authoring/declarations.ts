@@ -112,15 +112,20 @@ class OutlineReader implements Outline {
 
   #read(token: Token, index: number): void {
     const { kind, text, at } = token;
-    if (this.#bodies.has(index) || text === "{") this.#blocks.push(this.#bodies.get(index) ?? createBlock("braces"));
-    else if (text === "}") this.#closeBlock("braces", at);
-    else if (endsStatement(token) && text !== ";" && this.#word(index - 1) === "}") {
+    if (this.#bodies.has(index) || text === "{") {
+      this.#blocks.push(this.#bodies.get(index) ?? createBlock("braces"));
+    } else if (text === "}") {
+      this.#closeBlock("braces", at);
+    } else if (endsStatement(token) && text !== ";" && this.#word(index - 1) === "}") {
       if (this.#blocks.at(-1)!.kind === "header") this.#closeBlock("header", at);
-    } else if (text === ":=") this.#declareValues(this.#listNames(index - 1, -1), index + 1);
-    else if (text === "=>" && this.#tokens[index - 1]!.kind === "name") {
+    } else if (text === ":=") {
+      this.#declareValues(this.#listNames(index - 1, -1), index + 1);
+    } else if (text === "=>" && this.#tokens[index - 1]!.kind === "name") {
       const end = this.#tokens[this.#find(index, (each) => endsStatement(each) || each.text === ",")]!.at;
       this.declarations.push(this.#create(index - 1, { block: { kind: "braces", end } }));
-    } else if (kind === "keyword" && this.#word(index - 1) !== "end") this.#readKeyword(token, index);
+    } else if (kind === "keyword" && this.#word(index - 1) !== "end") {
+      this.#readKeyword(token, index);
+    }
   }
 
   #readKeyword({ text, at }: Token, index: number): void {
@@ -133,12 +138,17 @@ class OutlineReader implements Outline {
       const names = this.#listNames(index + 1);
       const last = names.at(-1) ?? index;
       if (text === "for" && this.#word(last + 1) === "in") this.#declareValues(names, last + 1);
-    } else if (text === "using" || text === "raw") this.#blocks.push(createBlock("tag"));
-    else if (text === "end") this.#closeBlock("tag", at);
-    else if (text === "import") this.#readImport(index + 1);
-    else if (text === "func" || text === "macro") this.#readFunction(index);
-    else if (text === "type" && this.#tokens[index + 1]!.kind === "name") this.#readType(index + 1);
-    else if (text === "var" || text === "const") {
+    } else if (text === "using" || text === "raw") {
+      this.#blocks.push(createBlock("tag"));
+    } else if (text === "end") {
+      this.#closeBlock("tag", at);
+    } else if (text === "import") {
+      this.#readImport(index + 1);
+    } else if (text === "func" || text === "macro") {
+      this.#readFunction(index);
+    } else if (text === "type" && this.#tokens[index + 1]!.kind === "name") {
+      this.#readType(index + 1);
+    } else if (text === "var" || text === "const") {
       const rows = this.#word(index + 1) === "(" ? this.#split(index + 1, endsStatement) : [[index + 1] as const];
       for (const [first] of rows) this.#readVariables(first);
     }

@@ -48,10 +48,13 @@ export function describeBinding({ template, declaration }: Binding, viewer: Temp
     .replace(/^\s*(?:\{[%{]%?-?)?/, "")
     .replace(/-?%?$/, "")
     .trim();
-  if (signature !== undefined) detail = name + signature;
-  else if (type !== undefined) detail = `${name} ${type}`;
-  else if (fields.length > 0)
+  if (signature !== undefined) {
+    detail = name + signature;
+  } else if (type !== undefined) {
+    detail = `${name} ${type}`;
+  } else if (fields.length > 0) {
     detail = `type ${name} ${keyword} {\n${fields.map((field) => `  ${field.name} ${field.type}\n`).join("")}}`;
+  }
   const comment = readTrailingComment(text.slice(0, lineStart)).replaceAll(/\s+/g, " ").trim();
   const origin = template.name === viewer.name ? "" : `From ${template.name}.`;
   const info = [comment, origin].filter(Boolean).join("\n\n");

@@ -60,8 +60,9 @@ export function toProblem(
 
 /** Converts an error in the user's input to problems. Any other error is rethrown. */
 export function problemsOf(error: unknown, files: readonly SourceFile[]): Problem[] {
-  if (error instanceof InputError)
+  if (error instanceof InputError) {
     return error.problems.map((each) => toProblem(each as ReportedProblem, "error", files));
+  }
   if (!(error instanceof HapticError)) throw error;
   return [{ severity: "error", message: error.message, text: [error.message, error.hint].filter(Boolean).join("\n") }];
 }

@@ -40,8 +40,9 @@ export function* scanKeys(text: string): Generator<Span & { readonly path: reado
     const indent = line.search(/\S/);
     const isInTemplate = open.at(-1)?.key.toLowerCase().endsWith("template") === true && indent > open.at(-1)!.indent;
     if (indent >= 0 && line[indent] !== "#" && !isInTemplate) {
-      for (; open.length > 0 && open.at(-1)!.indent >= indent; open.pop())
+      for (; open.length > 0 && open.at(-1)!.indent >= indent; open.pop()) {
         yield { path: open.map(({ key }) => key), from: open.at(-1)!.from, to: Math.min(from, text.length) };
+      }
       const key = KEY.exec(line.slice(0, 500))?.[2];
       if (key !== undefined) open.push({ indent, key, from });
     }

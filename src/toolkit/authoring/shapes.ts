@@ -147,13 +147,14 @@ function shapeOfBinding(binding: Binding, site: Site, context: Context, depth: n
 function shapeOfName(name: string, site: Site, context: Context, depth: number): Shape | undefined {
   const { templates, loaded, source } = context;
   const module = analyze(site.template).imports.find(({ alias }) => alias === name);
-  if (module !== undefined)
+  if (module !== undefined) {
     return shapeOfMembers(
       [...listExports(templates.resolve(module.path, site.template)).values()],
       site,
       context,
       depth,
     );
+  }
   const binding = templates.listVisible(site).get(name);
   const isInherited = binding !== undefined && binding.template.name !== site.template.name;
   if (loaded && isInherited && ["s", "settings"].includes(name)) return shapeOfSettings(loaded);

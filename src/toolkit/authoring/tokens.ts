@@ -62,8 +62,9 @@ function scanTag(text: string, tokens: Token[]): void {
     const isComplete =
       brackets === 0 && (["name", "string", "number"].includes(previous.kind) || nestingOf(previous) < 0);
     const endsWithLine = open !== "{%%" && text[at] === "\n" && isComplete && matchAt(TAG_END, text, at) === undefined;
-    if (close !== undefined || endsWithLine || at === text.length || text.startsWith("{%", at))
+    if (close !== undefined || endsWithLine || at === text.length || text.startsWith("{%", at)) {
       return void tokens.push(createToken("close", close ?? "", at));
+    }
     const token = readToken(text, at, previous);
     brackets += nestingOf(token);
     if (token.text === "{" || token.text === "}") braces += nestingOf(token);
@@ -87,8 +88,9 @@ export function scanTokens(text: string): Token[] {
   for (let open = matchAt(OPEN, text, 0); open !== undefined; open = matchAt(OPEN, text, next)) {
     const at = OPEN.lastIndex - open.length;
     const first = tokens.length;
-    if (open === "{#") tokens.push(createToken("comment", text.slice(at, findCommentEnd(text, at)), at));
-    else {
+    if (open === "{#") {
+      tokens.push(createToken("comment", text.slice(at, findCommentEnd(text, at)), at));
+    } else {
       tokens.push(createToken("open", open, at));
       scanTag(text, tokens);
     }

@@ -85,8 +85,9 @@ export class Changes {
     };
     this.#drafts.set(key, draft);
     draft.listeners.set(keyOfListener(source.listener), source.listener);
-    for (const gateway of [before, after].map((rule) => rule && gatewayOf(rule)))
+    for (const gateway of [before, after].map((rule) => rule && gatewayOf(rule))) {
       if (gateway) draft.gateways.add(gateway);
+    }
     return draft;
   }
 
@@ -112,7 +113,9 @@ export class Changes {
         protection,
         fields: [{ name: "match", before: before.route, after: after.route }],
       });
-    } else if (isGone || isNew) changes.push(changeOfRoute(isGone ? "removed" : "added"));
+    } else if (isGone || isNew) {
+      changes.push(changeOfRoute(isGone ? "removed" : "added"));
+    }
     return isSafe ? changes.map((change) => ({ ...change, protection: "kept" })) : changes;
   }
 
@@ -121,8 +124,9 @@ export class Changes {
     const key = JSON.stringify([before?.key, before?.id, after?.key, after?.id]);
     if (this.#compared.has(key)) return;
     this.#compared.add(key);
-    for (const change of this.#compareRules(before, after))
+    for (const change of this.#compareRules(before, after)) {
       this.#draftOf(pair).settings.set(JSON.stringify(change), change);
+    }
   }
 
   /** Whether a request that a pod answered now fails, although its route was not deleted or given a fixed response. */

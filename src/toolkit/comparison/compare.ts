@@ -148,11 +148,14 @@ class Run {
     }
     // A wildcard may serve the other paths of this host, which its own requests do not always show.
     const isUntried = (each: Rule): boolean => !this.#examines(each) || each.server !== rule.server;
-    for (const wider of neighbors.filter((each) => isUntried(each) && !coversHost(rule.host, each.host)))
+    for (const wider of neighbors.filter((each) => isUntried(each) && !coversHost(rule.host, each.host))) {
       await this.#try({ ...plainProbe(wider), host: plainProbe(rule).host }, rule);
-    if (hasChanged || !reaching)
-      for (const probe of behaviorProbes(rule, reaching ?? plainProbe(rule)).slice(0, isBrief ? 1 : undefined))
+    }
+    if (hasChanged || !reaching) {
+      for (const probe of behaviorProbes(rule, reaching ?? plainProbe(rule)).slice(0, isBrief ? 1 : undefined)) {
         await this.#try(probe, rule);
+      }
+    }
     const [before, after] = [this.#before, this.#after].map(({ rules }) => rules.byKey.get(rule.key));
     if ((before && after) || !reaching) this.#changes.addSettings({ source: rule, before, after });
   }

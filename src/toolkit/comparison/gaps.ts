@@ -79,11 +79,12 @@ export class Gaps {
   constructor(before: Version, after: Version) {
     this.#before = before;
     this.#after = after;
-    for (const version of [before, after])
+    for (const version of [before, after]) {
       this.#warnings.set(version, [
         ...listWarnings(version.outcome, new Set(version.objects.map(nameOf).sort())),
         ...(version.warnings ?? []),
       ]);
+    }
     const index = ({ objects }: Version): Map<string, unknown> =>
       new Map(objects.map((each) => [nameOf(each), [each.metadata.annotations ?? {}, each.spec]]));
     this.#changedObjects = new Set(listDifferentKeys(index(before), index(after)));
@@ -220,8 +221,9 @@ export class Gaps {
       const isPolicy = object.kind.endsWith("Policy");
       const detail = isPolicy ? (reasons.get(subject) ?? findMissingTarget(object, names)) : explain(subject);
       // A canary Ingress and a policy act through the rules of other objects.
-      if (detail !== undefined || object.kind.endsWith("Route"))
+      if (detail !== undefined || object.kind.endsWith("Route")) {
         gaps.push(toGap({ cause: "unserved", subject, detail, isAffected: isAffected(subject) }));
+      }
     }
     return gaps;
   }

@@ -32,8 +32,9 @@ async function compareSite(site: Site, before: Side, after: Side): Promise<SiteC
     const [old, now] = await Promise.all([before.proxy.observe(probe), after.proxy.observe(probe)]);
     if (!probe.guardOnly) reached.add(old.log["route_id"]);
     if (!probe.guardOnly && old.outcome["certificate"] !== now.outcome["certificate"]) withOtherNames.add(probe.host);
-    if (probe.serverName !== undefined && isServed(old.outcome) && !isServed(now.outcome))
+    if (probe.serverName !== undefined && isServed(old.outcome) && !isServed(now.outcome)) {
       needingOwnSNI.add(probe.host);
+    }
     for (const difference of listDifferences(probe, old.outcome, now.outcome)) {
       const kind = `${difference.field} ${difference.isExposed}`;
       if (!found.has(kind)) found.set(kind, difference);

@@ -55,7 +55,8 @@ export async function readDeployment(source: Source, signal: AbortSignal): Promi
     const cause = published === undefined ? "the controller has published none" : messageOf(published);
     return { published: undefined, records, notChecked: [`The deployed files: ${cause}.`, ...notChecked] };
   }
-  for (const { type, status, message } of published.cfg.status?.conditions ?? [])
+  for (const { type, status, message } of published.cfg.status?.conditions ?? []) {
     if (status === "False" && type in CAVEATS) notChecked.push(`${CAVEATS[type]}: ${message}.`);
+  }
   return { published, records, notChecked };
 }

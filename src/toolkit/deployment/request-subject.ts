@@ -58,12 +58,13 @@ export async function renderForRequests(
       signal,
     );
     if (outcome.result === undefined) throw new InputError(outcome.problems.map(ofTemplate));
-    if (failure !== undefined)
+    if (failure !== undefined) {
       throw new ConfigError(
         `a controller would reject the configuration: ${failure}`,
         [],
         "Find the template with `haptic render --check`.",
       );
+    }
     return {
       outcome: { ...outcome, isolated: quarantined.map(toFault) },
       context,

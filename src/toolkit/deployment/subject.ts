@@ -61,8 +61,9 @@ function indexObjects({ snapshot }: RenderContext): Map<KubeObject, ObjectKey[]>
 
 function describeBasis({ deployment }: SubjectOptions): Basis {
   if (deployment === undefined) return { source: "files", description: "a render of the given files" };
-  if (deployment.published === undefined)
+  if (deployment.published === undefined) {
     return { source: "cluster", description: "a render of the cluster's objects, which may not be deployed" };
+  }
   const { namespace, name } = deployment.published.cfg.metadata;
   return { source: "deployed", description: `the deployed files and server states in HAProxyCfg ${namespace}/${name}` };
 }
@@ -80,8 +81,9 @@ function listRenderCaveats({ failure, quarantined }: IsolatedRender, options: Su
 }
 
 function listDeployedCaveats(deployed: RenderPlan, rendered: RenderPlan | undefined): string[] {
-  if (rendered === undefined)
+  if (rendered === undefined) {
     return ["Events, Gateways' ports and the sources of steps: the configuration fails to render."];
+  }
   const changed = listChangedFiles(deployed, rendered);
   if (changed.length === 0) return [];
   return [

@@ -298,8 +298,9 @@ export class DevSession {
     this.#stopForwarding = () => relays.close();
     const host = this.#required(this.#addresses).pod(0);
     const wanted = new Set(trafficPorts(httpPort, []));
-    for (const { port } of listSites(this.api, httpPort))
+    for (const { port } of listSites(this.api, httpPort)) {
       if (!wanted.has(port) && (await acceptsConnections({ host, port }))) wanted.add(port);
+    }
     const ports = new Map<number, number>();
     for (const port of wanted) {
       const forward = (from: number): Promise<number> => relays.forward("127.0.0.1", from, { host, port });
@@ -367,8 +368,9 @@ export class DevSession {
     const { watchedResources } = (config?.["spec"] ?? {}) as {
       watchedResources?: Record<string, { resources: string }>;
     };
-    if (watchedResources !== undefined)
+    if (watchedResources !== undefined) {
       this.#watchedLast = new Set(Object.values(watchedResources).map(({ resources }) => resources));
+    }
     return this.#watchedLast;
   }
 
@@ -377,11 +379,12 @@ export class DevSession {
     const { configName, manifests } = this.options;
     const chosen = configName === undefined ? all : all.filter(({ metadata }) => metadata.name === configName);
     if (chosen.length === 1) return chosen[0]!;
-    if (all.length === 0)
+    if (all.length === 0) {
       throw new DevClusterError(
         `${manifests} contains no valid HAProxyTemplateConfig`,
         "fix any errors above, or start from a copy of examples/minimal",
       );
+    }
     const names = all.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`).join(", ");
     throw chosen.length === 0
       ? new DevClusterError(

@@ -90,8 +90,9 @@ export class Release {
     const merged = assemble(await this.config(), await this.libraries());
     if (merged.state === "hold") throw new Error("the configuration's libraries are incomplete");
     const served = new Set<string>();
-    for (const version of new Set(Object.values(merged.spec.watchedResources ?? {}).flatMap(candidateVersions)))
+    for (const version of new Set(Object.values(merged.spec.watchedResources ?? {}).flatMap(candidateVersions))) {
       for (const { resource } of await this.kube.resources(version, this.signal)) served.add(`${version} ${resource}`);
+    }
     return resolveConfig(merged, {
       serves: (version, resource) => served.has(`${version} ${resource}`),
       hasField: () => undefined,

@@ -69,8 +69,9 @@ export async function diagnose(release: Release): Promise<Report> {
     Object.entries(CHECKS).map(async ([check, run]) => {
       const findings: ReportedFinding[] = [];
       try {
-        for await (const { severity, code, object, cause, fix } of run(release))
+        for await (const { severity, code, object, cause, fix } of run(release)) {
           findings.push({ check, severity, code, object, message: cause, fix });
+        }
         return { findings, incomplete: [] };
       } catch (error) {
         if (error instanceof UsageError) throw error;
@@ -107,18 +108,21 @@ function formatNotes({ notes }: Report): string {
 }
 
 function formatFindings({ checks, findings, incomplete, namespace }: Report): string {
-  if (findings.length + incomplete.length === 0)
+  if (findings.length + incomplete.length === 0) {
     return `No problems found in namespace ${namespace} (${count(checks.length, "check")}).\n`;
+  }
   const errors = findings.filter(({ severity }) => severity === "error");
   const warnings = findings.filter(({ severity }) => severity === "warning");
   const blocks: string[] = [];
   for (const [code, group] of Map.groupBy([...errors, ...warnings], (finding) => finding.code)) {
-    for (const { severity, object, message, fix } of group.slice(0, MAX_SHOWN))
+    for (const { severity, object, message, fix } of group.slice(0, MAX_SHOWN)) {
       blocks.push(`${severity} ${code}: ${printable(object)}\n  ${printable(message)}\n  fix: ${printable(fix)}`);
+    }
     if (group.length > MAX_SHOWN) blocks.push(`${group.length - MAX_SHOWN} more of ${code}; -o json lists all`);
   }
-  for (const [reason, group] of Map.groupBy(incomplete, (each) => each.reason))
+  for (const [reason, group] of Map.groupBy(incomplete, (each) => each.reason)) {
     blocks.push(`not checked: ${group.map(({ check }) => check).join(", ")}\n  ${printable(reason)}`);
+  }
   const totals = [count(errors.length, "error"), count(warnings.length, "warning")];
   if (incomplete.length > 0) totals.push(count(incomplete.length, "incomplete check"));
   return `${[...blocks, totals.join(", ")].join("\n\n")}\n`;

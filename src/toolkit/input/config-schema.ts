@@ -64,8 +64,9 @@ export function decodeConfigObject(loaded: LoadedObject): {
   const schema: StructuralSchema = { properties: { spec: specSchemas[input.kind]! } };
   const { object, unknown } = normalizeCustom(input, schema);
   const findings = unknown.map((field) => describeUnknown(field, input, schema));
-  if (input.apiVersion !== API_VERSION)
+  if (input.apiVersion !== API_VERSION) {
     findings.push({ kind: "structure", field: "apiVersion", message: `must be ${API_VERSION}` });
+  }
   const validate = (input.kind === CONFIG_KIND
     ? validateConfigSpec
     : validateLibrarySpec) as unknown as ValidateFunction;

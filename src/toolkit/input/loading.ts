@@ -145,8 +145,9 @@ export function loadObjects(files: LoadedFiles, name: string, options: LoadOptio
     configNamespace,
   );
   const source = findConfig(members);
-  if (source === undefined)
+  if (source === undefined) {
     throw new InputError([ofFile(name, `no ${CONFIG_KIND} found; add one, or pass --library default`)]);
+  }
   const config = source.object as HAProxyTemplateConfig;
   const libraries = members.filter((member) => member !== source).map(({ object }) => object as HAProxyTemplateLibrary);
   const checked = assembleAndCheck(config, [...(options.clusterLibraries ?? []), ...libraries]);
@@ -190,7 +191,8 @@ export function loadObjects(files: LoadedFiles, name: string, options: LoadOptio
 
 /** Reads files, directories and `-`. Throws InputError. */
 export function load(paths: readonly string[], options: LoadOptions = {}): Loaded {
-  if (paths.length === 0 && (options.bundled ?? []).length === 0)
+  if (paths.length === 0 && (options.bundled ?? []).length === 0) {
     throw new UsageError("no configuration: pass -f PATH or --library NAME");
+  }
   return loadObjects(loadFiles(paths), paths.join(", "), options);
 }

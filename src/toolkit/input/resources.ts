@@ -72,10 +72,12 @@ function withScope(object: KubeObject, watches: readonly WatchSpec[], options: F
 /** Adds an object to a watch's store. Returns the reason if the watch does not match it or cannot index it. */
 function insert(object: KubeObject, watch: WatchSpec, store: ObjectStore): string | undefined {
   const entry = `spec.watchedResources.${watch.alias}`;
-  if (object.apiVersion !== watch.target.apiVersion)
+  if (object.apiVersion !== watch.target.apiVersion) {
     return `${entry} watches ${watch.target.apiVersion} ${watch.target.resource}`;
-  if (!matchesLabels(object, watch.labelSelector))
+  }
+  if (!matchesLabels(object, watch.labelSelector)) {
     return `does not match ${watch.alias === PODS_ALIAS ? "spec.podSelector" : `${entry}.labelSelector`}`;
+  }
   if (watch.namespaces?.includes(object.metadata.namespace ?? "") === false) return `is not in ${entry}.namespaces`;
   if (store.admit(object) === undefined) return `does not match ${entry}.fieldSelector`;
   store.upsert(object);

@@ -97,12 +97,13 @@ async function runFile(file: TestFile, program: RenderProgram, options: Options)
   });
   // The plan does not list a backend that a snippet writes as text.
   const hasReachedPod = assertions.some(({ expect }, index) => expect?.backend !== undefined && !failures[index]);
-  if (!hasReachedPod && !hasRoutes(subject.outcome.result!.plan, model))
+  if (!hasReachedPod && !hasRoutes(subject.outcome.result!.plan, model)) {
     throw new ConfigError(
       "no route was loaded",
       [],
       "Check that the files of -f have an Ingress or a route, and that its class or Gateway is served.",
     );
+  }
   return tests.map((test, index) => toResult(test, findDoubt(test, model) ?? failures[index], durations[index]));
 }
 

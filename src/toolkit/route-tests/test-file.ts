@@ -70,10 +70,12 @@ function checkTest(test: unknown, index: number): Mistake[] {
   const field = `tests[${index}]`;
   if (!isRecord(test)) return [{ field, message: "must be a map with request and expect" }];
   const { name = "", type = "request", ...others } = test;
-  if (typeof name !== "string")
+  if (typeof name !== "string") {
     return [{ field: `${field}.name`, message: "must be a string", hint: "put the value in quotes" }];
-  if (type !== "request")
+  }
+  if (type !== "request") {
     return [{ field: `${field}.type`, message: "must be request", hint: "`haptic validate` runs other assertions" }];
+  }
   const assertion: TestAssertion = { type, ...others };
   const mistakes = checkTypes({ assertions: [assertion] }, field);
   try {
@@ -88,8 +90,9 @@ function checkTest(test: unknown, index: number): Mistake[] {
 function checkContent(value: unknown): Mistake[] {
   const hint = "write `tests:`, and below it a list of entries with request and expect";
   if (!isRecord(value)) return [{ field: "", message: "this is not a test file", hint }];
-  if ("kind" in value)
+  if ("kind" in value) {
     return [{ field: "", message: "this is a Kubernetes object, not a test file", hint: "pass manifests with -f" }];
+  }
   const schema = buildSchema();
   const unknown: string[] = [];
   prune(value, schema, "", unknown, false);
@@ -97,8 +100,9 @@ function checkContent(value: unknown): Mistake[] {
   const misspelled = unknown.filter((field) => !field.startsWith("_"));
   if (misspelled.length > 0) return misspelled.map((field) => describeUnknown(field, value, schema));
   const { tests, now, httpResources } = value;
-  if (!Array.isArray(tests) || tests.length === 0)
+  if (!Array.isArray(tests) || tests.length === 0) {
     return [{ field: "tests", message: "must list at least one test", hint }];
+  }
   const isTime = now === undefined || (typeof now === "string" && (parseTime(now) ?? -1) >= 0);
   return [
     ...(isTime ? [] : [{ field: "now", message: "must be a time with its zone, such as 2030-01-31T22:00:00Z" }]),

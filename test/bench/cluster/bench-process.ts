@@ -93,9 +93,11 @@ const rowsOf = (size) => rows.filter((row) => row !== "data-plane" || hasDataPla
 const clusters = options.sizes
   .map((size) => [options.kind, size, rowsOf(size)])
   .filter(([, , each]) => each.length > 0);
-if (isSelected("httproutes"))
-  for (const size of [Math.round(options.httproutes / 10), options.httproutes])
+if (isSelected("httproutes")) {
+  for (const size of [Math.round(options.httproutes / 10), options.httproutes]) {
     clusters.push(["httproute", size, ["cold-start"]]);
+  }
+}
 if (isSelected("small")) clusters.push(["ingress", 30, ["small", "memory"]]);
 
 if (clusters.length > 0) execFileSync(process.execPath, [join(import.meta.dirname, "../../../tools/bundle.ts")]);

@@ -30,8 +30,9 @@ async function createOriginals(id: number) {
   const created = await Promise.all(routeObjects(id).map(create));
   const { kvs } = await call("range", { key: btoa("/registry/"), range_end: btoa("/registry0"), keys_only: true });
   const entries = [];
-  for (const { key } of kvs.filter(({ key }) => atob(key).endsWith(`/${nameOf(id)}`)))
+  for (const { key } of kvs.filter(({ key }) => atob(key).endsWith(`/${nameOf(id)}`))) {
     entries.push({ key: atob(key), value: atob((await call("range", { key })).kvs[0].value) });
+  }
   const { certificate } = certificateFor(id);
   const stored = (uid) => ({ uid, certificate, ...entries.find(({ value }) => value.includes(uid)) });
   return new Map(created.map(({ kind, metadata }) => [kind, stored(metadata.uid)]));

@@ -69,8 +69,9 @@ startStaticHaproxy(
 const haptic = new Installation(await step("helm install", installChart));
 await step("filling the cluster", fillCluster);
 if (isSelected("endpoints")) await record("write to watch", results.haptic, measureWriteToWatch);
-if (comparesWithTraefik && isSelected("cold-start", "memory", "changes"))
+if (comparesWithTraefik && isSelected("cold-start", "memory", "changes")) {
   await record("Traefik", results.traefik, measureTraefik);
+}
 
 const coldStart = await step("starting HAPTIC", () => measureColdStart(haptic));
 if (isSelected("cold-start")) Object.assign(results.haptic, coldStart);

@@ -70,8 +70,9 @@ if (values.help) {
 }
 
 function parseCount(flag: string, text = values[flag], minimum = 1): number {
-  if (!/^\d+$/.test(text) || Number(text) < minimum || Number(text) > 100_000)
+  if (!/^\d+$/.test(text) || Number(text) < minimum || Number(text) > 100_000) {
     exitWith(`--${flag}: "${text}" must be an integer from ${minimum} to 100000`);
+  }
   return Number(text);
 }
 
@@ -98,14 +99,18 @@ for (const row of options.only) if (!ROWS.includes(row)) exitWith(`--only: "${ro
 if (!["ingress", "httproute"].includes(options.kind)) exitWith("--kind must be ingress or httproute");
 if (options.replicas < 2 && isSelected("failover", "failover-kill")) exitWith("A failover needs --replicas 2 or more");
 const hasWholeTables = values.only === undefined ? options.sizes.length === 2 : values.only === PROXY_ROWS.join(",");
-if (options.docs && (!hasWholeTables || !options.traefik || process.env.HAPTIC_ROUTES))
+if (options.docs && (!hasWholeTables || !options.traefik || process.env.HAPTIC_ROUTES)) {
   exitWith(`--docs needs Traefik, all routes, and either all rows at two sizes or --only ${PROXY_ROWS.join(",")}`);
-if (isSelected("data-plane") && (options.gateway || !options.tls) && values.only !== undefined)
+}
+if (isSelected("data-plane") && (options.gateway || !options.tls) && values.only !== undefined) {
   exitWith("The data-plane row needs Ingresses with TLS");
+}
 const awsLc = options["aws-lc"];
-if (awsLc && !(isAbsolute(awsLc) && basename(awsLc) === "haproxy" && existsSync(awsLc)))
+if (awsLc && !(isAbsolute(awsLc) && basename(awsLc) === "haproxy" && existsSync(awsLc))) {
   exitWith(`--aws-lc: "${awsLc}" must be the absolute path of a program named haproxy`);
+}
 if (options.profile && !options.logs) exitWith("--profile needs --logs DIR");
 const libraries = [...catalog.map(({ name }) => name), "all"];
-for (const name of options.library)
+for (const name of options.library) {
   if (!libraries.includes(name)) exitWith(`--library: "${name}" is not one of ${libraries.join(", ")}`);
+}

@@ -6,8 +6,9 @@ const titleOf = ({ kind, size }): string => `${size} ${kind === "httproute" ? "H
 
 export function printFigures(result): void {
   const rows = {};
-  for (const proxy of ["haptic", "awsLc", "traefik", "haproxy", "nginx"])
+  for (const proxy of ["haptic", "awsLc", "traefik", "haproxy", "nginx"]) {
     for (const [name, value] of Object.entries(result[proxy])) (rows[name] ??= {})[proxy] = round(value ?? Number.NaN);
+  }
   const phases = "cold start" in rows ? ", and the phases of a cold start count from its beginning" : "";
   console.log(`\n${titleOf(result)}; times are in ms${phases}`);
   console.table(rows);

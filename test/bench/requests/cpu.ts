@@ -43,7 +43,7 @@ function traefikRoutes(pod: string, certificate: string) {
     const named = (traefik.middlewares?.(pod) ?? []).map((middleware, n) => [`${host}-${n}`, middleware]);
     Object.assign(middlewares, Object.fromEntries(named));
     const rules = traefik.rules ?? ["PathPrefix(`/`)"];
-    for (const [n, rule] of rules.entries())
+    for (const [n, rule] of rules.entries()) {
       routers[`${host}-${n}`] = {
         rule: `Host(\`${host}\`) && ${rule}`,
         // The first rule has precedence, as in HAPTIC.
@@ -53,6 +53,7 @@ function traefikRoutes(pod: string, certificate: string) {
         service: traefik.service ?? "web",
         middlewares: named.map(([name]) => name),
       };
+    }
   }
   const web = { loadBalancer: { servers: [{ url: `http://${pod}` }] } };
   const weights = [
@@ -92,8 +93,9 @@ async function microsecondsPerRequest({ name, address, portFor, child, log }, ro
   assert.ok(requests > 0, `${name}, ${route.name}: no response within a second. Is the machine overloaded?`);
   const lines = (await readEnd(log)).match(/^\{.*\}$/gm) ?? [];
   assert.ok(lines.length >= 0.95 * requests, `${name}, ${route.name}: ${lines.length} log lines, ${requests} requests`);
-  if (route === MEASURED[0])
+  if (route === MEASURED[0]) {
     assert.equal(Object.keys(JSON.parse(lines[0])).length, LOG_FIELDS, `${name} logs other fields: ${lines[0]}`);
+  }
   return (used * 1000) / requests;
 }
 
@@ -130,7 +132,7 @@ export async function measureCpu({ rounds, withTraefik }) {
     startHaproxy("haptic", MEASURED, await renderHaptic(pod));
     startHaproxy("haproxy", [plain], handWritten(pod));
     const nginx = findNginx();
-    if (nginx)
+    if (nginx) {
       start("nginx", [plain], (address) => {
         const config = save(
           "nginx/nginx.conf",
@@ -138,6 +140,7 @@ export async function measureCpu({ rounds, withTraefik }) {
         );
         return [nginx.program, "-p", dirname(config), "-e", "stderr", "-c", config, "-g", "master_process off;"];
       });
+    }
     if (withTraefik) {
       const file = `--providers.file.filename=${save("traefik.yaml", JSON.stringify(traefikRoutes(pod.endpoint, certificate)))}`;
       const routes = MEASURED.filter(({ traefik }) => traefik);
@@ -158,17 +161,21 @@ export async function measureCpu({ rounds, withTraefik }) {
       const having = subjects.filter(({ routes }) => routes.includes(route));
       return having.map((subject) => ({ route, subject, script, samples: [] }));
     });
-    for (const { route, subject } of runs)
+    for (const { route, subject } of runs) {
       await eventually(
         () => `${subject.name} serves ${route.host}:\n${readFileSync(subject.log, "utf8").slice(-2000)}`,
         () => verify(subject.name, route, subject.address, subject.portFor(route)).then(() => true),
       );
-    for (let round = 0; round < rounds; round++)
-      for (const { route, subject, script, samples } of round % 2 === 0 ? runs : runs.toReversed())
+    }
+    for (let round = 0; round < rounds; round++) {
+      for (const { route, subject, script, samples } of round % 2 === 0 ? runs : runs.toReversed()) {
         samples.push(await microsecondsPerRequest(subject, route, script));
+      }
+    }
     const figures = {};
-    for (const { route, subject, samples } of runs)
+    for (const { route, subject, samples } of runs) {
       (figures[route.name] ??= {})[subject.name] = samples.sort((a, b) => a - b)[samples.length >> 1];
+    }
     return figures;
   } finally {
     for (const { child } of subjects) if (child.kill("SIGKILL")) await once(child, "exit");

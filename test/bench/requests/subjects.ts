@@ -74,8 +74,10 @@ export async function verify(subject: string, route: Route, address: string, por
   const get = (each: Route) => send(address, { host: route.host, tls: route.tls, port, ...requestFor(each, 0) });
   const { status, headers } = await get(route);
   assert.equal(status, 200, `${subject}, ${route.name}: status ${status}`);
-  for (const [name, pattern] of Object.entries({ "x-path": /./, ...route.expected }))
+  for (const [name, pattern] of Object.entries({ "x-path": /./, ...route.expected })) {
     assert.match(String(headers[name] ?? ""), pattern, `${subject}, ${route.name}: ${name} is ${headers[name]}`);
-  if (route.credentials)
+  }
+  if (route.credentials) {
     assert.notEqual((await get({ ...route, credentials: undefined })).status, 200, `${subject}, ${route.name}: open`);
+  }
 }

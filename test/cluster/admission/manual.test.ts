@@ -60,7 +60,7 @@ const routeCrds = (version) =>
     ),
   );
 
-for (const version of ["1.2.1", "1.3.0", "1.4.1", "1.5.1", "1.6.3", "1.7.1"])
+for (const version of ["1.2.1", "1.3.0", "1.4.1", "1.5.1", "1.6.3", "1.7.1"]) {
   test(`the CRDs of Gateway API ${version} accept their form of each documented session, and reject the other`, () =>
     withCrds(routeCrds(version), async () => {
       const [right, wrong] = (version < "1.7" ? ["earlier", "later"] : ["later", "earlier"]).map(routesOf);
@@ -68,6 +68,7 @@ for (const version of ["1.2.1", "1.3.0", "1.4.1", "1.5.1", "1.6.3", "1.7.1"])
       for (const route of right) assert.equal(await dryRun(route), "accepted");
       for (const route of wrong) assert.match(await dryRun(route), /unknown field .*sessionPersistence/);
     }));
+}
 
 test("an upgrade of the CRDs to 1.7 drops the session's name and lifetime from a stored route", () =>
   withCrds(routeCrds("1.6.3"), async () => {
@@ -87,7 +88,7 @@ const fluxCrd = (controller, version, name) =>
     `config/crd/bases/${controller}.toolkit.fluxcd.io_${name}.yaml`,
   );
 
-for (const version of ["1.4.0", "1.7.3"])
+for (const version of ["1.4.0", "1.7.3"]) {
   test(`the CRDs of Flux's helm-controller ${version} accept the documented manifests`, () =>
     withCrds([fluxCrd("helm", version, "helmreleases"), fluxCrd("source", "1.7.0", "gitrepositories")], async () => {
       const release = documented("HelmRelease");
@@ -95,6 +96,7 @@ for (const version of ["1.4.0", "1.7.3"])
       const misspelled = { ...release, spec: { ...release.spec, install: { strategy: { name: "Retry" } } } };
       assert.match(await dryRun(misspelled), /Unsupported value: "Retry"/);
     }));
+}
 
 test("the admission guide's dry run shows whether the API server reaches the chart's webhook", async () => {
   const guide = readFileSync(new URL("../../../docs/guides/admission.md", import.meta.url), "utf8");

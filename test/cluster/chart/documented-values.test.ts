@@ -48,13 +48,15 @@ test("the guides contain example Helm values for using cert-manager and for disa
 for (const { name, values } of [
   ...sampled([...examples, ...switches, ...combinations], 5),
   ...(isFullTier ? [...rareCombinations, ...productionExamples] : []),
-])
+]) {
   test(`the Helm values (${name}) pass preflight validation`, () => preflight(values));
+}
 
-for (const { valuesKey, dependents } of switches.filter((each) => each.dependents.length > 0))
+for (const { valuesKey, dependents } of switches.filter((each) => each.dependents.length > 0)) {
   test(`the chart refuses to disable the ${valuesKey} template library and names those that need it`, async () => {
     const { stderr } = await render(switched({ [valuesKey]: false }).values).catch((error) => error);
     for (const key of dependents) assert.match(stderr, new RegExp(`Disable .*\\b${key}\\b`));
   });
+}
 
 test.run();

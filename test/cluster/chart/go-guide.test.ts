@@ -101,8 +101,9 @@ test("the old controller can still create and update its objects", () => {
     const copy = { ...object, metadata: { name: "copy", namespace: "haptic" } };
     const id = `${object.kind} copy -n haptic`;
     kubectl("create --validate=strict -f -", copy);
-    if (object.status)
+    if (object.status) {
       kubectl(`patch ${id} --subresource=status --type=merge -p ${JSON.stringify({ status: object.status })}`);
+    }
     assert.partialDeepStrictEqual(get(id), copy);
   }
   kubectl('patch haproxymapfile old -n haptic --type=merge -p {"spec":{"entries":"c"}}');

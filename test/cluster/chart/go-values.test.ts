@@ -22,17 +22,19 @@ test("every replacement Helm value named in the migration guide exists in values
     "defaultSSLCertificate",
     "ingressClass.controllerName",
     "haproxyVersion",
-  ])
+  ]) {
     assert.ok(
       rows.some(([, from]) => from.includes(`\`${name}`)),
       name,
     );
-  for (const path of rows.flatMap(([, , to]) => to.match(/(?<=`)[\w.]+(?=`)/g) ?? []))
+  }
+  for (const path of rows.flatMap(([, , to]) => to.match(/(?<=`)[\w.]+(?=`)/g) ?? [])) {
     assert.notEqual(
       path.split(".").reduce((value, key) => value?.[key], values),
       undefined,
       path,
     );
+  }
 });
 
 test("enabling extraContext.proxyProtocol adds the PROXY protocol ports to HAProxy's Service and NetworkPolicy", async () => {

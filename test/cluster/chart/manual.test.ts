@@ -73,8 +73,9 @@ const probePorts = ({ spec }) =>
 
 function assertProbesPass({ haproxy, isAdmitted }) {
   assert.equal(new Set(probePorts(haproxy)).size, 2);
-  for (const ip of ["169.254.7.127", "fd16:9254:7127:1337:ffff:ffff:ffff:ffff"])
+  for (const ip of ["169.254.7.127", "fd16:9254:7127:1337:ffff:ffff:ffff:ffff"]) {
     for (const port of probePorts(haproxy)) assert.ok(isAdmitted({ ip }, port), `${ip} to ${port}`);
+  }
 }
 
 test("the ambient values enroll only HAProxy, admit its probes and the controllers, and keep the tunnel closed", async () => {
@@ -113,8 +114,9 @@ test("the reference lists each image's default, and its values move every image 
   const section = /^## Images to mirror\n([^]*?)^## /m.exec(read("reference/helm-chart"))[1];
   const rows = Array.from(section.matchAll(/^\| (.+?) \| `(.+?)` \|/gm), ([, image, path]) => ({ image, path }));
   const defaults = parse(readFileSync(`${chart}/values.yaml`, "utf8"));
-  for (const { image, path } of rows)
+  for (const { image, path } of rows) {
     assert.equal(/^`(.*)`$/.exec(image)?.[1] ?? "", path.split(".").reduce((map, key) => map[key], defaults) ?? "");
+  }
 
   const features = {
     signIn: { enabled: true, allowedIssuers: ["https://id.example.com"] },

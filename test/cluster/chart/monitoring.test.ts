@@ -145,8 +145,9 @@ test("every HAPTIC metric that the Grafana dashboard or a Prometheus alert queri
     .map(({ expr }, i) => ({ record: `query${i}`, expr: expr.replaceAll("$__rate_interval", "5m") }));
   promtool([{ name: "dashboard", rules }], [scenario({}, [])]);
   const page = readFileSync(join(chart, "../../docs/reference/metrics.md"), "utf8");
-  for (const name of JSON.stringify([rules, get("PrometheusRule")]).match(/haptic_\w+/g))
+  for (const name of JSON.stringify([rules, get("PrometheusRule")]).match(/haptic_\w+/g)) {
     assert.ok(page.includes(`\`${name.replace(/_bucket$/, "")}\``), name);
+  }
 });
 
 test("the agents' metrics Service has a numeric targetPort, not a named one", () => {

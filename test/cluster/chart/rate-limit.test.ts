@@ -31,8 +31,9 @@ test("the default images of Valkey and Varnish name their registry, which CRI-O 
     rateLimit: { shared: { enabled: true } },
     cache: { varnish: { enabled: true } },
   });
-  for (const { spec } of [storeOf(release.get("HAProxyTemplateConfig")), release.get("StatefulSet", "haptic-cache")])
+  for (const { spec } of [storeOf(release.get("HAProxyTemplateConfig")), release.get("StatefulSet", "haptic-cache")]) {
     for (const { image } of spec.template.spec.containers) assert.match(image, /^docker\.io\/\w+\//);
+  }
 });
 
 test("with externalStore, the rate limit sidecar uses that URL and no Valkey store is rendered", async () => {

@@ -100,8 +100,9 @@ test("helm upgrade renews an expiring generated certificate, but never replaces 
   const authority = await createAuthority("company", new Date(Date.UTC(2001, 0)));
   const { certificate } = await authority.issue(["haptic-webhook.default.svc"], "server");
   const { validFromDate, validToDate } = new X509Certificate(certificate);
-  for (const name of ["default-certificate", "webhook-tls"])
+  for (const name of ["default-certificate", "webhook-tls"]) {
     kubectl(`patch secret haptic-${name} -p ${JSON.stringify({ data: { "tls.crt": btoa(certificate) } })}`);
+  }
   const certValidityDays = Math.floor((validToDate - validFromDate) / 86_400_000);
   await upgrade({ controller: { webhook: { selfSigned: { certValidityDays } } } }, "--force-conflicts");
   assert.deepEqual(
@@ -128,8 +129,9 @@ test("while the admission webhook is down, creating a HAPTIC Ingress fails, but 
       },
     },
   };
-  for (const port of [80, 81])
+  for (const port of [80, 81]) {
     await upgrade({ controller, commonLabels: { port: `${port}` }, extraObjects: [ingress({ name: "own" }, port)] });
+  }
   assert.throws(() => kubectl("create -f -", ingress({ name: "new" })), /failed calling webhook/);
   const ofClass = (ingressClassName) => {
     const object = ingress({ name: "classed" });

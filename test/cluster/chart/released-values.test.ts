@@ -108,7 +108,7 @@ function isListed(fact, patterns) {
 
 const changed = [...EQUIVALENTS, ...CHANGES.flatMap(({ facts }) => facts)];
 
-for (const each of CASES)
+for (const each of CASES) {
   test(`the chart's manifests match its previous version's, except for listed changes: ${each.name}`, async () => {
     const [before, after] = await Promise.all([releasedChart, chart].map((at) => renderFacts(at, each)));
     const removed = [...before.difference(after)].filter((fact) => !isListed(fact, changed));
@@ -116,6 +116,7 @@ for (const each of CASES)
     const lines = [...removed.map((fact) => `- ${fact}`), ...added.map((fact) => `+ ${fact}`)];
     assert.ok(lines.length === 0, `Unlisted differences:\n${lines.map((line) => line.slice(0, 240)).join("\n")}`);
   });
+}
 
 test("this file's list of expected manifest differences between the released and the current chart has no unused entry", () =>
   assert.deepEqual(

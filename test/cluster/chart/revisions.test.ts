@@ -163,7 +163,7 @@ for (const [title, program] of HELMS) {
   );
 }
 
-for (const [title, program] of HELMS)
+for (const [title, program] of HELMS) {
   test(`${title}: \`helm show crds\` prints every CRD as a document of its own`, () => {
     const crds = join(chart, "../../crds");
     const { objects } = parseObjects(cluster.run(program, ["show", "crds", chart]), "helm show crds");
@@ -172,5 +172,6 @@ for (const [title, program] of HELMS)
       loadFiles([crds]).objects.map(({ object }) => object),
     );
   });
+}
 
 test.run();

@@ -80,10 +80,11 @@ test.after(async () => {
   rmSync(folder, { recursive: true });
 });
 
-for (const [title, program] of HELMS)
+for (const [title, program] of HELMS) {
   test(`${title}: with all features, the release Secret is under 700 kB and within 8% of the chart's estimate`, () => {
     assert.ok(measure(program, all, 0.08) < 700_000);
   });
+}
 
 test("with default values, the chart's estimate of the Helm release size is at most 10% too high", () => {
   measure("helm", withPreflight, 0.1);
@@ -100,11 +101,12 @@ test("a Helm release with every feature and four extra template libraries still 
 test("the chart does not underestimate the size of Helm's release Secret when the values contain data that compresses poorly", () => {
   const keys = digests(1_500).map((bytes) => bytes.toString("base64"));
   const addresses = digests(8_000).map((bytes) => `${bytes.subarray(0, 4).join(".")}/32`);
-  for (const mine of [keys, addresses])
+  for (const mine of [keys, addresses]) {
     measure("helm", { controller: { config: { templatingSettings: { extraContext: { mine } } } } }, 0.2);
+  }
 });
 
-for (const [title, program] of HELMS)
+for (const [title, program] of HELMS) {
   test(`${title}: the preflight Job validates the stored Helm release, including libraries in extraObjects`, () => {
     const release = cluster.release(program, "stored");
     const valuesWith = (template) => ({
@@ -125,6 +127,7 @@ for (const [title, program] of HELMS)
     assert.equal(runPreflight("stored").status, 0);
     release.uninstall();
   });
+}
 
 test("with HELM_DRIVER=configmap, the chart's preflight Job skips validating the configuration on the first install", () => {
   const release = cluster.release("helm", "elsewhere");

@@ -135,10 +135,12 @@ test("on OpenShift, the chart sets no user or group ID in the securityContext of
     "--api-versions=security.openshift.io/v1",
   );
   const jobs = all("Job").map(({ spec }) => spec.template.spec);
-  for (const { securityContext } of [...jobs, pod("controller"), pod("haproxy")])
+  for (const { securityContext } of [...jobs, pod("controller"), pod("haproxy")]) {
     assert.deepEqual(Object.keys(securityContext), ["fsGroupChangePolicy", "runAsNonRoot", "seccompProfile"]);
-  for (const { containers } of [pod("controller"), jobs.find((job) => job.containers[0].name === "preflight")])
+  }
+  for (const { containers } of [pod("controller"), jobs.find((job) => job.containers[0].name === "preflight")]) {
     assert.deepEqual(containers[0].env.at(-1), { name: "HAPTIC_HAPROXY_ENV_B", value: "$(HAPTIC_HAPROXY_ENV_A)0" });
+  }
   assert.deepEqual(
     pod("haproxy").containers.map(({ name }) => name),
     ["haproxy", "spoa"],

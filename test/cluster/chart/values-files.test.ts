@@ -22,10 +22,11 @@ function stoppingOf(release) {
 
 test("the chart and its subcharts pass strict linting", () => helm(["lint", "--strict", "--with-subcharts", chart]));
 
-for (const [name, sleep] of Object.entries({ eks: 150, gke: 20, aks: 20, metallb: 0 }))
+for (const [name, sleep] of Object.entries({ eks: 150, gke: 20, aks: 20, metallb: 0 })) {
   test(`with the values for ${name}, a deleted pod serves for ${sleep} s, and keeps the default time to drain`, async () => {
     assert.deepEqual(stoppingOf(await renderChart({}, fileOf(name))), { sleep, left: 120 });
   });
+}
 
 test("the notes warn if the grace period does not cover the preStop sleep and the drain", async () => {
   const notes = (gracePeriodSeconds) =>

@@ -320,7 +320,7 @@ contract(suite("CRDs on the embedded API"), async () => {
   return { url: embedded.url, ca: undefined, token: undefined, close: () => embedded.close() };
 });
 
-if (isFullTier)
+if (isFullTier) {
   contract(needing(suite("CRDs on a real kube-apiserver"), missingRealPlane()), async () => {
     const plane = await startRealPlane("127.77.31.2");
     return {
@@ -330,3 +330,4 @@ if (isFullTier)
       close: () => plane.close(),
     };
   });
+}

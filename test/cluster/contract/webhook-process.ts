@@ -94,14 +94,21 @@ function answer(path: string, review: { request: Request; apiVersion: string }, 
     response: { uid: request.uid, ...more },
   });
   const known = answers[path];
-  if (known !== undefined) send(reviewed(known(request)));
-  else if (path === "/absent") send({ apiVersion, kind: "AdmissionReview" });
-  else if (path === "/wrong-uid") send(reviewed({ uid: "nobody", allowed: true }));
-  else if (path === "/wrong-version") send({ ...reviewed({ allowed: true }), apiVersion: "admission.k8s.io/v1beta1" });
-  else if (path === "/garbage") response.end("this is no JSON");
-  else if (path === "/cut") response.socket?.destroy();
-  else if (/^\/status-\d+$/.test(path))
+  if (known !== undefined) {
+    send(reviewed(known(request)));
+  } else if (path === "/absent") {
+    send({ apiVersion, kind: "AdmissionReview" });
+  } else if (path === "/wrong-uid") {
+    send(reviewed({ uid: "nobody", allowed: true }));
+  } else if (path === "/wrong-version") {
+    send({ ...reviewed({ allowed: true }), apiVersion: "admission.k8s.io/v1beta1" });
+  } else if (path === "/garbage") {
+    response.end("this is no JSON");
+  } else if (path === "/cut") {
+    response.socket?.destroy();
+  } else if (/^\/status-\d+$/.test(path)) {
     response.writeHead(Number(path.slice(8)), { "Content-Type": "text/plain" }).end("broken\n");
+  }
   // "/slow" never gets a response.
 }
 

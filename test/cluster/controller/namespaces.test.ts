@@ -77,8 +77,9 @@ test("with watchNamespaces, namespaced Roles suffice to serve Ingresses, and oth
   }
   await cluster.put("ClusterRole", "haptic", { rules: clusterRole.rules });
   for (const role of all("Role")) await apply(role);
-  for (const binding of all("RoleBinding").filter(({ subjects }) => subjects[0].name === "haptic"))
+  for (const binding of all("RoleBinding").filter(({ subjects }) => subjects[0].name === "haptic")) {
     await apply({ ...binding, subjects: [{ kind: "User", name: "dev" }] });
+  }
   for (const library of all("HAProxyTemplateLibrary")) await apply(library);
   const { podSelector: _, ...spec } = get("HAProxyTemplateConfig").spec;
   // Override the snippet that binds HAProxy's stats socket under /etc/haproxy, which does not exist in this test.

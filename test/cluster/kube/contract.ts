@@ -282,8 +282,9 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
   });
 
   test("the Kubernetes client lists 25 ConfigMaps in pages of 10, and then receives every later change through a watch", async () => {
-    for (let i = 0; i < 25; i++)
+    for (let i = 0; i < 25; i++) {
       await client.create(CONFIGMAPS, configMap(`page-${String(i).padStart(2, "0")}`, { v: "1" }, { set: "page" }));
+    }
     const { items } = await client.list(CONFIGMAPS, { labelSelector: "set=page", pageSize: 10 });
     assert.is(items.length, 25);
     assert.is(items[0]!.kind, "ConfigMap");
@@ -354,11 +355,12 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
     const revision = follower.store.revision;
     relay.down();
     await client.delete(CONFIGMAPS, "goes");
-    for (let i = 0; i < 5; i++)
+    for (let i = 0; i < 5; i++) {
       await client.mergePatch(CONFIGMAPS, "kept", {
         metadata: { annotations: { touched: null } },
         data: { v: "1", w: String(i % 2) },
       });
+    }
     await client.mergePatch(CONFIGMAPS, "kept", { data: { w: null } });
     await plane.expire();
     await client.create(CONFIGMAPS, configMap("comes", { v: "1" }));
@@ -534,10 +536,11 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
   }
 
   // Servers send the first bookmark after a minute.
-  if (isFullTier)
+  if (isFullTier) {
     test("an idle watch receives bookmark events and stays open", async () => {
       await quiet!.until("a bookmark", () => quiet!.count("BOOKMARK") > 0, 100_000);
     });
+  }
 
   test("a watch reconnects after an API server restart and receives the server's objects", async () => {
     await client.create(CONFIGMAPS, configMap("restart", { v: "1" }));

@@ -120,8 +120,9 @@ test("after random API server faults, the watch cache holds the same objects as 
     .toSorted();
   for (let i = 0; i < 300 && JSON.stringify(held().toSorted()) !== JSON.stringify(wanted); i++) await delay(10);
   assert.equal(held().toSorted(), wanted);
-  for (const what of ["FAULT", "RELIST expired", "MODIFIED", "DELETED"])
+  for (const what of ["FAULT", "RELIST expired", "MODIFIED", "DELETED"]) {
     assert.ok(told.has(what), `${what} was not met`);
+  }
   subscription.unsubscribe();
   await client.close();
   await api.close();

@@ -27,10 +27,12 @@ export async function tcpRelay(host: string, port: number): Promise<TcpRelay> {
   let frozen = false;
   let received = 0;
   const apply = (): void => {
-    for (const pair of pairs)
-      for (const socket of pair)
+    for (const pair of pairs) {
+      for (const socket of pair) {
         if (frozen) socket.pause();
         else socket.resume();
+      }
+    }
   };
   const cut = (): void => {
     for (const pair of pairs) for (const socket of pair) socket.destroy();

@@ -261,7 +261,7 @@ contract(suite("publishing on the embedded API"), async () => {
   };
 });
 
-if (isFullTier)
+if (isFullTier) {
   contract(needing(suite("publishing on a real kube-apiserver"), missingRealPlane()), async () => {
     const plane = await startRealPlane("127.77.32.2");
     const { ca = "" } = plane;
@@ -304,3 +304,4 @@ if (isFullTier)
       },
     };
   });
+}

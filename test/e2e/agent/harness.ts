@@ -369,8 +369,9 @@ export function configText(options: ConfigOptions): string {
   ];
   for (const [name, servers] of Object.entries(options.backends)) {
     lines.push(`backend ${name} from haptic-be`);
-    for (const [server, port] of Object.entries(servers))
+    for (const [server, port] of Object.entries(servers)) {
       lines.push(`    server ${server} ${options.upstream}:${port}`);
+    }
   }
   return `${lines.join("\n")}\n`;
 }

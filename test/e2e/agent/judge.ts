@@ -23,8 +23,9 @@ async function serversHeld<T>(
   const held: Record<string, T> = {};
   for (const line of (await runtime(`show servers state ${backend}`)).split("\n")) {
     const words = line.split(" ");
-    if (!line.startsWith("#") && words.length > 18 && (Number(words[6]) & 1) === 0)
+    if (!line.startsWith("#") && words.length > 18 && (Number(words[6]) & 1) === 0) {
       held[words[3]!] = of(words[4]!, words[18]!);
+    }
   }
   return held;
 }
@@ -39,15 +40,17 @@ export async function workerDiffers(runtime: Runtime, set: KnownSet): Promise<st
   const differences: string[] = [];
   for (const [backend, servers] of Object.entries(set.servers)) {
     const held = await serversHeld(runtime, backend, (_, port) => Number(port));
-    if (ordered(held) !== ordered(servers))
+    if (ordered(held) !== ordered(servers)) {
       differences.push(`${backend}: ${JSON.stringify(held)} instead of ${JSON.stringify(servers)}`);
+    }
   }
   const entries = await mapHeld(runtime, "maps/host.map");
   const wanted = Object.entries(set.entries)
     .map(([key, value]) => `${key} ${value}`)
     .toSorted();
-  if (JSON.stringify(entries) !== JSON.stringify(wanted))
+  if (JSON.stringify(entries) !== JSON.stringify(wanted)) {
     differences.push(`map: ${entries.length} entries instead of ${wanted.length}, or others`);
+  }
   return differences;
 }
 
@@ -68,13 +71,16 @@ export async function workerDiffersFromFiles(
       servers = word === "backend" ? {} : undefined;
       if (servers !== undefined) backends.set(name, servers);
     } else if (word === "server" && servers !== undefined && !/ disabled( |$)/.test(line))
-      // HAProxy lists no address for a Unix socket.
+    // HAProxy lists no address for a Unix socket.
+    {
       servers[name] = /^"?unix@/.test(address) ? "-:0" : address;
+    }
   }
   for (const [backend, wanted] of backends) {
     const held = await serversHeld(runtime, backend, (address, port) => `${address}:${port}`);
-    if (ordered(held) !== ordered(wanted))
+    if (ordered(held) !== ordered(wanted)) {
       differences.push(`${backend}: ${JSON.stringify(held)} instead of ${JSON.stringify(wanted)}`);
+    }
   }
   for (const [path, content] of Object.entries(files)) {
     // HAProxy loads only the maps that its configuration names. The others are records for the next render.
@@ -84,8 +90,9 @@ export async function workerDiffersFromFiles(
       .split("\n")
       .filter((line) => line !== "" && !line.startsWith("#"))
       .toSorted();
-    if (JSON.stringify(entries) !== JSON.stringify(wanted))
+    if (JSON.stringify(entries) !== JSON.stringify(wanted)) {
       differences.push(`${path}: ${JSON.stringify(entries)} instead of ${JSON.stringify(wanted)}`);
+    }
   }
   return differences;
 }

@@ -47,8 +47,9 @@ test("an Ingress with annotations of a disabled library is not converted, and th
   assert.equal(first.status, 1, first.report);
   assert.match(first.objects, /open\.test/);
   assert.doesNotMatch(first.objects, /guarded/);
-  for (const [key, library] of Object.entries(GUARDS))
+  for (const [key, library] of Object.entries(GUARDS)) {
     assert.match(first.report, new RegExp(` ${key}: .*templateLibraries\\.${library}\\.enabled`));
+  }
 });
 
 test("the steps name the file that the objects were written to", () => {

@@ -73,8 +73,9 @@ const listCertificates = () => list("cert-manager.io/v1", "Certificate");
 
 async function runCertManager(): Promise<void> {
   const existing = new Set((await listCertificates()).map(idOf));
-  for (const certificate of (await listIngresses()).flatMap(certificatesOf))
+  for (const certificate of (await listIngresses()).flatMap(certificatesOf)) {
     if (!existing.has(idOf(certificate)) && existing.add(idOf(certificate))) await cluster.apply(certificate);
+  }
 }
 
 async function install(): Promise<void> {
@@ -118,8 +119,9 @@ async function wrongAnswers(): Promise<string[]> {
 function startTraffic() {
   const state = { action: "the start", rounds: 0, failures: new Set<string>(), isStopped: false };
   const finished = (async () => {
-    for (; !state.isStopped; state.rounds++, await sleep(20))
+    for (; !state.isStopped; state.rounds++, await sleep(20)) {
       for (const each of await wrongAnswers()) state.failures.add(`after ${state.action}: ${each}`);
+    }
   })();
   return {
     state,
@@ -154,12 +156,12 @@ async function convert(...flags: string[]) {
 /** Runs the printed commands. Those that create or delete are split up, with one object each. */
 async function follow({ objects, steps }, traffic: ReturnType<typeof startTraffic>, hosts: string[]): Promise<void> {
   for (const { name, commands } of steps) {
-    if (name === "create")
+    if (name === "create") {
       for (const object of shuffled(objects)) {
         folder.write({ "gateway.yaml": JSON.stringify(object) });
         await traffic.act(`creating ${object.kind} ${idOf(object)}`, () => shell(commands[0]));
       }
-    else if (name === "confirm")
+    } else if (name === "confirm") {
       await eventually(
         `${hosts} are handed over`,
         async () => {
@@ -168,7 +170,7 @@ async function follow({ objects, steps }, traffic: ReturnType<typeof startTraffi
         },
         LIMIT_MS,
       );
-    else {
+    } else {
       const split = (command: string): string[] => {
         const [, start, names] = /^(.* delete ingress) (.*)$/.exec(command) ?? [];
         return start === undefined ? [command] : names!.split(" ").map((each) => `${start} ${each}`);

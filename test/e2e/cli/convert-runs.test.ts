@@ -23,8 +23,9 @@ const references = [
     metadata: { name, labels: { "kubernetes.io/metadata.name": name } },
   })),
 ];
-for (const name of teams)
+for (const name of teams) {
   references.push(...workload(await startBackend(`${name}/web`)), secret(`${name}/tls`, await issue([`${name}.test`])));
+}
 
 const site = (team: string, annotations = {}) =>
   ingress(
@@ -56,7 +57,7 @@ async function assertAllServed(objects: readonly object[]): Promise<void> {
   const rendered = await withGatewayClass().put(references, stored).render();
   const proxy = await serve(rendered);
   try {
-    for (const team of teams)
+    for (const team of teams) {
       for (const host of [`${team}.test`, `plain.${team}.test`]) {
         const { outcome, certificate } = await proxy.request({ host, tls: true, port: podPort(rendered, 443) });
         assert.deepEqual(
@@ -65,6 +66,7 @@ async function assertAllServed(objects: readonly object[]): Promise<void> {
         );
         assert.equal((await proxy.request({ host, port: podPort(rendered, 80) })).outcome, `${team}/web`);
       }
+    }
   } finally {
     await proxy.close();
   }
@@ -153,12 +155,13 @@ test("routes of an earlier run differ from an Ingress that has changed for only 
     edits.map(([name, each]) => ingress(`shop/${name}`, { [`${name}.test/`]: "web" }, {}, each[index]));
   const { objects } = await convert(version(0), "--library", "nginx-ingress");
   const { ingresses } = await convert([...version(1), ...objects], "--library", "nginx-ingress");
-  for (const [index, [, [, , expected]]] of edits.entries())
+  for (const [index, [, [, , expected]]] of edits.entries()) {
     assert.match(
       ingresses[index].differences.map(({ request, field }) => `${request} ${field}`).join(),
       expected,
       JSON.stringify(ingresses[index]),
     );
+  }
 });
 
 test("the target of external-dns goes to the Gateway, its other annotations to each route", async () => {

@@ -114,8 +114,9 @@ test("an annotation that reads a snippet's variable is not converted", () => {
 
 test("add_header becomes a filter that keeps the pod's own header, also on the redirect to HTTPS", () => {
   const add = [{ name: "Content-Security-Policy", value: "frame-ancestors 'none'" }];
-  for (const name of ["csp", "csp-redirect"])
+  for (const name of ["csp", "csp-redirect"]) {
     assert.deepEqual(rulesOf(name)[0].filters[0].responseHeaderModifier, { add });
+  }
 });
 
 test("directives that only pass upgrades and the client's address on leave no filter", () => {

@@ -145,8 +145,9 @@ exec ${testHaproxy("3.4")} "$@"\n`,
   assert.doesNotMatch(seen, /^\s*(resolvers |server \S+ (?!"?unix@)\S)|x-[ab] %\[/m);
   assert.equal(contacts, 0);
   const gaps = listGaps(out);
-  for (const subject of ["HAProxyTemplateConfig haptic", "Ingress shop"])
+  for (const subject of ["HAProxyTemplateConfig haptic", "Ingress shop"]) {
     assert.ok(gaps.includes(`configuration ${subject}`), gaps.join("\n"));
+  }
   const lost = JSON.parse(out).changes.filter(({ protection }) => protection === "lost");
   assert.deepEqual([...new Set(lost.map(({ host }) => host))], ["admin.example.com"]);
 });

@@ -159,7 +159,7 @@ if (isFullTier) {
   });
 
   test("a skipped subdirectory or chart is unverified if it differs", async () => {
-    for (const [side, text] of Object.entries({ a: admin, b: ingress("admin", "/admin") }))
+    for (const [side, text] of Object.entries({ a: admin, b: ingress("admin", "/admin") })) {
       folder.write({
         [`${side}/shop.yaml`]: shop,
         [`${side}/sub/admin.yaml`]: text,
@@ -169,6 +169,7 @@ if (isFullTier) {
         [`${side}/web/values.yaml`]: `side: ${side}`,
         [`${side}/web/templates/all.yaml`]: "{{ .Values.side }}",
       });
+    }
     const { code, out } = await diff("--requests --fail-on protection -o json a b");
     assert.deepEqual(
       JSON.parse(out).unverified.map(({ cause, subject }) => `${cause} ${subject}`),

@@ -108,10 +108,11 @@ test("haptic diff without changes exits with 0", async () => {
 test("haptic diff shows a new server timeout as one map operation on every HAProxy version", async () => {
   const answer = told(await folder.haptic(["diff", "-f", "config.yaml", "old", "timed", "--json"]));
   assert.equal(verdicts(answer), ["3.4 runtime", "3.2 runtime", "3.0 runtime"]);
-  for (const { operations } of answer.versions)
+  for (const { operations } of answer.versions) {
     assert.equal(operations, [
       { kind: "map_add", path: "maps/haptic-setting-timeout-server.map", key: "default_web_80", value: "5000" },
     ]);
+  }
 });
 
 test("`haptic diff` reports that changing `timeout client` in the defaults section needs a reload, and names the template line", async () => {

@@ -207,8 +207,9 @@ test("a credential in an invalid config line leaks into no Event, status, log, U
     wrapped: "http-request set-header X-Key a\nplantedfour",
     bare: "server extra 127.0.0.1:1 ssl ca-file plantedfive",
   };
-  for (const [name, snippet] of Object.entries(snippets))
+  for (const [name, snippet] of Object.entries(snippets)) {
     await addIngress(name, { [`${name}.test/`]: "web" }, {}, { "haproxy-haptic.org/config-backend": snippet });
+  }
   await expectFindings("objects", /HAProxyValidationFailed \(6\)/);
   const events = await eventually("each Ingress has an Event", async () => {
     const text = await installed.kubectl("get events -o json --field-selector=reason=HAProxyValidationFailed");

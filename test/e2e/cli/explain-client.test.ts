@@ -162,7 +162,7 @@ for (const [url, code, object, mentions] of [
     "Ingress default/plain",
     /Fix: +List plain.test in the Ingress's spec.tls/,
   ],
-])
+]) {
   test(`haptic explain says why clients reject the certificate of ${url}, and which object is at fault`, async () => {
     const { cause, findings, text } = await broken(url);
     assert.equal(
@@ -174,6 +174,7 @@ for (const [url, code, object, mentions] of [
     assert.match(text, mentions);
     await assertFixed(url);
   });
+}
 
 test("haptic explain reports no problem for a host one label below a wildcard certificate's domain", async () => {
   const { findings, events, certificate: served } = await broken("https://a.wild.test/");
@@ -186,7 +187,7 @@ for (const [url, source] of [
   ["http://coded.test/", "of Ingress default/coded"],
   ["http://forced.test/", `${NGINX}force-ssl-redirect of Ingress default/forced`],
   ["http://implied.test/", "the HTTPS redirect of Ingress default/implied"],
-])
+]) {
   test(`haptic explain traces the redirect loop of ${url} to a missing trustedProxies setting`, async () => {
     const { cause, text } = await broken(url, OFFLOADED);
     assert.is(cause.reason, "redirect_loop", text);
@@ -197,6 +198,7 @@ for (const [url, source] of [
     );
     await assertFixed(url, OFFLOADED);
   });
+}
 
 test("`haptic explain` traces a redirect loop to an unconditional RequestRedirect filter", async () => {
   const { cause, text } = await broken("http://filtered.test:8000/", OFFLOADED);
@@ -236,7 +238,7 @@ test("`haptic explain` reports an Ingress's misspelled IngressClass even if a ca
 });
 
 const FORWARDED = { "x-forwarded-for": "203.0.113.7" };
-for (const url of ["http://office.test/", "http://legacy.test/", "http://policy.test:8000/"])
+for (const url of ["http://office.test/", "http://legacy.test/", "http://policy.test:8000/"]) {
   test(`haptic explain suggests trustedProxies if the allow list of ${url} sees a load balancer's IP`, async () => {
     const { status, cause, client } = await broken(url, FORWARDED);
     assert.equal([status, cause.reason, client.address], [403, "address_denied", BALANCER]);
@@ -244,6 +246,7 @@ for (const url of ["http://office.test/", "http://legacy.test/", "http://policy.
     assert.match(cause.fix, /trustedProxies. The request then passes as 203.0.113.7/);
     await assertFixed(url, FORWARDED);
   });
+}
 
 test("when an IP allow list denies a request, `haptic explain` suggests a fix based on the X-Forwarded-For or X-Real-IP header", async () => {
   const url = "http://office.test/";
@@ -259,8 +262,9 @@ test("when an IP allow list denies a request, `haptic explain` suggests a fix ba
     [broken, {}, "extraContext.proxyProtocol"],
     [fixed, { "x-forwarded-for": "203.0.113.7, 10.0.0.8" }, "If you operate 10.0.0.8, add it"],
     [fixed, { "x-forwarded-for": "198.51.100.1" }, "rejects the address 198.51.100.1.\n"],
-  ])
+  ]) {
     assert.match((await ask(url, headers)).text, expected);
+  }
   await assertFixed(url, twoProxies);
 });
 
@@ -281,13 +285,14 @@ for (const [url, reason, object, message] of [
   ["https://bare.test/", "no_path", "Gateway default/shared", 'Secret "missing" does not exist'],
   ["http://misspelled.test/", "no_path", "Ingress default/misspelled", 'IngressClass "hatpic" does not exist'],
   ["http://foreign.test/", "no_path", "Ingress default/foreign", "belongs to the controller example.com/other"],
-])
+]) {
   test(`haptic explain names ${object} as the reason why ${url} has no route`, async () => {
     const { cause, text } = await broken(url);
     assert.equal([cause.reason, cause.object], [reason, object], text);
     assert.match(cause.message, message);
     await assertFixed(url);
   });
+}
 
 test("haptic explain assumes the IngressClass haptic if the manifests do not define it", async () => {
   folder.write({ "app.json": list(web, site("app", {}, { ingressClassName: "haptic" })) });

@@ -218,8 +218,9 @@ test("`haptic explain` shows the certificate, routing rule, backend and endpoint
     /^Backend: .*from Service default\/web/m,
     new RegExp(`^Endpoints: +127.0.0.1:${web.port} ready`, "m"),
     /RouteConflict Ingress default\/newer/,
-  ])
+  ]) {
     assert.match(text, line);
+  }
 });
 
 test("`haptic explain` reports why a request fails, such as an unknown host or a Service without endpoints", async () => {
@@ -247,8 +248,9 @@ test("`haptic explain` reports 403 for a URL containing %2f if an IP allow list 
 });
 
 test("`haptic explain` evaluates allow lists and basic auth with the given client IP and headers", async () => {
-  for (const client of ["10.1.2.3", "2001:db8::1"])
+  for (const client of ["10.1.2.3", "2001:db8::1"]) {
     assert.is((await ask("https://shop.test/office", { client })).outcome, "forwarded");
+  }
   const header = [["authorization", `Basic ${btoa("ann:hunter2")}`]];
   assert.is((await ask("https://shop.test/basic", { header })).outcome, "forwarded");
 });
@@ -326,11 +328,12 @@ test("`haptic explain` names the rule that answers a CORS preflight for its meth
 });
 
 test("`haptic explain` attributes external auth to the auth-url and auth-forward-body annotations", async () => {
-  for (const [name, step] of Object.entries({ grpc: "grpc_auth", body: "body_auth" }))
+  for (const [name, step] of Object.entries({ grpc: "grpc_auth", body: "body_auth" })) {
     assert.is(
       sourcesOf(await ask(`https://shop.test/${name}`))[step],
       ["auth-url", "auth-forward-body"].map((key) => `haproxy-haptic.org/${key} of Ingress default/${name}`).join(),
     );
+  }
 });
 
 test("`haptic explain` skips a rate limit that needs the shared Valkey store, and says so", async () => {
@@ -356,8 +359,9 @@ test("`haptic explain` reports the HTTP status that an ingress-nginx configurati
 test("haptic explain traces routes with caching or session persistence to their Service", async () => {
   const cached = await ask("https://shop.test/cached");
   const session = await ask("https://shop.test/session");
-  for (const { outcome, backend } of [cached, session])
+  for (const { outcome, backend } of [cached, session]) {
     assert.equal([outcome, backend.source], ["forwarded", "Service default/web"]);
+  }
   assert.match(cached.conditions.join(), "shared cache was not asked");
   assert.match(sourcesOf(cached).cache, "cache-enable of Ingress default/cached");
   assert.is(sourcesOf(session).session, "spec.rules[3].sessionPersistence of HTTPRoute default/guarded");

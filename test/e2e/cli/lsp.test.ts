@@ -73,11 +73,12 @@ test("a misspelled field of a hook's variable is marked, although no object runs
     ["nmae", "bakend", "hots"].map((word) => [2, word, positionOf(text, word)]),
   );
   const items = await server.request("completion", file, text.replace("bakend", "‸"));
-  for (const key of ["id", "host", "flags", "policy", "closed"])
+  for (const key of ["id", "host", "flags", "policy", "closed"]) {
     assert.ok(
       items.some(({ label }) => label === key),
       key,
     );
+  }
 });
 
 test("a function or type without its import gets a fix that adds the import", async () => {
@@ -104,8 +105,9 @@ test("a misspelled field of a Gateway's listener is an error at its line, in the
   folder.write({ "misspelled/config.yaml": text });
   const { code, out, err } = await folder.haptic(["validate", "--library", "default", "-f", "misspelled/config.yaml"]);
   assert.is(code, 1);
-  for (const part of ["misspelled/config.yaml:9", "Listener has no field hostnmae", 'did you mean "hostname"?'])
+  for (const part of ["misspelled/config.yaml:9", "Listener has no field hostnmae", 'did you mean "hostname"?']) {
     assert.match(out + err, part);
+  }
 });
 
 test("UseService in a frontends-* snippet leads to a routes-* snippet and the TCP example", async () => {

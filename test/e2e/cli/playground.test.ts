@@ -52,8 +52,9 @@ test("the template playground's web server answers 4xx to invalid requests, such
     [200, `library?file=${root}/charts/haptic/charts/libraries/libraries.yaml`],
     [404, `library?file=${folder.path}/private.yaml`],
     [404, `library?file=${root}/charts/haptic/charts/libraries/../values.yaml`],
-  ])
+  ]) {
     assert.is(await statusOf(path, options), status, `${path} ${JSON.stringify(options?.headers)}`);
+  }
 });
 
 test("the template playground renders a valid HAProxy configuration from the user's files and from each bundled example", async () => {
@@ -152,8 +153,9 @@ test("the playground saves only the files that it was started with, for its own 
     [403, { name: "config.yaml" }],
     [400, { text: null }],
     [409, { previous: "older" }],
-  ])
+  ]) {
     assert.is(await save(...request), status, JSON.stringify(request));
+  }
   assert.equal([read("own/service.yaml"), read("private.yaml")], [original, "a: b"]);
 
   assert.equal([await save(), read("own/service.yaml")], [200, `${original}# é\r\n`]);

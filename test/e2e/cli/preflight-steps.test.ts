@@ -82,10 +82,12 @@ test("an upgrade from 0.3.0 shows no step for required headers, or for an audien
       formatUpgradeSteps(RELEASES, "0.3.0", installation({ objects: [object] })).includes("shop/api"),
     );
   };
-  for (const audience of ["shop", "CN=billing,O=corp", String.raw`CN=Doe\, Jo, O=corp`])
+  for (const audience of ["shop", "CN=billing,O=corp", String.raw`CN=Doe\, Jo, O=corp`]) {
     assert.equal(isShown(audience), [false, false], audience);
-  for (const audience of ["Acme, Inc.", "CN=billing,shop", "shop,O=corp"])
+  }
+  for (const audience of ["Acme, Inc.", "CN=billing,shop", "shop,O=corp"]) {
     assert.equal(isShown(audience), [true, true], audience);
+  }
 });
 
 test("a condition on objects that were not read is unknown, unless its other terms decide", () => {

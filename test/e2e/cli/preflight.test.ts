@@ -63,12 +63,13 @@ for (const [title, status, args, exitCode, pattern] of [
     2,
     /kubectl get/,
   ],
-])
+]) {
   test(title, async () => {
     const { code, err } = await preflight(status, ...args);
     assert.is(code, exitCode, err);
     assert.match(err, pattern);
     assert.not.match(err, "ServiceAccount");
   });
+}
 
 test.run();

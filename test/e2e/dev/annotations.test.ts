@@ -24,8 +24,9 @@ async function changeAnnotations({
     for (const {
       metadata: { name, namespace, labels, annotations },
       ...rest
-    } of list.flat())
+    } of list.flat()) {
       objects.apply({ ...rest, metadata: { name, namespace, labels: labels ?? {}, annotations: annotations ?? {} } });
+    }
   };
   const get = async (name, password = "") =>
     (await send(address, { host: `${name}.test`, headers: { authorization: `Basic ${btoa(`user:${password}`)}` } }))
@@ -66,8 +67,9 @@ async function changeAnnotations({
       "shop",
     ),
   );
-  for (let i = 0; i < 5000 && (await get("tuned")) !== "shop"; i++)
+  for (let i = 0; i < 5000 && (await get("tuned")) !== "shop"; i++) {
     for (const outcome of await Promise.all([get("c"), get("c"), get("c")])) outcomes.add(outcome);
+  }
   assert.equal([...outcomes], ["login"]);
   await expect("a", "shop", "third");
   await expect("mtls", 403);

@@ -138,7 +138,8 @@ for (const [title, spec, objects, message, options] of [
     /set twice/,
   ],
   ["valuesFiles", {}, [], /move its valuesFiles/, { valuesFiles: ["chart/production.yaml"] }],
-])
+]) {
   test(`the script fails for ${title}`, () => assert.match(render(spec, objects, options), message));
+}
 
 test.run();

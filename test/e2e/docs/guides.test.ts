@@ -65,7 +65,7 @@ const PAGES = [
   })),
 ];
 
-for (const { name, text, pods } of PAGES)
+for (const { name, text, pods } of PAGES) {
   test(`the commands in docs/${name} give the documented output`, async () => {
     const blocks = text.match(/^```(yaml\n# \S+\.yaml\n|console\n|sh\nopenssl ).*?^```$/gms);
     const page = format.parsePage(name, blocks.join("\n"));
@@ -85,5 +85,6 @@ for (const { name, text, pods } of PAGES)
       await site.close();
     }
   });
+}
 
 test.run();

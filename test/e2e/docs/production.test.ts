@@ -121,18 +121,20 @@ test("on EKS, the guide's annotations for IPv6 and HTTP/3 reach both Services, a
   await assertPodGets({ from: "127.0.0.9" }, { "x-real-ip": "127.0.0.9" });
 });
 
-for (const platform of ["gke", "aks", "metallb"])
+for (const platform of ["gke", "aks", "metallb"]) {
   test(`with the values for ${platform}, both Services are local, and the connection's source is the client`, async () => {
     const values = platform === "metallb" ? valuesOf(platform, "static-address") : valuesOf(platform);
     const { services, assertPodGets } = await install(values);
     for (const { spec } of services) assert.equal(spec.externalTrafficPolicy, "Local");
-    for (const [key, value] of Object.entries(values.haproxy.service.annotations))
+    for (const [key, value] of Object.entries(values.haproxy.service.annotations)) {
       assert.deepEqual(
         services.map((each) => each.metadata.annotations?.[key]),
         [value, key.endsWith("/loadBalancerIPs") ? undefined : value],
       );
+    }
     await assertPodGets({ from: "127.0.0.9", headers: { "x-forwarded-for": OTHER } }, { "x-real-ip": "127.0.0.9" });
   });
+}
 
 test("only the listed sources can send a PROXY header", async () => {
   const values = parse(files.get("proxy-protocol-values.yaml")!.replace("10.0.0.0", "127.0.1.0"));
@@ -170,18 +172,21 @@ test("the checklist's values spread and scale the pods, redirect to HTTPS and li
   const { release } = await install(valuesOf("production", "autoscaling"));
   const { template } = release.get("Deployment", "haptic-haproxy").spec;
   assert.equal(template.spec.topologySpreadConstraints.length, 2);
-  for (const { labelSelector } of template.spec.topologySpreadConstraints)
+  for (const { labelSelector } of template.spec.topologySpreadConstraints) {
     assert.partialDeepStrictEqual(template.metadata.labels, labelSelector.matchLabels);
-  for (const kind of ["HorizontalPodAutoscaler", "NetworkPolicy", "PodMonitor", "PrometheusRule"])
+  }
+  for (const kind of ["HorizontalPodAutoscaler", "NetworkPolicy", "PodMonitor", "PrometheusRule"]) {
     assert.ok(release.get(kind), kind);
+  }
   for (const [request, status] of [
     [{}, 200],
     [{ tls: false }, 308],
     [{ method: "POST", headers: { "content-length": 101 * 2 ** 20 } }, 413],
     [{ path: `/${"a".repeat(40_000)}` }, 414],
     [{ headers: { cookie: "a".repeat(25_000) } }, 431],
-  ])
+  ]) {
     assert.equal((await proxy.request({ host, tls: true, ...request })).status, status);
+  }
 });
 
 test.run();

@@ -16,8 +16,9 @@ export function parsePage(name: string, text: string) {
     if (language === "yaml") {
       const file = /^# (\S+)/.exec(body)![1];
       (file.endsWith("-values.yaml") ? valuesFiles : files).set(file, body);
-    } else if (language === "sh") setup.push(...body.split(/(?<!\\)\n/));
-    else {
+    } else if (language === "sh") {
+      setup.push(...body.split(/(?<!\\)\n/));
+    } else {
       assert.is(language, "console", `${name} has a block that the test cannot run`);
       for (const step of body.split(/^\$ /m).slice(1)) {
         const [command, ...expected] = step.trim().split("\n");

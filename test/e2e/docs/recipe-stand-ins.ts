@@ -141,8 +141,9 @@ export async function createDependents(
 ): Promise<object[]> {
   if (kind === "EndpointSlice" || spec?.type === "ExternalName") return [await startExternal(objects[index])];
   if (kind === "Service" && spec.selector === undefined) return [];
-  if (kind === "Service" && spec.trafficDistribution !== undefined)
+  if (kind === "Service" && spec.trafficDistribution !== undefined) {
     return Promise.all(["a", "b", "c"].map((zone) => startInZone(name, zone)));
+  }
   if (kind === "Service") {
     const { address, port } = await pods[name](name, objects);
     return [

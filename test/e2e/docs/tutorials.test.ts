@@ -91,9 +91,11 @@ for (const page of [
     cpSync(join(root, "examples"), join(terminal.cwd, "examples"), { recursive: true });
     try {
       for (const [, language, body] of blocks) {
-        if (language === "yaml") writeFileSync(join(terminal.cwd, /^# (\S+)/.exec(body)![1]), `${body}\n`);
-        else if (language === "sh") for (const line of body.split("\n")) await terminal.run(line);
-        else {
+        if (language === "yaml") {
+          writeFileSync(join(terminal.cwd, /^# (\S+)/.exec(body)![1]), `${body}\n`);
+        } else if (language === "sh") {
+          for (const line of body.split("\n")) await terminal.run(line);
+        } else {
           assert.is(language, "console");
           for (const step of body.split(/^\$ /m).slice(1)) {
             const [command, ...lines] = step.trim().split("\n");

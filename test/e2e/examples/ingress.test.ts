@@ -176,8 +176,9 @@ for (const [index, version] of haproxyVersions.entries()) {
         assert.is(answer.status, status, `${host}${path}: ${answer.status} ${answer.body}`);
         if (typeof body === "string") assert.is(answer.body, body, `${host}${path}`);
         else assert.match(answer.body, body, `${host}${path}`);
-        if (status !== 200)
+        if (status !== 200) {
           assert.is(answer.headers["content-length"], `${answer.body.length}`, "a page without it ends the connection");
+        }
       }
       const told = await ask(address, "example.tld:8080", "/foo");
       assert.is(told.headers["x-host-seen"], "example.tld:8080");
@@ -210,8 +211,9 @@ for (const [index, version] of haproxyVersions.entries()) {
     const stop = await serve(cluster(), version, address);
     try {
       for (let i = 0; i < 10; i++) {
-        for (const method of ["GET", "POST"])
+        for (const method of ["GET", "POST"]) {
           assert.is((await ask(address, "gone.tld", "/", method)).status, 200, `${method} ${i}`);
+        }
       }
     } finally {
       await stop();

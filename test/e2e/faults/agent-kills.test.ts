@@ -214,8 +214,9 @@ async function settled(before: Settled, holds: (files: Files) => boolean): Promi
       );
       if (!there || planId === before.planId) return false;
       const [files, others] = [0, 1].map((pod) => filesBelow(realpathSync(join(baseDir(pod), "current"))));
-      if (JSON.stringify(Object.entries(files!).sort()) !== JSON.stringify(Object.entries(others!).sort()))
+      if (JSON.stringify(Object.entries(files!).sort()) !== JSON.stringify(Object.entries(others!).sort())) {
         return false;
+      }
       if (!holds(files!)) return false;
       for (const pod of [0, 1]) {
         const differences = await workerDiffersFromFiles((line) => runtime(pod, line), files!);

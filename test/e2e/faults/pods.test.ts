@@ -266,8 +266,9 @@ for (const seconds of [HOUR, -HOUR]) {
           const host = await site.newHost();
           await served(cluster, host, { tls: true, limitMs: OTHERS_MS });
           await served(cluster, OTHER_HOST, { by: await site.moveOther(), limitMs: OTHERS_MS });
-          if (name === "controller")
+          if (name === "controller") {
             await eventually("the controller's clock is stepped", () => Math.abs(controllerClock() - seconds) < 60);
+          }
         }
         await healed(await site.moveOther());
         for (const [, pid] of processes) clocks!.step(pid, 0);

@@ -92,8 +92,9 @@ test("dev serves traffic and the live page on the host's loopback, and keeps the
   assert.equal(listeners, ["127.0.0.1:6060", "127.0.0.1:8080", "127.0.0.1:8443"]);
   const address = await run(engine, "inspect", "--latest", "--format={{.NetworkSettings.IPAddress}}");
   assert.match(await curl("-H", header!, `http://${address}:8080/`), '"pod":"web-');
-  for (const each of ["127.0.0.1", "127.77.0.1", address])
+  for (const each of ["127.0.0.1", "127.77.0.1", address]) {
     assert.is(await curl(`http://${each}:6443/api`).catch(({ code }) => code), 7, `${each} refuses the connection`);
+  }
 
   const file = join(cwd, "mine/demo.yaml");
   writeFileSync(file, readFileSync(file, "utf8").replaceAll("demo.localhost", "edited.localhost"));
@@ -118,8 +119,9 @@ test("explain reads a cluster on the host's loopback with the caller's kubeconfi
 
 test("an installed package builds its own image, and serves the playground", async () => {
   await run(process.execPath, join(root, "tools/bundle.ts"));
-  for (const name of ["bin", "charts", "crds", "dist", "examples", "package.json"])
+  for (const name of ["bin", "charts", "crds", "dist", "examples", "package.json"]) {
     cpSync(join(root, name), join(cwd, "package", name), { recursive: true, dereference: true });
+  }
   const { log, stop } = await start(process.execPath, "package/bin/haptic.mjs", "container", "--image=", "playground");
   assert.not.match(log, "Checks and tests are");
   assert.match(await curl(`${/http:\/\/127.0.0.1:6080\S+/.exec(log)![0]}workspaces`), "minimal");

@@ -177,8 +177,9 @@ test("a tag requires verified HTTPS, also after a redirect, and a digest does no
   const plain = `http://${await listen(http.createServer(relay))}`;
   const front = await listenTls(({ url }, response) => response.writeHead(307, { location: plain + url }).end());
   await assertFails({ NODE_EXTRA_CA_CERTS: "", NODE_TLS_REJECT_UNAUTHORIZED: "0" }, "self-signed certificate");
-  for (const host of [plain, front])
+  for (const host of [plain, front]) {
     await assertFails({ HAPTIC_HAPROXY_IMAGE: `${host}/library/haproxy` }, "plain HTTP requires a digest");
+  }
   await assertInstalls({ HAPTIC_HAPROXY_IMAGE: `${plain}/library/haproxy@${image.index.digest}` });
 });
 
@@ -190,11 +191,15 @@ test("an anonymous token goes to the registry, and not to the host of its layers
   });
   const hub = await listenTls((request, response) => {
     const { url = "", headers } = request;
-    if (url === "/token?service=hub&scope=repository%3Alibrary%2Fhaproxy%3Apull") response.end('{"token": "t"}');
-    else if (headers.authorization !== "Bearer t")
+    if (url === "/token?service=hub&scope=repository%3Alibrary%2Fhaproxy%3Apull") {
+      response.end('{"token": "t"}');
+    } else if (headers.authorization !== "Bearer t") {
       response.writeHead(401, { "www-authenticate": `Bearer realm="https://${hub}/token",service="hub"` }).end();
-    else if (url.includes("/blobs/")) response.writeHead(307, { location: `https://${storage}${url}` }).end();
-    else relay(request, response);
+    } else if (url.includes("/blobs/")) {
+      response.writeHead(307, { location: `https://${storage}${url}` }).end();
+    } else {
+      relay(request, response);
+    }
   });
   await assertInstalls({ HAPTIC_HAPROXY_IMAGE: `${hub}/library/haproxy` });
   assert.equal(tokens, [undefined, undefined]);

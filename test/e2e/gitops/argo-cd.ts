@@ -41,7 +41,7 @@ export class ArgoCD {
       "argocd-repo-server": "--address=127.0.0.1 --metrics-address=127.0.0.1 --disable-tls",
       "argocd-application-controller":
         "-n argocd --repo-server=127.0.0.1:8081 --repo-server-plaintext --commit-server=127.0.0.1:8086 --persist-resource-health",
-    }))
+    })) {
       cluster.spawn(name, [programPath("argocd"), ...flags.split(" "), "--redis=127.0.0.1:6379", "--loglevel=warn"], {
         ARGOCD_BINARY_NAME: name,
         ARGOCD_FAKE_IN_CLUSTER: "true",
@@ -51,6 +51,7 @@ export class ArgoCD {
         TMPDIR: home,
         PATH: `${home}:${process.env.PATH}`,
       });
+    }
   }
 
   #git(...args) {

@@ -116,7 +116,7 @@ export class ProcessCluster {
   }
 
   #expose({ metadata, spec }) {
-    if (metadata.name === "haptic-webhook")
+    if (metadata.name === "haptic-webhook") {
       this.apply({
         apiVersion: "discovery.k8s.io/v1",
         kind: "EndpointSlice",
@@ -125,6 +125,7 @@ export class ProcessCluster {
         ports: [{ name: spec.ports[0].name, port: 9443 }],
         endpoints: [{ addresses: ["10.123.0.1"], conditions: { ready: true } }],
       });
+    }
     return spec.type === "LoadBalancer" ? { loadBalancer: { ingress: [{ ip: POD_ADDRESS }] } } : {};
   }
 

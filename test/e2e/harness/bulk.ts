@@ -105,8 +105,9 @@ async function wrk(plan: BulkPlan, folder: string): Promise<BulkReport> {
   const args = [`-c${clients}`, "-t1", `-d${seconds}s`, "--timeout", "10s", "-s", script];
   const output = await outputOf("wrk", [...args, `http://${address}:${port}/${plan.name}`]);
   const counts = /counts (\d+) (\d+) (\d+) (\d+) (\d+) (\d+)/.exec(output)?.slice(1).map(Number);
-  if (counts === undefined)
+  if (counts === undefined) {
     return { name: plan.name, requests: 0, failed: 1, repeated: 0, failures: output.split("\n") };
+  }
   const [requests = 0, ...errors] = counts;
   const failed = errors.reduce((sum, count) => sum + count, 0);
   const [connect, read, write, status, timeout] = errors;

@@ -179,8 +179,9 @@ export class Cluster {
     this.startController();
     if (this.options.example) return;
     this.#gatewayPorts = await this.#awaitGateway();
-    if (this.options.webhook ?? true)
+    if (this.options.webhook ?? true) {
       await this.apply(webhookRegistration(config, `https://127.0.0.1:${WEBHOOK_PORT}/validate`, this.authority));
+    }
     if (this.options.standby) await this.#startStandby();
   }
 

@@ -108,7 +108,7 @@ function clientsPlan(
   const lanes: LanePlan[] = [];
   const bulks: BulkPlan[] = [];
   for (const [podIndex, { name, address }] of pods.entries()) {
-    for (const { tls, ...kind } of KINDS)
+    for (const { tls, ...kind } of KINDS) {
       for (const { host, ports, kind: route } of routes) {
         lanes.push({
           ...kind,
@@ -124,6 +124,7 @@ function clientsPlan(
           pauseMs: pauseMs * routes.length,
         });
       }
+    }
     if (bulk === undefined) continue;
     for (const [index, { share, protocol, method, clients }] of BULK.entries()) {
       const { host, ports, kind: route } = routes[(index + podIndex) % routes.length]!;

@@ -97,7 +97,7 @@ export class InstalledRelease {
     }
     // The endpoints and the load balancer have dummy addresses that are never contacted: tests give their objects the
     // release's `app.kubernetes.io/instance` label, which exempts them from the webhook.
-    for (const name of ["haptic-webhook", "haptic"])
+    for (const name of ["haptic-webhook", "haptic"]) {
       await this.client.create(
         { apiVersion: "discovery.k8s.io/v1", resource: "endpointslices", namespace: "edge" },
         {
@@ -108,6 +108,7 @@ export class InstalledRelease {
           endpoints: [{ addresses: ["192.0.2.1"], conditions: { ready: true } }],
         },
       );
+    }
     const status = { loadBalancer: { ingress: [{ ip: "192.0.2.3" }] } };
     await this.client.mergePatch({ ...PODS, resource: "services" }, "haptic", { status }, { subresource: "status" });
     const [command, ...args] = hapticCommand([

@@ -57,10 +57,13 @@ async function follow(name) {
   const run = (command) => node.exec(["sh", "-c", `cd ${node.folder} && ${command}`]);
   const image = `localhost/haptic,image.tag=test ${SMALL}`;
   for (const command of setup) {
-    if (command.startsWith("helm "))
+    if (command.startsWith("helm ")) {
       await run(command.replace("./charts/haptic", chart).replace("REGISTRY/haptic", image));
+    }
     // On a busy machine, a new controller's webhook may time out and ask for another try.
-    else await settled(() => run(command));
+    else {
+      await settled(() => run(command));
+    }
   }
   for (const check of checks) await settled(async () => assertOutput(check, await run(check.command)));
 }
@@ -146,16 +149,18 @@ for (const [index, { name, values }] of complete.entries()) {
   const upgrade = () => serve(values, ...(index === 0 ? [] : ["--no-hooks"]));
   test(`an Ingress is served with the values in ${name}`, () =>
     values.tls?.source === "certManager" ? withCertManager(release, upgrade) : upgrade());
-  for (const [title, , check] of promises.filter(([, applies]) => applies(values)))
+  for (const [title, , check] of promises.filter(([, applies]) => applies(values))) {
     test(`with the Helm values in ${name}, ${title}`, () => settled(check));
+  }
 }
 
 test("the docs have example Helm values for common setups, such as TLS termination at an external load balancer", () => {
-  for (const [title, applies] of promises)
+  for (const [title, applies] of promises) {
     assert.ok(
       complete.some(({ values }) => applies(values)),
       title,
     );
+  }
 });
 
 test("a deleted HAProxy pod still drains connections when the user's preStop hook fails", async () => {
@@ -177,7 +182,8 @@ test("the documented commands for running an internal and an external HAPTIC ins
   }
 });
 
-for (const { name, values } of switches)
+for (const { name, values } of switches) {
   test(`an Ingress is served with these template libraries toggled: ${name}`, () => serve(values, "--no-hooks"));
+}
 
 test.run();

@@ -34,8 +34,8 @@ const lanes = KINDS.map(({ tls, ...kind }) =>
   }),
 );
 
-for (const route of JSON.parse(routes) as Route[])
-  for (const connection of ["keep-alive", "one-shot"] as const)
+for (const route of JSON.parse(routes) as Route[]) {
+  for (const connection of ["keep-alive", "one-shot"] as const) {
     lanes.push(
       startLane({
         ...route,
@@ -49,6 +49,8 @@ for (const route of JSON.parse(routes) as Route[])
         pauseMs: Number(pause),
       }),
     );
+  }
+}
 
 const report = (): void => {
   const reports = lanes.map((lane) => lane.report());

@@ -32,8 +32,9 @@ test.after(() => release.stop());
 test("the chart installs with its hooks on Kubernetes 1.29 under restricted Pod Security, and serves an Ingress", async () => {
   await release.start([], { olderKubernetes: kubernetes.folder });
   const [node] = (await readJson("get", "nodes")).items;
-  for (const version of [node.status.nodeInfo.kubeletVersion, (await readJson("version")).serverVersion.gitVersion])
+  for (const version of [node.status.nodeInfo.kubeletVersion, (await readJson("version")).serverVersion.gitVersion]) {
     assert.ok(version.startsWith(`v${OLDEST_KUBERNETES}.`), version);
+  }
   await release.node.kubectl("create", `--filename=${earlierCrdFolder("1.1.0")}`);
   await helm3("install", chart, VALUES);
   await until("the Ingress is served", async () => (await release.curl()).includes("hello"));
@@ -53,8 +54,12 @@ test("a Gateway and an HTTPRoute of Gateway API 1.1 serve requests and get their
   const rule = { matches: [{ path: { value: "/cart" } }], filters: [filter], backendRefs: [{ name: "web", port: 80 }] };
   await apply(resource("Gateway", { gatewayClassName: "haptic", listeners }));
   await apply(resource("HTTPRoute", { parentRefs: [{ name: "shop" }], rules: [rule] }));
-  for (const [object, condition] of Object.entries({ "gatewayclass/haptic": "Accepted", "gateway/shop": "Programmed" }))
+  for (const [object, condition] of Object.entries({
+    "gatewayclass/haptic": "Accepted",
+    "gateway/shop": "Programmed",
+  })) {
     await release.node.kubectl("wait", object, `--for=condition=${condition}`, "--timeout=180s");
+  }
 
   const [{ value: address }] = (await readJson("get", "gateway/shop")).status.addresses;
   const get = (path) => release.node.exec(["curl", "-si", "-m10", `http://${address}${path}`]).catch(String);
@@ -74,11 +79,12 @@ test("an upgrade that adds a sidecar replaces the HAProxy pods without losing a 
   });
   const after = await release.podsOf("loadbalancer");
   assert.deepEqual([after.length, after.filter((pod) => before.includes(pod))], [2, []]);
-  for (const pod of after)
+  for (const pod of after) {
     assert.equal(
       await release.get(`pod/${pod}`, '{.status.initContainerStatuses[?(@.name=="telemetry")].ready}'),
       "true",
     );
+  }
 });
 
 test.run();

@@ -50,8 +50,9 @@ test("upgrading only the agent sidecar's image keeps HAProxy's configuration and
     });
   });
   const after = await state();
-  for (const key of ["applied_plan_id", "applied_plan_proof", "running_plan_id", "files", "haproxy"])
+  for (const key of ["applied_plan_id", "applied_plan_proof", "running_plan_id", "files", "haproxy"]) {
     assert.deepEqual(after[key], before[key], key);
+  }
 });
 
 test("helm upgrade from 0.1.0 loses no request, and keeps the Service and the certificates", async () => {

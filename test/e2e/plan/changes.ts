@@ -71,8 +71,9 @@ export function change(model: Model, dice: Dice): Step {
   const kinds = [first];
   if (chance(dice, 0.125)) {
     // Combine a runtime change only with other runtime changes. Otherwise most combinations would just reload.
-    for (let i = 1 + whole(dice.random, 5); i > 0; i--)
+    for (let i = 1 + whole(dice.random, 5); i > 0; i--) {
       kinds.push(once(model, dice, (kind) => first.since === undefined || kind.since !== undefined));
+    }
   }
   const all = new Set(kinds.map(({ since }) => since));
   const since =

@@ -90,8 +90,9 @@ export const FILE_KINDS: readonly Kind[] = [
     weight: 0.7,
     make(model, dice) {
       const many = Object.keys(model.routes).filter((route) => route.startsWith("many-"));
-      if (many.length > 0) for (const route of many) delete model.routes[route];
-      else {
+      if (many.length > 0) {
+        for (const route of many) delete model.routes[route];
+      } else {
         const backend = one(dice, Object.keys(model.backends)) ?? "none";
         for (let i = 0; i < 700; i++) model.routes[`many-${i}`] = { host: `m${i}.example`, backend };
       }
@@ -133,8 +134,9 @@ export const FILE_KINDS: readonly Kind[] = [
     weight: 4,
     make(model, dice) {
       const host = one(dice, HOSTS)!;
-      if (host in model.notes && chance(dice, 0.4)) delete model.notes[host];
-      else
+      if (host in model.notes && chance(dice, 0.4)) {
+        delete model.notes[host];
+      } else {
         model.notes[host] = one(dice, [
           "plain",
           "two words",
@@ -144,6 +146,7 @@ export const FILE_KINDS: readonly Kind[] = [
           "back\\slash",
           "ünï",
         ])!;
+      }
       return true;
     },
   },
@@ -308,8 +311,11 @@ export const FILE_KINDS: readonly Kind[] = [
       if (chance(dice, 0.7)) {
         if (line in model.lines && chance(dice, 0.5)) delete model.lines[line];
         else model.lines[line] = `http-response set-header x-${line} v${whole(dice.random, 1e6)}`;
-      } else if (section in model.sections) delete model.sections[section];
-      else model.sections[section] = `userlist ${section}\n    user u insecure-password p${whole(dice.random, 1e6)}`;
+      } else if (section in model.sections) {
+        delete model.sections[section];
+      } else {
+        model.sections[section] = `userlist ${section}\n    user u insecure-password p${whole(dice.random, 1e6)}`;
+      }
       return true;
     },
   },

@@ -186,8 +186,9 @@ export class Rig {
     for (const alias of Object.keys(objects) as Alias[]) {
       const store = this.#stores.stores[alias];
       for (const [name, object] of this.#held?.[alias] ?? []) if (!objects[alias].has(name)) store.remove(object);
-      for (const [name, object] of objects[alias])
+      for (const [name, object] of objects[alias]) {
         if (JSON.stringify(this.#held?.[alias].get(name)) !== JSON.stringify(object)) store.upsert(object);
+      }
     }
     this.#held = objects;
     const { result, problems, isolated } = await this.#service.render(
@@ -291,10 +292,11 @@ export class Rig {
     for (const name of ["", ...names]) {
       const held = await served(this.#options.address, name);
       const wanted = await served(this.#options.freshAddress, name);
-      if (held !== wanted)
+      if (held !== wanted) {
         differences.push(
           `a client that asks for ${name === "" ? "no name" : name} gets ${held}, of a fresh one ${wanted}`,
         );
+      }
     }
     return differences;
   }
@@ -309,9 +311,11 @@ export class Rig {
     );
     const wrong: string[] = [];
     for (const [path, file] of this.plan.files.entries()) {
-      if (!held.delete(path)) wrong.push(`file ${path} is not on the pod`);
-      else if (!readFileSync(join(folder, path)).equals(joinBlocks(file.blocks)))
+      if (!held.delete(path)) {
+        wrong.push(`file ${path} is not on the pod`);
+      } else if (!readFileSync(join(folder, path)).equals(joinBlocks(file.blocks))) {
         wrong.push(`file ${path} is another one`);
+      }
     }
     // Removed files of sidecars stay for a minute.
     const { retired = [] } = JSON.parse(readFileSync(join(folder, ".haptic-agent.json"), "utf8"));

@@ -72,8 +72,9 @@ function judge(step: Step, { mode, reasons }: Change, rested: boolean, version: 
   if (mode === "rejected") return "it was refused";
   const reloaded = mode === "reload" || mode === "scheduled";
   if (reloaded && reasons.length === 0) return "nobody says why it was reloaded";
-  if (rested && reloaded && step.since !== undefined && step.since <= version)
+  if (rested && reloaded && step.since !== undefined && step.since <= version) {
     return `it needs no reload since ${step.since.toFixed(1)}`;
+  }
   return undefined;
 }
 

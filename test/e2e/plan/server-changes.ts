@@ -103,8 +103,9 @@ function removeBackend(model: Model, dice: Dice, dynamic: boolean): boolean {
   if (name === undefined) return false;
   delete model.backends[name];
   // Usually remove its routes too. A remaining route refers to a backend that does not exist.
-  for (const [route, { backend }] of Object.entries(model.routes))
+  for (const [route, { backend }] of Object.entries(model.routes)) {
     if (backend === name && chance(dice, 0.9)) delete model.routes[route];
+  }
   return true;
 }
 
@@ -197,7 +198,9 @@ export const SERVER_KINDS: readonly Kind[] = [
         const server = one(dice, Object.values(servers));
         if (server === undefined) return false;
         setOrClear(dice, server);
-      } else servers[name] = newServer(dice, backend, name);
+      } else {
+        servers[name] = newServer(dice, backend, name);
+      }
       return true;
     },
   },
@@ -257,12 +260,14 @@ export const SERVER_KINDS: readonly Kind[] = [
     make(model, dice) {
       const record = one(dice, Object.values(model.backends));
       if (record === undefined) return false;
-      if (record.body !== undefined) record.body = `http-request set-header x-special ${whole(dice.random, 100)}`;
-      else
+      if (record.body !== undefined) {
+        record.body = `http-request set-header x-special ${whole(dice.random, 100)}`;
+      } else {
         record.profile = one(
           dice,
           model.declared.filter((name) => name !== record.profile),
         )!;
+      }
       return true;
     },
   },

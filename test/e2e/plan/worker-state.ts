@@ -100,13 +100,16 @@ export async function readWorker({ socket, ordered }: StateQuestion): Promise<Wo
   const put = (key: string, fields: Record<string, string>): void => {
     state.set(key, Object.assign(state.get(key) ?? {}, fields));
   };
-  for (const row of rows(await ask(socket, "show servers state"), "be_id", " "))
+  for (const row of rows(await ask(socket, "show servers state"), "be_id", " ")) {
     put(`server ${row["be_name"]}/${row["srv_name"]}`, serverState(row));
+  }
   for (const row of rows(await ask(socket, "show servers conn"), "bkname/svname", " ")) {
     const fields = pick(row, CONN_COUNTERS);
-    for (const [name, value] of Object.entries(fields))
-      if (!name.startsWith("idle_per_thr") && !name.startsWith("column"))
+    for (const [name, value] of Object.entries(fields)) {
+      if (!name.startsWith("idle_per_thr") && !name.startsWith("column")) {
         put(`server ${row["bkname/svname"]}`, { [name]: value });
+      }
+    }
   }
   for (const row of rows(await ask(socket, "show stat"), "pxname", ",")) {
     const kind = row["svname"] === "FRONTEND" || row["svname"] === "BACKEND" ? "proxy" : "server";
@@ -118,8 +121,9 @@ export async function readWorker({ socket, ordered }: StateQuestion): Promise<Wo
     // This is `fullconn`, which HAProxy computes at startup for backends that do not set it.
     if (row["svname"] === "BACKEND") delete fields["stat slim"];
     // HAProxy recomputes these when the server leaves maintenance.
-    if (row["status"]?.startsWith("MAINT") === true)
+    if (row["status"]?.startsWith("MAINT") === true) {
       for (const name of ["check_health", "weight"]) delete fields[`stat ${name}`];
+    }
     put(key, fields);
   }
   for (const name of linesOf(await ask(socket, "show backend"))) put(`backend ${name}`, { "show backend": "listed" });
@@ -169,10 +173,12 @@ function details(text: string): Record<string, string> {
 const CERT_LEFT_OUT = new Set(["Crt filename", "Key filename"]);
 
 async function readCertificates(socket: string, put: Put): Promise<void> {
-  for (const name of linesOf(await ask(socket, "show ssl cert")))
+  for (const name of linesOf(await ask(socket, "show ssl cert"))) {
     put(`cert ${name}`, pick(details(await ask(socket, `show ssl cert ${name}`)), CERT_LEFT_OUT));
-  for (const list of linesOf(await ask(socket, "show ssl crt-list")))
+  }
+  for (const list of linesOf(await ask(socket, "show ssl crt-list"))) {
     put(`crt-list ${list}`, { entries: crtListEntries(await ask(socket, `show ssl crt-list -n ${list}`)).join("\n") });
+  }
   for (const line of linesOf(await ask(socket, "show ssl ca-file"))) {
     const name = line.replace(/ - \d+ certificate\(s\)$/, "");
     const shown = await ask(socket, `show ssl ca-file ${name}`);
@@ -227,10 +233,11 @@ export function compareWorkers(
       continue;
     }
     for (const field of new Set([...Object.keys(a), ...Object.keys(b)])) {
-      if (a[field] !== b[field])
+      if (a[field] !== b[field]) {
         differences.push(
           `${key}, ${field}: ${told(a[field], b[field])} in ${names.left}, ${told(b[field], a[field])} in ${names.right}`,
         );
+      }
     }
   }
   return differences;

@@ -287,12 +287,14 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
       30_000,
     );
     assert.match(fault.message, /haproxymapfiles/);
-    for (const file of readdirSync(crds).filter((name) => name.includes("mapfiles")))
+    for (const file of readdirSync(crds).filter((name) => name.includes("mapfiles"))) {
       await cluster.kubectl(["apply", "--server-side", "-f", join(crds, file)]);
+    }
     await inForce(90_000);
     await eventually("no fault is left", async () => (await cluster.faults()).length === 0);
-    for (const object of await items("hpmap"))
+    for (const object of await items("hpmap")) {
       assert.is(plain(object), onPod((object["spec"] as { path: string }).path));
+    }
   });
 
   test(`${api.name}: a deleted HAProxy pod is removed from the HAProxyCfg status`, async () => {

@@ -35,8 +35,9 @@ function settings(): Settings {
 
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
 const wanted = settings();
-if (process.env["HAPTIC_TEST_ISOLATED"] !== "1")
+if (process.env["HAPTIC_TEST_ISOLATED"] !== "1") {
   await Promise.all([provideAioquic(say), provideHaproxy([clusterVersion])]);
+}
 const network = await isolated(import.meta.filename);
 if (network.missing !== undefined) throw new Error(network.missing);
 if (missingHaproxy(clusterVersion) !== undefined) throw new Error(missingHaproxy(clusterVersion));

@@ -79,7 +79,7 @@ export class Churn {
 
   /** Creates the initial Services and routes. */
   async populate(): Promise<void> {
-    for (const [index, name] of this.#services.entries())
+    for (const [index, name] of this.#services.entries()) {
       await this.#write(
         await hostObjects(this.#cluster, name, hostOf(name), {
           tls: index % TLS_EVERY === 0,
@@ -87,6 +87,7 @@ export class Churn {
           kinds: index === 0 ? ROUTE_KINDS : [kindOf(index)],
         }),
       );
+    }
   }
 
   /**
@@ -205,8 +206,9 @@ export class Churn {
       ["EndpointSlice", `${gone}-1`],
       ["Secret", `${gone}-tls`],
       ["Secret", `${gone}-annotated-tls`],
-    ] as const)
+    ] as const) {
       await this.#cluster.client.delete({ ...TARGETS[kind]!, namespace: "default" }, object).catch(() => undefined);
+    }
     await this.#cluster.backends.remove(this.#cluster.endpointsOf(gone).map(({ address }) => address));
     this.#cluster.noteEndpoints(gone, []);
     this.tally.hostsRemoved += 1;

@@ -50,11 +50,12 @@ function settings(): Settings {
     json: values.json,
     snapshots: values.snapshots,
   };
-  for (const [name, value] of Object.entries(given))
+  for (const [name, value] of Object.entries(given)) {
     if (typeof value === "number" && !(value > 0)) {
       console.error(`--${name} must be a number above 0`);
       process.exit(1);
     }
+  }
   process.env["HAPTIC_SOAK"] = JSON.stringify(given);
   return given;
 }
@@ -217,29 +218,34 @@ async function soak(): Promise<boolean> {
   );
   for (const failure of failures.product) say(`  ${failure}`);
   for (const failure of failures.machine) say(`  ${failure}, while or just after the machine stood still`);
-  if (load.failed > 0)
+  if (load.failed > 0) {
     say(`watches cut at ${churn.cuts.map((at) => `+${at - watchedFrom - loadAfterMs}`).join(" ")} ms`);
+  }
   const longest = Math.max(0, ...machine.pauses.map(({ ms }) => ms));
   say(
     `the machine let nobody of ours run for more than ${PAUSE_MS} ms ${machine.pauses.length} times, at most ${longest.toFixed(0)} ms`,
   );
   for (const one of late.slice(0, 10)) say(`  late: ${one}`);
   say(`reloads ${total}`);
-  for (const trend of rss)
+  for (const trend of rss) {
     say(
       `RSS after GC, ${trend.process}: ${mib(trend.first)} to ${mib(trend.last)} MiB (${percent(trend.growth)}), ${mib(trend.least)} to ${mib(trend.most)}`,
     );
-  for (const trend of heap.filter(({ process }) => !process.endsWith("haproxy")))
+  }
+  for (const trend of heap.filter(({ process }) => !process.endsWith("haproxy"))) {
     say(`heap after GC, ${trend.process}: ${mib(trend.first)} to ${mib(trend.last)} MiB (${percent(trend.growth)})`);
-  for (const [process, longest] of startUp)
+  }
+  for (const [process, longest] of startUp) {
     say(`longest turn before the churn, ${process}: ${(longest[0]?.cpuMs ?? 0).toFixed(1)} ms of CPU`);
-  for (const { process, longest } of stalls)
+  }
+  for (const { process, longest } of stalls) {
     say(
       `longest turns, ${process}: ${longest
         .slice(0, 5)
         .map(({ cpuMs }) => cpuMs.toFixed(1))
         .join(", ")} ms of CPU`,
     );
+  }
   for (const [complaint, count] of told) say(`log: ${count} × ${complaint}`);
 
   const missed = [

@@ -23,8 +23,9 @@ export async function readAnswers({ pods }: System, expected: Expected): Promise
   const answers: Record<string, Answer> = {};
   for (const [request, allowed] of Object.entries(expected)) {
     const found = await Promise.all(pods.map(({ address }) => ask(address, request)));
-    if (new Set(found).size > 1 || !isAllowed(found[0]!, allowed))
+    if (new Set(found).size > 1 || !isAllowed(found[0]!, allowed)) {
       throw new Error(`${request} gets ${found.join(" and ")}, expected ${[allowed].flat().join(" or ")}`);
+    }
     answers[request] = found[0]!;
   }
   return answers;
@@ -41,8 +42,9 @@ export async function whileAnswering<T>(system: System, expected: Expected, work
     for (const [request, allowed] of Object.entries(expected)) {
       for (const pod of system.pods.slice()) {
         const answer = await ask(pod.address, request).catch(String);
-        if (!isAllowed(answer, allowed) && system.pods.includes(pod))
+        if (!isAllowed(answer, allowed) && system.pods.includes(pod)) {
           violation ??= `${request} got ${answer}, expected ${[allowed].flat().join(" or ")} at all times`;
+        }
       }
       if (!isDone) await sleep(25);
     }

@@ -87,8 +87,9 @@ test("the installation serves and guards its routes, and publishes its addresses
   const service = await eventually("the Gateway has its Service", findGatewayService);
   host = `ann.gateway.test:${service.spec.ports[0].targetPort}`;
   const status = { loadBalancer: { ingress: [{ ip: "192.0.2.7" }] } };
-  for (const { metadata } of [service, balancer])
+  for (const { metadata } of [service, balancer]) {
     await cluster.admin.mergePatch(SERVICES, metadata.name, { status }, { subresource: "status" });
+  }
   for (const object of [service, gateway, objects.adminIngress("ann")]) test.after(await guardAddress(object));
   await awaitAnswers(cluster, steady());
   isInstalled = true;
@@ -167,8 +168,9 @@ function faultCase(resource: string, fault: Fault, restarts: boolean): void {
       if (stale === "endpointslices") await cluster.awaitFinding("WatchFailed", /endpointSlices/);
       else await awaitFlow();
       if (restarts) await failOverAndRestart(stale);
-      for (const { replica } of cluster.controllers)
+      for (const { replica } of cluster.controllers) {
         assert.is((await fetch(`http://127.0.0.1:${replica!.debugPort}/healthz`)).status, 200);
+      }
       await cluster.recover();
       await awaitAnswers(cluster, { [`${host}/${name}`]: 403 });
     }),
@@ -176,12 +178,14 @@ function faultCase(resource: string, fault: Fault, restarts: boolean): void {
 }
 
 // Policies get every fault with and without a restart. Each other kind gets its restart during one of the faults.
-for (const fault of [...FAULTS, "gone", "frozen"] as const)
+for (const fault of [...FAULTS, "gone", "frozen"] as const) {
   for (const restarts of [false, true]) faultCase(POLICIES, fault, restarts);
+}
 const others = new Set(["endpointslices", "pods", ...watched.map(({ resources }) => resources)]);
 others.add("haproxytemplateconfigs").add("haproxytemplatelibraries").delete(POLICIES);
-for (const [index, resource] of [...others].entries())
+for (const [index, resource] of [...others].entries()) {
   for (const fault of FAULTS) faultCase(resource, fault, fault === FAULTS[1 + ((index + 1) % 4)]);
+}
 
 scenario("guards stay while discovery answers 404 for HAPTIC's whole group", async () => {
   await cluster.fail("/apis/haproxy-haptic.org/v1alpha1", 404);
@@ -248,7 +252,7 @@ scenario("a bad route that was closed while policies were stale is quarantined a
   await cluster.remove(bad);
 });
 
-for (const kind of ["ReferenceGrant", "GatewayClass"])
+for (const kind of ["ReferenceGrant", "GatewayClass"]) {
   scenario(`Services and routes stay while the ${kind} CRD is reinstalled`, async () => {
     const crd = gatewayCrds.find(({ spec }) => spec.names.kind === kind)!;
     await cluster.remove(crd);
@@ -261,6 +265,7 @@ for (const kind of ["ReferenceGrant", "GatewayClass"])
       await cluster.define(crd);
     }
   });
+}
 
 scenario("a new route waits for the policy that a dead connection has missed", async (name) => {
   for (const { proxy } of cluster.controllers) proxy.freezeConnections(POLICIES);
@@ -376,7 +381,7 @@ const { spec } = config;
 for (const [fault, edit] of Object.entries({
   ConfigInvalid: { templateSnippets: { "global-settings-900-typo": { template: "{{ typo }}" } } },
   ConfigHeld: { libraryRefs: [...spec.libraryRefs, { name: "missing", revision: "1" }] },
-}))
+})) {
   scenario(`a newly installed policy kind applies during ${fault}`, async (name) => {
     const hasFault = () =>
       cluster.controllers.every(({ replica }) => replica!.faults().some(({ reason }) => reason === fault));
@@ -396,9 +401,10 @@ for (const [fault, edit] of Object.entries({
       await cluster.apply(config);
     }
   });
+}
 
 const UNINSTALL = "uninstalling Gateway API removes the Gateway's Service, even while its watch fails";
-if (selection.test(UNINSTALL))
+if (selection.test(UNINSTALL)) {
   test(UNINSTALL, () =>
     whileAnswering(cluster, { "ann.test/": "blue" }, async () => {
       await cluster.fail("gateways", 500);
@@ -407,5 +413,6 @@ if (selection.test(UNINSTALL))
       await cluster.awaitAlerts([], [STALE, MISSING, PAUSED].join("|"));
     }),
   );
+}
 
 test.run();

@@ -26,10 +26,11 @@ test.before(async () => {
   const script = `#!/bin/sh\nnice >>${log}\nexec taskset -c ${cpu} ${testHaproxy("3.4")} "$@"\n`;
   controller.haproxyBinary = writeScript("pinned-haproxy", script);
   await system.start([...(await clusterObjects()), ...(await tenant("shop"))]);
-  for (let count = 0; count < 5; count++)
+  for (let count = 0; count < 5; count++) {
     loops.push(
       spawn("taskset", ["-c", cpu, "sh", "-c", `while kill -0 ${process.pid}; do :; done`], { stdio: "ignore" }),
     );
+  }
 });
 test.after(async () => {
   for (const loop of loops) loop.kill();

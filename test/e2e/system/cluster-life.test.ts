@@ -64,11 +64,12 @@ for (const seed of scenarioSeeds()) {
       const teams = TEAMS.map((name, index) => new Team(name, port, cluster, traffic, generator(seed * 100 + index)));
       await traffic.settle();
       const edit = () => Promise.all(teams.map((team) => team.edit()));
-      for (const [name, incident] of sampleOf(random, incidents, incidents.length))
+      for (const [name, incident] of sampleOf(random, incidents, incidents.length)) {
         await traffic.during(name, async () => {
           await incident({ cluster, edit });
           await cluster.recover();
         });
+      }
     } finally {
       await cluster.close();
     }

@@ -152,7 +152,7 @@ test("the controller quarantines invalid Ingresses and reports Services whose po
   );
 });
 
-for (const incident of INCIDENTS)
+for (const incident of INCIDENTS) {
   test(`haptic explain predicts the response and gives cause and fix when ${incident.title}`, async () => {
     const explanation = explanationOf(incident);
     const { cause, findings, possibleFailures, text } = explanation;
@@ -168,6 +168,7 @@ for (const incident of INCIDENTS)
     assert.match(text, fix);
     assert.not.match(text, "pod port 0");
   });
+}
 
 test("`haptic explain` names the pod behind a healthy URL in the cluster, and reports no problem", () => {
   const { basis, notChecked, events, findings, text } = explanationOf(HEALTHY);
@@ -206,12 +207,13 @@ test("the live page's routes table shows how many of each route's backend pods a
 
 const named = (...namespaces: string[]) => INCIDENTS.filter(({ namespace }) => namespaces.includes(namespace));
 
-for (const incident of named("misspelled", "uncovered"))
+for (const incident of named("misspelled", "uncovered")) {
   test(`the dashboard finds a failing route by host and shows the cause when ${incident.title}`, async () => {
     const { rows } = await readView("routes", { search: `${incident.namespace}.test`, health: "failing" });
     assert.match(JSON.stringify(rows), `${incident.namespace}/site`);
     assert.match((await askBox(urlOf(incident))).cause.message, incident.cause);
   });
+}
 
 test("`haptic explain` reports a healthy URL as forwarded although other Ingresses are invalid", async () => {
   folder.write({ kubeconfig: system.api.kubeconfig });
@@ -251,13 +253,14 @@ test("failing URLs are served again after the fixes that `haptic explain` sugges
   await eventually("the Event is resolved", () => eventsOf("refusing").some(({ reason }) => reason === "Resolved"));
 });
 
-for (const incident of INCIDENTS)
+for (const incident of INCIDENTS) {
   test(`the fix that haptic explain suggests makes the request succeed when ${incident.title}`, async () => {
     const { pod = "blue" } = incident;
     const explanation = explanationOf(incident);
     const { cause, findings, text } = explanation;
     assert.equal([await request(incident), predict(explanation), cause, findings], [pod, pod, undefined, []], text);
   });
+}
 
 // This incident affects every Ingress, so it cannot happen together with the others.
 test("`haptic explain` names an HAProxy Service that selects no pod, and suggests a working fix", async () => {

@@ -82,9 +82,10 @@ test("deleted classes keep their routes, guards, Services and addresses, and ser
     await awaitFault("IngressClassNotFound Ingress ann/new");
   }));
 
-if (isFullTier)
+if (isFullTier) {
   test("they stay served after a failover", () =>
     disturbsNothing(async () => system.stopReplica((await system.leader()).name, "kill")));
+}
 
 test("they stay served after a restart of all controllers", () =>
   disturbsNothing(async () => {

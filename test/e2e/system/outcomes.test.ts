@@ -114,7 +114,7 @@ test("the leader publishes a finding for each backend whose requests fail", asyn
   [doctor, explained] = [await runDoctor(), await explainAll()];
 });
 
-for (const { title, namespace, code, cause, fix, health = "failing" } of INCIDENTS)
+for (const { title, namespace, code, cause, fix, health = "failing" } of INCIDENTS) {
   test(`the live pages, doctor and explain give the same observed cause when ${title}`, async () => {
     const row = await rowOf("leader", namespace);
     const [finding] = row.findings;
@@ -134,6 +134,7 @@ for (const { title, namespace, code, cause, fix, health = "failing" } of INCIDEN
     assert.equal(explained[namespace].findings, [finding]);
     assert.match(formatExplanation(explained[namespace]), finding.cause);
   });
+}
 
 test("explain gives no advice for a cause that the responses rule out", () => {
   assert.not.match(formatExplanation(explained["wordy"]), "appProtocol");
@@ -177,8 +178,9 @@ test("the findings end in all tools once requests succeed after the fix", async 
     );
     return published().status.backendFindings === undefined;
   });
-  for (const role of ["leader", "standby"])
+  for (const role of ["leader", "standby"]) {
     await eventually(`the ${role} has no finding`, async () => (await readView(role, "routes")).problems === 0);
+  }
   await eventually("doctor has no finding", async () => (await runDoctor()).length === 0);
   assert.equal(
     Object.values(await explainAll()).flatMap(({ findings }) => findings),

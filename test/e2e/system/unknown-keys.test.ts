@@ -28,8 +28,9 @@ for (const version of ["3.4", "3.0"]) {
       return (await send(address, { host: `${name}.test`, headers })).status;
     };
     const awaitKey = async (name, key) => {
-      for (const pod of system.pods)
+      for (const pod of system.pods) {
         await eventually(`key ${key} works for ${name}`, async () => (await statusAt(pod, name, key)) === 200);
+      }
     };
     try {
       await system.start([
@@ -48,8 +49,9 @@ for (const version of ["3.4", "3.0"]) {
         await eventually("the leader downloads the keys", () => downloadsOf(path) === 3);
         await awaitKey(name, 1);
         console.log(`HAProxy ${version}: all pods took the key in ${Math.round(performance.now() - started)} ms`);
-        for (let i = 0; i < 30; i++, await sleep(100))
+        for (let i = 0; i < 30; i++, await sleep(100)) {
           for (const pod of system.pods) assert.is(await statusAt(pod, name, 2), 401);
+        }
         assert.ok(downloadsOf(path) <= 3 + (performance.now() - started) / 30_000);
       }
       await system.settle();

@@ -83,7 +83,7 @@ for (const [verb, failure] of Object.entries(FAILURES)) {
     await awaitAnswers(system, { "ann.test/frozen key-0": 503 });
   });
 
-  if (isFullTier)
+  if (isFullTier) {
     test("controllers that start meanwhile keep the route closed, and deploy and admit other changes", () =>
       whileAnswering(system, { ...ALWAYS, "ann.test/admin key-0": 503 }, async () => {
         await system.restartAll();
@@ -91,6 +91,7 @@ for (const [verb, failure] of Object.entries(FAILURES)) {
         assert.is(await system.submit(ingress("bob", "later", ["/"], {}, { host: "later.test" })), "admitted");
         await awaitAnswers(system, { "bob.test/": "blue", "later.test/": "blue" });
       }));
+  }
 
   test("the routes recover without another edit", async () => {
     isFailing = false;
@@ -121,7 +122,7 @@ for (const [verb, failure] of Object.entries(FAILURES)) {
       assert.match(await metrics(), "haptic_deployments_paused 0");
     }));
 
-  if (isFullTier && verb === "fail")
+  if (isFullTier && verb === "fail") {
     test("if the reads still fail after a minute, their routes close and endpoints flow again", async () => {
       await whileAnswering(system, SERVED, async () => {
         await restartWithoutReads();
@@ -130,6 +131,7 @@ for (const [verb, failure] of Object.entries(FAILURES)) {
       });
       await awaitAnswers(system, { "bob.test/": "green", "ann.test/admin key-1": 503 });
     });
+  }
 
   test.run();
 }

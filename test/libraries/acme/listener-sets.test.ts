@@ -36,7 +36,8 @@ for (const [name, options] of Object.entries({
   "for a listener on another port": { set: httpsListenerSet("team/set", HOST, parent, 8443) },
   "for a host that is reserved by name": { reserved: HOST },
   "for a path that is no challenge": { token: "a/b" },
-}))
+})) {
   test(`a solver is denied ${name}`, async () => assert.match(await admit(options), "reserved for another namespace"));
+}
 
 test.run();

@@ -153,12 +153,13 @@ trafficSuite(
     both(
       "IP allow and deny lists return 403 to excluded clients, only on the paths of their own Ingress",
       async (get) => {
-        for (const name of ["lists", "except", "long"])
+        for (const name of ["lists", "except", "long"]) {
           assert.equal(
             await repeat(3, (i) => get(name, { from: ["127.0.1.1", "127.0.1.9", "127.0.2.1"][i] })),
             ["web", 403, 403],
             name,
           );
+        }
         assert.is((await get("lists/public", { from: "127.0.1.9" })).outcome, "web");
         const via = (address) => get("proxied", { headers: { "true-client-ip": address } });
         assert.is((await via("2001:db8:1f::1")).echo.headers["x-real-ip"], "2001:db8:1f::1");
@@ -215,12 +216,13 @@ trafficSuite(
     );
 
     both("basic auth verifies every htpasswd format", async (get) => {
-      for (const user of Object.keys(hashes))
+      for (const user of Object.keys(hashes)) {
         assert.equal(
           await repeat(3, (i) => get("basic", basic(user, [PASSWORD, "wrong", ""][i]))),
           ["web", 401, 401],
           user,
         );
+      }
       assert.is((await get("basic", basic("unknown"))).status, 401);
       assert.is((await get("basic")).headers["www-authenticate"], String.raw`Basic realm="The \"shop\""`);
       assert.is((await get("map", basic("sha512"))).outcome, "web");
@@ -268,10 +270,12 @@ trafficSuite(
           { aud: ["shops"] },
           { aud: undefined },
           { sub: undefined },
-        ])
+        ]) {
           assert.equal([claims, (await get("jwt", bearer(claims))).status], [claims, 401]);
-        for (const options of [{}, bearer({}, stranger), bearer({}, issuer, "none")])
+        }
+        for (const options of [{}, bearer({}, stranger), bearer({}, issuer, "none")]) {
           assert.is((await get("jwt", options)).status, 401);
+        }
       },
     );
 

@@ -81,8 +81,9 @@ trafficSuite(
         proxy,
       }) => {
         const seen = new Set();
-        for (let clients = 0; clients < 200 && seen.size < 4; clients++)
+        for (let clients = 0; clients < 200 && seen.size < 4; clients++) {
           seen.add(await podsOfClient(client(proxy), `sticky-${dialect}`));
+        }
         assert.equal([...seen].sort(), ["next-1", "next-2", "stable-1", "stable-2"]);
       });
 

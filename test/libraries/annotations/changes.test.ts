@@ -38,10 +38,12 @@ test("the admission webhook denies an Ingress with a misspelled security annotat
     ["nginx.ingres.kubernetes.io/whitelist-source-range", "nginx.ingress.kubernetes.io/"],
     ["nginx.ingress.kubernetes.io.auth-url", "nginx.ingress.kubernetes.io/"],
     ["haproxy-haptic.io/allowlist-source-range", "haproxy-haptic.org/"],
-  ])
+  ]) {
     assert.match(await admit(key).then(() => "allowed", String), `Check its spelling against "${meant}"`);
-  for (const key of ["alb.ingress.kubernetes.io/auth-type", "author"])
+  }
+  for (const key of ["alb.ingress.kubernetes.io/auth-type", "author"]) {
     assert.equal(reasons(await admit(key), "Ingress default/new"), []);
+  }
   assert.equal(reasons(await admit("nginx.ingress.kubernetes.io/app-roto"), "Ingress default/new"), [
     "UnknownAnnotation",
   ]);

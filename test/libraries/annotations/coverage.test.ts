@@ -63,8 +63,9 @@ for (const { library, detect, annotations } of loadCoverage()) {
 
   test(`${library}: special characters in annotation values cannot inject HAProxy configuration`, async () => {
     const live = allDialects();
-    for (const [alias, objects] of Object.entries(others))
+    for (const [alias, objects] of Object.entries(others)) {
       live.put(objects.map((each) => ({ kind: KINDS[alias], ...each })));
+    }
     let count = 0;
     for (const annotation of annotations) {
       // The example's other annotations enable the feature. Raw snippets are not allowed here and would block the

@@ -47,9 +47,10 @@ export const client =
 
 /** Declares each test once for HTTP and once for HTTPS. */
 export const onBothSchemes = (test) => (name, run) => {
-  for (const scheme of ["http", "https"])
+  for (const scheme of ["http", "https"]) {
     test(`${name} (${scheme})`, ({ proxy, rendered }) =>
       run(client(proxy, scheme === "https"), { scheme, proxy, rendered }));
+  }
 };
 
 /** The outcomes of consecutive requests. */

@@ -42,17 +42,19 @@ trafficSuite(
   (test) => {
     test("an allow list covers every path that starts with the text, in any letter case", async ({ proxy }) => {
       const paths = ["/admin", "/admin.php", "/Admin", "/ADMIN/x", "/%61dmin.php", "/Tenant.php", "/B%C3%BCro.v1x"];
-      for (const tls of [false, true])
+      for (const tls of [false, true]) {
         for (const each of paths) {
           assert.equal([each, (await client(proxy, tls)(`shop${each}`)).status], [each, 403]);
           assert.is((await client(proxy, tls)(`shop${each}`, OFFICE)).status, 200);
         }
+      }
       await assertRoutes(proxy, { "shop.test/admi": "web", "shop.test/Admin/Public.css": "web" });
     });
 
     test("a Prefix path, a path-type annotation and another class keep whole segments", async ({ proxy }) => {
-      for (const name of ["staff", "typed", "other"])
+      for (const name of ["staff", "typed", "other"]) {
         await assertRoutes(proxy, { [`shop.test/${name}/a`]: 403, [`shop.test/${name}.php`]: "web" });
+      }
     });
 
     test("the class decides for an Ingress without annotations", ({ proxy }) =>
@@ -63,8 +65,9 @@ trafficSuite(
 
     test("only an invalid path gets an Event", ({ rendered }) => {
       assert.equal(reasons(rendered, "Ingress default/invalid"), ["InvalidPath"]);
-      for (const id of ["default/admin", "default/public", "tenant/guarded"])
+      for (const id of ["default/admin", "default/public", "tenant/guarded"]) {
         assert.equal(reasons(rendered, `Ingress ${id}`), []);
+      }
     });
   },
 );
@@ -141,8 +144,9 @@ trafficSuite(
         "deny-empty": [200, 200],
         mixed: [200, 403],
       };
-      for (const [name, statuses] of Object.entries(expected))
+      for (const [name, statuses] of Object.entries(expected)) {
         assert.equal([name, (await get(name, OFFICE)).status, (await get(name)).status], [name, ...statuses]);
+      }
       assert.is((await get("mixed", { from: "127.0.1.8" })).status, 200);
       assert.equal(await repeat(3, () => get("limited", OFFICE)), ["web", "web", "web"]);
       assert.is((await repeat(3, () => get("limited"))).at(-1), 403);
@@ -151,8 +155,9 @@ trafficSuite(
     test("a missing or invalid pattern file closes the route, and the Event names the setting", async (get, {
       events,
     }) => {
-      for (const name of ["allow-agents", "deny-agents", "allow-missing", "deny-missing"])
+      for (const name of ["allow-agents", "deny-agents", "allow-missing", "deny-missing"]) {
         assert.is((await get(name, OFFICE)).status, 503);
+      }
       assert.match(
         events.join("\n"),
         /deny-agents: .*line 2 of spec.templatingSettings.extraContext.haproxytech.patternFiles.agents/,
@@ -183,11 +188,12 @@ trafficSuite(
     });
 
     test("a route-acl with rand gives its Service that share, wherever the Ingress lists it", async (get, rendered) => {
-      for (const [name, expected] of Object.entries({ all: "next", half: "next,web", none: "web", unknown: "web" }))
+      for (const [name, expected] of Object.entries({ all: "next", half: "next,web", none: "web", unknown: "web" })) {
         for (const host of [`${name}-first`, `${name}-last`]) {
           assert.equal([host, [...new Set(await repeat(30, () => get(host)))].sort().join()], [host, expected]);
           assert.equal(reasons(rendered, `Ingress default/${host}`), []);
         }
+      }
       assert.equal(reasons(rendered, "Service default/unknown"), ["UnsupportedAnnotation"]);
     });
 
@@ -196,8 +202,9 @@ trafficSuite(
 
     test("a route-acl without a main Service, or beside another, gets an Event", async (get, rendered) => {
       assert.equal([(await get("alone")).outcome, (await get("three")).outcome], ["next", "web"]);
-      for (const name of ["alone", "three"])
+      for (const name of ["alone", "three"]) {
         assert.equal(reasons(rendered, `Ingress default/${name}`), ["CanaryUnused"]);
+      }
     });
   },
 );

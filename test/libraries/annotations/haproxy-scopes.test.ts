@@ -76,15 +76,23 @@ trafficSuite(
   (test) => {
     test("a switch takes its controller's spellings", async ({ proxy, rendered }) => {
       const options = { ...inOffice, headers: { origin: "https://a.test" } };
-      for (const [target, isOn] of Object.entries({ enabled: true, disabled: false, "paths/office": true }))
+      for (const [target, isOn] of Object.entries({ enabled: true, disabled: false, "paths/office": true })) {
         assert.is("access-control-allow-origin" in (await client(proxy, false)(target, options)).headers, isOn, target);
+      }
       assert.equal(reasons(rendered, "Ingress default/disabled"), []);
     });
 
     test("a Service's annotations apply to its own paths", async ({ proxy }) => {
       const get = client(proxy, false);
-      for (const [path, outcome] of Object.entries({ office: "web", lab: 403, login: 401, broken: 503, other: "web" }))
+      for (const [path, outcome] of Object.entries({
+        office: "web",
+        lab: 403,
+        login: 401,
+        broken: 503,
+        other: "web",
+      })) {
         assert.is((await get(`paths/${path}`, inOffice)).outcome, outcome, path);
+      }
       assert.is((await get("paths/office", { from: "127.0.0.3" })).outcome, 403);
       assert.is((await get("paths/lab", { from: "127.0.0.3" })).outcome, "web");
       assert.is((await get("paths/direct")).echo.headers["x-forwarded-for"], undefined);
@@ -116,19 +124,21 @@ trafficSuite(
         429: await get("limited"),
         503: await get("page", inOffice),
       };
-      for (const [code, { status, headers, body }] of Object.entries(pages))
+      for (const [code, { status, headers, body }] of Object.entries(pages)) {
         assert.equal([status, headers["content-type"], body], [Number(code), "text/x-page", "Sorry, %[src]\n"]);
+      }
       assert.match(pages[401].headers["www-authenticate"], "Basic");
       const { status, headers } = await get("moved");
       assert.equal([status, headers.location, (await get("success")).status], [302, "https://help.test/", 403]);
     });
 
     test("each code's page answers a denial in the backend, from the Ingress or the Service", async ({ proxy }) => {
-      for (const name of ["denies", "service-denies"])
+      for (const name of ["denies", "service-denies"]) {
         for (const code of CODES) {
           const { status, body } = await client(proxy, false)(`${name}/${code}`);
           assert.equal([name, status, body], [name, code, "Sorry, %[src]\n"]);
         }
+      }
     });
 
     test("several long pages leave the route's guard in place", async ({ proxy }) => {
@@ -147,8 +157,9 @@ trafficSuite(
 
     test("ssl-passthrough on a Service applies to the hosts that only it serves", async ({ proxy }) => {
       const expected = { tunnel: "secure", twice: "secure", off: "web", maybe: 503, mixed: 503, "mixed/web": "web" };
-      for (const [target, outcome] of Object.entries(expected))
+      for (const [target, outcome] of Object.entries(expected)) {
         assert.is((await client(proxy, true)(target)).outcome, outcome, target);
+      }
       assert.is((await client(proxy, false)("tunnel")).headers.location, "https://tunnel.test/");
     });
 

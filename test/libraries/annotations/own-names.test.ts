@@ -106,8 +106,9 @@ base("a user's other map keeps a key that has the annotation's name", () => {
     'var settings = map[string]any{"retries": 3}; show settings["retries"]',
     "for _, settings := range extraContext.shops { show settings.retries }",
     "show extraContext.shop.settings.retries",
-  ])
+  ]) {
     assert.equal(withHook(code), [true, ACTS], code);
+  }
   assert.equal(withHook("settings := a.settings; show settings.retries"), [false]);
 });
 

@@ -25,7 +25,7 @@ const extraContext = {
   annotations: { allowSnippets: true },
 };
 
-for (const page of globSync("docs/reference/annotations*.md", { cwd: root }))
+for (const page of globSync("docs/reference/annotations*.md", { cwd: root })) {
   test(`each example of ${page} changes the configuration and causes no Event`, async () => {
     const blocks = readFileSync(resolve(root, page), "utf8").matchAll(/^```yaml\n(annotations:.*?)^```$/gms);
     const examples = Array.from(blocks, ([, text]) => parse(text).annotations);
@@ -50,5 +50,6 @@ for (const page of globSync("docs/reference/annotations*.md", { cwd: root }))
     }
     assert.equal(problems, []);
   });
+}
 
 test.run();

@@ -31,8 +31,9 @@ test("when a timestamp passes, as many templates run with 150 waiting Ingresses 
   for (const count of [3, 150]) {
     let now = START;
     const live = create(() => now);
-    for (let index = 1; index <= count; index++)
+    for (let index = 1; index <= count; index++) {
       live.put(timed(`app${index}`, new Date(START + index * MINUTE_MS).toISOString()));
+    }
     const first = await live.render();
     const seen = [];
     for (now of [START + MINUTE_MS - 1, START + MINUTE_MS, START + 2 * MINUTE_MS - 1, START]) {

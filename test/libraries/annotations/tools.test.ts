@@ -190,8 +190,9 @@ plain(
       ],
       [policy("a", { sourceAddress: { allow: ["10.0.0.1"] } }), "routePolicies", "Rule policies"],
     ];
-    for (const [index, [object, alias, expected]] of cases.entries())
+    for (const [index, [object, alias, expected]] of cases.entries()) {
       assert.is(await admit(live, object, alias), expected, `case ${index}`);
+    }
   },
 );
 

@@ -81,8 +81,9 @@ const ONLY_ECDSA = { maxVersion: "TLSv1.2", ciphers: "ECDHE-ECDSA-AES128-GCM-SHA
 
 async function assertServed(proxy, expected, options = {}) {
   const actual = {};
-  for (const host of Object.keys(expected))
+  for (const host of Object.keys(expected)) {
     actual[host] = (await proxy.request({ host, tls: true, ...options })).certificate;
+  }
   assert.equal(actual, expected);
 }
 
@@ -124,8 +125,9 @@ trafficSuite(
       rendered,
     }) => {
       await assertServed(proxy, { "rsa.test": "only-rsa" });
-      for (const id of ["default/rsa", "tenant/rsa"])
+      for (const id of ["default/rsa", "tenant/rsa"]) {
         assert.equal(reasons(rendered, `Ingress ${id}`), ["CertificateConflict"]);
+      }
     });
 
     test("a Gateway listener serves the certificate that matches the client's SNI name", async ({

@@ -102,8 +102,9 @@ for (const version of haproxyVersions) {
       return [external(`other-${i}`, `other-${i}.example.test`), site(`other-${i}`, {}, `other-${i}`)];
     });
     await start(false, ...more);
-    for (const address of ["127.0.0.1", ...Object.keys(others)])
+    for (const address of ["127.0.0.1", ...Object.keys(others)]) {
       await until(address, () => proxy.stderr().includes(`loopback or link-local address ${address}`));
+    }
     await assertUnreachable();
     for (const [record, address] of [
       ["0.0.0.0", "0.0.0.0"],

@@ -42,8 +42,9 @@ async function respond({ method, url, headers }, response) {
   }
   if (status === 200 && headers["if-none-match"] === etag) return response.writeHead(304, { ...own, etag }).end();
   const body = CONTENT.subarray(version, version + size);
-  if (status === 200 && headers.range && size > 9)
+  if (status === 200 && headers.range && size > 9) {
     return response.writeHead(206, { ...own, etag, "content-range": `bytes 2-9/${size}` }).end(body.subarray(2, 10));
+  }
   response.writeHead(status, { ...own, etag, ...(!isChunked && { "content-length": size }) });
   response.write(body.subarray(0, size >> 1));
   if (delay) await sleep(delay);
@@ -122,8 +123,9 @@ cacheSuite("a full cache", objects, { shards: 1, malloc: `${SHARD_SIZE / MB}m` }
   }) => {
     const target = (size) => `cached${define({ size, isChunked: true, delay: 30 })}`;
     assert.is(await results(target(12_000)), "MISS HIT");
-    for (const size of [40_000, 400_000])
+    for (const size of [40_000, 400_000]) {
       assert.is(await results(target(size)), version === "3.4" ? "MISS HIT" : "MISS BYPASS");
+    }
   });
 
   test("concurrent downloads that together exceed Varnish's memory all arrive complete", async ({ proxies }) => {
@@ -161,8 +163,9 @@ cacheSuite("a full cache", objects, { shards: 1, malloc: `${SHARD_SIZE / MB}m` }
       assert.ok(withCache <= without, `${withCache} requests instead of ${without}: ${JSON.stringify(scenario)}`);
     }
     await fill(fleet, 100_000);
-    for (let batch = 0; batch < (isFullTier ? 60 : 8); batch++)
+    for (let batch = 0; batch < (isFullTier ? 60 : 8); batch++) {
       await times(4, () => compare(randomScenario(random, fleet.version)));
+    }
     assert.ok(hits > 0);
   });
 });

@@ -69,8 +69,9 @@ async function startFleet(version, objects, options) {
   const rendered = await render(objects);
   const proxies = [];
   const sockets = [0, 1].map((pod) => join(folder, `${pod}.sock`));
-  for (const socket of sockets)
+  for (const socket of sockets) {
     proxies.push(await serve(rendered, { HAPTIC_CACHE_TOKEN: TOKEN, HAPTIC_WORKER_SOCKET: socket }));
+  }
 
   // Stands in for the Service through which Varnish reaches HAProxy. Without targets, it closes each connection.
   const originService = { targets: proxies.map(({ address }) => address), sockets: new Set(), turn: 0 };

@@ -34,8 +34,9 @@ cacheSuite("cache invalidation", objects, {}, (test) => {
   test("a PUT invalidates the cached response for its URL even if the backend answers with Connection: close", async ({
     results,
   }) => {
-    for (const target of ["shop/closing?connection=close", "paged/item"])
+    for (const target of ["shop/closing?connection=close", "paged/item"]) {
       assert.is(await results(target, [{}, {}, { method: "PUT" }, {}]), "MISS HIT BYPASS MISS", target);
+    }
   });
 
   test("a cached URL is not invalidated by a failed DELETE, an OPTIONS request or a PUT to another URL", async ({

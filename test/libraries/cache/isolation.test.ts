@@ -222,8 +222,9 @@ cacheSuite("cache isolation", objects, { extraContext, snippets }, (test) => {
       [shards[0].address, SHARD_PORT],
     ]) {
       assert.is((await send(address, { ...request(TOKEN), port })).outcome, "web");
-      for (const token of [undefined, "", "wrong", TOKEN.slice(0, -1), `${TOKEN}x`])
+      for (const token of [undefined, "", "wrong", TOKEN.slice(0, -1), `${TOKEN}x`]) {
         assert.is((await send(address, { ...request(token), port })).outcome, 403, `${port} with ${token}`);
+      }
     }
   });
 

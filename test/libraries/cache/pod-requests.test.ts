@@ -72,8 +72,9 @@ cacheSuite("requests to the pods of a cached route", objects, { shards: 1, respo
       if (headers["if-match"] || headers["if-unmodified-since"]) response.statusCode = 412;
     });
     assert.is(await results("shop/guarded"), "MISS HIT");
-    for (const headers of [{ "if-match": '"old"' }, { "if-unmodified-since": new Date(0).toUTCString() }])
+    for (const headers of [{ "if-match": '"old"' }, { "if-unmodified-since": new Date(0).toUTCString() }]) {
       assert.is((await get("shop/guarded", { headers })).status, 412);
+    }
   });
 
   test("with caching enabled, the second request for a URL receives the backend's HTTP trailers and 103 Early Hints", async (fleet) => {

@@ -88,12 +88,14 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
     }));
 
   test("responses over the size limit, or with an excluded path or media type, are not cached", async (fleet) => {
-    for (const [path, size] of Object.entries({ "/fits": 1024, "/large": 1025 }))
+    for (const [path, size] of Object.entries({ "/fits": 1024, "/large": 1025 })) {
       hooks.set(path, (_, response) => response.end("x".repeat(size)));
+    }
     hooks.set("/chunked", (_, response) => response.write(" "));
     hooks.set("/chunked-large", (_, response) => response.write(" ".repeat(1024)));
-    for (const [path, type] of Object.entries({ "/page": "Text/HTML; charset=utf-8", "/svg": "image/svg+xml" }))
+    for (const [path, type] of Object.entries({ "/page": "Text/HTML; charset=utf-8", "/svg": "image/svg+xml" })) {
       hooks.set(path, (_, response) => response.setHeader("content-type", type));
+    }
     await assertStored(fleet, {
       "small/fits": true,
       "small/large": false,
@@ -182,8 +184,9 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
     get,
   }) => {
     const before = {};
-    for (const name of ["brief", "refreshed", "resilient", "revalidated"])
+    for (const name of ["brief", "refreshed", "resilient", "revalidated"]) {
       before[name] = await get(`${name}/${name}?etag=%22a%22`);
+    }
     const again = (name) => get(`${name}/${name}?etag=%22a%22`);
     for (const path of ["/brief", "/resilient"]) hooks.set(path, (_, response) => (response.statusCode = 500));
     hooks.set("/revalidated", ({ headers }, response) =>

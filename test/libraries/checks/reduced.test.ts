@@ -212,8 +212,9 @@ test("admission starts HAProxy once for each kind of certificate, and for each e
 test("admission denies a weak chain, also twice and after a sound certificate of its issuer has passed", async () => {
   const world = await setUp(apps(4));
   assert.ok((await admit(world, tlsSecret("a"))).passed);
-  for (const weak of [tlsSecret("b", 1, weakAuthority), tlsSecret("c", 2, weakAuthority)])
+  for (const weak of [tlsSecret("b", 1, weakAuthority), tlsSecret("c", 2, weakAuthority)]) {
     assert.equal(await admit(world, weak), { passed: false, started: true });
+  }
 });
 
 test("isolation loads a certificate that admission skipped because of its kind", async () => {

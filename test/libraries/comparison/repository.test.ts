@@ -484,7 +484,7 @@ function reportOf(title) {
   };
 }
 
-for (const [title, [, expected]] of Object.entries(cases))
+for (const [title, [, expected]] of Object.entries(cases)) {
   test(`${title}: ${expected || "passes"}`, () => {
     const own = reportOf(title);
     const found = [
@@ -498,6 +498,7 @@ for (const [title, [, expected]] of Object.entries(cases))
     ];
     assert.equal([...new Set(found)].sort().join(" "), expected, `${found}\n${formatText(own)}`);
   });
+}
 
 test("no case changes the configuration outside its routes", () => {
   assert.deepEqual(
@@ -518,8 +519,9 @@ test("the report names the file, the line and both Gateways", () => {
 test("the report has no inner names", () => {
   const text = formatText(report);
   assert.doesNotMatch(text, /flag nginx|nginx (rules|access|proxy)|count body|2000000000|connection to .* 200/);
-  for (const words of ["the NGINX snippet changes", "unlimited", "connected becomes not connected"])
+  for (const words of ["the NGINX snippet changes", "unlimited", "connected becomes not connected"]) {
     assert.ok(text.includes(words), words);
+  }
 });
 
 test("each assumption is listed, and Markdown folds them", () => {
@@ -532,8 +534,9 @@ test("each assumption is listed, and Markdown folds them", () => {
     "/users, which SOPS has encrypted",
     "/database",
     "ReferenceGrant",
-  ])
+  ]) {
     assert.ok(text.includes(words), words);
+  }
 });
 
 test.run();

@@ -247,19 +247,21 @@ function summarize({ protection, cause, route, host, requests, settings }) {
   return `${protection} ${route.slice(host.length)}: ${parts.join(", ")}`;
 }
 
-for (const [index, [title, [, expected]]] of Object.entries(cases).entries())
+for (const [index, [title, [, expected]]] of Object.entries(cases).entries()) {
   test(title, () => {
     const own = [...comparison.changes, ...comparison.unverified].filter((each) =>
       JSON.stringify(each).includes(hostOf(index)),
     );
     const worst = own.find(({ protection }) => protection !== "kept") ?? own[0];
     assert.equal(worst ? summarize(worst) : "", expected);
-    if (/^kept \W/.test(expected))
+    if (/^kept \W/.test(expected)) {
       assert.deepEqual(
         own.filter(({ cause }) => cause),
         [],
       );
+    }
   });
+}
 
 test("an edited frontend snippet and another load balancer are unverified, even beside another change", async () => {
   const options = { extraContext: { annotations: { allowSnippets: true } } };

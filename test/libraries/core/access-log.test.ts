@@ -89,8 +89,9 @@ trafficSuite("access log", build({ sslRedirect: { enabled: true } }), (test) => 
       private: "403 address_denied",
     };
     const actual = {};
-    for (const name of Object.keys(expected))
+    for (const name of Object.keys(expected)) {
       actual[name] = await logged(proxy, (path) => get(name + path, { method: "POST", body: "more than ten bytes" }));
+    }
     assert.equal(actual, expected);
   });
 

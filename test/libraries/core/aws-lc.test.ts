@@ -72,8 +72,9 @@ for (const [build, features] of Object.entries(BUILDS)) {
     });
 
     test(`a host's ciphers get an Event only with AWS-LC (${build} controller)`, ({ rendered }) => {
-      for (const name of [...Object.keys(RESTRICTED), "wild", "curves"])
+      for (const name of [...Object.keys(RESTRICTED), "wild", "curves"]) {
         assert.equal(reasons(rendered, `Ingress default/${name}`), build === "AWS-LC" ? ["CiphersUnsupported"] : []);
+      }
       for (const name of ["plain", "below"]) assert.equal(reasons(rendered, `Ingress default/${name}`), []);
     });
   };

@@ -112,9 +112,10 @@ trafficSuite(
     test("an ExternalName Service without ports is reachable on the first request after HAProxy starts", ({ proxy }) =>
       assertRoutes(proxy, { "portless.test/": "right" }));
 
-    for (const name of Object.keys(shapes))
+    for (const name of Object.keys(shapes)) {
       test(`requests through an Ingress reach the endpoint that its Service port refers to (${name})`, ({ proxy }) =>
         assertRoutes(proxy, { [`${name}.test/1`]: "right", [`${name}.test/2`]: "right" }));
+    }
 
     test("a dual-stack Service gets servers only for its first IP family", ({ rendered }) => {
       assert.equal(rendered.servers("default_dual-stack_80"), [`web-0 127.0.0.1:${right.port}`]);

@@ -61,8 +61,9 @@ trafficSuite(
       proxy,
     }) => {
       const preamble = "PROXY TCP4 192.0.2.9 192.0.2.10 1234 443\r\n";
-      for (const tls of [false, true])
+      for (const tls of [false, true]) {
         assert.is((await forwarded(proxy, { from: "127.0.2.1", preamble, tls }))[0], "192.0.2.9");
+      }
       assert.is((await proxy.request({ host: "site.test", preamble }).catch(() => ({}))).echo, undefined);
     });
 

@@ -73,9 +73,10 @@ explainedSuite(
   "Ingress conformance",
   (version) => new Libraries({ version }).put(...objects),
   (test) => {
-    for (const [target, outcome] of Object.entries(scenarios))
+    for (const [target, outcome] of Object.entries(scenarios)) {
       test(`Ingress host and path matching answers ${target} with the backend or status "${outcome}"`, ({ proxy }) =>
         assertRoutes(proxy, { [target]: outcome }));
+    }
 
     test("a TLS host is served with a certificate that the client verifies", async ({ proxy }) => {
       const { echo } = await proxy.request({

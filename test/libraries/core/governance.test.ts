@@ -57,8 +57,9 @@ explainedSuite(
       rendered,
     }) => {
       const served = async (host) => (await repeat(6, () => proxy.request({ host }))).filter((each) => each === "web");
-      for (const [name, count] of Object.entries({ unset: 2, low: 3, high: 4 }))
+      for (const [name, count] of Object.entries({ unset: 2, low: 3, high: 4 })) {
         assert.equal((await served(`${name}.test`)).length, count, name);
+      }
       assert.deepEqual(reasons(rendered, "Ingress default/low"), ["GovernanceViolation"]);
       assert.match(rendered.events.join("\n"), /default\/high: Rule limit: .* so 4 applies instead/);
     });
@@ -135,8 +136,9 @@ plain(
       [onIngresses({ path: "spec.a", max: "3" }), /must be numbers/],
       [onIngresses({ satisfiedBy: "tls", resource: "httproutes" }), /httproutes/],
     ];
-    for (const [bad, expected] of cases)
+    for (const [bad, expected] of cases) {
       await assert.rejects(async () => governed({ rules: { bad } }).render(), expected);
+    }
   },
 );
 

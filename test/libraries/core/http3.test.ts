@@ -112,8 +112,9 @@ trafficSuite(
       for (const name of ["b", "www"]) assert.is(await ask(name, { identity }), "web", name);
       assert.is(await ask("strict", { identity }), isAwsLc ? "503" : "web");
       assert.equal([await ask("b"), await ask("a", { identity, idleSeconds: 2 })], ["403", "closed"]);
-      for (const name of ["a", "strict"])
+      for (const name of ["a", "strict"]) {
         assert.is(await ask(name, { identity, servername: "b.shop.test" }), "421", name);
+      }
     });
 
     test("HTTPS listeners advertise HTTP/3 on their public port", async ({ proxy, rendered }) => {

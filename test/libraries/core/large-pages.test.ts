@@ -19,8 +19,9 @@ trafficSuite(
   (test) => {
     test("each arrives whole", async ({ proxy }) => {
       const sizes = {};
-      for (const code of Object.keys(SIZES))
+      for (const code of Object.keys(SIZES)) {
         sizes[code] = (await client(proxy, false)(`any/${code}`)).body.trim().length;
+      }
       assert.equal(sizes, SIZES);
     });
   },

@@ -41,8 +41,9 @@ test("the documented extension points are named in comments", () => {
 });
 
 test("each preloaded profile states its purpose", () => {
-  for (const config of configs)
+  for (const config of configs) {
     for (const header of config.match(/^defaults haptic-be-\w{16}.*/gm)) assert.match(header, / # (?!Not preloaded)\w/);
+  }
 });
 
 test("all directives are indented by four spaces", () => {
@@ -57,8 +58,9 @@ test("explain finds a replaced script behind the loader, and distrusts a renamed
     return findForeignScripts(isolateConfig(config).scripts, new Map(files));
   };
   assert.equal(foreign(full.cfg, {}), []);
-  for (const path of ["general/route-cors.lua", "general/haptic-loader.lua"])
+  for (const path of ["general/route-cors.lua", "general/haptic-loader.lua"]) {
     assert.equal(foreign(full.cfg, { [path]: "print(1)" }), [path]);
+  }
   const copy = { "copy.lua": full.files.get("general/haptic-loader.lua") };
   assert.equal(foreign("global\n  lua-load copy.lua own.lua", copy), ["copy.lua"]);
 });

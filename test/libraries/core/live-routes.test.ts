@@ -251,8 +251,9 @@ test("the route debugging API returns 4xx for cross-site calls, oversized input 
     assert.is((await fetch(`${origin}/live/api/explain`)).status, 405);
     assert.is((await fetch(`${origin}/live/api/explain`, { method: "POST", body: "{}" })).status, 403);
     assert.is((await fetch(`${origin}/live/api/routes`, { headers: { "sec-fetch-site": "same-site" } })).status, 403);
-    for (const query of ["offset=-1", "offset=x", `search=${"a".repeat(201)}`])
+    for (const query of ["offset=-1", "offset=x", `search=${"a".repeat(201)}`]) {
       assert.is((await list(query)).code, 400);
+    }
     assert.is(counts.builds, 0);
   }));
 

@@ -58,11 +58,12 @@ trafficSuite(
         ["token", tokenOf("李".repeat(100)), 200, `${"李".repeat(85)}?`],
         ["session", { cookie }, 200, "ann"],
         ["open", basic("ann").headers, 200, ""],
-      ])
+      ]) {
         for (const turn of ["first", "second"]) {
           const { status, user } = await logged(get, proxy, name, headers);
           assert.equal([status, user], expected, `${name}, ${turn} request`);
         }
+      }
     });
 
     test("a request that HAProxy cannot read has no user", async ({ proxy }) => {
@@ -81,8 +82,9 @@ trafficSuite(
         ["asks", {}, "claim", "ANN"],
         ["claim", {}, "tenant", "blue"],
         ["unrouted", {}, "tenant", "blue"],
-      ])
+      ]) {
         assert.is((await logged(get, proxy, name, headers))[field], expected, `${field} on ${name}`);
+      }
     });
 
     onBothApis(test)("a trusted proxy's identity header is logged unless a guard sets it", async (get, { proxy }) => {
@@ -91,8 +93,9 @@ trafficSuite(
         ["basic", basic("ann").headers, "bob@shop.test"],
         ["session", { cookie }, "ann@shop.test"],
         ["session", {}, ""],
-      ])
+      ]) {
         assert.is((await logged(get, proxy, name, headers, PROXY)).email, expected, name);
+      }
       assert.is((await logged(get, proxy, "open", { "x-forwarded-for": PROXY })).email, "");
     });
   },

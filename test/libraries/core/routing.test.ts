@@ -88,7 +88,7 @@ explainedSuite(
   (version) => new Libraries({ version }).put(...objects),
   (test) => {
     test("Exact wins over Prefix and the longest prefix wins, over HTTP and HTTPS", async ({ proxy }) => {
-      for (const tls of [false, true])
+      for (const tls of [false, true]) {
         await assertRoutes(
           proxy,
           {
@@ -102,6 +102,7 @@ explainedSuite(
           },
           tls,
         );
+      }
     });
 
     test("rules for an exact host take precedence over wildcard hosts and rules without a host", ({ proxy }) =>

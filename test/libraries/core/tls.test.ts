@@ -69,9 +69,10 @@ explainedSuite(
   "TLS",
   (version) => new Libraries({ version, extraContext }).put(...objects),
   (test) => {
-    for (const name of Object.keys(formats))
+    for (const name of Object.keys(formats)) {
       test(`a certificate in the format ${name} is served`, async ({ proxy }) =>
         assert.equal(await served(proxy, name), ["own"]));
+    }
 
     test("certificates are served from Opaque Secrets and from Secrets with 253-character names", async ({ proxy }) => {
       assert.equal(await served(proxy, "opaque", "long-a", "long-b"), ["own", "own", "other"]);
@@ -95,8 +96,9 @@ explainedSuite(
     }) => {
       for (const name of Object.keys(broken)) {
         assert.equal(await served(proxy, name), ["default"]);
-        for (const kind of ["Secret", "Ingress"])
+        for (const kind of ["Secret", "Ingress"]) {
           assert.equal(reasons(rendered, `${kind} default/${name}`), ["InvalidCertificate"]);
+        }
       }
       await assertRoutes(proxy, { "missing.test/missing": "web" }, true);
       assert.equal(reasons(rendered, "Ingress default/missing"), ["CertificateNotFound"]);

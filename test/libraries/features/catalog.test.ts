@@ -241,15 +241,17 @@ trafficSuite("the catalog of route features", build, (suite) => {
     "an annotation that lacks its prerequisite, such as rate-limit-algorithm without a rate limit, gets an Event",
     async (get, { rendered, api }) => {
       assert.is((await get("options")).outcome, "web");
-      for (const name of Object.keys(OPTIONS))
+      for (const name of Object.keys(OPTIONS)) {
         assert.match(eventsOf(rendered, `${api} default/options`), `/${name}: it has no effect without`);
+      }
       assert.match(
         eventsOf(rendered, `${api} default/options`),
         /rate-limit-algorithm: .* or rate-limit-rpm\. Add one/,
       );
       assert.match(eventsOf(rendered, "Ingress default/cookie"), /^AnnotationUnused .* for affinity\./);
-      for (const object of [`${api} default/switched-off`, "Ingress default/base", "Ingress default/layered"])
+      for (const object of [`${api} default/switched-off`, "Ingress default/base", "Ingress default/layered"]) {
         assert.is(eventsOf(rendered, object), "");
+      }
     },
   );
 
@@ -271,8 +273,9 @@ trafficSuite("the catalog of route features", build, (suite) => {
         ["Ingress default/limit-key", "Use ip, consumer or"],
         ["Ingress default/tunnel", "of example.com/badge cannot be enforced"],
         ["HTTPRoute default/cookie", "Use spec.backend.affinity.cookieName of an HAProxyRoutePolicy"],
-      ])
+      ]) {
         assert.match(eventsOf(rendered, object), text);
+      }
     },
   );
 
@@ -313,8 +316,9 @@ test("the admission webhook denies an Ingress that has an auth-realm annotation 
     ["ingresses", "twice"],
     ["routePolicies", "team"],
     ["routePolicies", "unused"],
-  ])
+  ]) {
     assert.is(await verdict(alias, name), "admitted");
+  }
 });
 
 test("the bundled annotation templates pass their embedded tests after a user adds a snippet that requires a header", async () => {

@@ -63,7 +63,8 @@ export const isOnGateway = ({ form }) => form.startsWith("Gateway");
 /** Every way to place the rows on one route. A Gateway serves many routes, so it takes only one row. */
 export function placementsOf(rows, kind) {
   let placements = [[]];
-  for (const row of rows)
+  for (const row of rows) {
     placements = placements.flatMap((placed) => formsOf(row, kind).map((form) => [...placed, { ...row, form }]));
+  }
   return placements.filter((placed) => placed.filter(isOnGateway).length <= 1).map((placed) => ({ kind, placed }));
 }

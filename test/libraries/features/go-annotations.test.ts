@@ -140,8 +140,9 @@ trafficSuite(
     });
 
     both("a request whose URL already equals the redirect target is served instead of redirected", async (get) => {
-      for (const target of ["new/a", "plain/a", "fixed/moved?q=1", "added/v2/a"])
+      for (const target of ["new/a", "plain/a", "fixed/moved?q=1", "added/v2/a"]) {
         assert.is(await located(get, target), "web");
+      }
       assert.is(await located(get, "port/a", { headers: { host: "port.test:8000" } }), "web");
     });
 
@@ -167,8 +168,9 @@ trafficSuite(
         assert.is(await located(get, "pattern/a"), "web");
         assert.match(eventOf(context, "pattern"), /^InvalidAnnotationValue .*whole segments/);
         if (context.api === "Ingress") return;
-        for (const path of ["a/x", "a/b/x", "c/x"])
+        for (const path of ["a/x", "a/b/x", "c/x"]) {
           assert.is(await located(get, `matches/${path}`), "302 http://matches.test/new/x");
+        }
       },
     );
 
@@ -214,11 +216,12 @@ trafficSuite(
       proxy,
     }) => {
       const headers = { "x-name": "forged", "x-ssl-client-cn": "forged" };
-      for (const isSecure of [true, false])
+      for (const isSecure of [true, false]) {
         assert.is(
           (await proxy.request({ host: "optional.test", tls: isSecure, headers })).echo.headers["x-name"],
           undefined,
         );
+      }
     });
 
     test("a policy with the unsupported upstreamAuthorization field gets an Event, and its routes return 503", async ({

@@ -109,7 +109,7 @@ test("every bundled step has its handlers, and removing one of a guard opens no 
   })
     .put(workload(web), ...guards.map((name) => siteOf(name)[0]))
     .render();
-  for (const name of guards)
+  for (const name of guards) {
     for (const phase of [catalog[name].check ? "check" : "request", ...(catalog[name].prepares ? ["prepare"] : [])]) {
       const proxy = await serve(rendered, { PHASE: phase, STEP: name });
       try {
@@ -119,6 +119,7 @@ test("every bundled step has its handlers, and removing one of a guard opens no 
         await proxy.close();
       }
     }
+  }
 });
 
 test.run();

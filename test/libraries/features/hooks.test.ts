@@ -58,13 +58,14 @@ test("a custom snippet that passes invalid arguments to the template function Fi
   const lines = mistakes.map(([text], index) => `{% if s["hsts-max-age"] == ${index + 1} %}${text}{% end %}`);
   const hook = ['{% import "util-route-filters" for Filter %}', ...lines].join("\n");
   const libraries = withEdge({ snippets: { "annotation-policy-250-own": hook } }).put(service("web"));
-  for (const [index, [, message]] of mistakes.entries())
+  for (const [index, [, message]] of mistakes.entries()) {
     for (const object of site("own", { "hsts-max-age": index + 1 })) {
       const failure = await failureOf(libraries.put(object));
       libraries.remove(object);
       assert.match(failure, message);
       assert.match(failure, `annotation-policy-250-own:${index + 2}:`);
     }
+  }
 });
 
 test("a snippet that serves a certificate from a missing Secret fails the render with the Secret's name", async () => {

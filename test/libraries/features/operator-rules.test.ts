@@ -108,15 +108,17 @@ const objects = [
 const build = (version) => withEdge({ version, snippets, extraContext, libraries: ["nginx-ingress"] }).put(...objects);
 
 trafficSuite("the operator's rules", build, (test) => {
-  for (const name of CLOSED)
+  for (const name of CLOSED) {
     test(`passthrough closes a route whose guard needs HTTP, with an Event (${name})`, async ({ proxy, rendered }) => {
       assert.is((await client(proxy, true)(name)).outcome, 503);
       assert.equal(reasons(rendered, `Ingress default/${name}`), ["InvalidAnnotationValue"]);
     });
+  }
 
   test("passthrough does not serve a path that a hook has closed or removed", async ({ proxy }) => {
-    for (const name of ["closed-tls", "skipped-tls"])
+    for (const name of ["closed-tls", "skipped-tls"]) {
       assert.is((await client(proxy, true)(`${name}/admin`)).outcome, 503, name);
+    }
   });
 
   test("passthrough works with a hook that prints a TCP rule for TCP backends", async ({ proxy }) => {
@@ -147,11 +149,12 @@ trafficSuite("the operator's rules", build, (test) => {
     ["a policy's fallback Service", "fallback", "other", "HTTPRoute"],
     ["a rule with retries and a deadline", "deadline", "web", "HTTPRoute"],
     ["a rule with retries and a deadline, if it reads a variable", "marked", "web", "HTTPRoute"],
-  ])
+  ]) {
     test(`a backend's rule applies to ${feature}`, async (context) => {
       const outcome = async (from) => (await clientOf(context, api)(target, { from })).outcome;
       assert.equal([await outcome(OFFICE), await outcome(OUTSIDE)], [served, 403]);
     });
+  }
 
   test("the backend that a hook has chosen wins over a canary and a default backend", async ({ proxy, rendered }) => {
     for (const name of ["replaced-canary", "replaced-fallback"]) {
@@ -199,7 +202,7 @@ for (const [subject, options, isClosed] of [
   ["a central WAF policy", waf({ "*": "default" }), true],
   ["an exemption from the central WAF policy", waf({ "*": "default", "ingress/default/shop": "" }), false],
   ["return in a global NGINX snippet", { libraries: ["nginx-ingress"], extraContext: globalSnippet }, true],
-])
+]) {
   renderTest(`passthrough is ${isClosed ? "closed" : "served"} with ${subject}`, async () => {
     const dialect = options.libraries?.includes("nginx-ingress") ? nginx : native;
     const shop = site("shop", dialect({ "ssl-passthrough": true }), "secure");
@@ -207,6 +210,7 @@ for (const [subject, options, isClosed] of [
     assert.match(rendered.map("ssl-passthrough.map").join(), isClosed ? "ssl-loopback" : "default_secure_80");
     assert.equal(reasons(rendered, "Ingress default/shop"), isClosed ? ["InvalidAnnotationValue"] : []);
   });
+}
 
 renderTest("a guard for all HTTP backends turns a route's cache off, with an Event", async () => {
   const rendered = await withEdge({ snippets: everyBackend, extraContext: { sharedCache: { enabled: true } } })

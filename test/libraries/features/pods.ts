@@ -29,9 +29,11 @@ function handle(echo, response) {
   response.setHeader("x-pod", "1");
   if (action === "cookie") response.setHeader("set-cookie", "a=1; Domain=shop.internal; Path=/app/cart");
   if (action === "location") response.setHeader("location", "http://shop.internal/next");
-  if (action === "cors")
-    for (const name of ["allow-origin", "allow-methods", "max-age", "allow-private-network"])
+  if (action === "cors") {
+    for (const name of ["allow-origin", "allow-methods", "max-age", "allow-private-network"]) {
       response.setHeader(`access-control-${name}`, "pod").setHeader("vary", "Accept").setHeader("x-added", "pod");
+    }
+  }
   if (action === "download") response.end(DOWNLOAD);
   if (action === "miss") response.statusCode = 404;
   if (action === "fail-once" && arrivals.get(id) === 1) response.statusCode = 502;
@@ -56,10 +58,13 @@ async function pod(name, options = { handle }) {
 const mirror = await pod("mirror", { handle: ({ headers }) => copies.add(headers["x-probe"]) });
 const auth = await pod("auth", {
   handle({ headers, body }, response) {
-    if (headers["x-original-uri"].startsWith("/private")) response.writeHead(403).end();
-    else if (headers["x-session"] === "valid" && !body.includes("forbidden"))
+    if (headers["x-original-uri"].startsWith("/private")) {
+      response.writeHead(403).end();
+    } else if (headers["x-session"] === "valid" && !body.includes("forbidden")) {
       response.setHeader("x-email", "ann@shop.test").setHeader("content-language", "de");
-    else response.writeHead(401, { "www-authenticate": "Session" }).end();
+    } else {
+      response.writeHead(401, { "www-authenticate": "Session" }).end();
+    }
   },
 });
 const grpcAuth = await startGrpcAuth("grpc-auth", (request) => {

@@ -13,8 +13,9 @@ const defaultCertificate = secret("default-certificate", await issue(["default"]
 const isMap = (value) => value?.constructor === Object;
 function merge(...objects) {
   const merged = {};
-  for (const [key, value] of objects.flatMap((object) => Object.entries(object ?? {})))
+  for (const [key, value] of objects.flatMap((object) => Object.entries(object ?? {}))) {
     merged[key] = isMap(value) ? merge(merged[key], value) : value;
+  }
   return merged;
 }
 
@@ -124,8 +125,9 @@ export async function violate(context, site, ...rejections) {
   // The earlier requests must pass, but count for the same address.
   const { isDenied, isOutside } = merge(...changes);
   const cleanups = [];
-  for (const { prepare } of rejections.toReversed())
+  for (const { prepare } of rejections.toReversed()) {
     cleanups.push(await prepare?.((change) => send({ isDenied, isOutside }, change), `held-${++probes}`));
+  }
   try {
     return await send(...changes);
   } finally {
@@ -144,25 +146,29 @@ export async function faultsOf(context, site) {
     (reason) => reason !== "CertificateHostMismatch",
   );
   const { status } = await sendTo(context, site);
-  if (isReported(placed))
+  if (isReported(placed)) {
     return [401, 503].includes(status) && events.length > 0 ? [] : [`is not closed and reported: ${status}`];
+  }
 
   const answer = placed.find((row) => row.answers)?.answers;
-  if (status !== (answer ?? 200) || events.length > 0)
+  if (status !== (answer ?? 200) || events.length > 0) {
     return [`answers ${status}, with the Events [${events.join(", ")}]`];
+  }
   const faults = [];
   for (const row of placed) {
     for (const rejection of (row.rejects ?? []).filter(({ needsPod }) => !(needsPod && answer))) {
       const response = await violate(context, site, rejection);
-      if (!isRejection(response, rejection))
+      if (!isRejection(response, rejection)) {
         faults.push(`${row.name} gives ${response.status}, not ${rejection.status}`);
+      }
       if (arrivals.has(response.id) || copies.has(response.id)) faults.push(`${row.name} lets the request through`);
     }
     for (const [observe, expected] of [...(row.replyEffects ?? []), ...((!answer && row.effects) || [])]) {
       const send = (change) => sendTo(context, site, change);
       const actual = await observe({ send, host, proxy: context.proxy }).catch((error) => error.message);
-      if (expected instanceof RegExp ? !expected.test(actual) : actual !== expected)
+      if (expected instanceof RegExp ? !expected.test(actual) : actual !== expected) {
         faults.push(`${row.name} shows ${actual}, not ${expected}`);
+      }
     }
   }
   return faults;
@@ -173,8 +179,9 @@ export async function collectFaults(sites, find, concurrency = 4) {
   const pending = sites.values();
   const faults = [];
   const work = async () => {
-    for (const site of pending)
+    for (const site of pending) {
       for (const fault of await find(site).catch((error) => [error.message])) faults.push(`${titleOf(site)}: ${fault}`);
+    }
   };
   await Promise.all(Array.from({ length: concurrency }, work));
   return faults.sort().join("\n");

@@ -34,8 +34,9 @@ const REQUESTS = {
 
 async function exchange(twins, sites, requests = REQUESTS) {
   const faults = await collectFaults(sites, async (site) => {
-    for (const [label, request] of Object.entries(requests))
+    for (const [label, request] of Object.entries(requests)) {
       await sendTo(twins.contextOf(site, label), site, ORDINARY, request);
+    }
     return [];
   });
   assert.is(faults, "");
@@ -93,7 +94,7 @@ for (const version of haproxyVersions) {
     assertEqual(context.exchanges);
   });
 
-  if (version === "3.4")
+  if (version === "3.4") {
     test("rules have run each native step, and the reference has used Lua", ({ exchanges }) => {
       const ordinary = exchanges.filter(({ site, label }) => !site.field && label === "ordinary");
       assert.is(ordinary.length, Object.values(catalog).filter(({ native }) => native).length);
@@ -102,6 +103,7 @@ for (const version of haproxyVersions) {
       );
       assert.equal(missed.map(describe), [], "Give the step's fields usable values in shortcut-fields.ts");
     });
+  }
 
   test("each standard header is set alike", async ({ twins, sites }) => {
     assertEqual(

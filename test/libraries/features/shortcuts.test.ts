@@ -83,8 +83,10 @@ async function sendRequests(twins, site) {
   for (const http2 of [false, true]) await sendTo(twins.contextOf(site, "ordinary"), site, { http2 });
   // A held request cannot go to one process after the other.
   for (const rejection of site.placed.flatMap((row) => row.rejects ?? []).filter(({ needsPod }) => !needsPod))
-    // A route that is closed for a conflict has no rate limit to use up first.
+  // A route that is closed for a conflict has no rate limit to use up first.
+  {
     await violate(context, site, isReported(site.placed) ? { request: rejection.request } : rejection);
+  }
   for (const changes of site.requests) await sendTo(context, site, ...changes);
   return [];
 }
@@ -121,10 +123,11 @@ function defineTests(test, version, batch) {
 
 const batches = Math.ceil(sites.length / SITES_PER_PROCESS);
 const batchSize = Math.ceil(sites.length / batches);
-for (const version of haproxyVersions)
+for (const version of haproxyVersions) {
   for (let first = 0; first < sites.length; first += batchSize) {
     const test = needing(suite(`shortcuts on HAProxy ${version}, from route ${first}`), missingHaproxy(version));
     defineTests(test, version, sites.slice(first, first + batchSize));
     test.after((context) => context.twins?.close());
     test.run();
   }
+}

@@ -15,8 +15,9 @@ async function findForgeries(context, site, path, expected) {
   const forged = Object.fromEntries(names.map((name) => [name, `forged-by-${id}.`]));
   const { status } = await sendTo(context, site, { path, headers: { ...forged, "x-probe": id } });
   if (status !== expected) return [`${path} gets ${status}, not ${expected}`];
-  if (arrivals.has(id) && site.placed.some(({ name }) => name === "mirror"))
+  if (arrivals.has(id) && site.placed.some(({ name }) => name === "mirror")) {
     await until("the mirror has its copy", () => copies.has(id));
+  }
   return (forgeries.get(id) ?? []).map((server) => `${server} gets a forged header for ${path}`);
 }
 
@@ -34,8 +35,9 @@ export async function stageFaultsOf(context, site) {
     ];
     for (const rejection of rejections) {
       const response = await violate(context, site, rejection);
-      if (!isRejection(response, rejection) || arrivals.has(response.id) || copies.has(response.id))
+      if (!isRejection(response, rejection) || arrivals.has(response.id) || copies.has(response.id)) {
         faults.push(`${row.name} gives ${response.status} for ${rejection.request.path}`);
+      }
     }
   }
   return faults;

@@ -96,8 +96,9 @@ trafficSuite("guards on streams", build, (test) => {
   test("TLS passthrough still works with IP allow or deny lists and with non-security annotations", async ({
     proxy,
   }) => {
-    for (const name of Object.keys(OPEN))
+    for (const name of Object.keys(OPEN)) {
       assert.equal([name, (await client(proxy, true)(name)).certificate], [name, "pod.internal"]);
+    }
   });
 
   test("a TCPRoute whose annotation requires an HTTP header drops connections and reports Accepted=False", async ({

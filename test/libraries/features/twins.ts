@@ -64,9 +64,12 @@ async function observe(proxy, request) {
 function* differences(path, fast, reference) {
   if (isDeepStrictEqual(fast, reference)) return;
   if (fast && reference && typeof fast === "object" && typeof reference === "object") {
-    for (const key of Object.keys({ ...fast, ...reference }))
+    for (const key of Object.keys({ ...fast, ...reference })) {
       yield* differences(`${path}.${key}`, fast[key], reference[key]);
-  } else yield `${path} is ${JSON.stringify(fast)?.slice(0, 150)}, not ${JSON.stringify(reference)?.slice(0, 150)}`;
+    }
+  } else {
+    yield `${path} is ${JSON.stringify(fast)?.slice(0, 150)}, not ${JSON.stringify(reference)?.slice(0, 150)}`;
+  }
 }
 
 const readMap = (rendered, name) => new Map(rendered.map(name).map((line) => /^(\S+) ?(.*)/.exec(line).slice(1)));
@@ -77,8 +80,9 @@ async function updateMaps(proxy, before, after) {
   const deletions = [];
   for (const file of [...after.files.keys()].filter((path) => /^maps\/.*\.map$/.test(path)).sort()) {
     const [from, to] = [before, after].map((rendered) => readMap(rendered, file.slice("maps/".length)));
-    for (const [key, value] of to)
+    for (const [key, value] of to) {
       if (from.get(key) !== value) changes.push([from.has(key) ? "set" : "add", "map", file, key, value]);
+    }
     for (const key of from.keys()) if (!to.has(key)) deletions.push(["del", "map", file, key]);
   }
   for (const words of [...changes, ...deletions]) {

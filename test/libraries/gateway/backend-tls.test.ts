@@ -86,11 +86,12 @@ trafficSuite(
       assert.is(problems(ancestors[0]), "ResolvedRefs=False/InvalidCACertificateRef");
       assert.match(site.rendered.events.join("\n"), /BackendTLSPolicy default\/rootless: .*no root CA/);
       assert.is((await get(site, "rootless")).status, 500);
-      for (const name of ["chain", "pinned"])
+      for (const name of ["chain", "pinned"]) {
         assert.equal(
           [(await get(site, name)).status, reasons(site.rendered, `BackendTLSPolicy default/${name}`)],
           [200, []],
         );
+      }
     });
 
     test("a policy with subjectAltNames gets an Event, because the certificate must also name its hostname", async (site) => {

@@ -230,8 +230,9 @@ explainedSuite(
 
     test("with a RequestMirror filter, a request with a 100 kB body reaches its backend but is not mirrored", async (site) => {
       const before = shadow.requests.length;
-      for (const body of ["x".repeat(100_000), "small"])
+      for (const body of ["x".repeat(100_000), "small"]) {
         assert.is((await get(site, "filter.test/mirror", { method: "PATCH", body })).echo.body, body);
+      }
       for (let i = 0; i < 1000 && shadow.requests.length === before; i++) await sleep(10);
       assert.equal(
         shadow.requests.slice(before).map(({ method, body }) => `${method} ${body}`),

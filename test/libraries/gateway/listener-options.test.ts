@@ -112,8 +112,9 @@ trafficSuite(
 
     test("the connection is closed if its port or listener lacks starttls, or its pod fails", async (site) => {
       assert.is(await talk(site, "invalid", { requests, port: 5433 }), "closed");
-      for (const name of ["bare", "unknown", ...FAILING])
+      for (const name of ["bare", "unknown", ...FAILING]) {
         assert.is(await talk(site, name, { requests }), "S closed", name);
+      }
       assert.not.match(site.proxy.stderr(), "Lua");
     });
 
@@ -135,8 +136,9 @@ trafficSuite(
     });
 
     test("alpn applies to a listener without a hostname, also without SNI", async (site) => {
-      for (const name of ["x", "x.y", ""])
+      for (const name of ["x", "x.y", ""]) {
         assert.is(await talk(site, name, { offer: ["mqtt"], port: 8883 }), "mqtt plain");
+      }
     });
 
     test("an invalid or misplaced option gets an Event, and its listener still serves", async (site) => {

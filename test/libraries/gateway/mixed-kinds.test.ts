@@ -27,7 +27,7 @@ explainedSuite(
   "an HTTPRoute and a GRPCRoute on one host",
   (version) => withGatewayClass({ version }).put(defaultCertificate, ...objects),
   (test) => {
-    for (const name of ["younger", "older", "service", "method"])
+    for (const name of ["younger", "older", "service", "method"]) {
       test(`on a shared host, gRPC calls reach the GRPCRoute and other requests the HTTPRoute (${name})`, async ({
         proxy,
         rendered,
@@ -47,5 +47,6 @@ explainedSuite(
         assert.equal(reached, ["grpc", "grpc", "web", "web"]);
         assert.is(routeProblems(rendered, `${name}-http`) + routeProblems(rendered, `${name}-grpc`, "GRPCRoute"), "");
       });
+    }
   },
 );

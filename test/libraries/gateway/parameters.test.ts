@@ -128,8 +128,9 @@ test("a class is accepted with an HAProxyTemplateConfig, but not with a foreign 
 test("a Service keeps its settings while its parameters are invalid, or they or its class are missing", async () => {
   const content = parameters("platform/vpn", "{metadata: {annotations: {a: b}}, spec: {type: ClusterIP}}");
   const service = serviceOf(await render(vpnClass(), content, onVpn), "edge");
-  for (const objects of [[vpnClass()], [vpnClass(), parameters("platform/vpn", "typo")], [content]])
+  for (const objects of [[vpnClass()], [vpnClass(), parameters("platform/vpn", "typo")], [content]]) {
     assert.equal(settings(serviceOf(await render(onVpn, service, ...objects), "edge")), settings(service));
+  }
 });
 
 test("a Gateway that has its Service stays accepted without its parameters, and gets no further Service", async () => {
@@ -164,8 +165,9 @@ test("without Services, only a Gateway that was served stays accepted with inval
     ["typo", "False"],
     ["{}", "True"],
     ["typo", "True"],
-  ])
+  ]) {
     assert.is(accepted(await renderWith(libraries, edge, parameters("own", content))).status, status);
+  }
 });
 
 test("each Service requests its address once, in its family, and keeps it when the addresses are reordered", async () => {
@@ -228,8 +230,9 @@ test("each field of a Gateway or ListenerSet that has no effect gets an Event", 
     "more: tls.certificateRefs of the listener pass",
     "more: tls.options (a.test/ciphers) of the listener mqtt",
     "more: For the listener mqtt, the Gateway's spec.tls.frontend",
-  ])
+  ]) {
     assert.match(events.join("\n"), `${expected} has no effect`);
+  }
 });
 
 test.run();

@@ -129,12 +129,14 @@ trafficSuite(
       assert.equal([method, url, headers.host, headers["x-user"]], ["PUT", "/check/a?b=1", "portal.test", undefined]);
       assert.is((await get("portal", answering("200"))).echo.headers["x-user"], undefined);
       assert.is((await get("portal")).headers.location, "/login");
-      for (const [answer, status] of Object.entries({ 204: 403, 401: 401, 503: 500 }))
+      for (const [answer, status] of Object.entries({ 204: 403, 401: 401, 503: 500 })) {
         assert.is((await get("portal", answering(answer))).status, status);
+      }
 
       assert.is((await get("asks", answering("200"))).echo.headers.location, "/login");
-      for (const path of ["absent", "foreign", "protocol", "body", "backend"])
+      for (const path of ["absent", "foreign", "protocol", "body", "backend"]) {
         assert.is(await outcome(`asks/${path}`, answering("200")), 500, path);
+      }
       const expected = "ResolvedRefs=False/BackendNotFound PartiallyInvalid=True/UnsupportedValue";
       assert.is(routeProblems(rendered, "asks"), expected);
     });
@@ -150,8 +152,9 @@ trafficSuite(
         assert.is(await from("127.0.1.1", { listenerPort: 81 }), 401);
       }
       assert.is(await outcome("forged", { via: "internal", headers: { "x-client": "127.0.1.1" } }), 503);
-      for (const [from, expected] of Object.entries({ "127.0.1.1": "web", "127.0.1.2": 403, "127.0.2.1": 403 }))
+      for (const [from, expected] of Object.entries({ "127.0.1.1": "web", "127.0.1.2": 403, "127.0.2.1": 403 })) {
         assert.is(await outcome("any", { via: "lists", from }), expected);
+      }
     });
 
     test("if policies on a Gateway, its listener and an HTTPRoute rule each rewrite the path, the most specific policy wins", async ({
@@ -179,8 +182,9 @@ trafficSuite(
       outcome,
       rendered,
     }) => {
-      for (const path of ["mutable", "empty", "absent", "malformed", "missing", "two", "backend"])
+      for (const path of ["mutable", "empty", "absent", "malformed", "missing", "two", "backend"]) {
         assert.is(await outcome(`partial/${path}`, { headers: { "x-api-key": "key" } }), 503, path);
+      }
       assert.is(await outcome("partial"), "web");
       assert.is(await outcome("any", { via: "broken" }), 503);
       assert.equal(

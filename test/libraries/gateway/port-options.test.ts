@@ -155,11 +155,12 @@ trafficSuite(
     });
 
     test("a port that validates clients serves none without a certificate, whatever the SNI name", async (site) => {
-      for (const servername of ["", "other.test", "shop.test"])
+      for (const servername of ["", "other.test", "shop.test"]) {
         for (const http2 of [false, true]) {
           assert.is(await ask(site, 445, "shop.test", { servername }, { http2 }), "closed");
           assert.is(await ask(site, 445, "shop.test", { servername, cert, key }, { http2 }), "web shop.test");
         }
+      }
     });
 
     test("a listener that is closed for lack of validation gets no request of a shared HTTP/2 connection", async (site) => {

@@ -59,8 +59,9 @@ trafficSuite(
     });
 
     test("each of them accepts a connection, and ends it without data or a reset", async ({ proxy, rendered }) => {
-      for (const { name, targetPort } of closedPorts(rendered))
+      for (const { name, targetPort } of closedPorts(rendered)) {
         assert.is(await checkPort(proxy.address, targetPort), "closed", name);
+      }
       assert.is(proxy.stdout(), "");
     });
 
@@ -68,9 +69,11 @@ trafficSuite(
       const proxied = { from: "127.0.0.9", preamble: "PROXY TCP4 192.0.2.7 192.0.2.1 1234 443\r\n" };
       const ask = (port: number, options) =>
         site.proxy.request({ host: "a.site.test", port, ...options }).catch(() => ({ outcome: "closed" }));
-      for (const { name, targetPort } of closedPorts(site.rendered))
-        for (const options of [{}, { tls: true }, proxied])
+      for (const { name, targetPort } of closedPorts(site.rendered)) {
+        for (const options of [{}, { tls: true }, proxied]) {
           assert.is((await ask(targetPort, options)).outcome, "closed", name);
+        }
+      }
       assert.is((await ask(podPort(site.rendered), proxied)).outcome, "web");
     });
   },

@@ -44,17 +44,19 @@ trafficSuite(
   (base) => {
     const test = needing(base, missing);
 
-    for (const negotiation of ["postgres", "direct"])
+    for (const negotiation of ["postgres", "direct"]) {
       test(`psql reaches two servers by name on one port with sslnegotiation=${negotiation}`, async (site) => {
         const names = ["orders", "users", "plain-orders", "plain-users"];
         const rows = await Promise.all(names.map((name) => query(site, name, negotiation)));
         assert.equal(rows, ["orders|t", "users|t", "orders|f", "users|f"]);
       });
+    }
 
     test("a query and a result of 4 MB arrive unchanged", async (site) => {
       const value = "0123456789".repeat(400_000);
-      for (const name of ["orders", "plain-users"])
+      for (const name of ["orders", "plain-users"]) {
         assert.ok((await query(site, name, "postgres", `select '${value}'`)) === value, name);
+      }
     });
 
     test("a session may be silent for longer than the client and server timeouts", async (site) => {

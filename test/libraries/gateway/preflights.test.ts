@@ -64,7 +64,7 @@ explainedSuite(
   "CORS preflights",
   (version) => withEdge({ version, libraries: ["nginx-ingress"] }).put(...objects),
   (test) => {
-    for (const [subject, target, method, expected, more] of CASES)
+    for (const [subject, target, method, expected, more] of CASES) {
       test(`a preflight for ${subject} gets ${expected}`, async (context) => {
         const headers = { origin, "access-control-request-method": method, ...more };
         const response = await clientOf(context)(target, { method: "OPTIONS", headers });
@@ -72,6 +72,7 @@ explainedSuite(
         assert.is(maxAge ? `filter ${maxAge}` : response.outcome, expected);
         assert.equal(api.requests, []);
       });
+    }
 
     test("a request with only some marks of a preflight does not match a rule for PUT", async (context) => {
       const asks = { "access-control-request-method": "PUT" };
@@ -79,8 +80,9 @@ explainedSuite(
         ["OPTIONS", asks],
         ["OPTIONS", { origin }],
         ["GET", { origin, ...asks }],
-      ])
+      ]) {
         assert.is((await clientOf(context)("plain/api", { method, headers })).outcome, 404);
+      }
     });
   },
 );

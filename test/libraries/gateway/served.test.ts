@@ -30,12 +30,13 @@ trafficSuite(
         ["inherited", "InvalidConfigMapRef", { via: "inner" }],
         ["filtered", "PolicyNotFound"],
         ["annotated", "AnnotationReferenceUnresolved"],
-      ])
+      ]) {
         assert.equal(
           [await outcome(name, options), routeProblems(rendered, name)],
           [503, `ResolvedRefs=False/${reason}`],
           name,
         );
+      }
     });
   },
 );
@@ -60,8 +61,9 @@ test("a route is not Programmed while another shared Gateway has all its hosts",
   ];
   const grpc = route("younger", [{ backendRefs: rules[0].backendRefs }], onSecond, "GRPCRoute");
   const rendered = await live.put(route("younger", rules, onSecond), grpc, served).render();
-  for (const kind of ["HTTPRoute", "GRPCRoute"])
+  for (const kind of ["HTTPRoute", "GRPCRoute"]) {
     assert.is(routeProblems(rendered, "younger", kind), "Programmed=False/HostReserved");
+  }
   for (const { metadata } of [owner, ...served]) assert.is(routeProblems(rendered, metadata.name), "", metadata.name);
   assert.is(routeProblems(await live.remove([owner, ...served]).render(), "younger"), "");
 });

@@ -140,13 +140,14 @@ trafficSuite(
     });
 
     test("a session ID that a pod issues reaches that pod again unchanged", async (get) => {
-      for (const target of ["issued", "issued/relayed"])
+      for (const target of ["issued", "issued/relayed"]) {
         for (const id of ["7", 'a~b.c|d, %41 "e"', `${"A".repeat(60)}~b`, "Long".repeat(1000)]) {
           const first = await get(target, issuing(id));
           for (let i = 0; i < 3; i++) assert.equal(podAndId(await get(target, returning(first))), [first.outcome, id]);
           const repeated = await get(target, returning(first, { "x-issue": id }));
           assert.is(repeated.headers["x-session"], first.headers["x-session"]);
         }
+      }
     });
 
     test("a pod gets a token without an ID as sent, and may echo it or issue IDs later", async (get) => {
@@ -170,8 +171,9 @@ trafficSuite(
 
     test("a corrupt session cookie, or a forged cookie that names a pod, starts a new session", async (get) => {
       const damaged = cookieOf(await get("cart")).replace(/(?<=.{50})./, (old) => (old === "A" ? "B" : "A"));
-      for (const cookie of [damaged, "cart=", "cart=A", `cart=${"A".repeat(9000)}`, "cart=%.%", "haptic-pod=blue-1"])
+      for (const cookie of [damaged, "cart=", "cart=A", `cart=${"A".repeat(9000)}`, "cart=%.%", "haptic-pod=blue-1"]) {
         assert.equal(await distinct(() => get("cart", { headers: { cookie } })), started(blue), cookie.slice(0, 80));
+      }
     });
 
     test("with weighted backendRefs, a session stays on the same backendRef and gets its filters", async (get) => {

@@ -116,8 +116,9 @@ explainedSuite("the shared address", build, (test) => {
   });
 
   test("the API that serves a host provides its certificate", async ({ proxy }) => {
-    for (const [host, expected] of Object.entries({ kept: "ingress", moved: "gateway", fresh: "gateway" }))
+    for (const [host, expected] of Object.entries({ kept: "ingress", moved: "gateway", fresh: "gateway" })) {
       assert.is((await proxy.request({ host: hostOf(host), tls: true })).certificate, expected, host);
+    }
   });
 
   test("a hand-over waits for certificates, policies, parents and every namespace", async ({ proxy, rendered }) => {

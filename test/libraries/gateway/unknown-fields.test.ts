@@ -237,8 +237,9 @@ trafficSuite(
         "TLSRoute default/tls",
         "ReferenceGrant other/grant",
         "BackendTLSPolicy default/options",
-      ])
+      ]) {
         assert.match(eventsOf(rendered, object), /UnsupportedField .*no effect/, object);
+      }
       assert.match(rendered.events.join("\n"), /UnsupportedValue GatewayClass \S*filtering: spec\.filters/);
       assert.not.match(rendered.events.join("\n"), /s3cret|foreign|GatewayClass \S*other/);
     });

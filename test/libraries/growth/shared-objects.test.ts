@@ -103,7 +103,7 @@ async function runsOfUnrelatedEdits(size) {
   const live = withAllLibraries(featureOptions).put(ofFeatures, sharedObjects, copies.map(routesOf));
   await settle(live);
   const runs = {};
-  for (const [kind, ...edits] of Object.values(UNRELATED))
+  for (const [kind, ...edits] of Object.values(UNRELATED)) {
     for (const [number, edit] of [label, ...edits].entries()) {
       const before = [...shared.values()].filter((object) => object.kind === kind);
       assert.ok(before.length > 0, `the cluster has no ${kind}`);
@@ -111,6 +111,7 @@ async function runsOfUnrelatedEdits(size) {
       for (const object of after) shared.set(idOf(object), object);
       runs[`${kind}, ${number === 0 ? "label" : `edit ${number}`}`] = (await settle(live.put(after))).runs;
     }
+  }
   return runs;
 }
 

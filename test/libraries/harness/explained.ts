@@ -25,8 +25,9 @@ export async function serveExplained(rendered: Rendered, environment?: Record<st
   const request: Proxy["request"] = async (options) => {
     const response = await proxy.request(options);
     // explain sends no body, PROXY header or TLS options of the client's choice.
-    if (options.body !== undefined || options.preamble !== undefined || typeof options.tls === "object")
+    if (options.body !== undefined || options.preamble !== undefined || typeof options.tls === "object") {
       return response;
+    }
     const { host = "unknown.test", path = "/", method = "GET", tls, port = tls ? 8443 : 8080, from } = options;
     const probe = {
       tls: Boolean(tls),
@@ -46,8 +47,9 @@ export async function serveExplained(rendered: Rendered, environment?: Record<st
     const pods = backend?.endpoints.map(({ address }) => backendNames.get(address)) ?? [];
     const pod = pods.includes(echo?.service) ? echo?.service : pods;
     // A pod that does not answer in time was reached too.
-    if (response.status === 504) assert.is(outcome, "forwarded");
-    else
+    if (response.status === 504) {
+      assert.is(outcome, "forwarded");
+    } else {
       assert.equal(
         [status, forwarded && [pod, forwarded.host, forwarded.target], certificate?.names[0]],
         echo === undefined
@@ -59,6 +61,7 @@ export async function serveExplained(rendered: Rendered, environment?: Record<st
             ],
         `explain disagrees about ${JSON.stringify(options).slice(0, 300)}`,
       );
+    }
     return response;
   };
   return { ...proxy, request, close: () => sandbox.close().then(() => proxy.close()) };

@@ -148,14 +148,16 @@ export class Libraries {
 
   /** Creates or replaces objects. Lists are flattened. */
   put(...objects: readonly object[]): this {
-    for (const object of objects.flat(2) as KubeObject[])
+    for (const object of objects.flat(2) as KubeObject[]) {
       for (const store of this.#storesOf(object)) store.upsert(object);
+    }
     return this;
   }
 
   remove(...objects: readonly object[]): this {
-    for (const object of objects.flat(2) as KubeObject[])
+    for (const object of objects.flat(2) as KubeObject[]) {
       for (const store of this.#storesOf(object)) store.remove(object);
+    }
     return this;
   }
 
@@ -220,8 +222,9 @@ export class Libraries {
       new AbortController().signal,
     );
     const failures = [...problems, ...isolated.map(({ problem }) => problem)];
-    if (result === undefined || failures.length > 0)
+    if (result === undefined || failures.length > 0) {
       throw new Error([...new Set(failures.map(({ text }) => text))].join("\n"));
+    }
     if (subject === undefined) this.#deployed = deployedStateFromPlan(result.plan);
     const files = new Map(
       [...result.plan.files.entries()].map(([path, file]) => [path, joinBlocks(file.blocks).toString()]),

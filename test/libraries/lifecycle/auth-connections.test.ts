@@ -114,7 +114,7 @@ podSuite("auth connections", { extraContext: { maxconn: 512, threads: 2 }, snipp
     // The service has also served the previous version's pod.
     auth.connections.length = 0;
     await pod.deploy(...objects);
-    for (const host of HTTP_HOSTS)
+    for (const host of HTTP_HOSTS) {
       for (const mode of ["plain", "late body", "chunks"]) {
         await warmUp(pod, host);
         const before = auth.connections.length;
@@ -122,6 +122,7 @@ podSuite("auth connections", { extraContext: { maxconn: 512, threads: 2 }, snipp
         const opened = auth.connections.length - before;
         assert.ok(opened <= 10, `${host}, ${mode}: ${opened} new connections`);
       }
+    }
   });
 
   test("a verdict does not wait for a body that never ends, whose socket is then closed", async (pod, version) => {
@@ -140,7 +141,7 @@ podSuite("auth connections", { extraContext: { maxconn: 512, threads: 2 }, snipp
       { "proxy-authorization": "Negotiate member-proxy" },
       { "x-mode": "challenge" },
     ];
-    for (const host of ["named.test", "own-host.test"])
+    for (const host of ["named.test", "own-host.test"]) {
       for (const headers of logins) {
         await warmUp(pod, host);
         const login = `login-${users++}-`;
@@ -152,6 +153,7 @@ podSuite("auth connections", { extraContext: { maxconn: 512, threads: 2 }, snipp
         assert.match(requests.at(-1), login);
         await until("the connection is closed", () => socket.closed);
       }
+    }
   });
 
   test("an auth request gets no connection that a client's own request to the service has used", async (pod) => {
@@ -202,9 +204,10 @@ podSuite("auth connections", { extraContext: { maxconn: 512, threads: 2 }, snipp
     const clients = Array.from({ length: 6 }, () => connect(8080, pod.address).on("error", () => {}));
     for (const client of clients) client.write(request);
     await until("the service has the requests", () => auth.held.length === clients.length);
-    for (const [index, client] of clients.entries())
+    for (const [index, client] of clients.entries()) {
       if (index % 2 === 0) client.resetAndDestroy();
       else client.resume().end();
+    }
     await warmUp(pod);
     auth.release();
     await warmUp(pod);
@@ -300,7 +303,7 @@ podSuite("auth connections", { extraContext: { maxconn: 512, threads: 2 }, snipp
     assert.equal((earlier + pod.log().slice(start)).match(/.*(Lua (function|task)|exited with code [1-9]).*/g), null);
   });
 
-  if (isFullTier)
+  if (isFullTier) {
     test("a reused socket gives the service 10 s. After that, the request is not repeated and its answer reaches no other", async (pod) => {
       await warmUp(pod);
       await sleep(1_500);
@@ -314,4 +317,5 @@ podSuite("auth connections", { extraContext: { maxconn: 512, threads: 2 }, snipp
       auth.release();
       await warmUp(pod);
     });
+  }
 });

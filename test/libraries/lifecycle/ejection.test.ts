@@ -232,18 +232,20 @@ podSuite("ejection", { agent: { metricsPort: 9101 } }, (test) => {
       "reload",
     );
     for (const { apps, prepare } of sites) for (const app of apps) prepare?.(app);
-    for (const each of sites)
+    for (const each of sites) {
       running.set(
         each.title,
         each.run(pod, each.apps, each.name).catch((error) => error),
       );
+    }
   });
-  for (const title of Object.keys(cases))
+  for (const title of Object.keys(cases)) {
     test(`outlier detection ${title}`, async () => {
       assert.ok(running.has(title), "the case has started");
       const error = await running.get(title);
       if (error !== undefined) throw error;
     });
+  }
 
   test("a backend pod that refuses connections is marked down without a reload, and stays down after a later reload", async (pod) => {
     const [bad, ...good] = await startApps("last", 3);

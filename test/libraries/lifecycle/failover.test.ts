@@ -13,11 +13,12 @@ podSuite("a new leader", { agent }, (test) => {
     await pod.deploy(site, withKey("first", one));
     for (const [index, app] of [two, three, one, three, two].entries()) {
       if (index === 2) await pod.uploadPlan();
-      if (index === 4)
+      if (index === 4) {
         await pod
           .agent()
           .close()
           .then(() => pod.startAgent());
+      }
       await pod.failOver();
       assert.is(await pod.deploy(withKey(`key-${index}`, app)), "runtime", pod.reasons());
       assert.equal(await outcomesOf(pod, `key-${index}`, `key-${index - 1}`), [app.name, 401]);

@@ -106,8 +106,9 @@ podSuite("TLS settings of a host", { libraries: ["nginx-ingress", "haproxy-ingre
     const b = site("b", { ...trusting("blue"), ...own("host-alias", "alias.example.com") });
     await pod.deploy(blue.objects, dialects, [b, strict, site("www"), site("bare", trusting("blue"), {})]);
     assert.equal(await admitted(pod, "a"), [true, false, false]);
-    for (const name of ["b", "alias", "bare", ...Object.keys(DIALECTS)])
+    for (const name of ["b", "alias", "bare", ...Object.keys(DIALECTS)]) {
       assert.equal(await admitted(pod, name), [false, true, false], name);
+    }
     assert.equal(await admitted(pod, "www"), [true, true, true]);
     assert.equal(reasons(await pod.libraries.render(), "Ingress default/b"), []);
   });
@@ -129,8 +130,9 @@ podSuite("TLS settings of a host", { libraries: ["nginx-ingress", "haproxy-ingre
   });
 
   test("ciphers and protocols apply to their own host only", async (pod) => {
-    for (const tls of [AES_128, AES_128_SUITE])
+    for (const tls of [AES_128, AES_128_SUITE]) {
       assert.equal([await ask(pod, "strict", tls), await ask(pod, "www", tls)], [isAwsLc ? 503 : "rejected", "app-1"]);
+    }
     for (const [name, protocol] of Object.entries({ strict: "http/1.1", www: "h2" })) {
       const socket = await open(pod, name, { ALPNProtocols: ["h2", "http/1.1"] });
       socket.destroy();
@@ -173,8 +175,9 @@ podSuite("TLS settings of a host", { libraries: ["nginx-ingress", "haproxy-ingre
     const tls = [{ hosts: ["rsa.example.com"], secretName: "rsa" }];
     const [key, certificate] = rsa.split(/(?=-----BEGIN CERTIFICATE)/);
     await pod.deploy(secret("rsa", { certificate, key }), site("rsa", trusting("red"), { tls }));
-    for (const options of [{}, { ciphers: "ECDHE-RSA-AES128-GCM-SHA256", maxVersion: "TLSv1.2" }])
+    for (const options of [{}, { ciphers: "ECDHE-RSA-AES128-GCM-SHA256", maxVersion: "TLSv1.2" }]) {
       assert.equal(await admitted(pod, "rsa", options), [true, false, false]);
+    }
   });
 });
 
@@ -212,8 +215,9 @@ trafficSuite(
         );
       const clients = [{ ...AES_128, ciphers: AES_256 }, AES_128, { ...AES_128, servername: "www.example.com" }];
       const expected = isAwsLc ? [503, 503, 421] : [200, "rejected", 421];
-      for (const name of Object.keys(SOURCES))
+      for (const name of Object.keys(SOURCES)) {
         assert.equal(await Promise.all(clients.map((tls) => status(name, tls))), expected, name);
+      }
       assert.is(await status("www", AES_128), 200);
     });
   },
@@ -227,7 +231,7 @@ const requireClientsIf = (condition: string) => `{%- import "util-ca-bundle" for
 for (const [subject, condition] of Object.entries({
   "the wildcard": `tls.host == "${WILDCARD}"`,
   "the wildcard's oldest Ingress": 'ingress.metadata.name == "first"',
-}))
+})) {
   trafficSuite(
     `a user's TLS snippet for ${subject}`,
     (version) =>
@@ -252,3 +256,4 @@ for (const [subject, condition] of Object.entries({
       });
     },
   );
+}

@@ -68,8 +68,9 @@ async function across(pod, requests, change) {
   // The stream keeps the agent from stopping the old worker.
   const stream = await pod.openStream("other.test");
   const clients = new Map();
-  for (const [name, { host, tls }] of Object.entries(requests))
+  for (const [name, { host, tls }] of Object.entries(requests)) {
     clients.set(name, await keepAlive(pod, host, { tls, firstHost: tls ? host : host.replace(/^\w+/, "other") }));
+  }
   await change();
   const last = {};
   const next = {};

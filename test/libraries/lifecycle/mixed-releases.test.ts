@@ -87,7 +87,7 @@ podSuite("request outcomes in mixed releases", { agent }, (test) => {
   });
 });
 
-for (const old of EARLIER)
+for (const old of EARLIER) {
   podSuite(`an upgrade from ${old} and a rollback`, { agent }, (test) => {
     test("each controller takes over from each other one, on each agent's files and journal, without a reload", async (pod) => {
       await replaceAgent(pod, old);
@@ -118,6 +118,7 @@ for (const old of EARLIER)
       }
     });
   });
+}
 
 for (const [old, first, second] of EARLIER.flatMap((old) => [
   [old, old, "new"],

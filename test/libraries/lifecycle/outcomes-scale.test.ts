@@ -84,8 +84,9 @@ podSuite("request outcomes among 10,000 backends", { snippets }, (test) => {
           const report = await outcomes.report(cursor);
           assert.ok(JSON.stringify(report).length < 2_000_000);
           cursor = report.cursor;
-          for (const { backend, requests } of report.readings.flatMap(({ backends }) => backends))
+          for (const { backend, requests } of report.readings.flatMap(({ backends }) => backends)) {
             if (backend.startsWith("default_service-")) counted += requests;
+          }
           for (const { successes } of report.readings.flatMap(({ routes }) => routes)) byRoute += successes;
           const leaderBefore = ownCpu();
           leader.add([report]);

@@ -197,8 +197,9 @@ podSuite("ordinary edits while a reload is pending", { agent }, (test) => {
       gateway("second", [listener("http", "HTTP", 80)]),
     );
     await defer(pod, ...Object.values(PATH_EDITS).map(([, after]) => after!));
-    for (const name of Object.keys(PATH_EDITS))
+    for (const name of Object.keys(PATH_EDITS)) {
       assert.is(await pod.outcome(`${name}.test`, { path: "/api/v1" }), "app-1", name);
+    }
     await defer(pod, serving("own", [two]));
     assert.is(await pod.outcome("cookie.test", { path: "/api" }), "app-2");
   });

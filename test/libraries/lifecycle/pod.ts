@@ -71,8 +71,9 @@ async function startLivePod(version: HaproxyVersion, { agent, ...options }: Opti
     plans.put(result.plan);
     // After a deferred reload, the session's view of the pod is stale, so the agent may reject the first attempt.
     let reply = await sessions.send("pod", result.plan.id, ++seq, "delta", AbortSignal.timeout(60_000));
-    if (reply.kind === "moved")
+    if (reply.kind === "moved") {
       reply = await sessions.send("pod", result.plan.id, seq, "delta", AbortSignal.timeout(60_000));
+    }
     if (reply.kind !== "applied") throw new Error(JSON.stringify(reply));
     return reply.mode;
   }

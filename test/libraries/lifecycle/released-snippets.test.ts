@@ -78,16 +78,18 @@ for (const { version, commit } of COMPATIBLE_RELEASES.toReversed()) {
   for (const [name, template] of copies) tried.add(name + template);
 
   add(`routes work with the haproxyConfig of ${version}`, () => assertServes({ haproxyConfig }));
-  for (const [name, template] of copies)
+  for (const [name, template] of copies) {
     add(`routes work with ${name} of ${version}`, () => assertServes({ snippets: { [name]: template } }));
+  }
 
   // Neighbors in a file belong together, and one could make up for a fault of the other.
   const count = Math.ceil(copies.length / (version === LAST_RELEASE.version ? BATCH_SIZE / 2 : BATCH_SIZE));
-  for (const batch of Map.groupBy(copies, (_, index) => index % count).values())
+  for (const batch of Map.groupBy(copies, (_, index) => index % count).values()) {
     add(
       `the embedded tests pass with these copies from ${version}: ${batch.map(([name]) => name).join(", ")}`,
       async () => assert.equal(await findFaults(batch), []),
     );
+  }
 }
 
 test.run();

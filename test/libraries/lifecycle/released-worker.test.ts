@@ -40,7 +40,7 @@ async function serveWithReleasedRules(released, { version, files }) {
   return serve({ version, files: new Map([...old.files, ...maps]) });
 }
 
-for (const [name, released] of Object.entries(releases))
+for (const [name, released] of Object.entries(releases)) {
   trafficSuite(
     `a worker of ${name} with today's maps`,
     (version) => new Libraries({ version }).put(...objects),
@@ -56,3 +56,4 @@ for (const [name, released] of Object.entries(releases))
     {},
     (rendered) => serveWithReleasedRules(released, rendered),
   );
+}

@@ -116,8 +116,9 @@ const WITH_RELOAD = {
 
 test("common edits to routes and their annotations need no reload on HAProxy 3.4", async () => {
   const reloading = [];
-  for (const [name, edit] of WITHOUT_RELOAD)
+  for (const [name, edit] of WITHOUT_RELOAD) {
     for (const reason of await reloadsFor(edit)) reloading.push(`${name}: ${reason}`);
+  }
   assert.equal(reloading, []);
 });
 

@@ -72,8 +72,9 @@ export async function startBlackHole(app: App): Promise<void> {
 /** The pods are named NAME-1, NAME-2 and so on. */
 export async function startApps(name: string, count: number): Promise<App[]> {
   const apps: App[] = [];
-  for (let index = 1; index <= count; index++)
+  for (let index = 1; index <= count; index++) {
     apps.push(await startApp(`${name}-${index}`, `127.0.77.${index}`, apps[0]?.port ?? 0));
+  }
   return apps;
 }
 

@@ -39,7 +39,7 @@ const changes: Record<string, { objects: () => object[]; outcome: string | numbe
 };
 
 podSuite("streams", {}, (test) => {
-  for (const [name, { objects, outcome }] of Object.entries(changes))
+  for (const [name, { objects, outcome }] of Object.entries(changes)) {
     test(`an open stream is not interrupted when ${name}, or when that change is reverted`, async (pod, version) => {
       await pod.deploy(...base());
       await awaitRemovals(pod);
@@ -71,6 +71,7 @@ podSuite("streams", {}, (test) => {
       for (const stream of streams) stream.close();
       await until("everything has drained", async () => (await draining(pod)).length === 0);
     });
+  }
 
   test("a request waiting in HAProxy's queue is served even if its Ingress's maxconn-server annotation changes meanwhile", async (pod) => {
     const limited = (limit: string) =>
@@ -81,8 +82,9 @@ podSuite("streams", {}, (test) => {
     await until("the request is queued", async () => /,BACKEND,1,/.test(await pod.runtime("show stat -1 2 -1")));
     const mode = await pod.deploy(limited("2"));
     assert.is(await pod.outcome("site.test"), "app-1");
-    if (mode === "runtime")
+    if (mode === "runtime") {
       await until("the backend is unpublished", async () => (await pod.runtime("show stat -1 2 -1")).includes("UNPUB"));
+    }
     stream.close();
     assert.is(await queued, "app-1");
     await until("everything has drained", async () => (await draining(pod)).length === 0);

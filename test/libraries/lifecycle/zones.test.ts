@@ -114,8 +114,9 @@ podSuite("zone-aware routing", { libraries: ["zone-aware-routing"] }, (test) => 
     assert.is(await pod.deploy(moved), "runtime");
     assert.is(classifyDifference(plan, (await pod.libraries.render()).result.plan), "servers");
     await assertPrefers(pod, "app.test", b.slice(0, 3));
-    for (const { host, outcome, cookie } of sessions)
+    for (const { host, outcome, cookie } of sessions) {
       assert.equal(distinct(await sample(pod, host, 12, { headers: { cookie } })), [outcome]);
+    }
   });
 
   test("after a reload, HAProxy still prefers the pods that topology hints assign to its zone", async (pod) => {

@@ -113,7 +113,8 @@ readerSuite("the HTTP reader", (test, version) => {
     }));
 
   test("a malformed status, header, length or chunk is rejected", async (context) => {
-    for (const text of MALFORMED.filter(canRead))
+    for (const text of MALFORMED.filter(canRead)) {
       deepStrictEqual([text, ...(await readWithBoth(context, text))], [text, undefined, undefined]);
+    }
   });
 });

@@ -25,7 +25,7 @@ const credentials = HASHES.map(
 readerSuite(
   "password hashes",
   (test) => {
-    for (const [user, [password, stored]] of HASHES.entries())
+    for (const [user, [password, stored]] of HASHES.entries()) {
       test(`${stored} matches its password, and neither a longer one nor itself`, async ({ read }) => {
         const matches = (text) =>
           read("password", "", { authorization: `Basic ${Buffer.from(`${user}:${text}`).toString("base64")}` });
@@ -34,6 +34,7 @@ readerSuite(
           [true, false, false],
         );
       });
+    }
   },
   { credentials },
 );

@@ -26,10 +26,11 @@ readerSuite("the socket pool", (test) => {
     if (target === "/incomplete") return void reply({ lines: "content-length: 1\r\n" });
     if (target === "/unframed") return void reply({ lines: "" });
     if (target === "/stale" && isReused) return void socket.destroy();
-    if (target === "/reloading" && misses-- > 0)
+    if (target === "/reloading" && misses-- > 0) {
       return void socket.write(
         `HTTP/1.1 503 No\r\nx-haptic-no-backend: 1\r\nkeep-alive: ${nonce}${pid}\r\ncontent-length: 0\r\n\r\n`,
       );
+    }
     if (target === "/tunnel") socket.write("HTTP/1.1 101 Switching Protocols\r\n\r\n");
     reply();
     if (target === "/twice") reply({ answer: "surplus" });
@@ -48,7 +49,7 @@ readerSuite("the socket pool", (test) => {
     return send;
   }
 
-  for (const target of ["/other-worker", "/closing", "/incomplete", "/unframed"])
+  for (const target of ["/other-worker", "/closing", "/incomplete", "/unframed"]) {
     test(`the socket of a request for ${target} is closed, and gets no other request`, async (context) => {
       const send = await warmUp(context);
       assert.is(await send(`GET ${target}`), target);
@@ -57,6 +58,7 @@ readerSuite("the socket pool", (test) => {
       assert.ok(sockets.at(-1) !== socket);
       await until("the socket is closed", () => socket.closed);
     });
+  }
 
   test("a surplus response is not taken for that of the socket's next request", async (context) => {
     const send = await warmUp(context);
@@ -81,7 +83,7 @@ readerSuite("the socket pool", (test) => {
     }
   });
 
-  for (const request of ["POST /", "DELETE /", "GET / \r\nx: y\r\n", "GET / \nx: y\r\n"])
+  for (const request of ["POST /", "DELETE /", "GET / \r\nx: y\r\n", "GET / \nx: y\r\n"]) {
     test(`${JSON.stringify(request)} takes a new socket, which is not reused`, async (context) => {
       const send = await warmUp(context);
       await send(request);
@@ -89,6 +91,7 @@ readerSuite("the socket pool", (test) => {
       await send("GET /");
       assert.is(sockets.filter((each) => each === socket).length, 1);
     });
+  }
 
   test("idle sockets are closed", async (context) => {
     await warmUp(context);

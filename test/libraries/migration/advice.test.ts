@@ -70,14 +70,17 @@ test("every advised policy field and filter renders without an Event", async () 
 test("every advised setting, annotation and Helm value exists", () => {
   const { annotations, renamed, omitted, defaults } = loadGoCatalog();
   const settings = read("docs/reference/libraries.md");
-  for (const name of namesIn(/(?<=extraContext\.)\w+/g, equivalents, annotations, defaults))
+  for (const name of namesIn(/(?<=extraContext\.)\w+/g, equivalents, annotations, defaults)) {
     assert.match(settings, new RegExp(`^\\|[^|]*\`${name}\\b`, "m"), name);
+  }
   const supported = read("charts/haptic/charts/libraries/haptic-annotations/catalog.generated.yaml");
-  for (const name of namesIn(/(?<=haptic\.org\/)[-\w]+/g, equivalents, annotations, defaults))
+  for (const name of namesIn(/(?<=haptic\.org\/)[-\w]+/g, equivalents, annotations, defaults)) {
     assert.ok(supported.includes(` ${name}: `), name);
+  }
   const values = parse(read("charts/haptic/values.yaml"));
-  for (const path of [...Object.values(renamed), ...namesIn(/\w+(\.\w+)+/g, Object.values(omitted))])
+  for (const path of [...Object.values(renamed), ...namesIn(/\w+(\.\w+)+/g, Object.values(omitted))]) {
     assert.notEqual(get(values, path), undefined, path);
+  }
 });
 
 test.run();

@@ -22,8 +22,9 @@ async function handle({ headers: { host }, url }, response) {
   await new Promise((resolve) => setTimeout(resolve, 2));
   open--;
   if (host === "shop.test" && url.startsWith("/admin")) response.statusCode = 403;
-  if (host === "regex.test" && /^\/(v[12]\/admin|[a-z]{2}\/admin|reports\/\d{4}|[b-z]\/x)/.test(url))
+  if (host === "regex.test" && /^\/(v[12]\/admin|[a-z]{2}\/admin|reports\/\d{4}|[b-z]\/x)/.test(url)) {
     response.statusCode = 403;
+  }
   if (host === "framed.test") response.setHeader("x-frame-options", "DENY");
   if (host === "login.test") response.writeHead(302, { location: `/sso?state=${randomUUID()}` }).end();
 }
@@ -120,11 +121,12 @@ trafficSuite(
       );
       const { exposed, unverified } = Object.groupBy(JSON.parse(out).differences, ({ verdict }) => verdict);
       assert.equal(code, 1);
-      for (const path of ["/v1/admin", "/aa/admin", "/reports/1111"])
+      for (const path of ["/v1/admin", "/aa/admin", "/reports/1111"]) {
         assert.ok(
           exposed.some(({ url }) => url.endsWith(path)),
           path,
         );
+      }
       assert.deepEqual(unverified.map(({ unreached }) => unreached).sort(), ["/(?!a)[a-z]/x", "^/[[:digit:]]"]);
     });
 
@@ -139,8 +141,9 @@ trafficSuite(
 plainTest("migrate-check --compare accepts only a URL or a host with optional ports as a proxy address", () => {
   assert.deepEqual(parseAddress("::1"), { host: "::1", ports: { http: 80, https: 443 } });
   assert.deepEqual(parseAddress("https://[::1]:8443/"), { host: "::1", ports: { https: 8443 } });
-  for (const text of ["", "a:0", "a:1:2:3", "http://a/path", "http://a:1:2"])
+  for (const text of ["", "a:0", "a:1:2:3", "http://a/path", "http://a:1:2"]) {
     assert.throws(() => parseAddress(text), /is not an address/);
+  }
 });
 
 plainTest.run();

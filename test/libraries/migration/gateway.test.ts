@@ -130,13 +130,14 @@ const expected = {
 };
 const idOf = ({ kind, namespace, name }): string => `${kind} ${namespace}/${name}`;
 
-for (const [id, findings] of Object.entries(expected))
+for (const [id, findings] of Object.entries(expected)) {
   test(`the findings of ${id} are ${JSON.stringify(findings)}`, () => {
     const found = report.objects.find((each) => idOf(each) === id)!.findings;
     // The certificate of one Gateway is not in the input.
     const relevant = found.filter(({ key }) => !/Certificate/.test(key));
     assert.deepEqual(Object.fromEntries(relevant.map(({ key, impact, status }) => [key, impact ?? status])), findings);
   });
+}
 
 test("objects of a mesh are not checked, and the report names the policy and its replacement but no values", () => {
   assert.deepEqual(report.objects.map(idOf).sort(), Object.keys(expected).sort());

@@ -49,12 +49,13 @@ const report = await check([
 ]);
 const verdictsOf = (findings) => Object.fromEntries(findings.map(({ key, impact, status }) => [key, impact ?? status]));
 
-for (const [index, [key, value, verdict, message = /^$/]] of CASES.entries())
+for (const [index, [key, value, verdict, message = /^$/]] of CASES.entries()) {
   test(`${key}: ${value} of Go HAPTIC is reported as ${verdict}`, () => {
     const findings = findingsOf(report, `old${index}`);
     assert.deepEqual(verdictsOf(findings), { [`haproxy-haptic.org/${key}`]: verdict });
     assert.match(findings[0].message, message);
   });
+}
 
 test("the advised annotation values pass under the new class, and a note asks for the old Helm values", () => {
   const moved = report.objects.filter((each) => each.class === "new");

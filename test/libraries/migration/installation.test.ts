@@ -159,8 +159,9 @@ trafficSuite(
     test("snippets in the ingress-nginx ConfigMap apply to every host of its IngressClass, and to no other", async ({
       proxy,
     }) => {
-      for (const target of ["snippet/.git/config", "partial/app/.git", "partial/.git/config"])
+      for (const target of ["snippet/.git/config", "partial/app/.git", "partial/.git/config"]) {
         assert.equal(await outcome(proxy, target), 403, target);
+      }
       assert.equal((await client(proxy, false)("partial/robots.txt")).status, 200);
       assert.equal((await client(proxy, false)("partial/app")).headers["x-global"], "partial.test");
       assert.equal(await outcome(proxy, "unrelated/.git/config"), "web");
@@ -200,8 +201,9 @@ plainTest(
     const judge = (objects, nginxIngress) =>
       check(objects, { settings: { libraries: ["nginx-ingress"], extraContext: { nginxIngress } } });
     const activated = await judge([...pick("web", "passthrough", "lacking-5"), ...installation], {});
-    for (const name of ["passthrough", "lacking-5"])
+    for (const name of ["passthrough", "lacking-5"]) {
       assert.equal(findingsOf(activated, name)[0].impact, "blocked", name);
+    }
     const dropped = await judge(pick("web", "snippet"), { snippetAnnotations: false });
     assert.equal(findingsOf(dropped, "snippet")[0].impact, "exposed");
   },
@@ -258,8 +260,9 @@ trafficSuite(
       proxy,
     }) => {
       const outcomes = [];
-      for (const name of ["custom", "custom-snippet", "standard"])
+      for (const name of ["custom", "custom-snippet", "standard"]) {
         outcomes.push((await client(proxy, false)(name)).outcome);
+      }
       assert.deepEqual(outcomes, [403, 418, "web"]);
       const [custom] = findingsOf(prefixReport, "custom");
       assert.deepEqual([custom.status, custom.library, custom.security], ["same", "nginx-ingress", true]);

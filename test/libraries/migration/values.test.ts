@@ -182,8 +182,9 @@ trafficSuite(
         extraPorts.map(({ port }) => port),
         [22, 5432],
       );
-      for (const { targetPort } of extraPorts)
+      for (const { targetPort } of extraPorts) {
         assert.equal(await outcome(proxy, "any", { port: targetPort }), "data/postgres");
+      }
     });
   },
 );

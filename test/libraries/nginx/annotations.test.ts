@@ -69,8 +69,9 @@ const objects = [
 
 oracleSuite("annotations against NGINX", objects, (test) => {
   test("redirect annotations give the same responses as NGINX", async ({ same }) => {
-    for (const [name, status] of Object.entries({ permanent: 308, temporal: 307, forced: 308, "www.apex": 308 }))
+    for (const [name, status] of Object.entries({ permanent: 308, temporal: 307, forced: 308, "www.apex": 308 })) {
       assert.is((await same(`${name}.test/a%20b?c=d`)).status, status);
+    }
   });
 
   test("an Ingress with ingress-nginx header annotations yields the same request and response headers in HAProxy and NGINX", async ({
@@ -89,24 +90,31 @@ oracleSuite("annotations against NGINX", objects, (test) => {
 
   test("CORS responses are the same as with NGINX, except for Vary", async ({ same }) => {
     const origins = ["https://app.test", "https://APP.test", "https://app.test:443", "https://a.shop.test:8443"];
-    for (const name of ["any", "listed"])
-      for (const method of ["GET", "OPTIONS"])
+    for (const name of ["any", "listed"]) {
+      for (const method of ["GET", "OPTIONS"]) {
         for (const origin of [undefined, ...origins, "https://a.b.shop.test:8443", "https://a.shop.test"])
-          // NGINX sends no Vary, so a cache could give one origin the answer for another.
+        // NGINX sends no Vary, so a cache could give one origin the answer for another.
+        {
           await same(`${name}.test/`, { method, headers: origin && { origin }, ignore: ["vary"] });
+        }
+      }
+    }
   });
 
   test("address lists and basic auth give the same responses as NGINX", async ({ same }) => {
-    for (const [from, status] of Object.entries({ "127.0.1.1": 200, "127.0.1.9": 403, "127.0.2.1": 403 }))
+    for (const [from, status] of Object.entries({ "127.0.1.1": 200, "127.0.1.9": 403, "127.0.2.1": 403 })) {
       assert.is((await same("lists.test/", { from })).status, status);
+    }
     assert.is((await same("basic.test/", basic("ann"))).status, 200);
     for (const options of [{}, basic("ann", "wrong")]) assert.is((await same("basic.test/", options)).status, 401);
   });
 
   test("external auth sends the same requests and gives the same responses as NGINX", async ({ same }) => {
-    for (const verdict of [200, 401, 403, 404])
-      for (const name of ["external", "signin"])
+    for (const verdict of [200, 401, 403, 404]) {
+      for (const name of ["external", "signin"]) {
         await same(`${name}.test/a?b`, { headers: { "x-verdict": verdict, "x-user": "forged", "x-groups": "forged" } });
+      }
+    }
     await same("external.test/a?b");
     const names = ["x-team", "x-auth-request-redirect", "x-original-url", "x-original-method", "x-real-ip"];
     const [expected, actual] = auth.requests
@@ -116,8 +124,9 @@ oracleSuite("annotations against NGINX", objects, (test) => {
   });
 
   test("the body size limit applies as in NGINX, also to chunked requests", async ({ same }) => {
-    for (const headers of [{}, { "transfer-encoding": "chunked" }])
+    for (const headers of [{}, { "transfer-encoding": "chunked" }]) {
       for (const size of [1024, 1025]) await same("limited.test/", { method: "POST", headers, body: "b".repeat(size) });
+    }
   });
 
   test("HAProxy matches ImplementationSpecific Ingress paths and applies rewrite-target as NGINX does", async ({

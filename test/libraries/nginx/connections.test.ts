@@ -113,8 +113,9 @@ oracleSuite("connections against NGINX", objects, (test) => {
     assert.is(decodeURIComponent(echo.headers["ssl-client-cert"]).trim(), billing.cert.trim());
     assert.is((await same("named.test/", { tls: billing, ignore })).outcome, "web");
     assert.is((await same("named.test/", { tls: shop })).status, 403);
-    for (const tls of [true, stranger])
+    for (const tls of [true, stranger]) {
       assert.is((await same("help.test/a", { tls })).headers.location, "https://docs.test/help");
+    }
   });
 
   test("TLS connections to pods use the same SNI, client certificate and ciphers as with NGINX", async ({
@@ -128,7 +129,7 @@ oracleSuite("connections against NGINX", objects, (test) => {
     assert.equal([(await oracle.request(request)).status, (await proxy.request(request)).status], [502, 503]);
   });
 
-  for (const host of ["counted.test", "counted-old.test"])
+  for (const host of ["counted.test", "counted-old.test"]) {
     both(`concurrent requests to ${host} are limited per client`, [503, 200, 200], async (server) => {
       const waiting: Promise<unknown>[] = [];
       for (const from of ["127.0.2.1", "127.0.1.1"]) {
@@ -136,12 +137,14 @@ oracleSuite("connections against NGINX", objects, (test) => {
         await once(web.server, "held");
       }
       const statuses = [];
-      for (const from of ["127.0.2.1", "127.0.2.2", "127.0.1.1"])
+      for (const from of ["127.0.2.1", "127.0.2.2", "127.0.1.1"]) {
         statuses.push((await server.request({ host, from })).status);
+      }
       release();
       await Promise.all(waiting);
       return statuses;
     });
+  }
 
   both(
     "the limit-rate annotation makes one download take longer than twenty unthrottled downloads in a row, as in NGINX",

@@ -73,16 +73,18 @@ trafficSuite(
       request({ host: proxy.address, port: 8080, path, agent: false, headers: { host: "web.test", ...headers } }).end();
 
     test("a custom error page of up to 3 MB reaches the client in full as the body of a 500 or 403 response", async (get) => {
-      for (const size of [0, 1, 40_000, 65_537, 3_000_000])
+      for (const size of [0, 1, 40_000, 65_537, 3_000_000]) {
         for (const target of [`web/${size}`, `web/${size}/chunked`]) {
           assertPage(await get(target, failing(500)), 500, size);
           assertPage(await get(target, { from: "127.0.1.9" }), 403, size);
         }
+      }
     });
 
     test("a custom error page replaces the body of a backend's 500 response, whether that body is empty, large or never ends", async (get) => {
-      for (const mode of ["empty", "large", "stream"])
+      for (const mode of ["empty", "large", "stream"]) {
         assertPage(await get("web/90000", failing(500, mode)), 500, 90_000);
+      }
       release();
       assertPage(await get("web/90000", { ...failing(500), method: "POST", body: "b".repeat(900_000) }), 500, 90_000);
       assert.is((await get("web/9", failing(401))).headers["www-authenticate"], "Bearer");
@@ -144,8 +146,9 @@ trafficSuite(
 
     test("a response whose status code is not listed in custom-http-errors reaches the client unchanged", async (get, proxy) => {
       const view = ({ status, headers, echo }) => [status, Object.keys(headers), Object.keys(echo.headers).sort()];
-      for (const status of [200, 404])
+      for (const status of [200, 404]) {
         assert.equal(view(await get("web", failing(status))), view(await get("plain", failing(status))));
+      }
 
       const [response] = await once(open(proxy, "/", { "x-mode": "stream" }), "response");
       assert.is(String(await once(response, "data")), "first");

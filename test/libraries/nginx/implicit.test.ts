@@ -103,8 +103,9 @@ oracleSuite(
   objects,
   (test) => {
     const expect = async (same, outcomes, options) => {
-      for (const [target, outcome] of Object.entries(outcomes))
+      for (const [target, outcome] of Object.entries(outcomes)) {
         assert.is((await same(target, options)).outcome, outcome, target);
+      }
     };
 
     test("requests that match no path rule get the annotations of the host's first Ingress, as in NGINX", async ({
@@ -153,8 +154,9 @@ oracleSuite(
     }) => {
       const urls = { "//users": "/users", "/a%2Fb": "/a/b", "/a%20b%3F%25?c=%2F": "/a%20b%3F%25?c=%2F" };
       for (const [path, url] of Object.entries(urls)) assert.is((await same(`api.test/api${path}`)).echo.url, url);
-      for (const path of ["/api/%40a+b", "/api/%C3%A4", "/api/a%252Fb", "/search/a+b", "/search/a%26b?c"])
+      for (const path of ["/api/%40a+b", "/api/%C3%A4", "/api/a%252Fb", "/search/a+b", "/search/a%26b?c"]) {
         assert.is((await same(`api.test${path}`)).outcome, "web");
+      }
     });
 
     test("path traversal with encoded slashes gets 400 on a route with a rewrite", async ({ proxy }) => {

@@ -248,11 +248,12 @@ trafficSuite(
         return headers[":status"];
       };
       try {
-        for (const method of ["POST", "DELETE"])
+        for (const method of ["POST", "DELETE"]) {
           assert.equal(
             [await send(method, 0), await send(method, 102_400), await send(method, 102_401)],
             [200, 200, 413],
           );
+        }
       } finally {
         session.destroy();
       }

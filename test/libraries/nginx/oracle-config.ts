@@ -45,8 +45,9 @@ function externalAuth(cluster, { ingress, a }, id) {
   if (!a["auth-url"]) return { inside: [], beside: [] };
   const parameter = a["auth-signin-redirect-param"] ?? "rd";
   let signin = a["auth-signin"];
-  if (signin && !new RegExp(`[?&]${parameter}=`).test(signin))
+  if (signin && !new RegExp(`[?&]${parameter}=`).test(signin)) {
     signin += `${signin.includes("?") ? "&" : "?"}${parameter}=$pass_access_scheme://$http_host$request_uri`;
+  }
   return {
     inside: [
       `auth_request /_external-auth-${id};`,
@@ -294,9 +295,11 @@ function server(cluster, host, ingresses, address) {
 export function nginxServers(objects, address, save) {
   const cluster = new Cluster(objects, save, `${address}:8181`);
   const hosts = new Map();
-  for (const ingress of objects.filter(({ kind }) => kind === "Ingress"))
-    for (const host of new Set(ingress.spec.rules.map((rule) => rule.host ?? "_")))
+  for (const ingress of objects.filter(({ kind }) => kind === "Ingress")) {
+    for (const host of new Set(ingress.spec.rules.map((rule) => rule.host ?? "_"))) {
       hosts.set(host, [...(hosts.get(host) ?? []), ingress]);
+    }
+  }
   return [
     "port_in_redirect off; proxy_http_version 1.1; server_names_hash_max_size 65536; variables_hash_max_size 4096;",
     'map $http_upgrade $connection_upgrade { default upgrade; "" ""; } geo $literal_dollar { default "$"; }',

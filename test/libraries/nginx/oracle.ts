@@ -34,8 +34,9 @@ export async function startNginx(objects) {
   let stderr = "";
   child.stderr.on("data", (chunk) => (stderr += chunk));
   for (let attempt = 0; attempt < 3_000 && child.exitCode === null; attempt++) {
-    if (await send(address, {}).catch(() => false))
+    if (await send(address, {}).catch(() => false)) {
       return { address, request: (options) => send(address, options), close };
+    }
     await sleep(10);
   }
   await close();

@@ -260,9 +260,21 @@ trafficSuite("the limits of the scope", build, (test) => {
 
   test("a client cannot use a variable to select another path of the auth service", async ({ proxy }) => {
     const start = auth.requests.length;
-    for (const name of ["segment", "copied"])
-      for (const value of ["../public", "a/public", "a%2Fpublic", "a\\public", "public?", "public;", "..", "%2e", "."])
+    for (const name of ["segment", "copied"]) {
+      for (const value of [
+        "../public",
+        "a/public",
+        "a%2Fpublic",
+        "a\\public",
+        "public?",
+        "public;",
+        "..",
+        "%2e",
+        ".",
+      ]) {
         assert.is((await get(proxy, name, "/", { headers: { "x-team": value } })).status, 400, `${name} ${value}`);
+      }
+    }
     assert.is((await get(proxy, "query", "/?t=a/public")).status, 400);
     assert.is((await get(proxy, "decoded", "/x/public%3F")).status, 400);
     assert.is(auth.requests.length, start);
@@ -379,8 +391,9 @@ plainTest("admission accepts the variables that a snippet sets, and denies the o
   assert.ok(await allows(asking("vouch", READ_ERROR, SIGN_IN)));
   assert.ok(await allows(location("hashed", TEAM, { ...hashed, "ssl-ciphers": "ECDHE+AESGCM,ECDHE+CHACHA20" })));
   assert.ok(await allows(ingress("sibling", { "with.test/a": "web" }, {}, nginx(hashed))));
-  for (const object of [site("unset", nginx(hashed)), CLOSED["own-path-0"][0], CLOSED.nested[0], CLOSED.cache[0]])
+  for (const object of [site("unset", nginx(hashed)), CLOSED["own-path-0"][0], CLOSED.nested[0], CLOSED.cache[0]]) {
     assert.is(await allows(object), false, object.metadata.name);
+  }
 });
 
 plainTest("an Ingress with 190 paths, a snippet and a rewrite-target stays within its work budget", async () => {

@@ -50,14 +50,16 @@ for (let start = 0; start < COUNT; start += BATCH) {
       assert.equal(rendered.events, []);
       const differences = [];
       const statuses = new Set();
-      for (const [i, { requests, ...snippets }] of batch.entries())
+      for (const [i, { requests, ...snippets }] of batch.entries()) {
         for (const request of requests) {
           const sent = { host: `p${i}.test`, ...request };
           const [expected, actual] = (await Promise.all([oracle.request(sent), proxy.request(sent)])).map(view);
           statuses.add(expected.status);
-          if (JSON.stringify(actual) !== JSON.stringify(expected))
+          if (JSON.stringify(actual) !== JSON.stringify(expected)) {
             differences.push({ snippets, sent, expected, actual });
+          }
         }
+      }
       const shortest = differences.map((each) => JSON.stringify(each)).sort((a, b) => a.length - b.length);
       assert.is(differences.length, 0, `seed ${seed}:\n${shortest.slice(0, 5).join("\n\n")}`);
       assert.ok([200, 403, 404].every((status) => statuses.has(status)));

@@ -58,17 +58,20 @@ oracleSuite(
     test("a server-snippet's deny rule covers every Ingress of its host, also for mixed-case or encoded paths", async ({
       same,
     }) => {
-      for (const target of ["/metrics", "/api/Metrics", "/api/%6detrics"])
+      for (const target of ["/metrics", "/api/Metrics", "/api/%6detrics"]) {
         assert.is((await same(`metrics.test${target}`)).status, 403);
+      }
       assert.is((await same("metrics.test/api/users")).outcome, "web");
     });
 
     test("a snippet's condition on $cookie_NAME parses unusual Cookie headers as NGINX does", async ({ same }) => {
-      for (const cookie of ["role = guest", "a=1, role=guest", "a=1;ROLE=guest; role=x"])
+      for (const cookie of ["role = guest", "a=1, role=guest", "a=1;ROLE=guest; role=x"]) {
         await same("cookie.test/", { headers: { cookie } });
+      }
       assert.is((await same("cookie.test/", { headers: { cookie: "role = guest" } })).status, 403);
-      for (const cookie of ["a=role=guest", "xrole=guest", "role=x; role=guest", "role=guest, a=1"])
+      for (const cookie of ["a=role=guest", "xrole=guest", "role=x; role=guest", "role=guest, a=1"]) {
         assert.is((await same("cookie.test/", { headers: { cookie } })).outcome, "web");
+      }
     });
 
     // Before 1.23, NGINX reads only the first.
@@ -132,8 +135,9 @@ oracleSuite(
     });
 
     test("rewrite-target applies after a snippet's rewrites, unless one of them ends with break", async ({ same }) => {
-      for (const [from, to] of Object.entries({ "/api/v1/a": "/a", "/api/b": "/b", "/api/raw/c": "/raw" }))
+      for (const [from, to] of Object.entries({ "/api/v1/a": "/a", "/api/b": "/b", "/api/raw/c": "/raw" })) {
         assert.is((await same(`target.test${from}`)).echo.url, to);
+      }
     });
   },
   extraContext,
@@ -196,8 +200,9 @@ trafficSuite("unsupported snippets", build, (test) => {
       /nested: .*only at the top of a server-snippet/,
       /basic: .*use auth-type and auth-secret/,
       /foreign: .*in the namespace of the Ingress/,
-    ])
+    ]) {
       assert.match(rendered.events.join("\n"), problem);
+    }
   });
 
   test("Events and admission errors give the line number of an unsupported snippet directive", async ({ rendered }) => {

@@ -92,8 +92,9 @@ oracleSuite(
     test("times, sizes and addresses have NGINX's formats", async ({ proxy, nginx: oracle }) => {
       for (const each of [oracle, proxy]) {
         const { headers } = await each.request({ host: "shapes.test" });
-        for (const [name, shape] of Object.entries(SHAPES))
+        for (const [name, shape] of Object.entries(SHAPES)) {
           assert.match(headers[`x-${name.replaceAll("_", "-")}`], shape);
+        }
       }
       const { headers } = await proxy.request({ host: "took.test" });
       for (const name of ["x-took", "x-pod-took"]) assert.match(`[${headers[name]}]`, SECONDS);

@@ -78,8 +78,9 @@ oracleSuite(
       for (const name of ["buffered", "limited", "paged"]) {
         const measured = framing(await upload(old, name, 2000));
         assert.equal(measured, ["2000", undefined, 2000]);
-        for (const options of [{}, { http2: true }, { pace: undefined, headers: { "transfer-encoding": "chunked" } }])
+        for (const options of [{}, { http2: true }, { pace: undefined, headers: { "transfer-encoding": "chunked" } }]) {
           assert.equal(framing(await upload(proxy, name, 2000, options)), measured, name);
+        }
       }
       assert.is((await upload(proxy, "limited", 5000)).status, 413);
     });
@@ -90,8 +91,9 @@ oracleSuite(
     });
 
     test("the names in headerCase keep their spelling in both directions", async ({ nginx: old, proxy }) => {
-      for (const each of [old, proxy])
+      for (const each of [old, proxy]) {
         assert.match(await exchange(each, "/", "SOAPAction: a\r\n"), "\r\nX-Session-Token: SOAPAction\r\n");
+      }
     });
 
     test("a URL with non-ASCII characters must be encoded", async ({ nginx: old, proxy, same }) => {
@@ -104,8 +106,9 @@ oracleSuite(
 
     test("nested locations are chosen as in NGINX, and inherit", async ({ same }) => {
       assert.is((await same("nested.test/meta/cards")).status, 301);
-      for (const folder of ["meta", "a", "a/b", "a/c", "deep", "other"])
+      for (const folder of ["meta", "a", "a/b", "a/c", "deep", "other"]) {
         for (const file of ["x", "x.txt", "x.css", "x.php", "exact.php"]) await same(`nested.test/${folder}/${file}`);
+      }
       const ignore = ["host"];
       assert.is((await same("nested.test/office/in")).status, 403);
       assert.is((await same("nested.test/office/in", { from: "127.0.0.9", ignore })).outcome, "web");
@@ -135,8 +138,9 @@ oracleSuite(
     });
 
     test("beside a misspelled, incomplete or invalid guard, they do", async ({ proxy }) => {
-      for (const name of ["misspelled", "incomplete", "empty", "prefix"])
+      for (const name of ["misspelled", "incomplete", "empty", "prefix"]) {
         assert.is((await proxy.request({ host: `${name}.test` })).status, 503, name);
+      }
     });
   },
   { headerCase: ["SOAPAction", "X-Session-Token"], nginxIngress: { classes: [""], strictClasses: [""] } },

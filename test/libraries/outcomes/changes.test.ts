@@ -75,8 +75,9 @@ async function leave(pod: LivePod, name: string): Promise<void> {
 
 function addStatuses(minutes): object {
   const totals = {};
-  for (const [label, count] of minutes.flatMap(({ statuses = {} }) => Object.entries(statuses)))
+  for (const [label, count] of minutes.flatMap(({ statuses = {} }) => Object.entries(statuses))) {
     totals[label] = (totals[label] ?? 0) + count;
+  }
   return totals;
 }
 
@@ -97,9 +98,11 @@ podSuite("routes whose responses change", {}, (test) => {
       "rest.gateway.test": "healthy",
       "sticky.gateway.test": "healthy 90 10",
     };
-    for (const [host, verdict] of Object.entries(expected))
-      for (let count = 0; count < (verdict.startsWith("failing") ? 0 : 20); count++)
+    for (const [host, verdict] of Object.entries(expected)) {
+      for (let count = 0; count < (verdict.startsWith("failing") ? 0 : 20); count++) {
         assert.is((await pod.get(host)).status, 200, host);
+      }
+    }
     await tools.poll();
     const actual = {};
     for (const host of Object.keys(expected)) {
@@ -114,8 +117,9 @@ podSuite("routes whose responses change", {}, (test) => {
     slow.delayMs = 300;
     await pod.get("slow.test");
     for (const path of ["/", "/", "/302", "/404"]) await pod.get("upload.test", { path });
-    for (let count = 0; count < 3; count++)
+    for (let count = 0; count < 3; count++) {
       await pod.get("upload.test", { method: "POST", body: "more than ten bytes" });
+    }
     await tools.poll();
     const upload = await tools.route("upload.test");
     assert.equal(addStatuses(upload.minutes), { "2xx or 3xx": 3, 404: 1, "413 (body_size)": 3 });

@@ -116,10 +116,12 @@ podSuite("outages with ready pods", { extraContext: { nameservers: [dns.address]
     );
     for (const from of CLIENTS) {
       for (const name of ["hangs", "breaks", "stalls", "events", "watch", "socket"]) await leave(pod, name, from);
-      for (const name of ["works", "guarded", "private", "errors", "sibling", "external", "app", "app", "app", "app"])
+      for (const name of ["works", "guarded", "private", "errors", "sibling", "external", "app", "app", "app", "app"]) {
         await pod.get(`${name}.test`, { from, path: "/confidential" });
-      for (const name of ["grpc", "grpc.gateway", "grpc-absent"])
+      }
+      for (const name of ["grpc", "grpc.gateway", "grpc-absent"]) {
         await pod.get(`${name}.test`, { from, headers: { "content-type": "application/grpc" } });
+      }
       for (let count = 0; count < 5; count++) await pod.get("limited.test");
     }
     await pod.get("moved.test");
@@ -129,11 +131,12 @@ podSuite("outages with ready pods", { extraContext: { nameservers: [dns.address]
     assert.not.match(JSON.stringify(await pod.client.outcomes("")), /confidential|127\.0\.1\./);
   });
 
-  for (const [title, [name, expected]] of Object.entries(EXPECTED))
+  for (const [title, [name, expected]] of Object.entries(EXPECTED)) {
     test(`the page, doctor and explain agree about ${title}`, async (pod, version) => {
       const verdict = await tools.verdict(`${name}.test`);
       assert.match(verdict, (version !== "3.4" && afterTimeout(name, pod.log())) || expected, verdict);
     });
+  }
 
   test("the route's page marks the failing pod, and its explain box has the route's finding", async () => {
     const [{ servers }] = (await tools.route("app.test")).backends;

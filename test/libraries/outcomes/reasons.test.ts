@@ -49,13 +49,14 @@ podSuite("routes with one reason", { snippets, extraContext: signInContext }, (t
     assert.equal(wrong, []);
   });
 
-  for (const { reason, name, status, verdict } of cases)
+  for (const { reason, name, status, verdict } of cases) {
     test(`${reason} gives "${verdict}" in all tools`, async (pod) => {
       assert.is(new RegExp(`"host": "${name}.test".*"reason": "(\\w*)"`).exec(pod.log())?.[1], reason);
       const actual = await tools.verdict(`${name}.test`);
       assert.is(actual.split(":")[0], verdict, actual);
       if (/Rejections|RouteErrors/.test(verdict)) assert.match(actual, `${status} (${reason})`);
     });
+  }
 
   test("explain says what is wrong with a token", async () => {
     const token = bearer({ exp: 4e9 }).replace(/[^.]+$/, bearer({}).split(".")[2]);

@@ -50,7 +50,7 @@ podSuite("a dead node", { missing }, (test) => {
     ["GET", 3],
     ["POST", 3],
     ["GET", 1],
-  ] as const)
+  ] as const) {
     test(`a ${method} on an idle connection to one of ${pods} pods ends before its timeout`, async (pod) => {
       const name = `${method.toLowerCase()}${pods}`;
       const apps = await startApps(name, pods);
@@ -74,6 +74,7 @@ podSuite("a dead node", { missing }, (test) => {
       );
       if (pods > 1) assert.equal([...new Set(await send(method))], ["200"]);
     });
+  }
 
   test("when two of three pods die, no new client is reset, and each pod's requests are ended once", async (pod) => {
     const apps = await startApps("pair", 3);

@@ -44,7 +44,7 @@ trafficSuite(
   "a full pod",
   (version) => withEdge({ version, extraContext }).put(...sites(BACKENDS)),
   (test) => {
-    for (const [name, clientAt] of Object.entries(crowds))
+    for (const [name, clientAt] of Object.entries(crowds)) {
       test(`another host is served while too many clients ${name}, and the pod recovers`, async (site) => {
         const { proxy, rendered } = site;
         const crowd = new Crowd(proxy);
@@ -69,5 +69,6 @@ trafficSuite(
         const { outcome, headers } = await proxy.request({ host: "idle.test", headers: { connection: "keep-alive" } });
         assert.equal([outcome, headers.connection], ["web", undefined]);
       });
+    }
   },
 );

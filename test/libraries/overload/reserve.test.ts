@@ -109,13 +109,14 @@ trafficSuite(
       "slow bodies wait in the frontend for a mirror": () => ({ host: "mirrored.test", port: 8080, uploads: true }),
       "the backends of two TCPRoutes hang": (i, rendered) => ({ host: "", port: podPort(rendered, TCP_PORTS[i % 2]) }),
     };
-    for (const [name, clientAt] of Object.entries(crowds))
+    for (const [name, clientAt] of Object.entries(crowds)) {
       crowded(`another host is served while ${name}`, async (crowd, { proxy, rendered }) => {
         await crowd.add(170, (i) => clientAt(i, rendered), 50);
         await crowd.add(130, (i) => clientAt(170 + i, rendered));
         assert.is(await countServed(proxy, 10, 2), 10);
         assert.ok(crowd.connected >= 170, "the first clients still wait");
       });
+    }
 
     test("the 400 for a request that cannot be parsed announces the close", async ({ proxy, rendered }) => {
       for (const port of [8080, podPort(rendered)]) {

@@ -130,7 +130,7 @@ podSuite("owners of shared hosts", SHARED, (define) => {
   for (const [field, parents, spec] of [
     ["allowedRoutes", undefined, { listeners: [listener("http", "HTTP", 80), wildcardListener("tls", {})] }],
     ["allowedListeners", onSet, { allowedListeners: {} }],
-  ])
+  ]) {
     test(`an eviction through ${field} frees the host, but not for the handed-over Ingress`, async (site) => {
       if (parents) await site.put(httpsListenerSet("ann/tls", SHOP));
       await handOver(site, guardedRoute("ann/shop", SHOP, parents));
@@ -145,6 +145,7 @@ podSuite("owners of shared hosts", SHARED, (define) => {
       await site.put(edge);
       await site.expect(GUARDED, { tls: true });
     });
+  }
 
   test("a route that moves to another address frees its host", async (site) => {
     await site.put(guardedRoute("ann/shop"), gateway("ann/own", [listener("http", "HTTP", 80)]));
@@ -300,7 +301,7 @@ podSuite(
     for (const [kind, create, expected] of [
       ["route", guardedRoute, GUARDED],
       ["Ingress", openIngress, ["ann/old", "ann/old"]],
-    ])
+    ]) {
       test(`a renamed ${kind} keeps its reservation, until the last one goes`, async (site) => {
         const first = create("ann/first");
         await site.put(first);
@@ -313,6 +314,7 @@ podSuite(
         await site.put(create("ann/third"));
         await site.expect(kind === "route" ? ["bob/new", 403] : ["bob/old", "bob/old"]);
       });
+    }
 
     test("a broken route keeps its reservation, also after a rename", async (site) => {
       const [first, waiting, route] = ["ann/first", "bob/shop", "ann/second"].map((id) => guardedRoute(id));

@@ -60,8 +60,8 @@ podSuite("handshakes on a shared domain", { wallClock: () => now }, (define) => 
       });
     });
 
-  for (const bad of ["expired", "narrow"])
-    for (const own of ["tls", "rsa"])
+  for (const bad of ["expired", "narrow"]) {
+    for (const own of ["tls", "rsa"]) {
       test(`a host gets its own wildcard (${own}) if the oldest one is ${bad}`, async ({
         put,
         certificates,
@@ -71,6 +71,8 @@ podSuite("handshakes on a shared domain", { wallClock: () => now }, (define) => 
         assert.equal(await certificates([SHOP, WIKI, "x.corp.test"]), [`ann-${own}`, `bob-${bad}`, `bob-${bad}`]);
         assert.not.match(await events("ann/shop"), "Remove one of the two");
       });
+    }
+  }
 
   test("a host changes to its own wildcard when the oldest expires, without a reload", async ({
     put,
@@ -140,7 +142,7 @@ podSuite("handshakes on a shared domain", { wallClock: () => now }, (define) => 
     "lists the host": () => site("bob/docs", `${SHOP}/docs`, { [SHOP]: "shop" }),
     "has a certificate that covers it": () => site("bob/docs", `${SHOP}/docs`, { "other.test": "shop" }),
     "has it as an alias": () => site("bob/docs", "other.test/docs", { "other.test": "shop" }, { "host-alias": SHOP }),
-  }))
+  })) {
     test(`a younger Ingress that ${how} removes no CA and no ciphers`, async ({ put, ask, pod }) => {
       const settings = { "auth-tls-secret": "ca", "ssl-ciphers": STRONG };
       await put(site("ann/shop", `${SHOP}/`, { [WILDCARD]: "tls" }, settings));
@@ -150,6 +152,7 @@ podSuite("handshakes on a shared domain", { wallClock: () => now }, (define) => 
       assert.equal([await ask(SHOP, "/docs"), await ask(WIKI, "/", WEAK_CLIENT)], ["bob/old", "bob/old"]);
       assert.not.ok(reasons(await pod.libraries.render(), "Ingress ann/shop").includes("CertificateConflict"));
     });
+  }
 
   test("the newcomer provides the certificate, and learns whose settings apply", async ({
     put,
@@ -201,7 +204,7 @@ podSuite("a listener's RSA certificate", { ...SHARED, wallClock: () => now }, (t
 });
 
 podSuite("an evicted Ingress with the oldest wildcard", SHARED, (test) => {
-  for (const secret of ["tls", "rsa"])
+  for (const secret of ["tls", "rsa"]) {
     test(`takes no host's RSA certificate (${secret})`, async (pod) => {
       const evicted = site("ann/all", `${WILDCARD}/`, { [WILDCARD]: secret });
       const route = handingOver(sharedRoute("ann/all", WILDCARD, [rule("/", "new")]));
@@ -215,6 +218,7 @@ podSuite("an evicted Ingress with the oldest wildcard", SHARED, (test) => {
       const served = [SHOP, WIKI].map(async (host) => (await pod.get(host, { tls: {} })).certificate);
       assert.equal(await Promise.all(served), ["bob-rsa", "cy-tls"]);
     });
+  }
 });
 
 const requiringClients = `{%- import "util-ca-bundle" for RegisterCABundle -%}
@@ -239,8 +243,9 @@ trafficSuite(
           ({ status }) => status,
           () => "rejected",
         );
-      for (const host of [WIKI, "rsa.corp.test", SHOP])
+      for (const host of [WIKI, "rsa.corp.test", SHOP]) {
         assert.equal([await ask(host, {}), await ask(host, CLIENT)], ["rejected", 200], host);
+      }
       assert.is((await proxy.request({ host: WIKI, tls: CLIENT })).certificate, "ann-tls");
     }),
 );

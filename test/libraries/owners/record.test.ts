@@ -86,11 +86,12 @@ async function countRunsForNewHost(size: number): Promise<number[]> {
   const libraries = withGatewayClass({ ...SHARED, extraContext: { ...SHARED.extraContext, reserveHosts: true } }).put(
     site,
   );
-  for (let index = 0; index < size; index++)
+  for (let index = 0; index < size; index++) {
     libraries.put(
       guardedRoute(`ann/r${index}`, `r${index}.corp.test`),
       openIngress(`bob/i${index}`, `i${index}.corp.test`),
     );
+  }
   // The second render reads the record of the first.
   const renderTwice = async () => [await libraries.render(), await libraries.render()];
   await renderTwice();

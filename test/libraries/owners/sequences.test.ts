@@ -42,8 +42,9 @@ function harmOf(team: string, host: string, before: State, after: State): string
   const [was, is] = [before, after].map(({ http, https }) => [...http, ...https]);
   const isOthers = (answer) => answer.team !== undefined && answer.team !== team;
   const isTaken = (answer, at) => answers(after)[at].team !== answer.team || was[at] !== is[at];
-  if (answers(before).some((answer, at) => isOthers(answer) && !answer.yields && isTaken(answer, at)))
+  if (answers(before).some((answer, at) => isOthers(answer) && !answer.yields && isTaken(answer, at))) {
     return "requests";
+  }
   const staysServed = before.predicted.https.some(
     (answer, at) =>
       isOthers(answer) && after.predicted.https[at].team === answer.team && (!answer.yields || host === UNNAMED),
@@ -104,8 +105,9 @@ async function play(pod: LivePod, seed: number, start): Promise<Set<string>> {
       assert.equal(observed, expected, `${hosts[at]} differs, ${context()}`);
     }
     const again = await libraries.render();
-    for (const [path, text] of rendered.files)
+    for (const [path, text] of rendered.files) {
       assert.is(again.files.get(path), text, `${path} is unstable, ${context()}`);
+    }
 
     // The model has no ListenerSets, so each is removed again.
     if (history.length % EDITS_PER_LISTENER_SET === 0) {
@@ -119,13 +121,14 @@ async function play(pod: LivePod, seed: number, start): Promise<Set<string>> {
 }
 
 podSuite("three teams on one domain", SHARED, (test) => {
-  for (const seed of scenarioSeeds().map((index) => testSeed(1) + index - 1))
+  for (const seed of scenarioSeeds().map((index) => testSeed(1) + index - 1)) {
     test(`requests agree with the model (seed ${seed})`, async (pod, version) => {
       const harms = await play(pod, seed, (options) => withGatewayClass({ ...SHARED, ...options, version }));
       if (seed === 1) assert.equal([...harms].sort(), ["handshake", "requests"]);
     });
+  }
 
-  if (isFullTier && scenarioSeeds().includes(1))
+  if (isFullTier && scenarioSeeds().includes(1)) {
     test("the libraries of 0.4.0 and 0.5.0 do not", async (pod, version) => {
       const { importFrom, RELEASE_0_4 } = await import("../../support/last-release.ts");
       for (const release of [RELEASE_0_4, { commit: "76ca43f4" }]) {
@@ -134,4 +137,5 @@ podSuite("three teams on one domain", SHARED, (test) => {
         assert.match(await play(pod, 1, start).catch(String), /corp\.test differs, seed 1/);
       }
     });
+  }
 });

@@ -188,7 +188,7 @@ const TAKEOVERS = {
   ],
 };
 
-for (const [title, [stored, edit, expected, reason]] of Object.entries(TAKEOVERS))
+for (const [title, [stored, edit, expected, reason]] of Object.entries(TAKEOVERS)) {
   test(`${title} gets a warning, or is denied without consent`, async () => {
     const loser = stored.at(-1);
     const warned = await review(warning, stored, edit);
@@ -204,6 +204,7 @@ for (const [title, [stored, edit, expected, reason]] of Object.entries(TAKEOVERS
       if (result === "allowed" && reason === "RouteTakenOver") assert.not.match(eventsIn(decided), reason);
     }
   });
+}
 
 const shop = site("ann/shop", `${SHOP}/`, officeOnly);
 const docs = site("bob/docs", `${SHOP}/docs`);
@@ -237,11 +238,12 @@ const HARMLESS = {
   "a hand-over": [[openIngress("ann/shop")], handingOver(guardedRoute("ann/shop"))],
 };
 
-for (const [title, [stored, edit]] of Object.entries(HARMLESS))
+for (const [title, [stored, edit]] of Object.entries(HARMLESS)) {
   test(`${title} is no takeover`, async () => {
     const { result, text } = await review(denying, stored, edit);
     assert.equal([result, text], ["allowed", ""]);
   });
+}
 
 test("the Ingress with passthrough gets an Event too", async () => {
   const [stored, edit] = TAKEOVERS["passthrough beside a path"];
@@ -263,8 +265,9 @@ test("the loser's Event names the namespace that it could consent to", async () 
 
 test("a consent that cannot work is reported", async () => {
   const misspelled = site("ann/shop", `${SHOP}/`, { "hosts.haproxy-haptic.org/allow-takeovers": "bob" });
-  for (const object of [consenting(shop, "true"), consenting(shop, '["bob"]'), misspelled])
+  for (const object of [consenting(shop, "true"), consenting(shop, '["bob"]'), misspelled]) {
     assert.match(messagesOf(await review(warning, [], object), "InvalidConsent"), "allow-takeover");
+  }
   assert.is(messagesOf(await review(warning, [], consenting(shop, "bob, team-2")), "InvalidConsent"), "");
 });
 

@@ -21,8 +21,9 @@ const SETTINGS = {
 const secrets = new Map<string, object>();
 for (const name of SECRETS) {
   const id = name.replace("-", "/");
-  for (const [kind, days] of Object.entries({ ecdsa: 30, expired: -1, brief: 1 }))
+  for (const [kind, days] of Object.entries({ ecdsa: 30, expired: -1, brief: 1 })) {
     secrets.set(`${name} ${kind}`, await ecdsaSecret(id, WILDCARD, days));
+  }
   secrets.set(`${name} rsa`, rsaSecret(id, WILDCARD));
 }
 

@@ -31,8 +31,9 @@ for (const names of COPIES) {
     (test) =>
       test("client certificates and ciphers apply to their own hosts", async ({ proxy }) => {
         const ask = async (host, tls) => (await proxy.request({ host, tls }).catch(() => undefined))?.outcome;
-        for (const host of [SHOP, "alias.corp.test", "bare.test"])
+        for (const host of [SHOP, "alias.corp.test", "bare.test"]) {
           assert.equal([await ask(host, CLIENT), await ask(host, {})], ["ann/old", 403], host);
+        }
         const weak = { ...CLIENT, ...WEAK_CLIENT };
         assert.equal(
           [await ask(SHOP, weak), await ask("wiki.corp.test", weak)],

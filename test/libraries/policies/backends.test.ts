@@ -167,8 +167,9 @@ trafficSuite(
           ["total", "total", 503],
           ["alone", "alone", 503],
           ["alone", "alone-too", "web"],
-        ])
+        ]) {
           await whileHeld(outcome(`${name}/hold`), async () => assert.is(await outcome(other), expected, other));
+        }
       },
     );
 
@@ -273,8 +274,9 @@ trafficSuite(
       const { outcome, headers } = await get("sticky");
       const [cookie, ...attributes] = headers["set-cookie"][0].split("; ");
       assert.match(cookie, /^pod=\w{16}$/);
-      for (const each of ["Domain=sticky.test", "Path=/", "Max-Age=60", "SameSite=Lax", "Secure", "HttpOnly"])
+      for (const each of ["Domain=sticky.test", "Path=/", "Max-Age=60", "SameSite=Lax", "Secure", "HttpOnly"]) {
         assert.ok(attributes.includes(each), each);
+      }
       assert.equal(await distinct(6, () => get("sticky", { headers: { cookie } })), [outcome]);
       assert.equal((await get("prefix/cookie")).headers["set-cookie"], ["pod=web~own"]);
       assert.equal((await get("preserve/cookie")).headers["set-cookie"], ["pod=own"]);
@@ -282,8 +284,9 @@ trafficSuite(
     });
 
     both("a pod that fails its health or agent check gets no requests", async ({ outcome }) => {
-      for (const name of ["path", "port", "timeout", "agent"])
+      for (const name of ["path", "port", "timeout", "agent"]) {
         await untilEqual(async () => `${name} ${await outcome(name)}`, `${name} 503`);
+      }
       assert.is(await outcome("disabled"), "web");
     });
 

@@ -63,9 +63,11 @@ for (const version of ["3.0", "3.4"]) {
   }
 
   test(`a route policy's access controls and traffic settings change without a reload on HAProxy ${version}`, async () => {
-    for (const more of [{}, target("edge"), routeTarget("other")])
-      for (const spec of GUARDS_AND_TRAFFIC)
+    for (const more of [{}, target("edge"), routeTarget("other")]) {
+      for (const spec of GUARDS_AND_TRAFFIC) {
         assert.is(await verdictOf((n) => policy("app", { ...spec(n), ...more })), "runtime", String(spec));
+      }
+    }
   });
 
   test(`a policy's backend setting needs a reload only if the equivalent annotation does on HAProxy ${version}`, async () => {

@@ -68,7 +68,7 @@ const cases = [];
 for (const [kinds, reason, mutable, frozen] of [
   [SECRETS, "InvalidCredentialRef", opaque, immutable],
   [CONFIG_MAPS, "InvalidConfigMapRef", configMap, immutableMap],
-])
+]) {
   for (const [kind, [spec, entry, valid, ...malformed]] of Object.entries(kinds)) {
     const add = (suffix, message, make) => {
       const name = `${kind}-${suffix}`;
@@ -79,9 +79,11 @@ for (const [kinds, reason, mutable, frozen] of [
     add("empty", new RegExp(`"${kind}-empty" (needs the|has no) entry "?${entry}`), (name) =>
       frozen(name, { other: valid }),
     );
-    for (const [index, text] of malformed.entries())
+    for (const [index, text] of malformed.entries()) {
       add(index, /unusable|malformed|two consumers|weak RSA/, (name) => frozen(name, { [entry]: text }));
+    }
   }
+}
 cases.push({ name: "waf", reason: "WAFPolicyNotFound", message: /does not exist/, spec: { waf: { policy: "other" } } });
 
 const forwards = (...headers) => jwt({ forwardClaims: headers.map((header) => ({ claim: "sub", header })) });
@@ -100,8 +102,9 @@ for (const [index, [message, spec]] of [
   [/both hashKey and loadBalancing/, { backend: { hashKey: "$uri", loadBalancing: "source" } }],
   [/needs the shared cache/, { cache: {} }],
   [/has no settings/, {}],
-].entries())
+].entries()) {
   cases.push({ name: `invalid-${index}`, reason: "Invalid", message, spec });
+}
 
 const concurrent = { rateLimit: { concurrentRequests: 1 } };
 const objects = [
@@ -158,8 +161,9 @@ const denial = (live, alias, name) =>
 test("the admission webhook denies both an invalid HAProxyRoutePolicy and a GRPCRoute that references that policy", async () => {
   const live = build();
   assert.is(await denial(live, "routePolicies", "valid"), "admitted");
-  for (const { name, message } of cases.filter((each) => /-(mutable|0)$/.test(each.name)))
+  for (const { name, message } of cases.filter((each) => /-(mutable|0)$/.test(each.name))) {
     for (const alias of ["routePolicies", "grpcRoutes"]) assert.match(await denial(live, alias, name), message);
+  }
   assert.match(await denial(live, "routePolicies", "twice"), "already limit the rule's concurrent requests");
 });
 

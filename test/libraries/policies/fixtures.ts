@@ -14,8 +14,9 @@ const schema = parse(read("crds/haproxyroutepolicies.yaml")).spec.versions[0].sc
 function assertDeclared(value, node, path) {
   if (node === undefined) throw new Error(`the CRD has no field ${path}`);
   if (typeof value !== "object") return;
-  for (const [key, each] of Object.entries(value))
+  for (const [key, each] of Object.entries(value)) {
     assertDeclared(each, node.items ?? node.properties[key], `${path}.${key}`);
+  }
 }
 
 export function policy(id, spec) {
@@ -121,9 +122,10 @@ export const clientOf =
 export const onKinds =
   (test, kinds = ["HTTPRoute", "GRPCRoute"]) =>
   (name, run) => {
-    for (const kind of kinds)
+    for (const kind of kinds) {
       test(`${name} (${kind})`, (context) => {
         const get = clientOf(context, kind);
         return run({ ...context, kind, get, outcome: async (...args) => (await get(...args)).outcome });
       });
+    }
   };

@@ -163,8 +163,9 @@ trafficSuite(
         assert.equal([echo.headers["x-consumer"], echo.headers["x-user"]], ["acme", "ann"]);
         assert.is((await get("partners", sent({}, "bare"))).echo.headers["x-consumer"], undefined);
         assert.is(await outcome("partners", sent({}, "wrong")), 401);
-        for (const claims of [{ iss: "other" }, { aud: "other" }, { sub: undefined }, { exp: 1 }])
+        for (const claims of [{ iss: "other" }, { aud: "other" }, { sub: undefined }, { exp: 1 }]) {
           assert.is(await outcome("partners", sent(claims)), 401);
+        }
       },
     );
 

@@ -46,12 +46,13 @@ const build = (version) => withSharedAddress({ version }).put(...objects);
 explainedSuite("policies of ListenerSets", build, (test) => {
   test("a policy guards its set's listeners, in addition to the Gateway's", async ({ proxy }) => {
     const required = { admin: HEADERS, shop: ["gateway", "set"], blog: ["gateway"], wiki: ["set"] };
-    for (const [host, names] of Object.entries(required))
+    for (const [host, names] of Object.entries(required)) {
       for (const omitted of [...HEADERS, "none"]) {
         const headers = Object.fromEntries(HEADERS.filter((name) => name !== omitted).map((name) => [name, "1"]));
         const { outcome } = await proxy.request({ host: `${host}.test`, headers });
         assert.is(outcome, names.includes(omitted) ? 400 : "web", `${host} without ${omitted}`);
       }
+    }
   });
 
   test("an invalid policy closes its set", async ({ proxy }) =>

@@ -42,9 +42,11 @@ trafficSuite(
     });
 
     test("retry.methods adds only its methods to the retries of a rule or policy", async (context) => {
-      for (const name of ["rule", "deadline", "policy"])
-        for (const [method, status] of Object.entries({ GET: 200, PUT: 200, PATCH: 200, POST: 503, LOCK: 503 }))
+      for (const name of ["rule", "deadline", "policy"]) {
+        for (const [method, status] of Object.entries({ GET: 200, PUT: 200, PATCH: 200, POST: 503, LOCK: 503 })) {
           assert.is(await send(context, name, method, method === "GET" ? 0 : 20_000), status, `${name} ${method}`);
+        }
+      }
     });
 
     test("a body that exceeds the buffer is sent once", async (context) => {

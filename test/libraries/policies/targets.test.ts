@@ -114,10 +114,12 @@ trafficSuite(
     test("the guards of all levels apply, and the most specific policy gives the other settings", async ({ get }) => {
       const send = (path, names) =>
         get(`layered${path}`, { via: "inner", headers: Object.fromEntries(names.map((name) => [name, "1"])) });
-      for (const [index, name] of LEVELS.entries())
+      for (const [index, name] of LEVELS.entries()) {
         assert.is((await send("/b", LEVELS.toSpliced(index, 1))).status, 400, name);
-      for (const [path, rewritten] of Object.entries({ "/": "/route", "/a": "/rule", "/b": "/filter" }))
+      }
+      for (const [path, rewritten] of Object.entries({ "/": "/route", "/a": "/rule", "/b": "/filter" })) {
         assert.is((await send(path, LEVELS)).echo.url, rewritten);
+      }
     });
 
     test("an invalid policy closes only its targets", async ({ outcome, rendered }) => {
@@ -134,8 +136,9 @@ trafficSuite(
       assert.equal([await outcome("sign-in"), await outcome("sign-in/admin")], [503, 503]));
 
     test("a guard for a missing rule closes the route, and a backend setting does not", async ({ outcome }) => {
-      for (const name of ["renamed", "blocked", "unreadable"])
+      for (const name of ["renamed", "blocked", "unreadable"]) {
         assert.equal(await ofRules(outcome, name, inOffice), [503, 503, "web"], name);
+      }
       assert.equal(await ofRules(outcome, "tuned"), ["web", "web", "web"]);
     });
 

@@ -96,8 +96,9 @@ trafficSuite(
     const ping = (site, name, from?) => open(site, settings, name, from).ping();
 
     test("a Gateway's proxyProtocol sends the client's address on TCP, terminating and passthrough listeners", async (site) => {
-      for (const name of ["inherits", "tls-inherits"])
+      for (const name of ["inherits", "tls-inherits"]) {
         assert.match(await ping(site, name), /^[ab] PROXY TCP4 127\.0\.0\.7 \S+ \d+ \d+\r\nping$/);
+      }
       await ping(site, "pass-inherits", "127.0.0.9");
       await until("the pod has the header", () => received.some((text) => text.startsWith("PROXY TCP4 127.0.0.9 ")));
     });
@@ -121,8 +122,9 @@ trafficSuite(
     });
 
     test("HTTPRoutes ignore backend.tcp, with an Event if the policy targets them", async (site) => {
-      for (const path of ["/", "/misplaced"])
+      for (const path of ["/", "/misplaced"]) {
         assert.is((await site.proxy.request({ port: podPort(site.rendered), path })).outcome, "web");
+      }
       assert.is(eventsOf(site, "web"), "");
       assert.match(eventsOf(site, "misplaced"), "spec.backend.tcp.proxyProtocol has no effect on a HTTPRoute");
     });

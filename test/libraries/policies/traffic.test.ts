@@ -101,8 +101,9 @@ trafficSuite(
       async ({ get, outcome, kind }) => {
         const response = await get("maintenance");
         assert.is(response.outcome, 503);
-        if (kind === "HTTPRoute")
+        if (kind === "HTTPRoute") {
           assert.equal([response.body, response.headers["content-type"]], ['{"retry": true}', "application/json"]);
+        }
         assert.equal(
           [await outcome("closed"), await outcome("closed", { headers: { "x-api-key": "key" } })],
           [401, 503],

@@ -43,8 +43,9 @@ for (const version of haproxyVersions) {
 
   test("the guide's Ingress gives the documented statuses across two HAProxy pods", async () => {
     const statuses = [];
-    for (const pod of [0, 1, 0, 1, 0])
+    for (const pod of [0, 1, 0, 1, 0]) {
       statuses.push((await fleet.proxies[pod].request({ host: "quota.example.com" })).status);
+    }
     assert.equal(statuses, guide.match(/^\d{3}$/gm).map(Number));
   });
 

@@ -69,9 +69,11 @@ test("Valkey and Sentinel refuse commands with a missing or wrong password", asy
     [16379, "flushall"],
     [26379, "sentinel failover haptic"],
   ];
-  for (const host of fleet.hosts)
-    for (const [port, command] of commands)
+  for (const host of fleet.hosts) {
+    for (const [port, command] of commands) {
       for (const password of ["", "wrong"]) assert.match(await fleet.cli(host, port, command, password), "NOAUTH");
+    }
+  }
 });
 
 test("a client over its rate limit still gets 429 after the Valkey primary is killed and a replica takes over", async () => {

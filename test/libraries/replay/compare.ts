@@ -12,7 +12,9 @@ function* compareValues(path: readonly string[], before: unknown, now: unknown):
   if (isDeepStrictEqual(before, now)) return;
   if (before instanceof Object && now instanceof Object) {
     for (const key of Object.keys({ ...before, ...now })) yield* compareValues([...path, key], before[key], now[key]);
-  } else yield `${path.join(".") || "the request"} was ${show(before)}, is ${show(now)}`;
+  } else {
+    yield `${path.join(".") || "the request"} was ${show(before)}, is ${show(now)}`;
+  }
 }
 
 /** One line for each field that differs and is not a corrected result. */
@@ -28,10 +30,11 @@ export const findBreaks = (
 export function assertNoBreaks(released: Recording, today: Recording): void {
   const breaks = findBreaks(released, today);
   const advice = "Restore them, or list a corrected wrong result in test/libraries/replay/corrected-results.ts";
-  if (breaks.length > 0)
+  if (breaks.length > 0) {
     throw new Error(
       `${breaks.length} results differ from the last release's. ${advice}:\n${breaks.slice(0, MAX_PRINTED).join("\n")}`,
     );
+  }
 }
 
 /** Replaces the matches in all texts of a value, because they differ between two runs of the same code. */

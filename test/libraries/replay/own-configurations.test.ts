@@ -52,14 +52,16 @@ for (const release of COMPATIBLE_RELEASES) {
     );
   });
 
-  if (isFullTier)
-    for (const [name, spec] of configurations)
+  if (isFullTier) {
+    for (const [name, spec] of configurations) {
       test(`${name} of ${release.version} loads as it did, and gives the same results`, async () => {
         const failures = await runLoadGate(today, spec);
         if (!hasOneOf(spec, GUARDS_OF_ALL_ROUTES)) assert.equal(failures, {});
         else assert.equal(Object.keys(failures), Object.keys(await runLoadGate(released, spec)));
         await replay(spec);
       });
+    }
+  }
 }
 
 test.run();

@@ -98,7 +98,7 @@ export async function recordSite(product, spec): Promise<Recording> {
   const proxy = await serve({ version: "3.4", files: new Map(files) });
   const recording: Recording = new Map();
   try {
-    for (const api of APIS)
+    for (const api of APIS) {
       for (const [name, [host, { omitsBadge, ...request } = {}]] of Object.entries(REQUESTS)) {
         const port = api === "Ingress" ? 8080 : podPort({ result });
         const sent = { ...(!omitsBadge && { "x-badge": "1" }), "x-team": "default", ...request.headers };
@@ -106,6 +106,7 @@ export async function recordSite(product, spec): Promise<Recording> {
         const { "content-length": _length, "retry-after": _wait, ...kept } = headers;
         recording.set(`${api}, ${name}`, mask({ status, headers: kept, body: echo?.headers ?? body }, VARYING));
       }
+    }
   } finally {
     await proxy.close();
   }

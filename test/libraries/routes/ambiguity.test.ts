@@ -111,8 +111,9 @@ trafficSuite(
 
     both("percent-encoded and plain forms of a path count against the same rate limit", async (get) => {
       const statuses = [];
-      for (const path of ["@acme/a", "@acme%2fa", "@acme%2fa", "@acme/a", "a"])
+      for (const path of ["@acme/a", "@acme%2fa", "@acme%2fa", "@acme/a", "a"]) {
         statuses.push((await get(`limited/${path}`)).status);
+      }
       assert.equal(statuses, [200, 200, 429, 429, 200]);
     });
 
@@ -162,8 +163,9 @@ trafficSuite(
       "a path with dot segments reaches the pod unchanged if every way of normalizing it selects the same route",
       async (get) => {
         const image = "/img/300x200/https%3A%2F%2Fcdn.test%2Fa%2F..%2Fb.png";
-        for (const path of ["/bucket/a/../b", image, "/a/%2e/b", "/a/%2E%2e/b?c", "/a/..", "/a/..;/b"])
+        for (const path of ["/bucket/a/../b", image, "/a/%2e/b", "/a/%2E%2e/b?c", "/a/..", "/a/..;/b"]) {
           await expect(get, { [`s3${path}`]: path, [`guarded${path}`]: 403 });
+        }
         await expect(get, { "two/public/a/../b": "/public/a/../b" });
       },
     );

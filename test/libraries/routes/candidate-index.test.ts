@@ -112,7 +112,7 @@ function randomRequest(host) {
 const [HOSTS, REQUESTS] = isFullTier ? [16, 400] : [2, 150];
 
 comparingSuite("random rules", times(HOSTS, randomHost), {}, (test) => {
-  for (const api of ["Ingress", "HTTPRoute"])
+  for (const api of ["Ingress", "HTTPRoute"]) {
     test(`the index picks the same route as the linear walk, with less work (${api}, seed ${seed})`, async (compare) => {
       const results = [];
       for (let i = 0; i < HOSTS * REQUESTS; i++) results.push(await compare(api, ...randomRequest(i % HOSTS)));
@@ -120,6 +120,7 @@ comparingSuite("random rules", times(HOSTS, randomHost), {}, (test) => {
       assert.ok(new Set(results.map(({ route }) => route)).size > 5 * HOSTS, "few routes have won");
       assert.ok(total("work") < total("linearWork") / 1.5, `${total("work")} of ${total("linearWork")}`);
     });
+  }
 });
 
 const number = (i) => String(i).padStart(3, "0");
@@ -188,8 +189,9 @@ comparingSuite("many rules", large, { expressions: 100 }, (test) => {
       "names/v1/d": 200,
       [`common/v${"1".repeat(300)}/svc050`]: 200,
     };
-    for (const [target, status] of Object.entries(expected))
+    for (const [target, status] of Object.entries(expected)) {
       assert.equal([target, (await compare("Ingress", target)).status], [target, status]);
+    }
   });
 
   test("the rules are tried in turn if their index does not fit the cache", async (_, context) => {

@@ -96,8 +96,9 @@ for (const nativeSteps of [true, false]) {
     const onBoth = onBothApis(test);
 
     onBoth("a distinguished name is one audience, and other commas separate", async (get) => {
-      for (const [index, [, passing, failing]] of AUDIENCES.entries())
+      for (const [index, [, passing, failing]] of AUDIENCES.entries()) {
         await assertAudiences(get, `audience-${index}`, passing, failing);
+      }
     });
 
     onBoth("a provider that is named several times keeps each audience apart", async (get, { api }) => {

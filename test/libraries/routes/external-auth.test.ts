@@ -214,8 +214,9 @@ trafficSuite(
         [401, "Bearer", "text/x", "Sign in"],
       );
       assert.is((await deny({ status: { code: 302 }, headers: [option("location", "/in")] })).headers.location, "/in");
-      for (const [code, expected] of Object.entries({ 0: 403, 100: 403, 200: 200, 204: 204, 429: 429, 503: 503 }))
+      for (const [code, expected] of Object.entries({ 0: 403, 100: 403, 200: 200, 204: 204, 429: 429, 503: 503 })) {
         assert.is((await deny({ status: { code: Number(code) }, body: "no" })).outcome, expected);
+      }
       assert.is((await deny()).outcome, 403);
       assert.is((await get("all", answering({ deniedResponse: {} }))).outcome, 403);
       await proxy.logLine("grpc_auth");
@@ -225,8 +226,9 @@ trafficSuite(
       api,
     }) => {
       const before = web.requests.length;
-      for (const fault of ["abort", "late", "silent", "twice", "truncated"])
+      for (const fault of ["abort", "late", "silent", "twice", "truncated"]) {
         assert.is((await get("all", answering({}, { "x-fault": fault }))).status, 500, fault);
+      }
       const answers = [
         { errorResponse: {} },
         { okResponse: { headers: [option("x-user", "a\r\nx-admin: 1")] } },

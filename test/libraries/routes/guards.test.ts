@@ -117,13 +117,14 @@ trafficSuite(
           "127.0.1.67": 403,
           "127.0.1.128": 403,
         };
-        for (const name of ["native", "lua"])
+        for (const name of ["native", "lua"]) {
           for (const [from, expected] of Object.entries(clients)) {
             const { outcome, headers, echo } = await get(name, { from, headers: { "x-in": "forged" } });
             const received = Buffer.from(headers["x-out"], "latin1").toString();
             assert.equal([name, from, outcome, received], [name, from, expected, "é %[src]"]);
             if (echo) assert.is(echo.headers["x-in"], "i".repeat(2400));
           }
+        }
       },
     );
 
@@ -151,8 +152,9 @@ trafficSuite(
     test("an HTTPRoute with an unsupported annotation answers 503 only if that annotation affects security", async (context) => {
       const expected = { unsupported: 503, harmless: "web" };
       assert.equal(await outcomes(clientOf(context, "HTTPRoute"), expected), expected);
-      for (const name of Object.keys(expected))
+      for (const name of Object.keys(expected)) {
         assert.equal(reasons(context.rendered, `HTTPRoute default/${name}`), ["UnsupportedAnnotation"]);
+      }
       assert.is(routeProblems(context.rendered, "unsupported"), "Accepted=False/UnsupportedValue");
     });
 
@@ -228,8 +230,9 @@ trafficSuite(
 
     test("basic auth and allow list annotations are enforced with the ingress.kubernetes.io prefix or no prefix", async (context) => {
       const get = clientOf(context, "Ingress");
-      for (const name of ["file0", "file1", "map0", "map1"])
+      for (const name of ["file0", "file1", "map0", "map1"]) {
         assert.equal([name, await repeat(2, (i) => get(name, [{}, basic("ann")][i]))], [name, [401, "web"]]);
+      }
       assert.equal(await repeat(2, (i) => get("both-lists", { from: ["127.0.1.1", "127.0.2.1"][i] })), ["web", 403]);
     });
 
@@ -277,8 +280,9 @@ trafficSuite(
       const get = clientOf(context, "Ingress");
       assert.is(await admitted((from) => get("shop/sibling", from)), "127.0.2.1");
       assert.is((await get("shop/own")).headers["x-layer"], "host");
-      for (const target of ["elsewhere", "shop/foreign"])
+      for (const target of ["elsewhere", "shop/foreign"]) {
         assert.is(await admitted((from) => get(target, from)), "127.0.1.1");
+      }
     });
 
     test("an Ingress answers 503 if it inherits annotations from an invalid Ingress marked host-defaults", async (context) => {
@@ -332,8 +336,9 @@ plain("rendering fails if a snippet names an unknown route filter or routeDefaul
       .put(service("web"), site("a", { hsts: true })[0])
       .render()
       .then(() => "", String);
-  for (const template of ['{% import "util-route-filters" for Filter %}{{ Filter("alow") }}', "alow,x!"])
+  for (const template of ['{% import "util-route-filters" for Filter %}{{ Filter("alow") }}', "alow,x!"]) {
     assert.match(await failure({ snippets: { "annotation-policy-900": template } }), '"alow" does not exist');
+  }
   const defaults = (routeDefaults) => failure({ extraContext: { routeDefaults } });
   assert.match(await defaults({ "allowlist-source-range": "office" }), "Use a list of IP addresses");
   assert.match(await defaults({ alowlist: "10.0.0.0/8" }), "is not a supported annotation");

@@ -38,8 +38,9 @@ function http2(hosts: string[], authority?: string): Buffer {
 }
 
 function hasHttp2Answer(data: Buffer): boolean {
-  for (let at = 0; at + 9 <= data.length; at += 9 + data.readUIntBE(at, 3))
+  for (let at = 0; at + 9 <= data.length; at += 9 + data.readUIntBE(at, 3)) {
     if ([FRAME.headers, FRAME.reset].includes(data[at + 3])) return true;
+  }
   return false;
 }
 
@@ -64,7 +65,7 @@ trafficSuite(
   (version) => withEdge({ version }).put(workload(web), sites),
   (test) => {
     const check = (title: string, requests: Buffer[], host?: string) => {
-      for (const api of APIS)
+      for (const api of APIS) {
         test(`${title} (${api})`, async (context) => {
           const wrong = [];
           for (const request of requests) {
@@ -73,14 +74,17 @@ trafficSuite(
           }
           assert.equal(wrong, []);
         });
+      }
     };
 
-    for (const host of [OPEN, "OPEN.test.:8080", "a_b.wild.test:8080"])
+    for (const host of [OPEN, "OPEN.test.:8080", "a_b.wild.test:8080"]) {
       check(`a pod gets ${host} as it was sent`, inEachForm(host), host);
+    }
     test("an IPv6 address is a valid Host, and the access log explains an invalid one", async ({ proxy }) => {
       const expected = { "[::1]": 404, "[::1]:8080": 404, "none.test:": 404, "[::1]:x": 400, "odd.test:x": 400 };
-      for (const [host, status] of Object.entries(expected))
+      for (const [host, status] of Object.entries(expected)) {
         assert.equal([host, (await proxy.request({ host })).status], [host, status]);
+      }
       assert.is(JSON.parse(await proxy.logLine("odd.test")).reason, "invalid_host");
     });
     check("a pod gets a repeated Host once", [http1([OPEN, OPEN]), http2([OPEN, OPEN]), http2([OPEN], OPEN)], OPEN);

@@ -99,12 +99,14 @@ trafficSuite(
     const reasonFor = async (proxy, part) => JSON.parse(await proxy.logLine(part)).reason;
 
     both("a Content-Security-Policy header of up to 4 kB is added intact to a large response", async (get) => {
-      for (const backend of ["large", "h2c"])
-        for (const size of [2000, 4080])
+      for (const backend of ["large", "h2c"]) {
+        for (const size of [2000, 4080]) {
           for (let i = 0; i < 5; i++) {
             const { headers, body } = await get(`${backend}${size}`);
             assert.equal([headers["content-security-policy"], body.length], [policy(size), PAGE.length]);
           }
+        }
+      }
     });
 
     both(
@@ -134,22 +136,25 @@ trafficSuite(
         assert.equal((await get("refresh-web")).headers["set-cookie"], SESSION);
         const { status, headers } = await get(`refresh-large/${context.api}-refresh`);
         // They also fit if the headers of a large page arrive before its body.
-        if (status === 200) assert.equal(headers["set-cookie"].slice(1), SESSION);
-        else
+        if (status === 200) {
+          assert.equal(headers["set-cookie"].slice(1), SESSION);
+        } else {
           assert.equal(
             [status, await reasonFor(context.proxy, `/${context.api}-refresh`)],
             [500, "response_headers_too_large"],
           );
+        }
       },
     );
 
     both("error responses that HAProxy itself generates for a gRPC call carry a grpc-status", async (get, context) => {
       const expected = { empty: "14", refusing: "14", unknown: "12", denied: "7", basic: "16", fixed: "2" };
-      for (const [name, status] of Object.entries(expected))
+      for (const [name, status] of Object.entries(expected)) {
         assert.equal(
           [name, await grpcCall(context, context.api, `${name}.test`)],
           [name, [200, "application/grpc", status, true]],
         );
+      }
       assert.equal(await grpcCall(context, context.api, "plain.test", "/../b"), [200, "application/grpc", "13", true]);
       assert.match((await get("empty")).body, "The service is unavailable");
     });

@@ -52,7 +52,7 @@ async function measure(proxy) {
   return { threads: Number(/^Nbthread: (\d+)/m.exec(info)[1]), mib: mibOf("VmRSS"), peakMib: mibOf("VmHWM") };
 }
 
-for (const threads of [16, 64])
+for (const threads of [16, 64]) {
   for (const [kind, headersOf] of Object.entries({ tokens: bearer, sessions: session })) {
     const build = (version) => withEdge({ version, extraContext: { ...signInContext, threads } }).put(...objects);
     trafficSuite(`${kind} on ${threads} threads`, build, (test) => {
@@ -78,3 +78,4 @@ for (const threads of [16, 64])
       });
     });
   }
+}

@@ -242,7 +242,7 @@ trafficSuite("native steps", build, (test) => {
   });
   test.after(({ reference }) => reference?.close());
 
-  for (const [feature, rows] of Object.entries({ ...CASES, ...HEADER_CASES }))
+  for (const [feature, rows] of Object.entries({ ...CASES, ...HEADER_CASES })) {
     test(`${feature}: only unusual requests enter Lua, and all get the result of Lua`, async ({
       proxy,
       reference,
@@ -260,4 +260,5 @@ trafficSuite("native steps", build, (test) => {
         assert.equal([label, action && lua.includes(action) ? action : lua], [label, action ?? []]);
       }
     });
+  }
 });

@@ -47,21 +47,24 @@ const CLOSED = [503, 503, 503];
 
 /** Each route gets no token, a plain one and a gold one, as an Ingress, as an HTTPRoute and with a policy. */
 async function assertOutcomes(context, expected): Promise<void> {
-  for (const [name, outcomes] of Object.entries(expected))
+  for (const [name, outcomes] of Object.entries(expected)) {
     for (const [api, host] of [
       ["Ingress", name],
       ["HTTPRoute", name],
       ["HTTPRoute", `${name}-policy`],
-    ])
+    ]) {
       assert.equal(await repeat(3, (i) => clientOf(context, api)(host, REQUESTS[i])), outcomes, `${api} ${host}`);
+    }
+  }
 }
 
 trafficSuite("an old copy of the JWT snippet", build({ ...v3(JWT), ...v4(HEADERS) }), (each) => {
   each("routes with a newer source of keys are closed, and an Event names the snippet", async (context) => {
     await assertOutcomes(context, { provider: CLOSED });
     const { events } = context.rendered;
-    for (const object of ["Ingress default/provider", "HTTPRoute default/provider", "Policy default/provider"])
+    for (const object of ["Ingress default/provider", "HTTPRoute default/provider", "Policy default/provider"]) {
       assert.match(events.filter((event) => event.includes(`${object}:`)).join(), JWT, object);
+    }
     assert.equal(reasons(context.rendered, "Ingress default/provider"), ["OutdatedSnippet"]);
   });
 
@@ -125,8 +128,9 @@ test("a setting in extraContext counts once the user has set it", () => {
 test("a replacement that is empty, current, or reads a setting in another way gets no warning", () => {
   const computed = `{% for name in []string{"secret", "jwks-url", "providers"} | filter(each => s["jwt-" + each]) %}
     {{- render "route-jwt-check" inherit_context -}}{% end %}`;
-  for (const snippets of [{ [JWT]: "{# off #}" }, { [JWT]: computed }, v5(JWT, "{%%-", "{%%- // mine")])
+  for (const snippets of [{ [JWT]: "{# off #}" }, { [JWT]: computed }, v5(JWT, "{%%-", "{%%- // mine")]) {
     assert.equal(check(snippets), { closed: [], warnings: "" });
+  }
 });
 
 test("a comment does not count as a read, and a current copy of a helper does not cover for its caller", () => {

@@ -130,8 +130,9 @@ explainedSuite(
       });
       const conflict = ["RouteConflict"];
       const events = { everything: conflict, padded: conflict, alias: conflict, own: [] };
-      for (const [name, expected] of Object.entries(events))
+      for (const [name, expected] of Object.entries(events)) {
         assert.equal([name, reasons(context.rendered, `Ingress new/${name}`)], [name, expected]);
+      }
     });
 
     test("requests for an access-controlled Ingress with an invalid path regex get 503 and do not fall through to a broader route", (context) =>

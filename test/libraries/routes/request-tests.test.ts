@@ -112,7 +112,7 @@ const loaded = loadText(
   { bundled: ["default", "spoa-hub"] },
 );
 
-for (const version of haproxyVersions)
+for (const version of haproxyVersions) {
   test(`${version}: requests meet the test's clock and verdicts, and a failure shows the trace`, async () => {
     const result = await runTests(loaded, { haproxy: testHaproxy(version), patterns: ["own-*"] });
     const summary = formatSummary(result);
@@ -125,6 +125,7 @@ for (const version of haproxyVersions)
     );
     assert.not.match(summary, token);
   });
+}
 
 test("the request tests in the guides pass, and the maintenance window's fail if it ends too late", async () => {
   const read = (page, name) =>

@@ -163,12 +163,15 @@ function define(test) {
         "of another client": seal(sessionKey("Secret default/other"), "twin.test"),
         "of another secret": seal(sessionKey(CLIENT, NEXT_SECRET), "twin.test"),
       };
-      for (const at of [0, 12, 27, 28, bytes.length - 1])
+      for (const at of [0, 12, 27, 28, bytes.length - 1]) {
         values[`altered at ${at}`] = encode(Buffer.from(bytes.with(at, bytes[at] ^ 1)));
-      for (const length of [0, 12, 13, 28, 29, bytes.length - 1])
+      }
+      for (const length of [0, 12, 13, 28, 29, bytes.length - 1]) {
         values[`cut to ${length}`] = encode(bytes.subarray(0, length));
-      for (const [title, value] of Object.entries(values))
+      }
+      for (const [title, value] of Object.entries(values)) {
         assert.is((await get("twin", withCookie(`${name}=${value}`))).outcome, 401, title);
+      }
       assert.is((await get("app/app", withCookie(`${name}=${encode(bytes)}`))).outcome, 401, "known from its own host");
     },
   );
@@ -222,8 +225,13 @@ function define(test) {
         [settings[0].clientSecret, settings[0].keys],
         ["the-client-secret", [sessionKey(CLIENT).toString("hex")]],
       );
-      for (const request of [{}, { method: "POST", headers: PAGE }, { headers: { ...PAGE, "sec-fetch-mode": "cors" } }])
+      for (const request of [
+        {},
+        { method: "POST", headers: PAGE },
+        { headers: { ...PAGE, "sec-fetch-mode": "cors" } },
+      ]) {
         assert.is((await get("app/app", request)).outcome, 401);
+      }
     },
   );
 
@@ -234,8 +242,9 @@ function define(test) {
       assert.is(echo.headers["x-auth-request-groups"], MANY_GROUPS[150]);
       const named = { groups: ["admins", "ops"], headers: { "x-auth-request-groups": "admins,ops" } };
       assert.is((await get("staff", signedIn("staff", named))).echo.headers["x-auth-request-groups"], "admins,ops");
-      for (const groups of [[], ["admin", "Admins"], MANY_GROUPS.slice(0, 150)])
+      for (const groups of [[], ["admin", "Admins"], MANY_GROUPS.slice(0, 150)]) {
         assert.is((await get("staff", signedIn("staff", { groups }, PAGE))).outcome, 403);
+      }
     },
   );
 
@@ -246,9 +255,11 @@ function define(test) {
       for (const [cookie, expected] of [
         [own, undefined],
         [`a=1; ${own}; __Host-haptic-sso-0-r=x; not-haptic-sso-b=2; haptic-sso-1=y`, "a=1; not-haptic-sso-b=2"],
-      ])
-        for (const path of ["app/app", "app/public"])
+      ]) {
+        for (const path of ["app/app", "app/public"]) {
           assert.is((await get(path, withCookie(cookie))).echo.headers.cookie, expected);
+        }
+      }
       assert.is((await get("asks", withCookie(own))).echo.headers["x-saw"], "nothing");
     },
   );
@@ -284,8 +295,9 @@ function define(test) {
     const goState = `state=haptic-sso.${clientId("Secret default/go")}.abc`;
     assert.is((await get(`go/login/done?${goState}`)).headers.location, "/callback");
     assert.equal(asked.at(-1).settings[0].claims, [{ claim: "tenant", header: "X-Tenant" }]);
-    for (const path of [`authorize?${state}`, "oauth2/callback?state=own", "oauth2/callback?state=haptic-sso.0.a"])
+    for (const path of [`authorize?${state}`, "oauth2/callback?state=own", "oauth2/callback?state=haptic-sso.0.a"]) {
       assert.is((await get(`open/${path}`)).outcome, "web", path);
+    }
 
     const cookie = `${cookieName(CLIENT)}=a; ${cookieName(CLIENT)}-r=b; haptic-sso-0=c`;
     assert.is((await get("app/.haptic/sign-out", withCookie(cookie))).headers.location, "/sign-out");
@@ -322,8 +334,9 @@ function define(test) {
         [signedIn("either"), "web"],
         [{ headers: PAGE }, 302],
         [{}, 401],
-      ])
+      ]) {
         assert.is((await get("either", request)).outcome, outcome);
+      }
     },
   );
 
@@ -331,8 +344,9 @@ function define(test) {
     const basic = { authorization: "Basic YTpi" };
     assert.is((await get("api", signedIn("api", {}, basic))).echo.headers.authorization, basic.authorization);
     assert.is((await get("api", { headers: basic })).outcome, 401);
-    for (const authorization of ["bearer", ["BEARER a.b.c", basic.authorization]])
+    for (const authorization of ["bearer", ["BEARER a.b.c", basic.authorization]]) {
       assert.is((await get("api", signedIn("api", {}, { authorization }))).outcome, 401);
+    }
   });
 
   both(
@@ -374,8 +388,9 @@ function define(test) {
       ["ann", "web"],
       ["ann", 429],
       ["bob", "web"],
-    ])
+    ]) {
       assert.is((await get("limited", signedIn("limited", { user: user + api }))).outcome, outcome);
+    }
   });
 
   test("a request with a valid JWT for its route gets 401 if it lacks the OIDC session that the Gateway's policy requires", async (context) => {

@@ -79,17 +79,19 @@ for (const nativeSteps of [true, false]) {
         ["signed", auth, 401],
         ["body", auth, 401],
         ["grpc", grpcAuth, 403],
-      ])
+      ]) {
         for (const http2 of [false, true]) {
           const calls = backend.requests.length;
           assert.equal([(await get(name + SIGNED, { http2 })).echo?.url, backend.requests.length], [SIGNED, calls + 1]);
           assert.is((await get(name + IMAGE, { http2 })).status, rejection);
         }
+      }
     });
 
     onBoth("a path whose readings select different routes is still rejected", async (get, context) => {
-      for (const path of ["//admin", "/%61dmin/a", "/admin%2Fa//b", "/strict;a//b"])
+      for (const path of ["//admin", "/%61dmin/a", "/admin%2Fa//b", "/strict;a//b"]) {
         assert.match(await detailOf(get, context, `signed${sign(path)}`), /not the routed path/);
+      }
       assert.match(await detailOf(get, context, `signed${sign("/./admin")}`), "can select another route");
       assert.is((await get(`signed${sign("/resize/../admin")}`)).status, 400);
       assert.is((await get(`signed${sign("/admin/a//b")}`)).outcome, "web");
@@ -112,8 +114,9 @@ for (const nativeSteps of [true, false]) {
         [SIGNED, "web"],
         [IMAGE, 401],
         ["/", "web"],
-      ])
+      ]) {
         assert.is((await clientOf(context, "HTTPRoute")(`filter${path}`)).outcome, outcome, path);
+      }
       assert.equal(reasons(context.rendered, "HTTPRoute default/filter"), []);
     });
 

@@ -30,8 +30,9 @@ async function handle({ url }, response) {
 const authority = await createAuthority("pods", new Date());
 const { certificate: cert, key } = await authority.issue(["pod.test", "alias.test"], "server");
 const pods = [await startBackend("web", { handle }), await startBackend("named", { handle, tls: { cert, key } })];
-for (const { server } of pods)
+for (const { server } of pods) {
   new WebSocketServer({ server }).on("connection", (socket) => socket.on("message", (data) => socket.send(data)));
+}
 
 const long = { "proxy-read-timeout": 3600 };
 const pages = { "custom-http-errors": 404, "default-backend": "web" };

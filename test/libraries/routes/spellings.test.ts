@@ -173,9 +173,11 @@ function defineTests(test) {
   });
 
   test("an unauthorized request for the unencoded path of an access-controlled route reaches no pod", async (get) => {
-    for (const [number, each] of hosts.entries())
-      for (const { path, match } of each.filter(({ guard }) => guard))
+    for (const [number, each] of hosts.entries()) {
+      for (const { path, match } of each.filter(({ guard }) => guard)) {
         assert.is((await get(`h${number}${path}${match === "regex" ? "/zz" : ""}`)).echo, undefined, path);
+      }
+    }
   });
 }
 

@@ -108,8 +108,9 @@ trafficSuite("request stages", build, (test) => {
           };
           for (const [method, request] of Object.entries(requests)) {
             assert.is((await get(`${method}-${name}`, request)).outcome, "web");
-            for (const server of [service, web])
+            for (const server of [service, web]) {
               assert.equal(lastSeenBy(server).match(/forged|verified/g) ?? [], role ? [role] : []);
+            }
           }
         }
       },

@@ -30,8 +30,9 @@ for (const [name, more] of Object.entries(declared)) {
     ...more,
   };
   privateKeys[name] = privateKey;
-  if (name !== "down")
+  if (name !== "down") {
     http[keysOf(name)] = JSON.stringify({ keys: [{ ...publicKey.export({ format: "jwk" }), kid: "k" }] });
+  }
 }
 const extraContext = { ...signInContext, identityProviders, jwt: { allowedJWKSURLs: [keysOf("corp")] } };
 

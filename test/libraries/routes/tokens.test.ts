@@ -104,8 +104,9 @@ trafficSuite(
     both(
       "JWTs are verified with keys from a Secret that holds PEM public keys, a certificate or a JWKS",
       async (get) => {
-        for (const name of ["pem", "jwks", "jwks-as-pem"])
+        for (const name of ["pem", "jwks", "jwks-as-pem"]) {
           assert.equal(await statuses(get, name, [bearer(), ofKey(0), ofKey(1, "k0")]), [200, 200, 401]);
+        }
         assert.equal(await statuses(get, "certificate", [ofCertificate, bearer()]), [200, 401]);
       },
     );
@@ -133,8 +134,9 @@ trafficSuite(
       async (get, { rendered, api }) => {
         assert.equal(await statuses(get, "nine", [ofKey(7), ofKey(8)]), [200, 401]);
         assert.equal(await statuses(get, "many", [ofKey(31), ofKey(32)]), [200, 401]);
-        for (const name of ["nine", "many"])
+        for (const name of ["nine", "many"]) {
           assert.equal(reasons(rendered, `${api} default/${name}`), ["TooManyJWTKeys"]);
+        }
       },
     );
 
@@ -185,8 +187,9 @@ trafficSuite(
       "a JWT gets 403 unless its scope or scp claim, as a string or an array, has every required scope",
       async (get) => {
         const all = ["openid", "orders:read", "https://api.test/write"];
-        for (const claims of [{ scope: all.join(" ") }, { scope: all }, { scp: all.join(" ") }, { scp: all }])
+        for (const claims of [{ scope: all.join(" ") }, { scope: all }, { scp: all.join(" ") }, { scp: all }]) {
           assert.is((await get("scopes", bearer(claims))).status, 200);
+        }
         for (const claims of [
           {},
           { scope: "orders:read" },
@@ -290,8 +293,9 @@ plain(
     assert.is(await admitPolicy({ jwksURL: url("keys") }), "");
     assert.match(await admit("ingresses", site("app", fromUrl("keys/"))[0]), /allowedJWKSURLs/);
     assert.match(await admitPolicy({ jwksURL: url("keys?a") }), /allowedJWKSURLs/);
-    for (const fields of [{}, { jwksURL: url("keys"), secretRef: { name: "pem" } }])
+    for (const fields of [{}, { jwksURL: url("keys"), secretRef: { name: "pem" } }]) {
       assert.match(await admitPolicy(fields), /secretRef or jwksURL/);
+    }
   },
 );
 

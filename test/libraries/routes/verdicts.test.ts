@@ -93,8 +93,9 @@ trafficSuite("cached verdicts", build, (test) => {
       ["admin", ann],
       ["api", ann],
       ["billing", shopper],
-    ])
+    ]) {
       assert.equal([name, await ask(proxy, name, options)], [name, 401]);
+    }
   });
 
   test("a hit still needs the route's other guards", async ({ proxy }) => {

@@ -104,7 +104,7 @@ const suffixes = (visitor) => [...visitor.jar("app.test").keys()].map((name) => 
 const metrics = async () => (await send(proxies[0].address, { port: METRICS_PORT, path: "/metrics" })).body;
 const toCallback = async (visitor, url = APP) => (await visitor.visit(url, "alice", "/oauth2/callback?")).next;
 
-for (const api of ["Ingress", "HTTPRoute"])
+for (const api of ["Ingress", "HTTPRoute"]) {
   test(`an OIDC sign-in started on one HAProxy pod finishes on another and returns to the original URL (${api})`, async () => {
     const visitor = newVisitor({ port: api === "Ingress" ? 8080 : podPort(rendered) });
     const { next } = await visitor.request(`${APP}reports?year=2026&q=a%20b`);
@@ -120,6 +120,7 @@ for (const api of ["Ingress", "HTTPRoute"])
     assert.equal([headers["x-unit"], headers.cookie], ["ops", undefined]);
     assert.equal(suffixes(visitor), ["", "-i", "-r"]);
   });
+}
 
 test("a route protected by an HAProxyRoutePolicy with OIDC serves only signed-in users of an allowed group", async () => {
   const url = "http://policy.test/reports?year=2026";
@@ -342,8 +343,9 @@ test("OIDC sign-out deletes the session cookies, and a saved copy of the refresh
 test("sign-out redirects to its rd parameter only if that is a path on the same host", async () => {
   const signOut = (rd) => newVisitor().request(`${APP}.haptic/sign-out?rd=${encodeURIComponent(rd)}`);
   assert.is((await signOut("/bye?a=1\r\nb")).next, `${APP}bye?a=1b`);
-  for (const rd of ["//other.test", "/\\other.test", "http://other.test/", "@other.test", ".other.test"])
+  for (const rd of ["//other.test", "/\\other.test", "http://other.test/", "@other.test", ".other.test"]) {
     assert.is((await signOut(rd)).status, 200, rd);
+  }
 });
 
 test("while 64 requests to an OIDC provider hang, further sign-in callbacks for that provider get 503", async () => {

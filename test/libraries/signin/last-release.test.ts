@@ -83,7 +83,7 @@ async function identify(visitor) {
   return { identity: Object.fromEntries(identity), calls: provider.count("/token") - before };
 }
 
-for (const api of APIS)
+for (const api of APIS) {
   for (const [writer, reader] of [
     [0, 1],
     [1, 0],
@@ -123,8 +123,9 @@ for (const api of APIS)
       assert.equal(await identify(tab), { identity, calls: 0 });
     });
   }
+}
 
-for (const writer of [0, 1])
+for (const writer of [0, 1]) {
   test(`${PODS[1 - writer]} reads, renews and ends a cookie domain's session of ${PODS[writer]}`, async () => {
     const url = "https://app.shop.test/";
     const visitor = at(writer, pods.newVisitor({ tls: true }));
@@ -135,6 +136,7 @@ for (const writer of [0, 1])
     assert.match((await at(1 - writer, visitor).request(`${url}.haptic/sign-out`)).next, "id_token_hint=");
     assert.is(visitor.jar("app.shop.test").size, 0);
   });
+}
 
 test(`${PODS[1]} finishes a callback that ${PODS[0]} has queued`, async () => {
   const visitor = pods.newVisitor({ tls: true });

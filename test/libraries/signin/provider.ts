@@ -100,8 +100,9 @@ export async function startProvider(
   async function interact(request, response, user) {
     const { params, session } = await provider.interactionDetails(request, response);
     const accountId = user ?? session?.accountId;
-    if (accountId === undefined)
+    if (accountId === undefined) {
       return response.setHeader("content-type", "text/html").end('<form><input name="user"><button>Sign in</button>');
+    }
     if (!(accountId in state.users)) return provider.interactionFinished(request, response, { error: "access_denied" });
     if (user !== null) state.logins++;
     const grant = new provider.Grant({ accountId, clientId: params.client_id });
@@ -116,10 +117,13 @@ export async function startProvider(
   server.on("request", (request, response) => {
     const { pathname, searchParams } = new URL(request.url, issuer);
     state.paths.push(pathname);
-    if (state.fault) state.fault(request, response);
-    else if (!pathname.startsWith("/interaction/")) void serve(request, response);
-    else
+    if (state.fault) {
+      state.fault(request, response);
+    } else if (!pathname.startsWith("/interaction/")) {
+      void serve(request, response);
+    } else {
       interact(request, response, searchParams.get("user")).catch((error) => response.writeHead(400).end(`${error}`));
+    }
   });
   return state;
 }

@@ -129,13 +129,15 @@ test("the sidecar calls a provider at its internal address, with its CA and thro
 test("a provider with several tenants admits only the listed ones", async () => {
   for (const [tenant, outcome] of Object.entries({ a: "web", b: "web", c: 403, "{tenantid}": 403 })) {
     entra.editResponse = async ({ path, body }) => {
-      if (path === WELL_KNOWN)
+      if (path === WELL_KNOWN) {
         Object.assign(body, {
           issuer: `${entra.issuer}/{tenantid}`,
           authorization_response_iss_parameter_supported: false,
         });
-      if (path === "/token")
+      }
+      if (path === "/token") {
         body.id_token = await signToken({ ...decodeJwt(body.id_token), iss: `${entra.issuer}/${tenant}` });
+      }
     };
     const visitor = pods.newVisitor();
     const { next } = await visitor.visit("http://entra.test/", "alice", "/oauth2/callback?");
@@ -188,8 +190,9 @@ test("the operator's parameters and sign-out URL reach the browser", async () =>
 test("a provider that lists no authentication methods and does not decode Basic credentials signs users in", async () => {
   gitea.editResponse = (context) => {
     if (context.path === WELL_KNOWN) delete context.body.token_endpoint_auth_methods_supported;
-    if (context.path === "/token" && context.headers.authorization !== `Basic ${btoa("a-b_c.d~e:gto_x-y")}`)
+    if (context.path === "/token" && context.headers.authorization !== `Basic ${btoa("a-b_c.d~e:gto_x-y")}`) {
       Object.assign(context, { status: 400, body: { error: "invalid_client" } });
+    }
   };
   assert.is((await visit("gitea")).outcome, "web");
 });

@@ -263,8 +263,9 @@ test("an allowed cookie domain shares a session among its hosts, but not with an
     "rival.shop.test": 401,
     "myshop.test": 401,
   })) {
-    for (const [name, value] of cookies)
+    for (const [name, value] of cookies) {
       visitor.jar(host).set(host === "myshop.test" ? name.replace("Secure", "Host") : name, value);
+    }
     assert.is((await visitor.script(`https://${host}/`)).outcome, outcome, host);
   }
   visitor.dropSession("api.shop.test");

@@ -122,7 +122,7 @@ for (const version of haproxyVersions) {
 
   /** Requires each request to reach the pod unchanged, in each framing. */
   async function assertPasses(policy, requests, logged) {
-    for (const framing of FRAMINGS)
+    for (const framing of FRAMINGS) {
       for (const [name, request] of Object.entries(requests)) {
         const { status, echo, log } = await send(policy, request, framing);
         const { waf, waf_body, waf_rule_ids } = await log();
@@ -130,6 +130,7 @@ for (const version of haproxyVersions) {
         assert.equal(actual, { name, framing, status: 200, waf: "pass", waf_body: logged, waf_rule_ids: "" });
         assert.ok((echo?.body ?? "") === (request.body ?? ""), `${name} over ${framing} arrives whole`);
       }
+    }
   }
 
   test("Coraza starts with the documented WAF configuration, and HAProxy logs no configuration warning", async () => {
@@ -163,13 +164,14 @@ for (const version of haproxyVersions) {
   });
 
   test("Coraza denies attack requests, and the access log lists the IDs of the matching rules", async () => {
-    for (const framing of FRAMINGS)
+    for (const framing of FRAMINGS) {
       for (const [name, [rule, request]] of Object.entries(DENIED)) {
         const { echo, log } = await send("default", request, framing);
         const { waf, waf_rule_id, waf_rule_ids } = await log();
         assert.equal([name, framing, echo, waf, Number(waf_rule_id)], [name, framing, undefined, "deny", 949110]);
         assert.ok(waf_rule_ids.split(",").includes(String(rule)), `${name} over ${framing} logs ${waf_rule_ids}`);
       }
+    }
   });
 
   test("Coraza denies malformed JSON even if the client forges the header that marks a truncated body", async () => {
@@ -228,8 +230,9 @@ for (const version of haproxyVersions) {
     await start({ timeout: "30s" }, { size: 65_536 });
     await assertPasses("strict", { "JSON of 55 kB": json({ text: prose(55_000) }) }, "");
     await assertPasses("default", { upload: LARGE["upload of 1 MB"] }, "truncated");
-    for (const framing of FRAMINGS)
+    for (const framing of FRAMINGS) {
       assert.is((await send("default", json({ text: prose(55_000), id: SQL }), framing)).status, 403);
+    }
   });
 
   test("a route answers 503 if the Coraza agent does not know its WAF policy", async () => {

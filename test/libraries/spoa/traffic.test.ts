@@ -142,8 +142,9 @@ for (const version of haproxyVersions) {
         const { waf_body, reason } = await log();
         return [framing, status, waf_body, reason, echo?.headers["x-haptic-truncated"]];
       };
-      for (const body of ["", "x", "x".repeat(15_000)])
+      for (const body of ["", "x", "x".repeat(15_000)]) {
         assert.equal(await send("whole.test", body), [framing, 200, "", "", undefined]);
+      }
       assert.is((await send("whole.test", `${"x".repeat(15_000)}forbidden`))[1], 403);
       // One body exceeds only the frame, the other also the buffer.
       for (const body of ["x".repeat(17_000), "x".repeat(40_000)]) {

@@ -167,8 +167,8 @@ cacheSuite("Prometheus", [...releases, ...hops], options, (base) => {
     await scraped();
   });
 
-  for (const [kind, judge] of Object.entries({ Canary: judgeAsFlagger, Rollout: judgeAsArgo }))
-    for (const [index, api] of APIS.entries())
+  for (const [kind, judge] of Object.entries({ Canary: judgeAsFlagger, Rollout: judgeAsArgo })) {
+    for (const [index, api] of APIS.entries()) {
       test(`the guide's ${kind} for an ${api} fails exactly the broken versions`, async ({ version: haproxy }) => {
         const actual = {};
         const expected = { ...FAULTS, unused: "no values" };
@@ -180,10 +180,13 @@ cacheSuite("Prometheus", [...releases, ...hops], options, (base) => {
         if (haproxy !== "3.4") actual.hangs = actual.hangs?.replace(",latency", "");
         assert.deepEqual(actual, expected);
       });
+    }
+  }
 
   test("Argo Rollouts finds an empty result and NaN inconclusive", () => {
-    for (const metric of ofKind("AnalysisTemplate")[0].spec.metrics)
+    for (const metric of ofKind("AnalysisTemplate")[0].spec.metrics) {
       for (const values of [[], [NaN]]) assert.equal(judgeMeasurement(metric, values), "inconclusive");
+    }
   });
 
   test("mirrored requests have no route metrics, and the guide's template for them counts their errors", async () => {
@@ -224,7 +227,7 @@ cacheSuite("Prometheus", [...releases, ...hops], options, (base) => {
     assert.deepEqual(await labels("service", 'nginx_ingress_controller_requests{canary=""}'), ["shop"]);
   });
 
-  for (const [name, { code, failing, service = "web", path = "/?status=500", options }] of Object.entries(HOPS))
+  for (const [name, { code, failing, service = "web", path = "/?status=500", options }] of Object.entries(HOPS)) {
     test(`N requests count as N on the dashboard and in the route metrics (${name})`, async ({ get }) => {
       const N = 6;
       /** A panel's query on the counters themselves, because a rate is an estimate. */
@@ -256,6 +259,7 @@ cacheSuite("Prometheus", [...releases, ...hops], options, (base) => {
         failing ? [[true, N]] : [],
       );
     });
+  }
 
   test("the route metrics count no internal request", async () => {
     assert.deepEqual(await prometheus.query(`sum(${REQUESTS})`), [
@@ -273,8 +277,9 @@ cacheSuite("Prometheus", [...releases, ...hops], options, (base) => {
   test("every panel and rule evaluates, and the panels of HAProxy and the sidecar have values", async () => {
     for (const { expr } of panels.flatMap(({ targets }) => targets)) {
       const values = await prometheus.query(expr.replaceAll("$__rate_interval", "10m"));
-      if (/\b(haproxy_|haptic_route_|haptic_telemetry_)/.test(expr))
+      if (/\b(haproxy_|haptic_route_|haptic_telemetry_)/.test(expr)) {
         assert.ok(values.length > 0 && values.every(Number.isFinite), expr);
+      }
     }
     const rules = (await prometheus.read("rules")).groups.flatMap((group) => group.rules);
     assert.equal(rules.length, groups.flatMap((group) => group.rules).length);

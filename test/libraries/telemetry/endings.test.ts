@@ -106,7 +106,7 @@ trafficSuite(
         await run(context, sidecar).finally(() => sidecar.close());
       });
 
-    for (const [name, service] of Object.entries(SERVICES))
+    for (const [name, service] of Object.entries(SERVICES)) {
       test(`each request of the route "${name}" counts once, with its Service and its ending`, async (context, sidecar) => {
         const series = new RegExp(`backend_service="${service}",(?:code|side)="(\\w+)"} (\\d+)`, "g");
         const paths = Object.keys(EXPECTED).filter((path) => seesLeaving(context) || !LEFT.has(path));
@@ -122,6 +122,7 @@ trafficSuite(
         }
         assert.equal(actual, Object.fromEntries(paths.map((path) => [path, EXPECTED[path]])));
       });
+    }
 
     test("the latency of an event stream ends with its headers, and its duration does not", async (context, sidecar) => {
       await visit(context, "direct", "/brief-events");

@@ -45,8 +45,9 @@ podSuite("route metrics", { extraContext: { telemetry: { enabled: true, port: PO
         `haptic_route_request_duration_seconds_count{${labels("shop")}} 2`,
         `haptic_route_request_size_bytes_bucket{${labels("shop")},le="10000"} 1`,
         `haptic_route_response_size_bytes_bucket{${labels("shop")},le="100000"} 2`,
-      ])
+      ]) {
         assert.ok(text.includes(`\n${line}\n`), `${line} is missing in:\n${text}`);
+      }
       assert.not.match(text, "visitor");
       assert.not.match(text, "no_route");
       await until("a later request is logged", () => pod.log().includes('"host": "closed.test"'));

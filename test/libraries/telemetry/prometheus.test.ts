@@ -52,7 +52,7 @@ if (program === undefined) {
   const test = needing(base, "needs prometheus on PATH, or apt-get");
   test("Prometheus scrapes exact request counts for each route", () => assert.unreachable());
   test.run();
-} else
+} else {
   podSuite("Prometheus", { extraContext: { telemetry: { enabled: true, port: PORT } } }, (test) => {
     test("Prometheus scrapes exact per-route counts for 10,000 requests, even across an HAProxy reload", async (pod) => {
       await pod.deploy(...objects);
@@ -119,3 +119,4 @@ if (program === undefined) {
       assert.is(sidecar.exitCode, 0);
     });
   });
+}

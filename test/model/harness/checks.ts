@@ -63,9 +63,11 @@ function* traces(replayer: Replayer, { input, events = [], key, skip }: Explorat
     };
     let prefix: Step[] | undefined;
     for (const event of events.filter((event) => enabled(state, event))) {
-      if (state.can(event)) yield replay(event);
-      else if (!event.type.startsWith("xstate."))
+      if (state.can(event)) {
+        yield replay(event);
+      } else if (!event.type.startsWith("xstate.")) {
         yield [...(prefix ??= replay()), { event, before: state, after: state, effects: [] }];
+      }
     }
   }
 }

@@ -79,7 +79,7 @@ function ranked(a: Value, b: Value): number {
 }
 
 function sortBy(items: Value, criteria: Value): Slice {
-  if (criteria instanceof Func)
+  if (criteria instanceof Func) {
     return listOf(
       sorted(itemsOf(items), (a, b) => {
         const answer = criteria.call(a, b);
@@ -89,6 +89,7 @@ function sortBy(items: Value, criteria: Value): Slice {
         return criteria.call(b, a) === true ? 1 : 0;
       }),
     );
+  }
   const all = (criteria instanceof Slice ? criteria.items : [criteria]).map(scalar);
   const compare = (a: Value, b: Value): number => {
     for (const one of all) {
@@ -184,8 +185,9 @@ export const listFunctions: Readonly<Record<string, Row>> = {
     "any, string, ...any -> []any",
     (_, items: Value, attr: string, ...test: Value[]) => {
       const [op, wanted = null] = test;
-      if (test.length > 0 && (typeof op !== "string" || !["eq", "ne", "in"].includes(op) || test.length !== 2))
+      if (test.length > 0 && (typeof op !== "string" || !["eq", "ne", "in"].includes(op) || test.length !== 2)) {
         failing("selectattr");
+      }
       const same = (a: Value, b: Value): boolean =>
         (typeof a === "string" ? a : verb(settle(a))) === (typeof b === "string" ? b : verb(settle(b)));
       return listOf(

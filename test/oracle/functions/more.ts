@@ -230,8 +230,9 @@ export const moreFunctions: Readonly<Record<string, Row>> = {
         type === "" ||
         !["True", "False", "Unknown"].includes(status) ||
         !/^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$/.test(reason)
-      )
+      ) {
         return failing("condition");
+      }
       return Table.of([
         ["type", type],
         ["status", status],

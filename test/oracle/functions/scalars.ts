@@ -3,8 +3,9 @@ import { Failure, fromJson, Func, Host, keyText, settle, show, Slice, Stop, Tabl
 
 /** Text of a scalar; slices and maps fail. */
 export function scalar(v: Value): string {
-  if (v instanceof Slice || v instanceof Table || v instanceof Func || v instanceof Host)
+  if (v instanceof Slice || v instanceof Table || v instanceof Func || v instanceof Host) {
     throw new Stop("native", "expected a scalar, got a composite");
+  }
   return show(settle(v));
 }
 

@@ -83,10 +83,13 @@ function kebab(s: string): string {
   let out = "";
   for (let i = 0; i < all.length; i++) {
     const open = out !== "" && out.at(-1) !== "-";
-    if (is(/^(\p{Ll}|\p{Nd})$/u, i)) out += all[i];
-    else if (is(/^\p{Lu}$/u, i))
+    if (is(/^(\p{Ll}|\p{Nd})$/u, i)) {
+      out += all[i];
+    } else if (is(/^\p{Lu}$/u, i)) {
       out += (open && (is(/^\p{Ll}$/u, i - 1) || is(/^\p{Ll}$/u, i + 1)) ? "-" : "") + lower(all[i]!);
-    else if (open) out += "-";
+    } else if (open) {
+      out += "-";
+    }
   }
   return out.at(-1) === "-" ? out.slice(0, -1) : out;
 }

@@ -57,8 +57,9 @@ export const valueFunctions: Readonly<Record<string, Row>> = {
     (_, v: Value) => {
       if (v === null) return 0;
       if (isNumber(v)) return Number(v);
-      if (typeof v !== "string" || !/^[-+]?([0-9]+(\.[0-9]*)?|\.[0-9]+)([eE][-+]?[0-9]+)?$/.test(v))
+      if (typeof v !== "string" || !/^[-+]?([0-9]+(\.[0-9]*)?|\.[0-9]+)([eE][-+]?[0-9]+)?$/.test(v)) {
         failing("no number");
+      }
       return Number(v);
     },
   ],

@@ -75,8 +75,9 @@ export function tree(random: Random, depth: number): unknown {
       return Array.from({ length: random.int(4) }, () => tree(random, depth - 1));
     default: {
       const object = {};
-      for (let i = random.int(5); i > 0; i--)
+      for (let i = random.int(5); i > 0; i--) {
         own(object, random.pick(random.chance(0.5) ? HOSTILE : WORDS), tree(random, depth - 1));
+      }
       return object;
     }
   }

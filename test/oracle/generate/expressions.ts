@@ -398,8 +398,9 @@ export abstract class Expressions {
     const { r } = this;
     const element = type.slice(type.indexOf("]") + 1);
     const keys = [...new Set(Array.from({ length: r.int(4) }, () => r.pick(KEYS)))];
-    if (depth > 0 && type === "map[string]any" && r.chance(0.3))
+    if (depth > 0 && type === "map[string]any" && r.chance(0.3)) {
       return r.pick(["cfg", "hostile", "one.spec.(map[string]any)", "make(map[string]any)"]);
+    }
     return `${type}{${keys.map((key) => `${JSON.stringify(key)}: ${this.e(element === "any" ? r.pick(["int", "string", "[]any", "any"]) : element, depth - 1)}`).join(", ")}}`;
   }
 
@@ -454,11 +455,13 @@ export abstract class Expressions {
       if (kind.endsWith("?")) {
         if (args.length < kinds.indexOf(kind) || r.chance(0.4)) break;
         args.push(this.argument(kind.slice(0, -1), depth));
-      } else if (kind.endsWith("*"))
+      } else if (kind.endsWith("*")) {
         for (let i = r.int(4); i > 0; i--) args.push(this.argument(kind.slice(0, -1), depth));
-      else args.push(...(kind === "format" ? this.format(depth) : [this.argument(kind, depth)]));
+      } else {
+        args.push(...(kind === "format" ? this.format(depth) : [this.argument(kind, depth)]));
+      }
     }
-    if (name === "selectattr" && r.chance(0.6))
+    if (name === "selectattr" && r.chance(0.6)) {
       args.push(
         ...r.pick([
           ['"eq"', "2"],
@@ -466,6 +469,7 @@ export abstract class Expressions {
           ['"in"', '[]any{"web", 1, true}'],
         ]),
       );
+    }
     if (args.length > 0 && r.chance(0.4) && !/^func|=>/.test(args[0]!)) {
       const first = /^[\w.]+$|^"[^"]*"$|^\w+\([^()]*\)$/.test(args[0]!) ? args[0]! : `(${args[0]!})`;
       return `(${first} | ${name}(${args.slice(1).join(", ")}))`;

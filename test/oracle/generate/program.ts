@@ -526,19 +526,22 @@ export class ProgramGenerator extends Expressions {
     const to = this.target();
     if (to === undefined) return this.variable();
     const { name, type } = to;
-    if (type === "int" && r.chance(0.6))
+    if (type === "int" && r.chance(0.6)) {
       return this.tag(
         r.chance(0.4)
           ? `${name}${r.pick(["++", "--"])}`
           : `${name} ${r.pick(["+=", "-=", "*=", "/=", "%=", "&=", "|=", "^=", "<<=", ">>="])} ${r.pick(["1", "2", "3", "5"])}`,
       );
-    if (type === "float64" && r.chance(0.5))
+    }
+    if (type === "float64" && r.chance(0.5)) {
       return this.tag(`${name} ${r.pick(["+=", "-=", "*=", "/="])} ${r.pick(["1.5", "2", "ratio"])}`);
+    }
     if (type === "string" && r.chance(0.5)) return this.tag(`${name} += ${this.e("string", 1)}`);
     if (type.startsWith("[]") && r.chance(0.6)) {
       const element = type.slice(2);
-      if (r.chance(0.7))
+      if (r.chance(0.7)) {
         return this.tag(`${name} = append(${name}, ${this.e(element === "any" ? "int" : element, 2)})`);
+      }
       const other = this.fresh("v");
       const text =
         this.tag(`var ${other} = ${name}`) +
@@ -585,8 +588,9 @@ export class ProgramGenerator extends Expressions {
     const pairs = ["b64decode", "parse_yaml", "sort_by"].filter((name) => this.functions.includes(name));
     const name = r.pick(pairs);
     let call = this.callText(name, 2);
-    if (!call.startsWith(name))
+    if (!call.startsWith(name)) {
       call = this.callText("b64decode", 1).startsWith("b64decode") ? 'b64decode("aGk=")' : 'b64decode("?")';
+    }
     const type = call.startsWith("b64decode") ? "string" : call.startsWith("parse_yaml") ? "any" : "[]any";
     this.introduce(v, type);
     const open = r.chance(0.5) ? `var ${v}, ${err} = ${call}` : `${v}, ${err} := ${call}`;
@@ -597,8 +601,9 @@ export class ProgramGenerator extends Expressions {
     const { r } = this;
     const maps = this.variables("map[string]any", true);
     const lists = this.variables("[]int", true);
-    if (lists.length > 0 && r.chance(0.3))
+    if (lists.length > 0 && r.chance(0.3)) {
       return this.tag(`${r.pick(lists).name}[${r.pick(["0", "0", "1"])}] ${r.pick(["=", "+="])} ${this.e("int", 1)}`);
+    }
     const ints = this.variables("map[string]int", true);
     if (ints.length > 0 && r.chance(0.5)) {
       const m = r.pick(ints).name;
@@ -654,8 +659,9 @@ export class ProgramGenerator extends Expressions {
         "flag",
       );
       const parts: { word?: string; body: string }[] = [{ body: this.body(depth) }];
-      if (r.chance(0.3))
+      if (r.chance(0.3)) {
         parts.push({ word: `else if ${this.braced(this.e("bool", 2), "flag")}`, body: this.body(depth) });
+      }
       if (r.chance(0.5)) parts.push({ word: "else", body: this.body(depth) });
       return this.blocks(head, parts, "if");
     });
@@ -1010,12 +1016,13 @@ export class ProgramGenerator extends Expressions {
     const { r } = this;
     const label = this.loops.at(-1);
     if (label === undefined) {
-      if (r.chance(0.3))
+      if (r.chance(0.3)) {
         return this.blocks(
           `if ${this.braced(this.e("bool", 2), "flag")}`,
           [{ body: this.text() + this.tag("return") }],
           "if",
         );
+      }
       return undefined;
     }
     const outer = this.loops.filter((l): l is string => l !== undefined && l !== "");

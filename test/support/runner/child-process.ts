@@ -19,8 +19,9 @@ async function runFile(file: string): Promise<Outcome> {
   Object.assign(uvu, { UVU_DEFER: 1, UVU_INDEX: 0, UVU_QUEUE: [[null]] });
   await explainHooks();
   const { skips, rows } = await import("../report.ts");
-  if (readFileSync(file, "utf8").includes("fast-check"))
+  if (readFileSync(file, "utf8").includes("fast-check")) {
     (await import("fast-check")).configureGlobal({ seed: testSeed(1) });
+  }
   await import(pathToFileURL(file).href);
   const suites = uvu.UVU_QUEUE[0]!.filter((run): run is UvuRun => run !== null);
   let passed = 0;

@@ -46,10 +46,11 @@ export class Executor {
     const problem = findProblem(run, job);
     const failed = Math.max(outcome.failed, problem === undefined ? 0 : 1);
     const complaints = problem === undefined ? [] : [problem];
-    if (failed > 0 && earlier.length > 0)
+    if (failed > 0 && earlier.length > 0) {
       complaints.push(
         `shared its process with earlier files (the last was ${earlier.at(-1)}); name it to run it alone`,
       );
+    }
     // The query that gives each file its own copies of the test modules would only clutter stack traces.
     const output = run.output.replaceAll(/\?for=[\w%.-]+/g, "");
     return { ...outcome, failed, name, output, complaints, tookMs: performance.now() - began };

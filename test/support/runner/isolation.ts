@@ -35,11 +35,12 @@ function install(): void {
     // A Unix socket marks the process's scratch folder as in use.
     if (typeof server.address() !== "string") track(server, () => server.close());
   });
-  for (const channel of ["net.server.socket", "net.client.socket"])
+  for (const channel of ["net.server.socket", "net.client.socket"]) {
     subscribe(channel, (message) => {
       const { socket } = message as { socket: Socket };
       track(socket, () => socket.destroy());
     });
+  }
   subscribe("udp.socket", (message) => {
     const { socket } = message as { socket: UdpSocket };
     track(socket, () => socket.close());

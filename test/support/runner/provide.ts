@@ -23,8 +23,9 @@ const search = { needsLua: true, environment: process.env, say: console.log };
 /** Throws HaproxyNotFoundError. */
 export async function provideHaproxy(versions: readonly HaproxyVersion[]): Promise<void> {
   for (const version of versions) {
-    if (testHaproxy(version) === undefined)
+    if (testHaproxy(version) === undefined) {
       process.env[haproxyVariable(version)] = (await locateHaproxy({ ...search, wanted: version })).path;
+    }
   }
 }
 

@@ -110,8 +110,9 @@ export class RunRecord {
         }
       }
     }
-    if (untraced !== undefined)
+    if (untraced !== undefined) {
       console.log(`${relative(this.#root, untraced)} has changed, and any test may use it, so all run again`);
+    }
     return [...latest.values()].filter((result) => result !== undefined);
   }
 

@@ -67,8 +67,9 @@ export class TestProcess {
       env: { ...process.env, FORCE_COLOR: "0", ...env, ...only?.env },
     });
     running.add(this);
-    for (const stream of [this.#child.stdout!, this.#child.stderr!])
+    for (const stream of [this.#child.stdout!, this.#child.stderr!]) {
       stream.on("data", (chunk: Buffer) => this.#chunks.push(chunk));
+    }
     // "exit", not "close": a process that a test left behind may hold the pipes open for ever.
     this.#exited = new Promise((done) =>
       this.#child.on("exit", (code, signal) => {

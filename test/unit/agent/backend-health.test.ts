@@ -76,19 +76,20 @@ for (const [name, change] of Object.entries({
   "it gets another address": ({ a }) => (a.address = "moved:80"),
   "it becomes unready": ({ a }) => (a.isEnabled = false),
   "the other server fails its health check": ({ b }) => (b.isDown = true),
-}))
+})) {
   test(`a server ejected for failing requests returns to load balancing when ${name}`, () => {
     const state = backend();
     change(state);
     assert.equal(state.round(), ["restore"]);
   });
+}
 
 for (const [name, [ops, expected]] of Object.entries({
   "disables the other server": [[{ kind: "server_disable", server: "b" }], ["restore"]],
   "sets the other server's weight to 0": [[{ kind: "server_set_weight", server: "b", weight: 0 }], ["restore"]],
   "changes its address": [[{ kind: "server_set_addr", server: "a", address: "::1", port: 80 }], ["restore"]],
   "changes a weight": [[{ kind: "server_set_weight", server: "b", weight: 2 }], []],
-}))
+})) {
   test(`an ejected server ${expected.length > 0 ? "is restored before" : "stays ejected during"} an update that ${name}`, () => {
     const { health } = backend();
     health.anticipate(ops);
@@ -97,6 +98,7 @@ for (const [name, [ops, expected]] of Object.entries({
       expected,
     );
   });
+}
 
 /** Three servers with running requests. A round gets the dead servers, each with its connecting sockets. */
 function strandedBackend() {

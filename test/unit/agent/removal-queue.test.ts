@@ -8,8 +8,9 @@ function attempts(graceMs: number | undefined, untilMs: number) {
   const schedule = new RemovalSchedule(() => now, graceMs);
   schedule.add([{ kind: "server_del", backend: "a", server: "s" }]);
   const made = [];
-  for (; now <= untilMs; now += schedule.delayMs!)
+  for (; now <= untilMs; now += schedule.delayMs!) {
     for (const name of schedule.due()) made.push({ at: now, cut: schedule.attempt(name) });
+  }
   return made;
 }
 

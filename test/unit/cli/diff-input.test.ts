@@ -33,8 +33,9 @@ let count = 0;
 /** Takes files by name, or the documents of one file. */
 function write(content) {
   const name = `v${count++}`;
-  for (const [file, documents] of Object.entries(Array.isArray(content) ? { "all.yaml": content } : content))
+  for (const [file, documents] of Object.entries(Array.isArray(content) ? { "all.yaml": content } : content)) {
     folder.write({ [`${name}/${file}`]: documents.map((each) => stringify(each)).join("---\n") });
+  }
   return join(folder.path, name);
 }
 
@@ -262,12 +263,13 @@ for (const [name, build, before, after, expected] of [
   ],
   ["a base that a patch hides", (each) => [ingress(each), ingress()], ALLOW, {}, "Ingress default/shop"],
   ["a route that is read", (each) => [ingress(each)], ALLOW, {}],
-])
+]) {
   test(`${name} is ${expected ? "unread" : "no gap"}`, () =>
     assert.deepEqual(
       unread(build(before), build(after)).map(({ subject }) => subject),
       expected ? [expected] : [],
     ));
+}
 
 test("an unread object's entry has its file, line and field", () =>
   assert.match(
@@ -326,7 +328,11 @@ test("an untrusted CRD is left out, and is a gap only for a watched resource", (
   assert.deepEqual(untrusted([ingress()], [crd("widgets")]), { objects: [], subjects: [] });
 });
 
-for (const key of ["haproxy-haptic.org/config-global", "haproxy.org/backend-config-snippet", "backend-config-snippet"])
+for (const key of [
+  "haproxy-haptic.org/config-global",
+  "haproxy.org/backend-config-snippet",
+  "backend-config-snippet",
+]) {
   test(`only a trusted text of ${key} stays`, () => {
     const a = ingress({ [key]: "a" });
     const b = ingress({ [key]: "b" });
@@ -336,6 +342,7 @@ for (const key of ["haproxy-haptic.org/config-global", "haproxy.org/backend-conf
     assert.deepEqual(untrusted([a], [a]), { objects: [a], subjects: [] });
     assert.deepEqual(untrusted([a], [none]), { objects: [none], subjects: [] });
   });
+}
 
 test("an untrusted name or address must be one word, while free text stays free", () => {
   const slice = (address) => object("discovery.k8s.io/v1", "EndpointSlice", { endpoints: [{ addresses: [address] }] });
@@ -349,11 +356,12 @@ test("an untrusted name or address must be one word, while free text stays free"
     [route({ backendRefs: [{ name: { message: "a\nb" } }] }), "spec.rules[0].backendRefs[0].name.message"],
     [object("external-secrets.io/v1", "ExternalSecret", { spec: { data: [{ secretKey: "a\nb" }] } }), "secret.keys[0]"],
     [route({ matches: [{ path: { value: "/a\nb" } }] }), "spec.rules[0].matches[0].path.value"],
-  ])
+  ]) {
     assert.throws(
       () => untrusted([ingress()], [invalid]),
       ({ message }) => /all\.yaml:\d+: /.test(message) && message.includes(`${field} has a character`),
     );
+  }
   const valid = [
     ingress({ note: 'a "b"\nc' }, {}, { rules: [{ host: "*.${DOMAIN}", http: { paths: [{ path: "/(a|b) c" }] } }] }),
     slice("fd00::1"),

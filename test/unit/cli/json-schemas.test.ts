@@ -16,8 +16,9 @@ test("the example configurations and bundled template libraries are valid agains
     .map(({ object }) => object)
     .filter(({ kind }) => kind.startsWith("HAProxyTemplate"));
   assert.ok(members.length > 8);
-  for (const object of members)
+  for (const object of members) {
     assert.equal(errors(`${object.kind.toLowerCase()}.json`, object), [], object.metadata.name);
+  }
 });
 
 test("the JSON Schemas reject unknown fields and wrong types, in a configuration and in Helm values", () => {
@@ -44,8 +45,9 @@ test("the JSON Schema for template settings rejects typos and wrong types, but a
     { ingressDefaultSSLRedirect: "false" },
     entry({ seting: "a" }),
     entry({ type: "duraton" }),
-  ])
+  ]) {
     assert.not.equal(errors("settings.json", settings), [], JSON.stringify(settings));
+  }
   const valid = {
     region: "eu",
     maxconn: "100",

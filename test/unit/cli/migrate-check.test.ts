@@ -93,10 +93,12 @@ const input = read(
 const report = await checkMigration(input, rules);
 const find = ({ objects }, name) => objects.find((each) => each.name === name);
 
-for (const [verdict, objects] of Object.entries(cases))
-  for (const { name } of objects.map(({ metadata }) => metadata))
+for (const [verdict, objects] of Object.entries(cases)) {
+  for (const { name } of objects.map(({ metadata }) => metadata)) {
     test(`migrate-check rates the migration of the ingress-nginx sample "${name}" as "${verdict}"`, () =>
       assert.equal(find(report, name).verdict, verdict, JSON.stringify(find(report, name))));
+  }
+}
 
 test("migrate-check suggests Helm values that enable the template libraries for the Ingress annotations in use", () => {
   const { templateLibraries, config } = report.helmValues.controller;
@@ -166,8 +168,9 @@ test("migrate-check rejects an extensions/v1beta1 Ingress and an Ingress that is
 test("migrate-check rejects a manifest with a misspelled kind, and names the file and line", () => {
   const text = (kind) => `apiVersion: networking.k8s.io/v1\nkind: ${kind}\nmetadata: {name: a}\n`;
   const check = (kind) => fromFiles(parseObjects(`${text("Ingress")}---\n${text(kind)}`, "in.yaml"), rules);
-  for (const kind of ["ingress", "Ingres", "Ingresses"])
+  for (const kind of ["ingress", "Ingres", "Ingresses"]) {
     assert.throws(() => check(kind), new RegExp(`in.yaml:6: unknown kind "${kind}". Did you mean Ingress\\?`));
+  }
   assert.equal(check("NetworkPolicy").objects.length, 1);
 });
 

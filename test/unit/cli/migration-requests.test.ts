@@ -10,8 +10,9 @@ test("an expression has a matching example for each alternative", () => {
     "(?i)/a[.]json|/b": ["/a.json", "/b"],
     "/v[23]/[a-z]{2}/\\d{4}": ["/v2/aa/1111"],
     "/(ab){2}/[^a-z/]+\\(x\\)(?!y)": ["/abab/1(x)"],
-  }))
+  })) {
     assert.deepEqual(examplePaths(pattern).sort(), paths.sort(), pattern);
+  }
 });
 
 test("an expression with very many alternatives has a limited number of examples", () => {
@@ -34,8 +35,9 @@ test("a request is exposed if it was refused and may now reach the application",
     [own("503"), { status: "200" }, true],
     [own("401"), own("404"), false],
     [{ status: "200" }, { status: "403" }, false],
-  ])
+  ]) {
     assert.equal(isExposed(before, after, "http://a.test/"), expected, JSON.stringify([before, after]));
+  }
 });
 
 test.run();

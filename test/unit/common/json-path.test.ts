@@ -21,11 +21,12 @@ test("a JSONPath in the configuration may have negative indexes, but no braces, 
 test("a JSONPath in a template may be empty or have braces and spaces, but no negative index or filter", () => {
   assert.equal(jsonPath("{$.a b=c[0]*['x.y']}", "get"), ["a b=c", 0, undefined, "x.y"]);
   assert.equal(jsonPath("$", "get"), []);
-  for (const rest of ["[-1]", "[?(@.n==1)]", ".[0]", "]"])
+  for (const rest of ["[-1]", "[?(@.n==1)]", ".[0]", "]"]) {
     assert.throws(
       () => jsonPath(`list${rest}`, "get"),
       (error: Error) => error.message.endsWith(`at "${rest}"`),
     );
+  }
 });
 
 test("a JSONPath in a CRD's additionalPrinterColumns can select list items with a filter expression", () => {
@@ -38,8 +39,9 @@ test("a JSONPath in a CRD's additionalPrinterColumns can select list items with 
     [".a b=c", [4]],
     [".list[0:1]", []],
     [".list[?(@.n)]", []],
-  ] as const)
+  ] as const) {
     assert.equal(evaluateJsonPath(path)(object), values, path);
+  }
   assert.equal(jsonPathKeys(".spec.list[0]['a.b']"), ["spec", "list", "0", "a.b"]);
 });
 

@@ -45,8 +45,9 @@ for (const name of ["ingress", "custom-resource"]) {
       filesBelow(folder),
       [...actual.keys()].toSorted((a, b) => (a < b ? -1 : 1)),
     );
-    for (const path of filesBelow(folder))
+    for (const path of filesBelow(folder)) {
       assert.fixture(actual.get(path) ?? "", readFileSync(join(folder, path), "utf8"), path);
+    }
     for (const version of installedVersions) assert.is(await verdict(rendered, version), "", version);
   });
 }

@@ -508,8 +508,9 @@ test("each invalid TLS Secret is skipped with an Event, and HAProxy accepts the 
 
 test("with 20 Ingresses, changing an endpoint that only one Ingress uses re-executes a single template snippet", async () => {
   const live = example().put(service("web"), slice("web", [{ address: "10.0.0.1", pod: "a" }]));
-  for (let i = 0; i < 20; i++)
+  for (let i = 0; i < 20; i++) {
     live.put(ingress(`i${i}`, `h${i}.example`, [{ service: i === 7 ? "web" : `other-${i}` }]));
+  }
   await live.render();
   live.put(slice("web", [{ address: "10.0.0.2", pod: "b" }]));
   const after = await live.render();

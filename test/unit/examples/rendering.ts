@@ -121,8 +121,9 @@ export class Example {
     const outcome = await this.renderOutcome();
     if (outcome.result === undefined) throw new Error(outcome.problems.map((problem) => problem.text).join("\n"));
     const files = new Map<string, string>();
-    for (const [path, file] of outcome.result.plan.files.entries())
+    for (const [path, file] of outcome.result.plan.files.entries()) {
       files.set(path, joinBlocks(file.blocks).toString("utf8"));
+    }
     const cfg = files.get("haproxy.cfg") ?? "";
     return {
       cfg,

@@ -140,19 +140,21 @@ function golden(folder: string, files: readonly PlanFile[]): void {
 
 function judgeAssertion(expected: Assertion, outcome: RenderOutcome): void {
   const starts = (found: readonly string[], wanted: readonly string[]): void => {
-    for (const text of wanted)
+    for (const text of wanted) {
       assert.ok(
         found.some((each) => each.startsWith(text)),
         `${text}\namong\n${found.join("\n")}`,
       );
+    }
     assert.is(found.length, wanted.length, found.join("\n"));
   };
   if (expected.events !== undefined) starts(eventsOf(outcome), expected.events);
-  if (expected.faults !== undefined)
+  if (expected.faults !== undefined) {
     starts(
       outcome.isolated.map(({ source, id, problem }) => `${source} ${id} ${problem.message}`),
       expected.faults,
     );
+  }
   if (expected.file === undefined) return;
   const text = textsOf(outcome)[expected.file];
   assert.ok(text !== undefined, `${expected.file} is rendered`);
@@ -165,8 +167,9 @@ function judgeAssertion(expected: Assertion, outcome: RenderOutcome): void {
     from = at + part.length;
   }
   if (expected.equals !== undefined) assert.is(text, expected.equals);
-  for (const [pattern, times] of Object.entries(expected.count ?? {}))
+  for (const [pattern, times] of Object.entries(expected.count ?? {})) {
     assert.is([...text.matchAll(new RegExp(pattern, "gm"))].length, times, `${pattern} in ${expected.file}`);
+  }
 }
 
 /** The same objects in another order. */

@@ -70,8 +70,9 @@ test("an edited template or Lua file selects the tests that load the libraries, 
     const affected = dependencies.findAffected([path(file)]);
     return tests.map((name) => affected.has(path(`test/${name}.test.ts`)));
   };
-  for (const file of ["routing.yaml", "lua/route-core.lua"])
+  for (const file of ["routing.yaml", "lua/route-core.lua"]) {
     assert.deepEqual(affectedBy(`charts/haptic/charts/libraries/base/${file}`), [true, true, true, false, true]);
+  }
   assert.deepEqual(affectedBy("src/main.ts"), [false, true, true, false, true]);
   assert.deepEqual(affectedBy("SECURITY.md"), [false, false, false, false, true]);
 });

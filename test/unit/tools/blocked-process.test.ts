@@ -17,7 +17,7 @@ const BODIES = {
 test("a process that blocks after its tests keeps their result, and one that blocks in a test fails", () => {
   const folder = mkdtempSync(join(tmpdir(), "haptic-blocked-"));
   writeFileSync(join(folder, "package.json"), '{"type": "module"}');
-  for (const [name, body] of Object.entries(BODIES))
+  for (const [name, body] of Object.entries(BODIES)) {
     writeFileSync(
       join(folder, `${name}.test.ts`),
       `// runner: limit ${name === "during" ? 25 : 120} s
@@ -25,6 +25,7 @@ test("a process that blocks after its tests keeps their result, and one that blo
       test("${name}", () => { ${body} });
       test.run();`,
     );
+  }
   const runner = resolve(import.meta.dirname, "../../run.ts");
   const files = Object.keys(BODIES).map((name) => join(folder, `${name}.test.ts`));
   const output = String(spawnSync(process.execPath, [runner, "--jobs=4", ...files]).stdout);

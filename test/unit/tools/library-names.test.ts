@@ -45,7 +45,8 @@ for (const [subject, from, to, message] of [
   ["a new field of a native step", "fields: hand", "fields: hand speed:int", /^a.yaml:4: .* "speed" of the step wave/],
   ["a native field that its step lacks", "Fields: hand", "Fields: hand foot", /^a.yaml:4: .* has no field "foot"/],
   ["a wrong load order", /first(.*)second/, "second$1first", /^a.yaml:11: second.lua reads R.say while it loads/m],
-])
+]) {
   test(`${subject} is reported`, () => assert.match(check(from, to), message));
+}
 
 test.run();

@@ -28,15 +28,17 @@ test("setting a release version updates every file that states it, and changes n
   assert.deepEqual(setVersion(copy, version), files);
   const chart = parse(read("charts/haptic/Chart.yaml"));
   const lock = JSON.parse(read("package-lock.json"));
-  for (const stated of [chart.version, chart.appVersion, lock.version, lock.packages[""].version])
+  for (const stated of [chart.version, chart.appVersion, lock.version, lock.packages[""].version]) {
     assert.equal(stated, version);
+  }
   for (const file of files) assert.equal(read(file).replaceAll(version, manifest.version), read(file, root), file);
   assert.equal(read("package-lock.json").split(version).length, 3);
 });
 
 test("the release tool rejects an invalid version number", () => {
-  for (const version of ["", "v1.2.3", "1.2", "01.2.3", "1.2.3+build", "1.2.3-", "1.2.3-01", "1.2.3\n", "$&"])
+  for (const version of ["", "v1.2.3", "1.2", "01.2.3", "1.2.3+build", "1.2.3-", "1.2.3-01", "1.2.3\n", "$&"]) {
     assert.throws(() => setVersion(copy, version), /is not a version/, version);
+  }
 });
 
 test("setting the release version fails and leaves package.json unchanged if the Dockerfile contains no version to replace", () => {
@@ -77,8 +79,9 @@ test("the Dockerfile and .dockerignore include every script that the bundler run
 
 test("a registry is a host with an optional port and a path in lower case", () => {
   for (const good of ["ghcr.io/some-owner", "localhost:5000", "example.com/a/b_c"]) checkRegistry(good);
-  for (const bad of ["", "ghcr.io/Owner", "ghcr.io/", "ghcr.io/a:1", "ghcr.io/a b", "ghcr.io/a\n"])
+  for (const bad of ["", "ghcr.io/Owner", "ghcr.io/", "ghcr.io/a:1", "ghcr.io/a b", "ghcr.io/a\n"]) {
     assert.throws(() => checkRegistry(bad), /is not a registry/, bad);
+  }
 });
 
 test("a published chart's values differ only in the image repository", () => {

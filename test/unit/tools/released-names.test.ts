@@ -73,8 +73,9 @@ test("the release command records new public names, and the check then fails wit
   const edit = (file: string, from: string, to: string): void =>
     writeFileSync(join(copy, file), readFileSync(join(copy, file), "utf8").replaceAll(from, to));
   try {
-    for (const path of ["charts", "docs", "src", "tools", "Dockerfile", "package.json", "package-lock.json"])
+    for (const path of ["charts", "docs", "src", "tools", "Dockerfile", "package.json", "package-lock.json"]) {
       cpSync(join(root, path), join(copy, path), { recursive: true });
+    }
     symlinkSync(join(root, "node_modules"), join(copy, "node_modules"));
     const added = join(copy, "charts/haptic/charts/libraries/base/added.yaml");
     const template = "{% macro Shown() %}{% end %}{% macro Hidden() %}{% end %}";

@@ -34,8 +34,9 @@ function recorded() {
     "unnamed.txt": "",
   });
   const identity = ["-c", "user.name=test", "-c", "user.email=test@example.com"];
-  for (const args of [["init"], ["add", "."], ["commit", "-m", "first"]])
+  for (const args of [["init"], ["add", "."], ["commit", "-m", "first"]]) {
     execFileSync("git", [...identity, ...args], { cwd: root, stdio: "ignore" });
+  }
   const jobs = ["lua", "plain"].map((name) => ({ name, file: join(root, `${name}.test.ts`) }));
   const record = new RunRecord(root, "full", "7");
   for (const { name } of jobs) record.add({ name, passed: 1 });

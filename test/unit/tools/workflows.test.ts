@@ -66,11 +66,12 @@ test("a CI job runs the README's first commands outside a container", () => {
   const [request] = /(?<=^\$ )curl .*/m.exec(page);
   const { container, steps } = read(".github/workflows/ci.yml").jobs.readme;
   assert.equal(container, undefined);
-  for (const command of [...block.replaceAll(/ +#.*/g, "").split("\n"), request])
+  for (const command of [...block.replaceAll(/ +#.*/g, "").split("\n"), request]) {
     assert.ok(
       steps.some(({ run }) => run?.includes(command)),
       command,
     );
+  }
 });
 
 test("updates are proposed for packages, images and actions, and advisories are scanned on a schedule", () => {

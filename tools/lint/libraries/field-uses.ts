@@ -32,12 +32,17 @@ function usesOf({ text, line }: Template): FieldUse[] {
     if (node?.kind === "string") add(kind, node.text, node.at);
   };
   for (const node of objectsIn(parseTemplate(text).body) as Node[]) {
-    if (node.kind === "assign") for (const target of node.left) assigned.add(target);
-    else if (node.kind === "selector") add("read", node.name, node.at);
-    else if (node.kind === "index") addLiteral(assigned.has(node) ? "write" : "read", node.index);
-    else if (node.kind === "named") for (const name of node.name.split(".").slice(1)) add("read", name, node.at);
-    else if (node.kind === "struct") for (const { name, at } of node.fields) add("declare", name, at);
-    else if (node.kind === "var") {
+    if (node.kind === "assign") {
+      for (const target of node.left) assigned.add(target);
+    } else if (node.kind === "selector") {
+      add("read", node.name, node.at);
+    } else if (node.kind === "index") {
+      addLiteral(assigned.has(node) ? "write" : "read", node.index);
+    } else if (node.kind === "named") {
+      for (const name of node.name.split(".").slice(1)) add("read", name, node.at);
+    } else if (node.kind === "struct") {
+      for (const { name, at } of node.fields) add("declare", name, at);
+    } else if (node.kind === "var") {
       // An exported variable is a member of an import with an alias.
       for (const { name, at } of node.names) if (/^[A-Z]/.test(name)) add("declare", name, at);
     } else if (node.kind === "composite") {

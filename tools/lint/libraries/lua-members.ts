@@ -118,16 +118,18 @@ export function checkLuaMembers(files: readonly LibraryFile[]): string[] {
   ]);
 
   function findWriteProblem({ owner, name, statement }: Access): string | undefined {
-    if (PHASES.has(owner) && statement.includes(`${owner}.${name}`))
+    if (PHASES.has(owner) && statement.includes(`${owner}.${name}`)) {
       return steps.has(name)
         ? undefined
         : `the catalog has no step "${name}"; correct the handler's name, or add the step`;
+    }
     return used.has(name) ? undefined : `nothing reads the field "${name}"; ${ADVICE}`;
   }
 
   function findReadProblem({ owner, name, statement }: Access): string | undefined {
-    if (owner === "txn")
+    if (owner === "txn") {
       return TRANSACTION_MEMBERS.has(name) ? undefined : `HAProxy has no txn.${name}; correct the name`;
+    }
     if (members.has(`${owner}.${name}`) || STANDARD_LIBRARIES.has(owner)) return undefined;
     if (SHARED_TABLES.has(owner)) return `no Lua file defines ${owner}.${name}; correct the name`;
     if (owner === "step") {

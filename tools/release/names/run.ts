@@ -11,9 +11,9 @@ import { omitInternal } from "./public.ts";
 const root = resolve(import.meta.dirname, "../../..");
 const [version, folder] = process.argv.slice(2);
 
-if (version !== undefined && folder !== undefined)
+if (version !== undefined && folder !== undefined) {
   recordNames(root, version, omitInternal(collectNames(folder), readLibraries(folder)));
-else {
+} else {
   const problems = checkReleasedNames(root);
   for (const problem of problems) console.error(problem);
   process.exitCode = problems.length === 0 ? 0 : 1;

@@ -7,8 +7,9 @@ export const STABLE_FILE = "src/engine/config/interface/stable-names.generated.t
 
 export function formatStableNames(root: string, libraries: HAProxyTemplateConfigSpec): string {
   const releases = new Map<string, string>();
-  for (const [name, release] of [...readReleased(root), ...listPublicNames(libraries).map((each) => [each, "next"])])
+  for (const [name, release] of [...readReleased(root), ...listPublicNames(libraries).map((each) => [each, "next"])]) {
     if (!releases.has(withoutArity(name!))) releases.set(withoutArity(name!), release!);
+  }
   const entries = [...Map.groupBy(releases.keys(), (name) => releases.get(name))].map(([release, names]) => {
     const fields = ["snippet", "export", "route-setting"].map((kind) => {
       const own = names.filter((name) => name.startsWith(`${kind} `)).map((name) => name.split(" ").slice(1).join("."));

@@ -48,8 +48,9 @@ export const usesAwsLc = (features: readonly string[] = []): boolean => features
 export function capabilitiesOf(version: string, features?: readonly string[]): Readonly<Record<string, boolean>> {
   const capabilities: Record<string, boolean> = {};
   for (const [name, since] of Object.entries(SINCE)) capabilities[name] = compareVersions(version, since) >= 0;
-  for (const [name, feature] of Object.entries(BUILD_FEATURES))
+  for (const [name, feature] of Object.entries(BUILD_FEATURES)) {
     if (features?.includes(feature) === false) capabilities[name] = false;
+  }
   capabilities["uses_aws_lc"] = usesAwsLc(features);
   for (const name of ENTERPRISE) capabilities[name] = false;
   return Object.freeze(capabilities);

@@ -134,12 +134,15 @@ export function parseCheckResult(
 ): HaproxyMessage & Pick<CheckVerdict, "accepted"> {
   const reject = (message: string) => ({ accepted: false, message, unmasked: () => message });
   if (code === 0 && !/^\[ALERT\]/m.test(output)) return { accepted: true, ...summarizeWarnings(output, files) };
-  if (code === 2 && /no listener/.test(output))
+  if (code === 2 && /no listener/.test(output)) {
     return reject("the configuration has no listener, so HAProxy would not start: add a frontend with a bind line");
-  if (code === 126 || code === 127)
+  }
+  if (code === 126 || code === 127) {
     throw new HaproxyBinaryError(`${binary} cannot be started: ${output.trim().slice(0, 200)}`);
-  if (code > 128)
+  }
+  if (code > 128) {
     throw new HaproxyBinaryError(`${binary} was killed by signal ${code - 128} while checking the configuration`);
+  }
   const summary = summarizeRejection(output, files);
   if (summary.message === "") return reject(`HAProxy rejected the configuration with status ${code}`);
   return { accepted: false, ...summary };

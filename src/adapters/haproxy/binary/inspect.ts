@@ -34,8 +34,9 @@ export function findMismatch(
 ): string | undefined {
   if (compareVersions(version, "3.0") < 0) return `HAProxy ${version}, older than 3.0`;
   if (branch !== undefined && !version.startsWith(`${branch}.`)) return `HAProxy ${version}, not ${branch}`;
-  if (needsLua && features?.includes("LUA") === false)
+  if (needsLua && features?.includes("LUA") === false) {
     return `HAProxy ${version} built without Lua, which the templates need`;
+  }
   return undefined;
 }
 

@@ -66,8 +66,9 @@ async function named(name: string, source: "flag" | "environment", options: Loca
 }
 
 function findDownloadObstacle({ install, environment }: LocateOptions): string | undefined {
-  if (process.platform !== "linux" || !["x64", "arm64"].includes(process.arch))
+  if (process.platform !== "linux" || !["x64", "arm64"].includes(process.arch)) {
     return "downloads are only for Linux on amd64 and arm64";
+  }
   if (!["", "0", "false"].includes(environment["HAPTIC_NO_DOWNLOAD"] ?? "")) return "HAPTIC_NO_DOWNLOAD is set";
   return install === false ? "it was not downloaded" : undefined;
 }

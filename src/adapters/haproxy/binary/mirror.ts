@@ -80,8 +80,9 @@ async function write(directory: string, file: PlanFile): Promise<void> {
   const path = inside(directory, file.path);
   // Write a small file such as a certificate synchronously. An asynchronous open, write and close would cost several
   // times the write itself.
-  if (file.path !== CONFIG && file.blocks.length === 1)
+  if (file.path !== CONFIG && file.blocks.length === 1) {
     return writeFileSync(path, file.blocks[0]!.bytes, { mode: 0o600 });
+  }
   const handle = await open(path, "w", 0o600);
   try {
     // At most 512 blocks a call: IOV_MAX is 1,024.
@@ -108,8 +109,9 @@ function rewriteOrigin(block: Block, directory: string): Uint8Array {
   const { bytes } = block;
   if (plain.has(block)) return bytes;
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-  if (buffer.includes("default-path"))
+  if (buffer.includes("default-path")) {
     return Buffer.from(buffer.toString("utf8").replace(ORIGIN, (_all, head: string) => head + directory));
+  }
   plain.add(block);
   return bytes;
 }

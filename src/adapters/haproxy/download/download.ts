@@ -89,8 +89,9 @@ async function fromImage(name: string, download: Download): Promise<HaproxyBinar
 /** If the user names a mirror, no other source is contacted. The error has the problem of each source. */
 export async function downloadHaproxy(download: Download): Promise<HaproxyBinary> {
   const { DEBIAN_MIRROR: debianMirror, HAPTIC_HAPROXY_IMAGE: image } = download.environment;
-  if (debianMirror && !/^[a-z][-+a-z]*:\//.test(debianMirror))
+  if (debianMirror && !/^[a-z][-+a-z]*:\//.test(debianMirror)) {
     throw new Error("DEBIAN_MIRROR must be a URL, such as https://mirror.example.com/debian");
+  }
   const sources = new Map<string, () => Promise<HaproxyBinary | undefined>>();
   if (debianMirror || !image) sources.set("Debian's packages", () => fromDebian(download));
   if (image) sources.set("HAPTIC_HAPROXY_IMAGE", () => fromImage(image, download));

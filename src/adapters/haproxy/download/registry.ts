@@ -106,8 +106,9 @@ function parseJson(data: Buffer, subject: string): object {
 }
 
 function verify(data: Buffer, digest: string, subject: string): void {
-  if (`sha256:${createHash("sha256").update(data).digest("hex")}` !== digest)
+  if (`sha256:${createHash("sha256").update(data).digest("hex")}` !== digest) {
     throw new Error(`${subject} is damaged: its content does not match its digest`);
+  }
 }
 
 class RegistryClient {
@@ -159,8 +160,9 @@ class RegistryClient {
   }
 
   async #request(url: URL, redirects = 0): Promise<Dispatcher.ResponseData> {
-    if (url.protocol !== "https:" && !isDigest(this.#image.reference))
+    if (url.protocol !== "https:" && !isDigest(this.#image.reference)) {
       throw new Error(`the registry refers to ${url.origin}, but plain HTTP requires a digest`);
+    }
     const sendsToken = this.#token !== undefined && url.origin === new URL(this.#image.origin).origin;
     const response = await request(url, {
       dispatcher: this.#dispatcher,

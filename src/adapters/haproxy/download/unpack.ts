@@ -71,7 +71,8 @@ exec ${loader} --inhibit-cache --library-path ${libraries} --argv0 "\${HAPTIC_MA
 export function replaceFiles(source: string, target: string): void {
   for (const folder of FOLDERS) {
     mkdirSync(join(target, folder), { recursive: true });
-    for (const name of readdirSync(join(source, folder)))
+    for (const name of readdirSync(join(source, folder))) {
       renameSync(join(source, folder, name), join(target, folder, name));
+    }
   }
 }

@@ -56,8 +56,9 @@ export function maskWords(
   // An argument with spaces or quotes is masked whole. Its quotes would end the quotation early.
   for (const argument of inputLines.flatMap((line) => line.match(ARGUMENT) ?? [])) {
     const value = argument.replaceAll(/"((?:\\.|[^"\\])*)"|'([^']*)'/g, "$1$2").replaceAll(/\\(.)/g, "$1");
-    if (/[\s'"]/.test(value) && /\w/.test(value) && value.length >= MIN_TRACKED_LENGTH)
+    if (/[\s'"]/.test(value) && /\w/.test(value) && value.length >= MIN_TRACKED_LENGTH) {
       text = text.replaceAll(value, MASK);
+    }
   }
   const input = [...inputLines, ...(text.match(QUOTED) ?? [])].flatMap((each) => each.match(QUOTED_WORD) ?? []);
   const tracked = new Set(input.filter((word) => word.length >= MIN_TRACKED_LENGTH));

@@ -26,8 +26,9 @@ function hideSecretFiles(message: string, files: Iterable<PlanFile>): string {
     const content = Buffer.from(joinBlocks(blocks)).toString();
     for (const [line] of content.matchAll(/\S.*/g)) {
       for (const part of [line, line.replace(/^\S+/, "").trim(), ...line.split(/\s+/)]) {
-        if (part !== "" && text.includes(part))
+        if (part !== "" && text.includes(part)) {
           text = text.replaceAll(`'${part}'`, `'${MASK}'`).replaceAll(`<${part}>`, `<${MASK}>`);
+        }
       }
     }
   }

@@ -48,8 +48,9 @@ export function selectEntries(
   const pieces: Piece[] = [];
   let offset = 0;
   for (const block of file.blocks) {
-    if (mayHold(block))
+    if (mayHold(block)) {
       for (const { line, text } of entriesOf(block)) if (isWanted(text)) pieces.push({ line: offset + line, text });
+    }
     offset += lineCount(block);
   }
   return pieces;

@@ -27,8 +27,9 @@ const shapeOf = cached((section: Section): string | undefined => {
   const families = new Set<string>();
   for (const line of GUID.test(rest[0] ?? "") ? rest.slice(1) : rest) {
     const [, name, ipv6, ipv4 = "", port, weight = "1"] = SERVER.exec(line) ?? [];
-    if (name === undefined || names.has(name) || Number(port) > MAX_PORT || Number(weight) > MAX_WEIGHT)
+    if (name === undefined || names.has(name) || Number(port) > MAX_PORT || Number(weight) > MAX_WEIGHT) {
       return undefined;
+    }
     if (ipv6 === undefined ? !isIPv4(ipv4) : !isIPv6(ipv6) || ipv6.includes("%")) return undefined;
     names.add(name);
     families.add(ipv6 === undefined ? "ipv4" : "ipv6");

@@ -58,8 +58,9 @@ export async function reducePlan(
 ): Promise<Reduction | undefined> {
   const config = plan.files.get("haproxy.cfg");
   if (baseline === undefined || config === undefined || plan.backends.size + plan.profiles.size === 0) return undefined;
-  if (plan.origins === undefined || plan.origins.configuration.id !== baseline.origins?.configuration.id)
+  if (plan.origins === undefined || plan.origins.configuration.id !== baseline.origins?.configuration.id) {
     return undefined;
+  }
   const differences = [...treeDifferences(baseline.files, plan.files, fileDigest)].filter(
     ({ key }) => key !== config.path,
   );
@@ -96,8 +97,9 @@ export async function reducePlan(
   const byKind = certificatesByKind && !index.others.some(isCompanion);
   for (const file of index.others) {
     const previous = baseline.files.get(file.path);
-    if (file.kind === "map" && isNameable(file) && !newlyNamed.has(baseName(file.path)))
+    if (file.kind === "map" && isNameable(file) && !newlyNamed.has(baseName(file.path))) {
       excerpts.push({ file, pieces: newEntries(file, previous) });
+    }
     if (file.kind !== "crtlist") continue;
     if (!isNameable(file)) return undefined;
     const settings = tlsSettings(file, sharedAfter);
@@ -144,8 +146,9 @@ export async function reducePlan(
 
 /** A settings map has a backend's name as its key, so only the value can be invalid. */
 function judgedEntries({ file, pieces }: Excerpt, plan: RenderPlan): readonly Piece[] {
-  if (file.kind === "map" && isSettingsMap(file.path))
+  if (file.kind === "map" && isSettingsMap(file.path)) {
     return pieces.map(({ line, text }) => ({ line, text: text.replace(/^[\w.:-]{1,127} /, "- ") }));
+  }
   const isPlain = plan.maps.get(file.path)?.fields?.plain === true;
   return isPlain ? pieces.filter(({ text }) => !PLAIN_ENTRY.test(text)) : pieces;
 }
@@ -174,8 +177,9 @@ function wordsOfChangedEntries(before: PlanFile | undefined, after: PlanFile | u
 function wordsOfNewLines(added: readonly Section[], others: readonly Section[]): Set<string> {
   if (added.length === 0) return new Set();
   const lines = new Set(added.flatMap(linesOf));
-  for (const section of new Set(others).difference(new Set(added)))
+  for (const section of new Set(others).difference(new Set(added))) {
     for (const line of linesOf(section)) lines.delete(line);
+  }
   return wordsOf([...lines].join("\n"));
 }
 

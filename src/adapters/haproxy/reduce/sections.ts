@@ -83,8 +83,9 @@ function createSpan(key: string, text: string, plan: RenderPlan): Span {
   });
   if (hasPreamble) sections.unshift({ keyword: "", name: "", text: preamble, isDeclared: false, isRequired: true });
   const references = new Set<string>();
-  for (const section of sections)
+  for (const section of sections) {
     if (section.isDeclared) for (const word of findReferences(section)) references.add(word);
+  }
   return {
     key,
     sections,

@@ -74,8 +74,9 @@ function changedNames({ added, removed, files }: SectionChanges): Set<string> {
   const interfaceOf = (section: Section): string =>
     [section.name, ...linesOf(section).filter((line) => line.startsWith("stick-table"))].join("\n");
   const frontends = new Set(added.filter(({ keyword }) => keyword === "frontend").map(interfaceOf));
-  for (const section of removed)
+  for (const section of removed) {
     if (section.keyword !== "frontend" || !frontends.has(interfaceOf(section))) names.add(section.name);
+  }
   for (const { keyword } of [...added, ...removed]) if (keyword === "defaults") names.add(IMPLICIT_DEFAULTS);
   return names;
 }

@@ -43,7 +43,8 @@ export function wordsInFiles(files: readonly PlanFile[]): ReadonlySet<string> {
   const first = blocks[0];
   const key = blocks.map(({ digest }) => digest).join();
   if (first === undefined) return new Set();
-  if (unions.get(first)?.key !== key)
+  if (unions.get(first)?.key !== key) {
     unions.set(first, { key, words: new Set(blocks.flatMap((block) => [...wordsOfBlock(block)])) });
+  }
   return unions.get(first)!.words;
 }

@@ -19,8 +19,9 @@ interface Payload {
 export function certificatePayloads(pem: Uint8Array): readonly Payload[] | undefined {
   const blocks = pemBlocks(pem);
   // Send content that is not PEM as it is, so that HAProxy reports the error.
-  if (blocks.length === 0)
+  if (blocks.length === 0) {
     return fits([{ suffix: "", text: withoutEmptyLines(Buffer.from(pem).toString("utf8")) }] as const);
+  }
   const whole = fits([{ suffix: "", text: blocks.map((block) => block.text).join("") }] as const);
   if (whole !== undefined) return whole;
   const isKey = ({ label }: { readonly label: string }): boolean => label.endsWith("PRIVATE KEY");
@@ -77,8 +78,9 @@ export async function setCertificate(
 ): Promise<OpOutcome> {
   if (pem === undefined) return superseded;
   const payloads = certificatePayloads(pem);
-  if (payloads === undefined)
+  if (payloads === undefined) {
     return { ok: false, output: `${name}: its chain is too large for the runtime CLI (${LINE_LIMIT} bytes)` };
+  }
   const steps = payloads.map(({ suffix, text }) => ({ command: `set ssl cert ${name}${suffix}`, text }));
   return runTransaction(session, "cert", name, create, steps);
 }
@@ -92,8 +94,9 @@ export async function setCaFile(
 ): Promise<OpOutcome> {
   if (pem === undefined) return superseded;
   const payloads = caPayloads(pem);
-  if (payloads === undefined)
+  if (payloads === undefined) {
     return { ok: false, output: `${name}: one of its blocks is too large for the runtime CLI (${LINE_LIMIT} bytes)` };
+  }
   const steps = payloads.map((text, i) => ({ command: `${i === 0 ? "set" : "add"} ssl ca-file ${name}`, text }));
   return runTransaction(session, "ca-file", name, create, steps);
 }

@@ -96,8 +96,9 @@ export function parseMapFile(text: string): Entry[] {
     const line = raw.trim();
     if (line === "" || line.startsWith("#")) continue;
     const match = /^(\S+)(?:\s+(.*))?$/.exec(line);
-    if (match !== null)
+    if (match !== null) {
       entries.push({ key: safePayloadKey(match[1]), value: safePayloadText("value", match[2] ?? "") });
+    }
   }
   return entries;
 }

@@ -38,9 +38,11 @@ export function masterCommand(path: string, line: string, timeoutMs: number): Pr
       text += chunk;
     });
     socket.on("error", (error) => {
-      if (error instanceof MasterError) reject(error);
-      else
+      if (error instanceof MasterError) {
+        reject(error);
+      } else {
         reject(new MasterError(`HAProxy's master socket ${path}: ${error.message}`, { cause: error, retriable: true }));
+      }
     });
     socket.on("close", () => resolve(text));
   });
@@ -52,8 +54,9 @@ export function masterCommand(path: string, line: string, timeoutMs: number): Pr
  */
 export async function masterReload(path: string, timeoutMs: number): Promise<ReloadVerdict> {
   const text = await masterCommand(path, "reload", timeoutMs);
-  if (text === "")
+  if (text === "") {
     throw new MasterError("the master closed the connection without a reload result", { retriable: true });
+  }
   return parseReloadVerdict(text);
 }
 
@@ -62,8 +65,9 @@ const CONFIG_ALERT = /^\[ALERT\].*(?: config ?: |\[[^\]]+:\d+\])/m;
 
 export function parseReloadVerdict(text: string): ReloadVerdict {
   const match = /^Success=([01])\n(?:--\n)?/.exec(text);
-  if (match === null)
+  if (match === null) {
     throw new MasterError(`the master's answer to \`reload\` could not be read: ${text.slice(0, 200)}`);
+  }
   const output = text.slice(match[0].length).trim();
   const hasNewWorker = match[1] === "1";
   const hasConfigAlert = CONFIG_ALERT.test(output);

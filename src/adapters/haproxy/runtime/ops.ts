@@ -67,29 +67,33 @@ const expectReply =
 function serverName(op: Op): string {
   const backend = safeWord("backend", op.backend);
   const server = safeWord("server", op.server);
-  if (backend.includes("/") || server.includes("/"))
+  if (backend.includes("/") || server.includes("/")) {
     throw new RuntimeTokenError(`${backend}/${server}: a name holds a slash`);
+  }
   return `${backend}/${server}`;
 }
 
 function endpoint(op: Op): { address: string; port: number } {
   const { address = "", port = 0 } = op;
-  if (isIP(address) === 0)
+  if (isIP(address) === 0) {
     throw new RuntimeTokenError(`address ${JSON.stringify(address)} is not a literal IP address`);
+  }
   if (!Number.isInteger(port) || port < 1 || port > 65_535) throw new RuntimeTokenError(`port ${port} is out of range`);
   return { address, port };
 }
 
 function weightOf(weight: number): number {
-  if (!Number.isInteger(weight) || weight < 0 || weight > 256)
+  if (!Number.isInteger(weight) || weight < 0 || weight > 256) {
     throw new RuntimeTokenError(`weight ${weight} is out of range`);
+  }
   return weight;
 }
 
 /** The address for `add server`, and the commands that give it to a server that exists already. */
 function targetOf(op: Op, { workerSocket }: OpsContext): { readonly target: string; readonly moves: string[] } {
-  if (op.socket !== undefined)
+  if (op.socket !== undefined) {
     return { target: `unix@${safeWord("worker socket", workerSocket)}.${safeWord("socket", op.socket)}`, moves: [] };
+  }
   const { address, port } = endpoint(op);
   const moves = [`set server ${serverName(op)} addr ${address} port ${port}`];
   return { target: `${isIP(address) === 6 ? `[${address}]` : address}:${port}`, moves };
@@ -115,8 +119,9 @@ function addServer(op: Op, context: OpsContext): Step {
     lines,
     check: (replies) => {
       const [reply] = replies;
-      if (reply?.text.startsWith("Already exists a server") !== true)
+      if (reply?.text.startsWith("Already exists a server") !== true) {
         return expectReply("New server registered.")(replies);
+      }
       return { next: async (session) => (moves.length > 0 ? addressSet(await session.batch(again)) : done) };
     },
   };
@@ -424,8 +429,9 @@ export async function runOps(session: RuntimeSession, ops: readonly Op[], contex
     const hasBadCertificate = outcomes
       .slice(checked)
       .some(({ ok }, index) => !ok && loadsCertificate(ops[checked + index]!));
-    if (hasBadCertificate && !context.redo && context.isInPlace !== true)
+    if (hasBadCertificate && !context.redo && context.isInPlace !== true) {
       return ops.map((_, index) => outcomes[index] ?? SKIPPED);
+    }
     checked = at;
     const step = steps[at]!;
     if ("execute" in step) {

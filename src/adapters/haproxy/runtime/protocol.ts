@@ -25,8 +25,9 @@ export function isWord(text: string | undefined): text is string {
  */
 export function safeWord(what: string, word: string | undefined): string {
   if (word === undefined || word === "") throw new RuntimeTokenError(`${what} is empty`);
-  if (UNSAFE.test(word))
+  if (UNSAFE.test(word)) {
     throw new RuntimeTokenError(`${what} ${JSON.stringify(word)} cannot be written on HAProxy's command line`);
+  }
   return word;
 }
 
@@ -36,8 +37,9 @@ export function safeWord(what: string, word: string | undefined): string {
  */
 export function safePayloadKey(key: string | undefined): string {
   // oxlint-disable-next-line no-control-regex
-  if (key === undefined || key === "" || /[\s\u0000-\u001f\u007f]/.test(key))
+  if (key === undefined || key === "" || /[\s\u0000-\u001f\u007f]/.test(key)) {
     throw new RuntimeTokenError(`key ${JSON.stringify(key)} cannot be written in a payload`);
+  }
   return key;
 }
 

@@ -139,8 +139,9 @@ export class RuntimeSession {
       }),
     );
     const all = lines.length === 1 && replies[0] !== undefined ? replies[0] : replies.flat();
-    for (const [at, reply] of all.entries())
+    for (const [at, reply] of all.entries()) {
       if (isLocked(reply)) all[at] = await this.#repeat(commands[at]!, reply, timeoutMs);
+    }
     return all;
   }
 

@@ -81,8 +81,9 @@ export async function inClusterConnection(
 ): Promise<KubeConnection> {
   const host = env["KUBERNETES_SERVICE_HOST"];
   const port = env["KUBERNETES_SERVICE_PORT"] ?? "443";
-  if (host === undefined || host === "")
+  if (host === undefined || host === "") {
     throw new KubeConfigError("not inside a cluster: KUBERNETES_SERVICE_HOST is not set");
+  }
   const namespace = await readFile(join(directory, "namespace"), "utf8").then(
     (text) => text.trim(),
     () => env["POD_NAMESPACE"] ?? "default",

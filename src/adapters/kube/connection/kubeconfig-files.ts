@@ -81,8 +81,9 @@ export function loadContext(paths: string, contextName: string | undefined): Sel
   const name =
     contextName ?? files.map(({ content }) => content["current-context"]).find((each) => typeof each === "string");
   const context = findEntry(files, "context", name)?.value;
-  if (name !== undefined && context === undefined)
+  if (name !== undefined && context === undefined) {
     throw new KubeConfigError(`the kubeconfig ${paths} has no context "${name}"`);
+  }
   const cluster = findEntry(files, "cluster", context?.cluster);
   if (name === undefined || typeof cluster?.value.server !== "string") {
     throw new KubeConfigError(`the kubeconfig ${paths} has no current cluster`, {

@@ -33,9 +33,11 @@ export function kubeconfigConnection(paths: string, contextName?: string): KubeC
         clusterDirectory,
       );
       const authorization = await readAuthorization(context);
-      if (user.exec === undefined || authorization !== undefined) plugin = undefined;
-      else if (rejected || plugin === undefined || hasExpired(plugin))
+      if (user.exec === undefined || authorization !== undefined) {
+        plugin = undefined;
+      } else if (rejected || plugin === undefined || hasExpired(plugin)) {
         plugin = await runExecPlugin(user.exec, context, ca, signal);
+      }
       const cert =
         (await readPem(user["client-certificate-data"], user["client-certificate"], userDirectory)) ??
         plugin?.clientCertificateData;
@@ -80,8 +82,9 @@ async function readAuthorization({ user, userDirectory }: SelectedContext): Prom
     }
   }
   if (user.token !== undefined) return `Bearer ${user.token}`;
-  if (user.username !== undefined)
+  if (user.username !== undefined) {
     return `Basic ${Buffer.from(`${user.username}:${user.password ?? ""}`).toString("base64")}`;
+  }
   return user["auth-provider"] && authorizeWithProvider(user["auth-provider"]);
 }
 
@@ -107,7 +110,8 @@ function impersonationHeaders(user: User): Record<string, string | string[]> {
   const headers: Record<string, string | string[]> = { "impersonate-user": user.as };
   if (user["as-uid"] !== undefined) headers["impersonate-uid"] = user["as-uid"];
   if (user["as-groups"] !== undefined) headers["impersonate-group"] = [...user["as-groups"]];
-  for (const [key, values] of Object.entries(user["as-user-extra"] ?? {}))
+  for (const [key, values] of Object.entries(user["as-user-extra"] ?? {})) {
     headers[`impersonate-extra-${encodeURIComponent(key)}`] = [...values];
+  }
   return headers;
 }

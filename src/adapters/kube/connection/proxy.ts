@@ -26,8 +26,9 @@ const withoutBrackets = (host: string): string => host.replace(/^\[(.*)\]$/, "$1
 
 function parseProxy(text: string, source: string): URL {
   const url = URL.parse(text.includes("://") ? text : `http://${text}`);
-  if (url === null)
+  if (url === null) {
     throw new KubeConfigError(`${source} is not a valid proxy address`, { hint: "use http://HOST:PORT" });
+  }
   return url;
 }
 

@@ -14,8 +14,9 @@ export class LineSplitter {
     let from = 0;
     for (let at = chunk.indexOf(NEWLINE); at >= 0; at = chunk.indexOf(NEWLINE, from)) {
       let line: string;
-      if (this.#pending.length === 0) line = chunk.toString("utf8", from, at);
-      else {
+      if (this.#pending.length === 0) {
+        line = chunk.toString("utf8", from, at);
+      } else {
         this.#pending.push(chunk.subarray(from, at));
         line = Buffer.concat(this.#pending).toString("utf8");
         this.#pending = [];
@@ -27,8 +28,9 @@ export class LineSplitter {
     if (from < chunk.length) {
       this.#pending.push(chunk.subarray(from));
       this.#length += chunk.length - from;
-      if (this.#length > LONGEST_LINE)
+      if (this.#length > LONGEST_LINE) {
         throw new RangeError(`a line of the stream is longer than ${LONGEST_LINE} bytes`);
+      }
     }
   }
 }

@@ -215,8 +215,9 @@ export class KubeTransport {
 
   #dispatch(session: Session, request: KubeRequest, signal: AbortSignal, watch: boolean): Promise<Response> {
     const query: Record<string, string> = {};
-    for (const [name, value] of Object.entries(request.query ?? {}))
+    for (const [name, value] of Object.entries(request.query ?? {})) {
       if (value !== undefined) query[name] = String(value);
+    }
     const body = request.body === undefined ? null : JSON.stringify(request.body);
     return (watch ? session.watches : session.requests).request({
       origin: this.#origin,
@@ -238,10 +239,11 @@ export class KubeTransport {
 
   /** The session for the next request; one read of the credentials serves all that wait for it. */
   #current(wasRejected: boolean): Promise<Session> {
-    if (this.#closing.signal.aborted)
+    if (this.#closing.signal.aborted) {
       return Promise.reject(
         new KubeError("HAPTIC_E_KUBE_UNREACHABLE", "the connection to the Kubernetes API was closed"),
       );
+    }
     const now = this.#options.clock.now();
     const old = this.#session;
     if (old !== undefined && !wasRejected && now - this.#checkedAt < (this.#options.recheckMs ?? 10_000)) return old;

@@ -144,8 +144,9 @@ export class ActorStates {
     const systems = new Set<System>();
     for (const [actor, name] of running) {
       systems.add(actor.system);
-      if (!this.#systems.has(actor.system))
+      if (!this.#systems.has(actor.system)) {
         this.#systems.set(actor.system, actor.system.inspect({ next: (event) => this.#onInspectionEvent(event) }));
+      }
       if (this.#observed.has(actor)) continue;
       this.#observed.set(actor, { name, passed: new Set(), edges: new Set(), steps: 0, heard: [] });
       this.#changed.add(actor);

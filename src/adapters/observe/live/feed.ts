@@ -235,8 +235,11 @@ export class LiveFeed {
       if (backlog > 0) return;
       attached.behind = false;
       attached.page.write(this.#fullFrame());
-    } else if (backlog > BACKLOG_LIMIT) attached.behind = true;
-    else attached.page.write(text);
+    } else if (backlog > BACKLOG_LIMIT) {
+      attached.behind = true;
+    } else {
+      attached.page.write(text);
+    }
   }
 
   #panelsIfNew(): object | undefined {

@@ -36,8 +36,9 @@ export function connectInspector(
     return () => socket.terminate();
   });
   const report = (error: NodeJS.ErrnoException | undefined): void => {
-    if (error === undefined)
+    if (error === undefined) {
       return log.info({ event: "inspector.connected", relay }, "Connected to the inspector relay");
+    }
     const reason = error.code ?? error.message;
     log.warn({ event: "inspector.unreachable", relay, reason }, "Failed to connect to the inspector relay; retrying");
   };

@@ -42,18 +42,21 @@ async function explain(source: RouteSource, request: IncomingMessage, response: 
   const { origin, host, "content-type": type, "content-length": length } = request.headers;
   // Accept only requests whose Origin matches their Host. The scheme is not compared, because a local proxy may add
   // TLS.
-  if (host === undefined || URL.parse(origin ?? "")?.host !== host)
+  if (host === undefined || URL.parse(origin ?? "")?.host !== host) {
     return failure(403, "Only the live page can ask for an explanation.", "Use haptic explain.");
+  }
   // This blocks cross-site requests. No form can send this type, and a script of another origin needs a CORS preflight,
   // which is never answered.
   if (type !== "application/json") return failure(415, "The content type must be application/json.");
-  if (!(Number(length) <= MAX_BODY_BYTES))
+  if (!(Number(length) <= MAX_BODY_BYTES)) {
     return failure(413, `The request needs a Content-Length of at most ${MAX_BODY_BYTES} bytes.`);
+  }
   const left = new AbortController();
   response.once("close", () => left.abort());
   const query = await readQuery(request);
-  if (query === undefined)
+  if (query === undefined) {
     return failure(400, 'The body must be {"url": "…", "method": "…"}.', "To send headers, use haptic explain.");
+  }
   return source.explain(query, left.signal);
 }
 
@@ -65,8 +68,9 @@ export async function serveRoutes(
   response: ServerResponse,
 ): Promise<RouteReply> {
   // Reject requests from other sites. They could not read the response, but they could cause load.
-  if (request.headers["sec-fetch-site"]?.endsWith("-site") === true)
+  if (request.headers["sec-fetch-site"]?.endsWith("-site") === true) {
     return failure(403, "Other sites cannot use this API.");
+  }
   const name = pathname.slice("/live/api/".length);
   if (source === undefined || !(isView(name) || name === "explain")) return failure(404, `not found: ${pathname}`);
   const method = name === "explain" ? "POST" : "GET";

@@ -36,8 +36,9 @@ interface Folders {
 /** Finds the page's files and the diagrams, either in the source tree or in `live/` next to the bundle. */
 function findFolders(): Folders | undefined {
   const page = join(import.meta.dirname, "page");
-  if (existsSync(join(page, "index.html")))
+  if (existsSync(join(page, "index.html"))) {
     return { page, charts: join(import.meta.dirname, "../../../../machines/diagrams") };
+  }
   for (let folder = import.meta.dirname; dirname(folder) !== folder; folder = dirname(folder)) {
     const live = join(folder, "live");
     if (existsSync(join(live, "index.html"))) return { page: live, charts: join(live, "charts") };

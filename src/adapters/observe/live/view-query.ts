@@ -43,8 +43,9 @@ export function parseViewQuery(view: ViewQuery["view"], query: URLSearchParams):
   if (search.length > MAX_SEARCH_LENGTH) return { error: `A search has at most ${MAX_SEARCH_LENGTH} characters.` };
   if (!Number.isSafeInteger(offset) || offset < 0) return { error: "offset must be a whole number from 0." };
   const choices = { health: HEALTHS, sort: ["health", ...SORT_COLUMNS[view]], order: ["asc", "desc"] };
-  for (const [name, values] of Object.entries<readonly string[]>(choices))
+  for (const [name, values] of Object.entries<readonly string[]>(choices)) {
     if (!values.includes(read(name) ?? values[0]!)) return { error: `${name} must be one of ${values.join(", ")}.` };
+  }
   return {
     view,
     search,

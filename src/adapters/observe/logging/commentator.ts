@@ -56,13 +56,14 @@ export class Commentator {
         log.info({ event: "lease.recovered", ...id }, "The Lease can be read and written again");
         break;
       case "ITERATION.ACCEPTED":
-        if (event.isRebuild)
+        if (event.isRebuild) {
           log.info({ event: "config.rebuilt", ...id }, "Rebuilt the last valid configuration for changed APIs");
-        else
+        } else {
           log.info(
             { event: "config.accepted", ...id, generation: event.generation, plan: short(event.planId) },
             "Configuration accepted",
           );
+        }
         break;
       case "ITERATION.REJECTED":
         log.warn(
@@ -80,7 +81,7 @@ export class Commentator {
         log.info({ event: "watch.synced", ...id, alias: event.alias }, "Watch synced");
         break;
       case "PUBLICATION.WRITTEN":
-        if (event.writes > 0)
+        if (event.writes > 0) {
           log.info(
             {
               event: "publish.completed",
@@ -91,6 +92,7 @@ export class Commentator {
             },
             "Published",
           );
+        }
         break;
       case "PUBLICATION.REJECTED":
         log.warn(
@@ -149,8 +151,10 @@ export class Commentator {
       pods: trace.pods.length,
       modes: [...new Set(trace.pods.map((pod) => pod.mode))],
     };
-    if (trace.state === "failed" || trace.state === "refused by HAProxy")
+    if (trace.state === "failed" || trace.state === "refused by HAProxy") {
       this.#log.warn({ event: "reconcile.completed", ...fields }, "Reconciliation");
-    else this.#log.info({ event: "reconcile.completed", ...fields }, "Reconciliation");
+    } else {
+      this.#log.info({ event: "reconcile.completed", ...fields }, "Reconciliation");
+    }
   }
 }

@@ -214,8 +214,9 @@ export class RenderTraces {
     const triggers = [id, ...merged].map((one) => this.#triggers.get(one)).filter((one) => one !== undefined);
     const began = Math.min(this.#times.now(), ...triggers.map((trigger) => trigger.began));
     const changes = new Map<string, number>();
-    for (const trigger of triggers)
+    for (const trigger of triggers) {
       for (const [alias, count] of trigger.changes) changes.set(alias, (changes.get(alias) ?? 0) + count);
+    }
     for (const one of [id, ...merged]) this.#triggers.delete(one);
     for (const trace of this.#traces.values()) if (isEmptyDriftCheck(trace)) this.#traces.delete(trace.id);
     this.#revision += 1;

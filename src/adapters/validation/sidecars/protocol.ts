@@ -65,8 +65,9 @@ function decodeDiagnostics(value: unknown): Diagnostic[] {
       typeof message !== "string" ||
       typeof line !== "number" ||
       typeof column !== "number"
-    )
+    ) {
       throw malformed("a diagnostic has the strings path and message, and the numbers line and column");
+    }
     return { path, line, column, message };
   });
 }

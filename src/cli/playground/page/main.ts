@@ -54,8 +54,9 @@ async function runEvaluation({ signal }: AbortController): Promise<void> {
     for await (const update of evaluate(
       { files: editor.files, baseline, withBundledTests: bundledTests.checked },
       signal,
-    ))
+    )) {
       show(update);
+    }
   } catch (error) {
     if (!signal.aborted) showFailure(error);
   }

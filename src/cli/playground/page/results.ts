@@ -24,8 +24,9 @@ function fillPanel(name: string, rows: readonly HTMLElement[], whenEmpty: string
 
 function selectPanel(name: string): void {
   for (const panel of PANELS) element(panel).hidden = panel !== name;
-  for (const tab of document.querySelectorAll<HTMLElement>("[role=tab][data-panel]"))
+  for (const tab of document.querySelectorAll<HTMLElement>("[role=tab][data-panel]")) {
     tab.ariaSelected = String(tab.dataset["panel"] === name);
+  }
 }
 
 export class Results {
@@ -35,8 +36,9 @@ export class Results {
 
   constructor(reveal: (position: Position) => void) {
     this.#reveal = reveal;
-    for (const button of document.querySelectorAll<HTMLElement>("[data-panel]"))
+    for (const button of document.querySelectorAll<HTMLElement>("[data-panel]")) {
       button.addEventListener("click", () => selectPanel(button.dataset["panel"]!));
+    }
     selectPanel("problems");
     setBadge("render", "Rendering", "muted");
     this.#clearLaterSteps();
@@ -48,8 +50,9 @@ export class Results {
   }
 
   show(update: Update): void {
-    if ("problems" in update)
+    if ("problems" in update) {
       this.#showProblems(update.type === "rendered" ? update.problems : [...this.problems, ...update.problems]);
+    }
     switch (update.type) {
       case "rendered":
         return this.#showRender(update);

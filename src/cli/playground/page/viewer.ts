@@ -52,8 +52,9 @@ export class Viewer {
       this.#markOwnLines();
       this.#goToOwnLine(0);
     });
-    for (const type of ["pointerdown", "wheel", "keydown"])
+    for (const type of ["pointerdown", "wheel", "keydown"]) {
       element("output").addEventListener(type, () => (this.#isOpening = false), { passive: true });
+    }
     element("own").addEventListener("click", () => {
       const { doc, selection } = this.#view.state;
       this.#goToOwnLine(doc.lineAt(selection.main.head).number);
@@ -67,8 +68,9 @@ export class Viewer {
     if (outputs === undefined) return;
     const selected = this.#select.value;
     const names = (files: readonly SourceFile[]): string => files.map(({ name }) => name).join("\n");
-    if (names(outputs) !== names(this.#outputs))
+    if (names(outputs) !== names(this.#outputs)) {
       this.#select.replaceChildren(...outputs.map(({ name }) => new Option(name, name, false, name === selected)));
+    }
     this.#outputs = outputs;
     this.#sources = this.#wanted = undefined;
     this.#show();

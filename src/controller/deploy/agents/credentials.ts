@@ -27,14 +27,16 @@ export function followCredentials(
   let listed: KubeObject | undefined;
   const take = (object: KubeObject | undefined): void => {
     const read = object === undefined ? `${named} is not there` : readCredentials(object, named);
-    if (typeof read !== "string") current = read;
-    else if (current === undefined)
+    if (typeof read !== "string") {
+      current = read;
+    } else if (current === undefined) {
       log.error({ event: "credentials.missing", secret: named, reason: read }, "No credentials for the agents");
-    else
+    } else {
       log.warn(
         { event: "credentials.invalid", secret: named, reason: read },
         "Invalid agent credentials; keeping the previous ones",
       );
+    }
   };
   const subscription = kube
     .listWatch(

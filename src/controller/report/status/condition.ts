@@ -105,11 +105,13 @@ export const withPlans = (state: ConfigState, { rejection, validated, renderFail
 /** Returns the condition's value, or undefined if there is no result yet. */
 export function verdictOf(state: ConditionState): Verdict | undefined {
   if (state.config?.status !== "True") return state.config;
-  if (state.render !== "" && state.renderCause === undefined)
+  if (state.render !== "" && state.renderCause === undefined) {
     return { status: "False", reason: "ConfigInvalid", message: state.render };
+  }
   if (state.rejection !== "") return { status: "False", reason: "HAProxyValidationFailed", message: state.rejection };
-  if (state.render !== "" && state.renderCause === "validatorUnavailable")
+  if (state.render !== "" && state.renderCause === "validatorUnavailable") {
     return { ...PASSED, message: `${PASSED.message}, but changes wait for a validator that is down: ${state.render}` };
+  }
   return state.config;
 }
 

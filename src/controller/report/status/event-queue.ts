@@ -59,7 +59,9 @@ export class EventQueue {
       if (after.has(key)) continue;
       const write = toWrite("warning", warning);
       this.#repeats.delete(write);
-      if (this.#isFull(write.namespace)) this.#waiting.delete(write);
+      if (this.#isFull(write.namespace)) {
+        this.#waiting.delete(write);
+      }
       // A warning that only changed its message is not resolved.
       else if (!reasons.has(reasonKey(warning))) {
         const message = `${warning.reason} is resolved: ${warning.message}`;

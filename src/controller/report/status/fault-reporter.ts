@@ -138,8 +138,9 @@ export class FaultReporter {
         for (const watch of this.#faultedWatches) if (!this.#deps.isWatched(watch)) this.#watchIsWell(watch);
         if (event.isRebuild) return;
         faults.state("config", []);
-        if (this.eventQueue.hasActiveWarning("config")) this.eventQueue.state("config", [], "Validated");
-        else if (this.#deps.observedGeneration() !== event.generation) {
+        if (this.eventQueue.hasActiveWarning("config")) {
+          this.eventQueue.state("config", [], "Validated");
+        } else if (this.#deps.observedGeneration() !== event.generation) {
           this.eventQueue.note({
             object: this.#deps.subject(),
             reason: "Validated",
@@ -224,8 +225,9 @@ export class FaultReporter {
       case "PUBLICATION.FAILED":
         faults.state("publication", [{ object: "publisher", reason: "PublishFailed", message: event.message }]);
         // Transient failures get no Event.
-        if (PERSISTENT_FAILURES.has(event.reason))
+        if (PERSISTENT_FAILURES.has(event.reason)) {
           events.state("publication", [this.#warning("PublishFailed", event.message)], "Published");
+        }
         return;
       case "PUBLICATION.REJECTED":
         faults.state("publication", []);
@@ -269,8 +271,9 @@ export class FaultReporter {
     counters.appliesByMode[record.mode] = (counters.appliesByMode[record.mode] ?? 0) + 1;
     if (!record.ok) counters.appliesRefused += 1;
     if (record.mode === "reload") counters.reloads += 1;
-    if (record.ok && record.reasons.length > 0 && (record.mode === "reload" || record.mode === "scheduled"))
+    if (record.ok && record.reasons.length > 0 && (record.mode === "reload" || record.mode === "scheduled")) {
       this.#reportReload(record);
+    }
     if (record.mode !== "scheduled" || this.#putOff.get(record.pod) === (record.reloadDue ?? "")) return;
     counters.reloads += 1;
     this.#putOff.set(record.pod, record.reloadDue ?? "");

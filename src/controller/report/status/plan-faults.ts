@@ -49,7 +49,9 @@ export class PlanFaults {
       const source = `pod:${name}`;
       const { message = "", count = 0, excused = 0 } = error ?? {};
       term.faults.state(source, count > excused ? [{ object: `Pod ${name}`, reason: "ApplyFailed", message }] : []);
-      if (count - excused < PERSISTENT_APPLY_FAILURES) term.events.state(source, []);
+      if (count - excused < PERSISTENT_APPLY_FAILURES) {
+        term.events.state(source, []);
+      }
       // Keep the first message, because each new one would be another Event.
       else if (!eventQueue.hasActiveWarning(source)) {
         const text = `Pod ${name} does not run the latest configuration: ${message}`;

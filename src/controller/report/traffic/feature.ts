@@ -64,8 +64,9 @@ export function serverMonitorFeature(services: ControllerServices): Feature {
         const snapshot = iterations.serving?.snapshot();
         for (const warning of due.flatMap(({ object, message }) =>
           toWarnings(snapshot, object, "RouteFailing", message),
-        ))
+        )) {
           faultReporter.eventQueue.note(warning, "Warning");
+        }
       }),
     },
   });

@@ -189,8 +189,9 @@ export class RequestHistory {
     for (const { http, successes, client_errors: clientErrors = 0, errors, requests: own } of outcomes) {
       if (http === undefined) continue;
       const serverErrors = errors === undefined ? 0 : errors.connection + errors.response + errors.other;
-      for (const [index, count] of [successes - http.redirects, http.redirects, clientErrors, serverErrors].entries())
+      for (const [index, count] of [successes - http.redirects, http.redirects, clientErrors, serverErrors].entries()) {
         this.countStatus(`${index + 2}xx`, count, at);
+      }
       requests += own;
       totalMs += own * http.average_ms;
       longestMs = Math.max(longestMs, http.longest_ms);

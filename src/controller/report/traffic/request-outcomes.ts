@@ -58,22 +58,24 @@ export class RequestOutcomes {
       readings.flatMap(({ age_ms: ageMs, backends }) => backends.map((outcome) => ({ outcome, hasEndings, ageMs }))),
     );
     const byPoll = Map.groupBy(all, ({ ageMs }) => Math.floor(ageMs / POLL_MS));
-    for (const [polls, outcomes] of [...byPoll].sort(([a], [b]) => b - a))
+    for (const [polls, outcomes] of [...byPoll].sort(([a], [b]) => b - a)) {
       for (const [name, own] of Map.groupBy(outcomes, ({ outcome }) => outcome.backend)) {
         if (!this.#histories.has(name)) this.#histories.set(name, new RequestHistory());
         this.#histories.get(name)!.add(own, now - polls * POLL_MS);
       }
+    }
     if (reports.length > 0) this.#hasRoutes = reports.every((report) => report.has_routes === true);
     const readings = Map.groupBy(
       reports.flatMap((report) => report.readings),
       (each) => Math.floor(each.age_ms / POLL_MS),
     );
-    for (const [polls, own] of [...readings].sort(([a], [b]) => b - a))
+    for (const [polls, own] of [...readings].sort(([a], [b]) => b - a)) {
       this.#routes.add(
         own.flatMap(({ routes = [] }) => routes),
         now - polls * POLL_MS,
         findObject,
       );
+    }
   }
 
   /** Returns whether the findings have changed. `reporting` has a flag for each HAProxy pod. */

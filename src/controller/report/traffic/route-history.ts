@@ -42,12 +42,16 @@ export class RouteHistory {
         const meaning = classifyEnding(ending);
         const { count } = ending;
         tally.requests += count;
-        if (ending.status === 0) aborted += count;
-        else if (readTermination(ending.state).side !== "client")
+        if (ending.status === 0) {
+          aborted += count;
+        } else if (readTermination(ending.state).side !== "client") {
           this.requests.countStatus(labelStatus(ending), count, at);
-        if (meaning === "intended") intended += count;
-        else if (meaning === "answered") tally.answered += count;
-        else if (meaning === "denied") {
+        }
+        if (meaning === "intended") {
+          intended += count;
+        } else if (meaning === "answered") {
+          tally.answered += count;
+        } else if (meaning === "denied") {
           denials.rule += count;
           denials.endings.add(labelEnding(ending, meaning));
         } else if (meaning !== "neutral") {
@@ -67,8 +71,9 @@ export class RouteHistory {
     this.requests.addTally(tally, at);
     const hasSucceeded = tally.answered + intended > 0;
     if (hasSucceeded) this.#succeededAt = Math.max(this.#succeededAt, at);
-    if (denials.rule === 0 && hasSucceeded) this.#rejections = [];
-    else if (denials.rule > 0) {
+    if (denials.rule === 0 && hasSucceeded) {
+      this.#rejections = [];
+    } else if (denials.rule > 0) {
       const answered = tally.answered + intended;
       this.#rejections.push({ at, tally: { ...denials, answered, requests: denials.rule + answered } });
     }

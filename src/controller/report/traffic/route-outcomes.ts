@@ -80,8 +80,9 @@ export class RouteOutcomes {
         history.requests.forgetFailures();
         continue;
       }
-      if (backend !== undefined && others.length === 0 && (isBackendCause(reason) || reason === "GRPCErrors"))
+      if (backend !== undefined && others.length === 0 && (isBackendCause(reason) || reason === "GRPCErrors")) {
         verdict = this.refine(verdict, backend);
+      }
       verdicts.push({ id, verdict, backends });
     }
     // A route's error replaces its backend's warning. Otherwise the backend's finding stands for all of its routes.
@@ -90,8 +91,9 @@ export class RouteOutcomes {
     );
     const kept = new Map([...ofBackends].filter(([name, { severity }]) => severity === "error" || !replaced.has(name)));
     const found = [...kept.values()];
-    for (const { id, verdict, backends } of verdicts)
+    for (const { id, verdict, backends } of verdicts) {
       if (!backends.some((name) => kept.has(name))) found.push({ name: id, object: objectOfRoute(id), ...verdict });
+    }
     for (const [backend, servers] of this.#failedAt) {
       for (const [server, at] of servers) if (now - at > WINDOW_MS) servers.delete(server);
       if (servers.size === 0) this.#failedAt.delete(backend);

@@ -63,8 +63,9 @@ export class EndpointUpdater {
   /** Opens the watches. A configuration that writes no EndpointSlice needs no permission for them. */
   refresh(): void {
     if (!this.#isRunning) return;
-    for (const { apiVersion, kind, namespace = "" } of this.#deps.scopes())
+    for (const { apiVersion, kind, namespace = "" } of this.#deps.scopes()) {
       if (apiVersion === SLICES.apiVersion && kind === "EndpointSlice") this.#watchSlices(namespace);
+    }
     if (this.#slices.size > 0) this.#watchPods();
   }
 

@@ -36,8 +36,9 @@ export function appliedBy({ metadata }: KubeObject, manager: string): readonly M
 
 /** Whether `whole` has every field of `part`. */
 export function contains(whole: unknown, part: unknown): boolean {
-  if (Array.isArray(part))
+  if (Array.isArray(part)) {
     return asList(whole).length === part.length && part.every((item, index) => contains(asList(whole)[index], item));
+  }
   if (isRecord(part)) return Object.entries(part).every(([key, value]) => contains(getPath(whole, key), value));
   return (whole ?? null) === (part ?? null);
 }

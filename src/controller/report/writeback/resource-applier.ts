@@ -48,8 +48,9 @@ export class ResourceApplier implements WriteStrategy<RenderedResource> {
   refresh(objects: Synchronizer<RenderedResource>): void {
     const table = this.#deps.planState().validated?.effects.resources;
     const changes = table?.changesSince(this.#table) ?? [];
-    for (const { before, after } of changes)
+    for (const { before, after } of changes) {
       if (before !== undefined && after === undefined) objects.remove(this.#addressOf(before.object));
+    }
     for (const { after } of changes) if (after !== undefined) objects.set(this.#addressOf(after.object), after);
     this.#table = table;
   }
@@ -163,8 +164,9 @@ export class ResourceApplier implements WriteStrategy<RenderedResource> {
 
   #withOwner(object: KubeObject): KubeObject {
     const config = this.#deps.configMetadata();
-    if (config === undefined || config["deletionTimestamp"] !== undefined)
+    if (config === undefined || config["deletionTimestamp"] !== undefined) {
       throw new ControllerError("not applied: the HAProxyTemplateConfig was deleted");
+    }
     const labelled = withPath(object, ["metadata", "labels", MANAGED_BY], this.#deps.instance) as KubeObject;
     // Kubernetes garbage-collects an object whose owner is in another namespace.
     if (object.metadata.namespace !== this.#deps.namespace) return labelled;
@@ -199,8 +201,9 @@ function withoutUnappliedFields(object: KubeObject): KubeObject {
 
 function withLiveValue(body: KubeObject, live: KubeObject, field: string): KubeObject {
   const path = parseJsonPath(field).segments.map((segment) => {
-    if (segment.type === "all")
+    if (segment.type === "all") {
       throw new ControllerError(`createOnlyFields: ${field} must name a single field, without [*]`);
+    }
     return segment.type === "key" ? segment.key : String(segment.index);
   });
   return getPath(body, ...path) === undefined ? body : (withPath(body, path, getPath(live, ...path)) as KubeObject);

@@ -62,8 +62,9 @@ export function laggingStatus(variants: StatusPatch["variants"], live: unknown, 
 }
 
 function addConditions(added: unknown, current: unknown, suffix: string): unknown {
-  if (isRecord(added) && isCondition(added))
+  if (isRecord(added) && isCondition(added)) {
     return { ...added, message: [added["message"], suffix].filter(Boolean).join(": ") };
+  }
   if (isRecord(added)) {
     const fields = Object.entries(added).map(([key, value]) => [
       key,
@@ -83,8 +84,9 @@ function addConditions(added: unknown, current: unknown, suffix: string): unknow
 
 /** Keeps each condition's live `lastTransitionTime` while its status is unchanged, and sets it to `now` otherwise. */
 export function withTransitionTimes(desired: unknown, live: unknown, now: string): unknown {
-  if (Array.isArray(desired))
+  if (Array.isArray(desired)) {
     return desired.map((item) => withTransitionTimes(item, findCounterpart(item, asList(live)), now));
+  }
   if (!isRecord(desired)) return desired;
   if (isCondition(desired)) {
     const since = getPath(live, "status") === desired["status"] ? getPath(live, "lastTransitionTime") : undefined;

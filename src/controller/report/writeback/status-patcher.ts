@@ -121,8 +121,9 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
     ];
     for (const { before, after } of changedPhases) objects.requeue(addressOf((after ?? before)!));
     if (failure !== this.#failure) {
-      for (const patch of latest?.values() ?? [])
+      for (const patch of latest?.values() ?? []) {
         if (patch.variants.renderFailed ?? patch.variants.deployFailed) objects.requeue(addressOf(patch));
+      }
     }
     [this.#latest, this.#deployed, this.#enforced] = [latest, deployed, enforced];
     [this.#failure, this.#lagging] = [failure, lagging];
@@ -160,8 +161,9 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
     const isLagging = isWaiting && final === "enforced" && this.#lagging.length > 0;
     this.#warnOfLag(key, isLagging && patch.variants.lagging === undefined ? patch : undefined);
     if (!hasFailed && !isWaiting) return finalBody;
-    if (isLagging && patch.variants.lagging !== undefined)
+    if (isLagging && patch.variants.lagging !== undefined) {
       return planStatus(laggingStatus(patch.variants, live["status"], listPods(this.#lagging)));
+    }
     return planStatus(selectStatus(patch.variants, phase, live["status"]) ?? this.#lastEnforcedStatus(desired, live));
   }
 

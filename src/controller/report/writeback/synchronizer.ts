@@ -190,8 +190,9 @@ export class Synchronizer<Desired> {
     if (group === undefined) return;
     if (group.served === undefined) return this.#open(group, signal);
     const { objects, error } = group.cache ?? {};
-    if (group.isSwept !== true && objects !== undefined && error === undefined && this.#deps.isComplete())
+    if (group.isSwept !== true && objects !== undefined && error === undefined && this.#deps.isComplete()) {
       this.#sweep(group, objects);
+    }
     const isGone = error instanceof KubeError && error.status === 404;
     this.#reportWatch(group);
     if (group.members.size === 0 && (group.isSwept === true || isGone)) this.#close(group);
@@ -285,18 +286,20 @@ export class Synchronizer<Desired> {
       served === undefined ||
       group.isRecorded !== true ||
       (cache !== undefined && (cache.objects ?? cache.error) === undefined)
-    )
+    ) {
       return;
+    }
     const { namespace, scope } = address;
     const target = { apiVersion: scope.apiVersion, resource: served.resource, ...(served.namespaced && { namespace }) };
     const isAddressable = served.namespaced === (namespace !== "");
     if (desired !== undefined) {
-      if (!isAddressable)
+      if (!isAddressable) {
         throw new ControllerError(
           served.namespaced
             ? "metadata.namespace is required for this kind"
             : "this kind is cluster-scoped; remove metadata.namespace",
         );
+      }
       await this.#apply(key, entry, desired, target, signal);
       if (cache?.objects === undefined) this.#queueEntry(key, this.#deps.pollIntervalMs());
       return;

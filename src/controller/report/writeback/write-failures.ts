@@ -72,8 +72,9 @@ export class WriteFailures {
       const message = `${key}: ${error.message}`;
       const type = written?.metadata.annotations?.[OWNER_CONDITION];
       // A single timeout or server error does not change a status.
-      if (owner !== undefined && type !== undefined && (isPersistent(error) || this.#errors.has(key)))
+      if (owner !== undefined && type !== undefined && (isPersistent(error) || this.#errors.has(key))) {
         this.#conditions.set(source, owner, { type, reason, message });
+      }
       this.#errors.set(key, error.message);
       if (isPersistent(error) && owner === undefined && this.#unowned.size < MAX_EXAMPLES) this.#unowned.add(key);
       const object = owner ?? (this.#unowned.has(key) ? this.#reporter.configSubject : undefined);

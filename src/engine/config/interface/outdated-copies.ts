@@ -88,8 +88,9 @@ export function findOutdatedCopies(
     const paths = findLackingPaths(original, own);
     // Code that names no route setting is a copy only if the snippet had none at first.
     const isEmpty = !copy.nodes.some(({ kind }) => kind === "name");
-    if (named.size === 0 && (isEmpty || newer.length < lacking.length))
+    if (named.size === 0 && (isEmpty || newer.length < lacking.length)) {
       return { name, lacks: paths, closes: [], ignores: [] };
+    }
     const guards = features
       .filter(({ isGuard }) => isGuard)
       .map(({ settings, enforcedBy }) => ({

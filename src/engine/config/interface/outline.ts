@@ -43,11 +43,12 @@ export class Outline {
   nodesOf(member: string): SyntaxNode[] {
     const found: SyntaxNode[] = [];
     const names = new Set([member]);
-    for (const name of names)
+    for (const name of names) {
       for (const node of listNodes(this.declarations.get(name))) {
         found.push(node);
         if (node.kind === "name") names.add(node.name);
       }
+    }
     return found;
   }
 
@@ -56,8 +57,9 @@ export class Outline {
     return nodes.flatMap((node): Link | Link[] => {
       const offset = node.at;
       if (node.kind === "render" && node.path !== undefined) return { snippet: node.path, isGlob: node.glob, offset };
-      if (node.kind === "call" && node.fn.kind === "selector" && node.fn.name === "Call")
+      if (node.kind === "call" && node.fn.kind === "selector" && node.fn.name === "Call") {
         return node.args[0]?.kind === "string" ? { snippet: node.args[0].text, offset } : [];
+      }
       const [qualifier, member = ""] = splitName(node);
       if (!IS_EXPORTED.test(member) || (qualifier === undefined && this.declarations.has(member))) return [];
       return this.imports

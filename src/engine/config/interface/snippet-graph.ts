@@ -26,8 +26,9 @@ function readPath(x: SyntaxNode): string[] | undefined {
   if (x.kind === "name") return x.name === "extraContext" ? [] : undefined;
   if (x.kind === "selector") return readPath(x.x)?.concat(x.name);
   if (x.kind === "index") return x.index.kind === "string" ? readPath(x.x)?.concat(x.index.text) : undefined;
-  if (x.kind !== "call" || x.fn.kind !== "name" || !x.fn.name.startsWith("dig") || x.args.length === 0)
+  if (x.kind !== "call" || x.fn.kind !== "name" || !x.fn.name.startsWith("dig") || x.args.length === 0) {
     return undefined;
+  }
   const keys = x.args.slice(x.fn.name === "dig" ? 1 : 2).map((key) => (key.kind === "string" ? key.text : "*"));
   return readPath(x.args[0]!)?.concat(keys);
 }
@@ -56,8 +57,9 @@ export function findRouteSettings({ nodes }: Code, settings: readonly string[]):
     if (node.kind === "selector" && holdsSettings(node.x)) named.add(node.name);
     if (node.kind !== "index" || !holdsSettings(node.x)) continue;
     const terms = listTerms(node.index);
-    if (terms.some(({ kind }) => kind === "string"))
+    if (terms.some(({ kind }) => kind === "string")) {
       for (const setting of settings) if (spells(setting, terms)) named.add(setting);
+    }
   }
   return settings.filter((setting) => named.has(setting));
 }

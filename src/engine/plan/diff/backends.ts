@@ -103,8 +103,9 @@ function heldGuids(differences: readonly TreeDifference<PlanBackend>[]): Readonl
   const guids = new Map<string, string>();
   for (const { key, before } of differences) {
     if (before?.record.guid !== undefined) guids.set(before.record.guid, `backend ${key}`);
-    for (const { name, guid } of before?.record.servers ?? [])
+    for (const { name, guid } of before?.record.servers ?? []) {
       if (guid !== undefined) guids.set(guid, `server ${key}/${name}`);
+    }
   }
   return guids;
 }
@@ -141,8 +142,9 @@ function newServer(
 ): ServerOps {
   const { builder } = notes;
   const owner = server.guid === undefined ? undefined : guids.get(server.guid);
-  if (owner !== undefined)
+  if (owner !== undefined) {
     return { what: `its guid ${server.guid} is still that of ${owner}`, rule: "server-guid", key: "guid" };
+  }
   const ops = addServerOps(record, server, profileText, builder);
   if (!Array.isArray(ops)) return ops;
   return loadServerFiles(ops, next, builder) ?? ops;
@@ -153,8 +155,9 @@ function added(record: BackendRecord, context: DiffContext): void {
   const { builder } = notes;
   const profile = record.profile === undefined ? undefined : next.profiles.get(record.profile);
   const known = record.profile === undefined ? undefined : baseline.profiles.get(record.profile);
-  if (builder.version < DYNAMIC_BACKENDS)
+  if (builder.version < DYNAMIC_BACKENDS) {
     return notes.reload("backend-version", " is new, which requires a reload before HAProxy 3.4", "");
+  }
   if (record.shape !== "dynamic") {
     const why = record.shapeReason === undefined ? "" : ` (${record.shapeReason})`;
     return notes.reload("backend-structural", ` is new and structural${why}`, "shape");
@@ -166,11 +169,13 @@ function added(record: BackendRecord, context: DiffContext): void {
       "profile",
     );
   }
-  if (!isPlainName(record.name))
+  if (!isPlainName(record.name)) {
     return notes.reload("backend-name", " is new and its name cannot be used at run time", "name");
+  }
   const owner = record.guid === undefined ? undefined : guids.get(record.guid);
-  if (owner !== undefined)
+  if (owner !== undefined) {
     return notes.reload("backend-guid", ` is new and its guid ${record.guid} is still that of ${owner}`, "guid");
+  }
   const add: Op = { kind: "backend_add", backend: record.name, profile: profile.name };
   if (record.mode !== undefined) add.mode = record.mode;
   if (record.guid !== undefined) add.guid = record.guid;
@@ -196,11 +201,13 @@ function withFullCapacity(op: Op): Op {
 
 function removed(record: BackendRecord, notes: BackendNotes): void {
   const { builder } = notes;
-  if (builder.version < DYNAMIC_BACKENDS)
+  if (builder.version < DYNAMIC_BACKENDS) {
     return notes.reload("backend-version", " is gone, which requires a reload before HAProxy 3.4", "");
+  }
   if (record.shape !== "dynamic") return notes.reload("backend-structural", " is gone and was structural", "shape");
-  if (!isPlainName(record.name))
+  if (!isPlainName(record.name)) {
     return notes.reload("backend-name", " is gone and its name cannot be used at run time", "name");
+  }
   const ops: Op[] = [{ kind: "backend_unpublish", backend: record.name }];
   for (const server of record.servers) ops.push(...removeServerOps(record.name, server.name, builder.waitMs));
   ops.push(
@@ -243,10 +250,12 @@ function changed(before: PlanBackend, after: PlanBackend, context: DiffContext):
     const change = changesOf(fields, before.record, after.record);
     return notes.reload(FIXED[first], ` changed its ${fields.join(", ")}`, fields.join(", "), change);
   }
-  if (before.residueDigest !== after.residueDigest)
+  if (before.residueDigest !== after.residueDigest) {
     return notes.reload("backend-text", " changed text outside its servers", "text");
-  if (before.digest === after.digest)
+  }
+  if (before.digest === after.digest) {
     return notes.reload("backend-record", " changed text that its record does not account for", "text");
+  }
   const profile = after.record.profile === undefined ? undefined : next.profiles.get(after.record.profile);
   // The backend's own directives come last, so that they override the inherited ones.
   const profileText = `${profile?.text ?? ""}\n${after.record.body ?? ""}`;
@@ -288,10 +297,12 @@ function changedServer(
     notes.reload(rule, `, server ${now.name}${text}`, `servers.${now.name}.${key}`, change);
   const reloadFor = ({ rule, what, key }: ReloadCause): void => requireReload(rule, `: ${what}`, key);
   const target = { backend: record.name, server: now.name };
-  if (was.guid !== now.guid)
+  if (was.guid !== now.guid) {
     return requireReload("server-guid", " changed its guid", "guid", changeOf(was.guid, now.guid));
-  if ((was.extra ?? "").trim() !== (now.extra ?? "").trim())
+  }
+  if ((was.extra ?? "").trim() !== (now.extra ?? "").trim()) {
     return requireReload("server-extra", " changed its keywords", "extra", changedKeywords(was.extra, now.extra));
+  }
   const ops: Op[] = [];
   const stops: Op[] = [];
   if (was.address !== now.address || was.port !== now.port) {
@@ -312,8 +323,9 @@ function changedServer(
     else if (health) ops.push({ kind: "server_enable", ...target, health });
     else ops.push({ kind: "server_set_state", ...target, state: "ready" });
   }
-  if (ops.length + stops.length > 0 && !isPlainName(now.name))
+  if (ops.length + stops.length > 0 && !isPlainName(now.name)) {
     return requireReload("backend-name", ": its name cannot be used at run time", "name");
+  }
   builder.add("servers", ops);
   builder.add("stop", stops);
 }

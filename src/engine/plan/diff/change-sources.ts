@@ -55,8 +55,9 @@ export class ChangeSources {
     const [own, other] = isRemoved && was !== undefined ? [was, is] : [is, was];
     const location = own?.locate(section, line, other);
     if (location === undefined) return { field: "haproxyConfig.template" };
-    if (location.isEdited === true && location.object !== "")
+    if (location.isEdited === true && location.object !== "") {
       return { field: location.field, editedIn: location.object };
+    }
     return { field: location.object === own!.name ? location.field : `${location.field} in ${location.object}` };
   }
 }

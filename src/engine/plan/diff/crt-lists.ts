@@ -45,18 +45,20 @@ export function changedCrtList(before: PlanFile, after: PlanFile, { next, builde
   const unchanged = old.length === now.length && old.every((entry, i) => entry.line === now[i]?.line);
   if (unchanged) return;
   const firstStays = old[0] !== undefined && now[0] !== undefined && old[0].line === lineOf(now[0]);
-  if (!firstStays && (before.defaultFirst !== false || after.defaultFirst !== false))
+  if (!firstStays && (before.defaultFirst !== false || after.defaultFirst !== false)) {
     return requireReload(
       "crt-list-first",
       " changed its first entry",
       "entries[0]",
       changeOf(old[0]?.cert, now[0]?.cert),
     );
+  }
   const keptOld = old.filter((entry) => newLines.has(entry.line));
   const keptNew = now.map((entry) => grown.get(entry) ?? entry).filter((entry) => oldLines.has(entry.line));
   const moved = keptOld.find((entry, i) => entry.line !== keptNew[i]?.line);
-  if (keptOld.length !== keptNew.length || (moved !== undefined && !hasSameOrderPerName(keptOld, keptNew)))
+  if (keptOld.length !== keptNew.length || (moved !== undefined && !hasSameOrderPerName(keptOld, keptNew))) {
     return requireReload("crt-list-order", " changed its order", `entries, from ${moved?.cert ?? "the first"} on`);
+  }
   const remaining = Map.groupBy(now, (entry) => entry.cert);
   const kept = new Set(keptOld.map((entry) => entry.cert));
   /** Certificates whose entries are all replaced by one new entry. */
@@ -68,17 +70,21 @@ export function changedCrtList(before: PlanFile, after: PlanFile, { next, builde
     const overlapping = rest.filter((entry) => entry.filters.some((name) => filters.has(name)));
     const areNamed = entries.every((entry) => entry.filters.length > 0);
     const removal = { path: after.path, cert, sni_filters: [...filters] };
-    if (rest.length === 0) removals.push({ kind: "crtlist_del", path: after.path, cert });
-    else if (rest.length === 1 && !kept.has(cert)) replaced.add(cert);
-    else if (areNamed && overlapping.length === 0) removals.push({ kind: "crtlist_del_names", ...removal });
-    else if (areNamed && areSuccessors(overlapping, oldLines))
+    if (rest.length === 0) {
+      removals.push({ kind: "crtlist_del", path: after.path, cert });
+    } else if (rest.length === 1 && !kept.has(cert)) {
+      replaced.add(cert);
+    } else if (areNamed && overlapping.length === 0) {
+      removals.push({ kind: "crtlist_del_names", ...removal });
+    } else if (areNamed && areSuccessors(overlapping, oldLines)) {
       removals.push({ kind: "crtlist_del_former", ...removal, successors: overlapping.map(namesOf) });
-    else
+    } else {
       return requireReload(
         "crt-list-lines",
         ` changed an entry of ${cert}, which it names several times`,
         `entry ${cert}`,
       );
+    }
   }
   const cause = orderReloadCause(now, new Set(added), grown, next);
   if (cause !== undefined) return requireReload("crt-list-order", `: ${cause}`);
@@ -89,8 +95,9 @@ export function changedCrtList(before: PlanFile, after: PlanFile, { next, builde
     else return requireReload("crt-list-file", `: it names ${cert}, which HAProxy has not loaded`, `entry ${cert}`);
   }
   const long = [...added, ...grown.keys()].find((entry) => isTooLong(entry.line));
-  if (long !== undefined)
+  if (long !== undefined) {
     return requireReload("entry-size", `: the entry of ${long.cert} has 12 KiB or more`, `entry ${long.cert}`);
+  }
   const add = (entry: CrtListEntry, filters: readonly string[]): Op => ({
     // `crtlist_set` is for a certificate that stays in the list, but with other options or fewer names.
     kind: replaced.has(entry.cert) ? "crtlist_set" : "crtlist_add",
@@ -118,8 +125,9 @@ function hasSameOrderPerName(old: readonly CrtListEntry[], now: readonly CrtList
   if (reordered.some((entry) => selectingNames(entry).length === 0)) return false;
   const linesByName = (entries: readonly CrtListEntry[]): Map<string, string> => {
     const lines = new Map<string, string>();
-    for (const entry of entries)
+    for (const entry of entries) {
       for (const name of selectingNames(entry)) lines.set(name, `${lines.get(name) ?? ""}${entry.line}\n`);
+    }
     return lines;
   };
   const before = linesByName(old);
@@ -137,8 +145,9 @@ function grownEntries(old: readonly CrtListEntry[], now: readonly CrtListEntry[]
     if (was === undefined || repeated.has(entry.cert) || was.line === entry.line || was.filters.length === 0) continue;
     if (JSON.stringify(was.options) !== JSON.stringify(entry.options)) continue;
     if ([...was.filters, ...entry.filters].some((filter) => filter.startsWith("!"))) continue;
-    if (was.filters.every((filter) => entry.filters.includes(filter)) && entry.filters.length > was.filters.length)
+    if (was.filters.every((filter) => entry.filters.includes(filter)) && entry.filters.length > was.filters.length) {
       grown.set(entry, was);
+    }
   }
   return grown;
 }

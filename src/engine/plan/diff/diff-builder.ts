@@ -102,8 +102,9 @@ export class DiffBuilder {
   add(stage: Stage, ops: readonly Op[]): void {
     for (const op of ops) {
       if (SERVER_STAGES.has(stage)) this.backendsWithServerChanges.add(op.backend!);
-      if (!this.supports(op.kind))
+      if (!this.supports(op.kind)) {
         this.reload("agent-operation", `the agent does not know the operation ${op.kind}`, () => ({ field: op.kind }));
+      }
     }
     (this.#stages.get(stage) as Op[]).push(...ops);
     this.#count += ops.length;

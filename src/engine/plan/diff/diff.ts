@@ -50,8 +50,9 @@ export function diffPlans(next: RenderPlan, baseline: RenderPlan | undefined, op
   const maxOps = options.maxOps ?? 8000;
   if (builder.count > maxOps) builder.reload("many-operations", `${builder.count} operations are more than ${maxOps}`);
   const maxBackends = options.maxBackendChanges ?? 1000;
-  if (builder.backendChanges > maxBackends)
+  if (builder.backendChanges > maxBackends) {
     builder.reload("many-backends", `${builder.backendChanges} backends come or go, more than ${maxBackends}`);
+  }
 
   const inPlaceOps = builder.count > maxOps ? [] : builder.inPlace();
   if (builder.reasons.length > 0) return { ...verdict("reload", builder.reasons), inPlaceOps, changed, removed };

@@ -61,10 +61,12 @@ const fileReason =
   });
 
 function removedFile(file: PlanFile, sources: ChangeSources, builder: DiffBuilder): void {
-  if (file.kind === "crtlist")
+  if (file.kind === "crtlist") {
     builder.reload("crt-list-gone", `crt-list ${file.path} is gone`, fileReason(file, sources, ""));
-  if (file.kind === "general" && file.reloadOnChange)
+  }
+  if (file.kind === "general" && file.reloadOnChange) {
     builder.reload("file", `file ${file.path} is gone`, fileReason(file, sources, "reloadOnPush"));
+  }
 }
 
 /**
@@ -139,8 +141,9 @@ function hasUnmanagedUse({ kind, path }: PlanFile, { next, baseline, builder }: 
 function changedFile(before: PlanFile, after: PlanFile, context: FileContext): void {
   const { next, sources, builder } = context;
   const details = fileReason(after, sources, "content", before);
-  if (hasUnmanagedUse(after, context))
+  if (hasUnmanagedUse(after, context)) {
     return builder.reload("file-unmanaged", `file ${after.path} changed, and only a reload reads it again`, details);
+  }
   switch (after.kind) {
     case "map":
       if (builder.holds("acls", after.path) === true) return changedPatterns(before, after, builder, details);
@@ -152,19 +155,21 @@ function changedFile(before: PlanFile, after: PlanFile, context: FileContext): v
     case "ca": {
       if (builder.holds("caFiles", after.path) === false) return;
       // After a CA file update, HAProxy 3.0 still serves the bind's certificates but no longer applies updates to them.
-      if (builder.version < CA_FILE_VERSION)
+      if (builder.version < CA_FILE_VERSION) {
         return builder.reload(
           "ca-version",
           `CA file ${after.path} changed, which requires a reload before HAProxy 3.2`,
           details,
         );
+      }
       const staleReference = findStaleReference(after.path, next);
-      if (staleReference !== undefined)
+      if (staleReference !== undefined) {
         return builder.reload(
           "ca-servers",
           `CA file ${after.path} changed, and its servers read it only at a reload`,
           details,
         );
+      }
       if (tooLarge(after, sources, builder)) return;
       return builder.add("certs", [{ kind: "ca_set", path: after.path }]);
     }

@@ -37,8 +37,9 @@ export function changedEntries(before: PlanFile, after: PlanFile): Map<string, E
   const old = firstValues(lost);
   const now = firstValues(come);
   const changes = new Map<string, EntryChange>();
-  for (const key of [...now.keys(), ...old.keys()])
+  for (const key of [...now.keys(), ...old.keys()]) {
     if (old.get(key) !== now.get(key)) changes.set(key, { was: old.get(key), is: now.get(key) });
+  }
   return changes;
 }
 
@@ -93,12 +94,15 @@ export function changedMap(
     const value = is[0];
     if (isTooLong(`${key} ${value ?? ""}`)) return reload();
     const stage = order.stageOf({ was: was[0], is: value });
-    if (value === undefined) edits.push([stage, { kind: "map_del", path: after.path, key }]);
-    else if (was.length === 0 && isPayloadSafe(value))
+    if (value === undefined) {
+      edits.push([stage, { kind: "map_del", path: after.path, key }]);
+    } else if (was.length === 0 && isPayloadSafe(value)) {
       edits.push([stage, { kind: "map_add", path: after.path, key, value }]);
-    else if (was.length === 1 && isLineSafe(value))
+    } else if (was.length === 1 && isLineSafe(value)) {
       edits.push([stage, { kind: "map_set", path: after.path, key, value }]);
-    else return replace();
+    } else {
+      return replace();
+    }
   }
   if (edits.length > ENTRY_OPS && edits.length * 3 > entryCount(after)) return replace();
   for (const [stage, op] of edits) builder.add(stage, [op]);
@@ -110,12 +114,14 @@ function differingKeys(gone: readonly BlockIndex[], come: readonly BlockIndex[],
   for (const index of gone) {
     for (const [key, values] of index) {
       const others = single?.get(key);
-      if (others === undefined || others.length !== values.length || values.some((value, i) => value !== others[i]))
+      if (others === undefined || others.length !== values.length || values.some((value, i) => value !== others[i])) {
         into.add(key);
+      }
     }
   }
-  for (const index of come)
+  for (const index of come) {
     for (const key of index.keys()) if (!into.has(key) && !gone.some((each) => each.has(key))) into.add(key);
+  }
 }
 
 /**

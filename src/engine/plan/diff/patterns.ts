@@ -37,12 +37,13 @@ export function changedPatterns(
   // Escaping can double the length, and `del acl` takes a leading # for an entry's id.
   const isSendable = (pattern: string): boolean =>
     isPayloadSafe(pattern) && !isTooLong(pattern + pattern) && !pattern.startsWith("#");
-  if (![...added, ...deleted].every(isSendable))
+  if (![...added, ...deleted].every(isSendable)) {
     return builder.reload(
       "file-unmanaged",
       `pattern file ${path} has a line that the runtime API cannot carry`,
       details,
     );
+  }
   for (const value of added) builder.add("settings", [{ kind: "acl_add", path, value }]);
   for (const value of deleted) builder.add("settingsDel", [{ kind: "acl_del", path, value }]);
 }

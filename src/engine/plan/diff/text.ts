@@ -130,7 +130,8 @@ export function changedProfiles(
 
 /** The source object of the first backend that starts using the profile. */
 function firstUser(profile: string, next: RenderPlan, baseline: RenderPlan): string {
-  for (const { before, after } of treeDifferences(baseline.backends, next.backends, backendDigest))
+  for (const { before, after } of treeDifferences(baseline.backends, next.backends, backendDigest)) {
     if (after?.record.profile === profile && before?.record.profile !== profile) return after.origin ?? "";
+  }
   return "";
 }

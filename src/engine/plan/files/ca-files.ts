@@ -25,7 +25,8 @@ export function findStaleReference(path: string, plan: RenderPlan): string | und
 function ignoresUpdate(line: string, path: string): boolean {
   const words = line.trim().split(/\s+/);
   const first = words[0] ?? "";
-  if (first.startsWith("#") || first === "bind" || !words.some((word) => word.replace(/^["']|["']$/g, "") === path))
+  if (first.startsWith("#") || first === "bind" || !words.some((word) => word.replace(/^["']|["']$/g, "") === path)) {
     return false;
+  }
   return !(first === "server" && words.includes("crt"));
 }

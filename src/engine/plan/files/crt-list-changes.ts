@@ -29,12 +29,13 @@ function parseBlock(block: Block): ParsedBlock | undefined {
   const entries = block.bytes.length === block.size ? parseCrtList(textOf(block)) : undefined;
   if (entries === undefined) return undefined;
   const positions = new Map<string, number[]>();
-  for (const [position, entry] of entries.entries())
+  for (const [position, entry] of entries.entries()) {
     for (const key of keysOf(entry)) {
       const list = positions.get(key);
       if (list === undefined) positions.set(key, [position]);
       else list.push(position);
     }
+  }
   parsed.set(block, { entries, positions });
   return { entries, positions };
 }

@@ -23,13 +23,14 @@ function groupBlock(block: Block, isFirst: boolean): Block | undefined {
   const entries = new Map<number, CrtListLine>();
   const counts = new Map<string, number>();
   let isDefault = isFirst;
-  for (const [at, text] of lines.entries())
+  for (const [at, text] of lines.entries()) {
     for (const entry of splitCrtList(text)) {
       if (entry === undefined || (!isDefault && matchesAnyName(entry))) return undefined;
       if (!isDefault) entries.set(at, entry);
       isDefault = false;
       for (const name of entry.filters) counts.set(name.toLowerCase(), (counts.get(name.toLowerCase()) ?? 0) + 1);
     }
+  }
   const joinable = [...entries].filter(
     ([, { filters, options }]) =>
       filters.length === 1 && counts.get(filters[0]!.toLowerCase()) === 1 && !VERIFIES_CLIENTS.test(options),

@@ -76,8 +76,9 @@ export function valuesIn(indexes: readonly BlockIndex[], key: string): string[] 
 export function mergeIndexes(indexes: readonly BlockIndex[]): readonly BlockIndex[] {
   if (indexes.length <= 1) return indexes;
   const merged = new Map<string, readonly string[]>();
-  for (const index of indexes)
+  for (const index of indexes) {
     for (const [key, values] of index) merged.set(key, merged.get(key)?.concat(values) ?? values);
+  }
   return [merged];
 }
 

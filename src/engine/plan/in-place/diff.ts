@@ -97,8 +97,9 @@ function diffFilesInPlace(next: RenderPlan, view: WorkerView, options: DiffOptio
     } else if (before?.kind === "map" && after.kind === "map" && builder.holds("maps", path) !== false) {
       const map = new InPlaceMap(before, after, view.entries.get(path), next, createDiffBuilder(options));
       maps.set(path, map);
-      if (map.hasOversizedEntry || (view.files.has(path) && before.digest !== after.digest))
+      if (map.hasOversizedEntry || (view.files.has(path) && before.digest !== after.digest)) {
         pending.push({ before, after });
+      }
     } else {
       const loadable = before?.kind === "crtlist" ? withLoadedFiles(before, after, { hasCrl, hasClientCa }) : after;
       const isLoaded = loadable !== undefined && builder.attempt(() => diffFile(before, loadable, context));

@@ -25,8 +25,9 @@ interface ChangedKeys {
 
 export function countChangedKeys(maps: readonly InPlaceMap[]): ChangedKeys {
   const counts = new Map<string, number>();
-  for (const word of maps.flatMap((map) => map.changedKeys).flatMap(identifiers))
+  for (const word of maps.flatMap((map) => map.changedKeys).flatMap(identifiers)) {
     counts.set(word, (counts.get(word) ?? 0) + 1);
+  }
   return { maps, counts };
 }
 

@@ -44,8 +44,9 @@ export class InPlaceRoutes {
   valueFor(format: MapFormat, key: string, entry: EntryOverride): string | undefined {
     const { original, actual, planned } = entry;
     // A removed backend may serve until the reload, so keep its entries.
-    if (planned === undefined)
+    if (planned === undefined) {
       return format.owners(key, (name) => this.#backends.isRemoved(name)).length > 0 ? actual : undefined;
+    }
     if (this.#pending.clientCas.has(planned)) return actual;
     const fields = format.backends(planned, this.#isPlanned);
     const hasPendingGuards = fields.length > 0 && this.#hasPendingGuards(format, planned);

@@ -17,8 +17,9 @@ const nameOf = (key: string): string => sectionOf(key).split(" ", 2).join(" ");
 
 export function sectionNames({ structure }: RenderPlan): ReadonlySet<string> {
   let found = names.get(structure);
-  if (found === undefined)
+  if (found === undefined) {
     names.set(structure, (found = new Set(Array.from(structure.entries(), ([key]) => nameOf(key)))));
+  }
   return found;
 }
 
@@ -31,8 +32,9 @@ export function hasChangedGuards(next: RenderPlan, running: RenderPlan): boolean
     if (isDeferredRemoval({ key, after }) || guardDigestOf(before) === guardDigestOf(after)) continue;
     if (sectionOf(key) === POST_PROCESSING) return true;
     const name = nameOf(key);
-    if (GUARDING.has(sectionKeyword(name) ?? "") && [running, next].every((plan) => sectionNames(plan).has(name)))
+    if (GUARDING.has(sectionKeyword(name) ?? "") && [running, next].every((plan) => sectionNames(plan).has(name))) {
       return true;
+    }
   }
   return false;
 }

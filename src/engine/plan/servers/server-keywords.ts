@@ -13,9 +13,11 @@ export function changedKeywords(before: string | undefined, after: string | unde
   const descriptions: string[] = [];
   for (const [name, value] of is) {
     const old = was.get(name);
-    if (old === undefined)
+    if (old === undefined) {
       descriptions.push(value === "" || CLOSED.has(name) ? `${name} is new` : `${name} ${value} is new`);
-    else if (old !== value) descriptions.push(CLOSED.has(name) ? name : `${name} ${changeOf(old, value)}`);
+    } else if (old !== value) {
+      descriptions.push(CLOSED.has(name) ? name : `${name} ${changeOf(old, value)}`);
+    }
   }
   for (const name of was.keys()) if (!is.has(name)) descriptions.push(`${name} is gone`);
   if (descriptions.length === 0) return "their order";

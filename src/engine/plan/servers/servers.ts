@@ -80,8 +80,9 @@ export function parseKeywords(text: string, version: VersionNumber): Keyword[] |
     if (args === undefined) return `keyword ${name}, which HAProxy does not take at run time`;
     const value = args === 1 ? tokens[++i] : undefined;
     if (args === 1 && value === undefined) return `keyword ${name} without a value`;
-    if (value !== undefined && !isLineSafe(value))
+    if (value !== undefined && !isLineSafe(value)) {
       return `a value of keyword ${name} that the runtime CLI cannot carry`;
+    }
     keywords.push({ name, args: value === undefined ? [] : [value] });
   }
   return keywords;
@@ -107,8 +108,9 @@ function readDirective(text: string, directive: string): readonly string[] {
   const lines: string[] = [];
   for (const raw of text.split("\n")) {
     const line = raw.trim();
-    if (line.startsWith(directive) && /^\s/.test(line.slice(directive.length)))
+    if (line.startsWith(directive) && /^\s/.test(line.slice(directive.length))) {
       lines.push(line.slice(directive.length).trim());
+    }
   }
   return lines;
 }
@@ -123,8 +125,9 @@ export function balanceReloadCause(
   const algorithm = (balance.split(/[\s(]/)[0] ?? "").toLowerCase();
   if (["roundrobin", "leastconn", "random", "first", "sticky"].includes(algorithm)) return undefined;
   const hashType = record.hashType ?? directiveLines(profileText, "hash-type").at(-1) ?? "map-based";
-  if (["source", "uri", "url_param", "hdr", "hash"].includes(algorithm) && /^consistent\b/.test(hashType))
+  if (["source", "uri", "url_param", "hdr", "hash"].includes(algorithm) && /^consistent\b/.test(hashType)) {
     return undefined;
+  }
   const key = what === "weight" ? "weight" : "name";
   return { what: `balance ${balance} takes no ${what} at run time`, rule: "server-balance", key };
 }
@@ -132,10 +135,12 @@ export function balanceReloadCause(
 /** Why the address cannot be given to a running HAProxy; undefined when it can. */
 export function addressReloadCause(server: ServerRecord): ReloadCause | undefined {
   const rule = "server-address";
-  if (isIP(server.address) === 0)
+  if (isIP(server.address) === 0) {
     return { what: `address ${JSON.stringify(server.address)} is not a literal IP address`, rule, key: "address" };
-  if (!Number.isInteger(server.port) || server.port < 1 || server.port > 65_535)
+  }
+  if (!Number.isInteger(server.port) || server.port < 1 || server.port > 65_535) {
     return { what: `port ${server.port} is out of range`, rule, key: "port" };
+  }
   return undefined;
 }
 
@@ -157,12 +162,13 @@ export function addServerOps(
   profileText: string,
   { version, takesSockets }: { readonly version: VersionNumber; readonly takesSockets: boolean },
 ): ServerOps {
-  if (!isPlainName(server.name))
+  if (!isPlainName(server.name)) {
     return {
       what: `its name ${JSON.stringify(server.name)} cannot be used at run time`,
       rule: "backend-name",
       key: "name",
     };
+  }
   const socket = takesSockets ? INTERNAL_SOCKET.exec(server.address)?.[1] : undefined;
   const cause =
     balanceReloadCause(record, profileText) ?? (socket === undefined ? addressReloadCause(server) : undefined);

@@ -122,8 +122,9 @@ export class Assembly {
       );
     }
     const mainParts = this.files.documents.get(MAIN)?.parts ?? [];
-    if (stale.has(this.#main.id.order) || mainParts.some((part) => part.kind === "fragment" && cells.has(part.cell)))
+    if (stale.has(this.#main.id.order) || mainParts.some((part) => part.kind === "fragment" && cells.has(part.cell))) {
       this.#updateMainStructure(structure);
+    }
     this.#trees = { ...this.#trees, structure: await updateInSlices(this.#trees.structure, structure, slices) };
 
     for (const [path, file] of await this.#settings.settle(slices)) this.files.set(path, file);
@@ -140,11 +141,12 @@ export class Assembly {
     };
     const { groups } = outputOf(this.#graph.node(this.#main.id)).declared;
     if (groups > 1) fail(`planRegistry.ProfileGroup() is called ${groups} times`, "call it once");
-    if (groups === 0 && this.profiles.grouped > 0)
+    if (groups === 0 && this.profiles.grouped > 0) {
       fail(
         "profiles are declared, but planRegistry.ProfileGroup() is never called",
         "print it once, before the first backend",
       );
+    }
     for (const name of [...this.profiles.undeclared].sort()) {
       const users = this.backends.winners("").filter(({ value }) => value.plan.record.profile === name);
       fail(
@@ -153,13 +155,15 @@ export class Assembly {
         users.map(({ owner }) => owner),
       );
     }
-    if (this.files.size > MAX_FILES)
+    if (this.files.size > MAX_FILES) {
       fail(
         `${this.files.size} files exceed the agent's limit of ${MAX_FILES}`,
         "register fewer files, e.g. one crt-list entry with several names instead of a certificate for each",
       );
-    if (this.files.bytes > MAX_MIB * 2 ** 20)
+    }
+    if (this.files.bytes > MAX_MIB * 2 ** 20) {
       fail(`the files exceed the agent's limit of ${MAX_MIB} MiB`, "render fewer or smaller files");
+    }
     return failures;
   }
 
@@ -203,8 +207,9 @@ export class Assembly {
     const all = new Map(changes.map((change) => [change.id.order, change]));
     for (const snippet of mainChange?.before === undefined ? [] : this.#program.components.keys()) {
       if (mounted?.has(snippet) === wasMounted?.has(snippet)) continue;
-      for (const node of this.#graph.instances(snippet))
+      for (const node of this.#graph.instances(snippet)) {
         if (!all.has(node.id.order)) all.set(node.id.order, { id: node.id, before: node, after: node });
+      }
     }
     for (const { id, before, after } of all.values()) {
       this.#declare(
@@ -268,8 +273,9 @@ export class Assembly {
     const before = this.profiles.tree;
     this.profiles.settle();
     if (!this.#origins.knows) return;
-    for (const { key } of treeDifferences(before, this.profiles.tree, profileDigest))
+    for (const { key } of treeDifferences(before, this.profiles.tree, profileDigest)) {
       this.#origins.note(`profile ${key}`);
+    }
   }
 
   async #updateInstanceTexts(ids: Iterable<NodeId>, structure: StructureChanges, slices: Slices): Promise<void> {
@@ -291,8 +297,9 @@ export class Assembly {
         key,
         resolveText(segments, () => ""),
         structure,
-      ))
+      )) {
         this.#origins.note(part, sourceName(id));
+      }
       if (slices.due()) await slices.turn();
     }
     for (const [snippet, own] of texts) await this.#mounts.update(snippet, own, slices);
@@ -308,8 +315,9 @@ export class Assembly {
       if (
         !stale.has(root.id.order) &&
         (contained === undefined || ![...conflicting].some((each) => contained.has(each)))
-      )
+      ) {
         continue;
+      }
       const { segments } = outputOf(this.#graph.node(root.id));
       const backends = segments.flatMap((each) =>
         typeof each === "object" && each.kind === "backend" ? each.backend : [],

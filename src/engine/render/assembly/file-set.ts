@@ -93,8 +93,9 @@ export class FileSet {
     const describe = ({ mapOrder, mapFields }: FileMeta, path: string): string =>
       JSON.stringify([mapOrder.get(path), mapFields.get(path)]);
     for (const { mapOrder, mapFields } of [before, this.#meta]) {
-      for (const path of [...mapOrder.keys(), ...mapFields.keys()])
+      for (const path of [...mapOrder.keys(), ...mapFields.keys()]) {
         if (describe(before, path) !== describe(this.#meta, path)) this.#pending.set(path, this.#trees.files.get(path));
+      }
     }
   }
 
@@ -113,8 +114,9 @@ export class FileSet {
       if (file?.segments === undefined) {
         const built = file && this.#toFile(file, blocksOf(file));
         this.set(path, built, sourceName((after ?? before)!.owner));
-      } else
+      } else {
         this.documents.set(path, { owner: after!.owner, target: file, parts: splitParts(file.segments, () => "") });
+      }
       if (slices.due()) await slices.turn();
     }
   }

@@ -57,8 +57,9 @@ export class Mounts {
       // position (`order`).
       const texts = new Map<string, string | undefined>();
       for (const { before } of own) if (before !== undefined) texts.set(before.order, undefined);
-      for (const winner of new Map(own.map((change) => [change.key, change.after])).values())
+      for (const winner of new Map(own.map((change) => [change.key, change.after])).values()) {
         if (winner !== undefined) texts.set(winner.order, fragmentEntry(winner, separator));
+      }
       await this.update(key, texts, slices);
     }
   }

@@ -36,11 +36,12 @@ export function positionProfiles(segments: readonly Segment[]): readonly Segment
   const [to, another] = indexesOf("profile-target");
   if (to === undefined) return segments;
   const [from] = indexesOf("profiles");
-  if (from === undefined || from > to || another !== undefined)
+  if (from === undefined || from > to || another !== undefined) {
     throw new TemplateFault(
       "planRegistry.MoveProfileGroup() has no profile group to move",
       "print it once, after planRegistry.ProfileGroup()",
     );
+  }
   const between = segments.slice(from + 1, to);
   const canMove = isIndependent(between) && startsSection(between) && startsSection(segments.slice(to + 1));
   return canMove ? segments.with(to, segments[from]!).toSpliced(from, 1) : segments.toSpliced(to, 1);

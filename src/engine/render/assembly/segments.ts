@@ -67,11 +67,12 @@ export class Tokens {
 
   /** Throws when `text` contains a token, which would never be resolved there. */
   forbid(text: string, where: string): void {
-    if (this.#slots.length > 0 && text.includes(this.#head))
+    if (this.#slots.length > 0 && text.includes(this.#head)) {
       throw new TemplateFault(
         `${where} contains a placeholder`,
         "print the results of planRegistry and incremental_ranked_text_fragment directly",
       );
+    }
   }
 
   /** Splits text at its tokens, and replaces each token with its slot. */

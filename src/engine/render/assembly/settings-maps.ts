@@ -38,8 +38,9 @@ export class SettingsMaps {
   /** Replaces a backend's map entries when its declaration changes from `before` to `after`. */
   turn(name: string, before: BackendDeclaration | undefined, after: BackendDeclaration | undefined): void {
     for (const [setting, value] of before?.settings ?? []) if (value !== "") this.#change(setting, name, undefined);
-    for (const [setting, value] of after?.settings ?? [])
+    for (const [setting, value] of after?.settings ?? []) {
       if (value !== "") this.#change(setting, name, `${name} ${value}\n`);
+    }
   }
 
   /** Applies the pending changes, and returns the changed files by path. Undefined removes a file. */

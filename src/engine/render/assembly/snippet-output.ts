@@ -50,8 +50,9 @@ export async function mountBlocks(
   if (before !== undefined && tail > 0) {
     const from = before.starts[before.tree.chunks.length - tail] as number;
     const moved = blocks.length - from;
-    for (let i = before.tree.chunks.length - tail; i < before.tree.chunks.length; i++)
+    for (let i = before.tree.chunks.length - tail; i < before.tree.chunks.length; i++) {
       starts.push((before.starts[i] as number) + moved);
+    }
     blocks = blocks.concat(before.blocks.slice(from));
   }
   starts.push(blocks.length);

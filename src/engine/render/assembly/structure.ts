@@ -76,8 +76,9 @@ export class ConfigStructure {
 
   #eachResidue(mounts: readonly Mount[], each: (key: string, digest: Digest) => void): void {
     mounts.forEach(({ snippet, header }, index) => {
-      for (const { key, digest } of this.#residues.withPrefix(`${snippet}\0`))
+      for (const { key, digest } of this.#residues.withPrefix(`${snippet}\0`)) {
         each(mountKey(header, index, snippet, key), digest);
+      }
     });
   }
 }
@@ -114,8 +115,9 @@ function readMain(segments: readonly Segment[]): { own: Map<string, Digest>; mou
     } else if (typeof segment === "object" && segment.kind === "profiles") {
       // The text around the profiles has keys of its own, because a move of the group needs no reload.
       const { before = "", after = "" } = segment.layout;
-      for (const [index, piece] of structurePieces(`${before}\n${after}`, PREAMBLE).pieces.entries())
+      for (const [index, piece] of structurePieces(`${before}\n${after}`, PREAMBLE).pieces.entries()) {
         own.set(structureKey(piece.header, `profile group ${index}`), structureValue(piece));
+      }
       run.push(segment);
     } else {
       run.push(segment);

@@ -50,32 +50,39 @@ export const publishes = (members: readonly Component[] | undefined): boolean =>
  */
 export function declareGroups(snippets: Snippets, stripped: Snippets, reject: Reject): Groups {
   const specs = new Map<string, IncrementalSpec>();
-  for (const [name, { incremental }] of Object.entries({ ...stripped, ...snippets }))
+  for (const [name, { incremental }] of Object.entries({ ...stripped, ...snippets })) {
     if (incremental !== undefined) specs.set(name, incremental);
+  }
   const all = [...specs.keys()].sort().map((name) => parseComponent(name, specs.get(name)!, reject));
   const remains = ({ name }: Component): boolean => Object.hasOwn(snippets ?? {}, name);
   const declared = Map.groupBy(all, ({ group }) => group);
   for (const component of all) {
     const [first] = declared.get(component.group)!;
-    if (first!.isFunction !== component.isFunction)
+    if (first!.isFunction !== component.isFunction) {
       reject(component.name, "group", `only one of it and ${first!.name} is a function`, "give them separate groups");
+    }
     for (const group of component.consumes) {
       const required = specs.get(component.name)!.consumes?.includes(group) === true;
       const fail = (message: string, hint: string): void =>
         reject(component.name, required ? "consumes" : "optionalConsumes", `group "${group}" ${message}`, hint);
       const members = declared.get(group);
-      if (members === undefined) fail("does not exist", `declared groups: ${[...declared.keys()].join(", ")}`);
-      else if (members[0]!.isFunction)
+      if (members === undefined) {
+        fail("does not exist", `declared groups: ${[...declared.keys()].join(", ")}`);
+      } else if (members[0]!.isFunction) {
         fail("consists of functions", "only root templates can read it; use shared.Call");
-      else if (!publishes(members)) fail("publishes no values", "add publishValue to the effects of a member");
-      else if (required && remains(component) && !publishes(members.filter(remains)))
+      } else if (!publishes(members)) {
+        fail("publishes no values", "add publishValue to the effects of a member");
+      } else if (required && remains(component) && !publishes(members.filter(remains))) {
         fail("was removed with an unavailable optional resource", "list it in optionalConsumes");
+      }
     }
   }
   const derivers = all.filter((each) => remains(each) && each.effects.has("deriveResource"));
-  for (const [source, [first, second]] of Map.groupBy(derivers, (each) => each.source))
-    if (source !== undefined && second !== undefined)
+  for (const [source, [first, second]] of Map.groupBy(derivers, (each) => each.source)) {
+    if (source !== undefined && second !== undefined) {
       reject(second.name, "effects", `${first!.name} already derives ${source}`, "derive a source in one snippet");
+    }
+  }
   return new Map(
     sortGroups(declared, reject)
       .map((group) => [group, declared.get(group)!.filter(remains)] as const)
@@ -93,17 +100,20 @@ export function selectRenderedGroups(groups: Groups, reached: readonly ReadonlyS
   );
   for (const [group, members] of used) {
     const names = members.map(({ name }) => name);
-    if (!reached.some((root) => names.every((name) => root.has(name))))
+    if (!reached.some((root) => names.every((name) => root.has(name)))) {
       reject(
         names.find((name) => !reached.some((root) => root.has(name))) ?? names[0]!,
         "group",
         `no root template renders all members of group "${group}"`,
         describeGroupFix(group, names),
       );
+    }
     for (const { name, consumes } of members) {
-      for (const producer of consumes)
-        if (groups.has(producer) && !used.has(producer))
+      for (const producer of consumes) {
+        if (groups.has(producer) && !used.has(producer)) {
           reject(name, "consumes", `no root template renders group "${producer}"`, `render it before ${name}`);
+        }
+      }
     }
   }
   return used;
@@ -112,8 +122,9 @@ export function selectRenderedGroups(groups: Groups, reached: readonly ReadonlyS
 /** A group is usually rendered by the pattern GROUP-*, so a few members with other names are the likely mistake. */
 export function describeGroupFix(group: string, names: readonly string[]): string {
   const strays = names.filter((name) => !name.startsWith(`${group}-`));
-  if (strays.length === 0 || strays.length * 2 >= names.length)
+  if (strays.length === 0 || strays.length * 2 >= names.length) {
     return `render ${names.join(", ")} from one root, in this order`;
+  }
   return (
     `move the code of ${strays.join(", ")} to an incremental ${group}-* snippet, and print what it publishes with ` +
     "incremental_values; docs/guides/route-a-tcp-port.md has an example"
@@ -125,28 +136,33 @@ function parseComponent(name: string, spec: IncrementalSpec, reject: Reject): Co
   // `registerFile` implies `recordEvent`, so that a library function that registers a file can warn about it.
   if (effects.has("registerFile")) effects.add("recordEvent");
   const forbid = (fields: readonly Exclude<keyof IncrementalSpec, "runsWhenRejected">[], other: string): void => {
-    for (const field of fields)
+    for (const field of fields) {
       if ((spec[field]?.length ?? 0) > 0) reject(name, field, `cannot be combined with ${other}`, `remove ${field}`);
+    }
   };
   const projection = spec.mode === "resourceProjection";
   if (projection) {
     forbid(["source", "whenAnyPathExists", "root", "consumes", "optionalConsumes"], "mode: resourceProjection");
-    if (effects.size !== 1 || !effects.has("publishValue"))
+    if (effects.size !== 1 || !effects.has("publishValue")) {
       reject(name, "effects", "a resource projection has exactly one effect", "set effects: [publishValue]");
+    }
   }
   const isFunction = spec.mode === "function";
   if (isFunction) {
     forbid(["source", "bindingsTemplate", "whenAnyPathExists"], "mode: function");
-    if ([...effects].some((effect) => effect !== "publishValue"))
+    if ([...effects].some((effect) => effect !== "publishValue")) {
       reject(name, "effects", "a function can only publish values", "return a value, and let the caller act on it");
+    }
   }
   // `deriveResource` modifies objects before `whenAnyPathExists` is tested and before values are published, so a
   // snippet that uses it cannot depend on either.
-  if (effects.has("deriveResource"))
+  if (effects.has("deriveResource")) {
     forbid(["whenAnyPathExists", "consumes", "optionalConsumes"], "the deriveResource effect");
+  }
   // Rejected objects are hidden from other templates, but a derived copy of one would be visible to all of them.
-  if (effects.has("deriveResource") && spec.runsWhenRejected === true)
+  if (effects.has("deriveResource") && spec.runsWhenRejected === true) {
     reject(name, "runsWhenRejected", "cannot be combined with the deriveResource effect", "remove runsWhenRejected");
+  }
   const triggers = (spec.whenAnyPathExists ?? []).flatMap((path, index) => {
     try {
       return [parseJsonPath(path)];
@@ -184,7 +200,9 @@ function sortGroups(groups: Groups, reject: Reject): string[] {
         if (path.includes(producer)) {
           const cycle = next.slice(path.indexOf(producer)).join(" -> ");
           reject(name, "consumes", `groups form a cycle: ${cycle}`, "move the consumer to a group of its own");
-        } else visit(producer, next);
+        } else {
+          visit(producer, next);
+        }
       }
     }
     sorted.add(group);

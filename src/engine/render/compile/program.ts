@@ -89,22 +89,25 @@ export function* buildProgram(options: CompileOptions): Generator<EngineOptions,
   const groups = selectRenderedGroups(renderable, reached, (...problem) => renderingProblems.push(problem));
   const components = membersByName(groups);
   // As with ordinary snippets, an error in a component that nothing renders does not count.
-  if (components.size + functions.size < declared.size && templates.problems.length > 0)
+  if (components.size + functions.size < declared.size && templates.problems.length > 0) {
     templates = yield engineOptions(new Map([...components, ...functions]));
+  }
   // Report snippets that are not rendered only if everything compiled, because the list of snippets that an invalid
   // template renders is incomplete.
   if (templates.problems.length === 0) for (const problem of renderingProblems) reject(...problem);
   warnings.push(...templates.warnings);
   // The `backendPlan` effect does nothing in a snippet that haproxy.cfg does not render. That is only a warning,
   // because existing configurations may declare it there.
-  for (const { name, effects } of templates.problems.length === 0 ? components.values() : [])
-    if (effects.has("backendPlan") && !reached[0]!.has(name))
+  for (const { name, effects } of templates.problems.length === 0 ? components.values() : []) {
+    if (effects.has("backendPlan") && !reached[0]!.has(name)) {
       reportTo(warnings)(
         name,
         "effects",
         "backendPlan has no effect outside haproxy.cfg",
         `render ${name} from haproxyConfig, or remove the effect`,
       );
+    }
+  }
 
   const bindings = [...components.values()]
     .filter((component) => component.bindings !== undefined)

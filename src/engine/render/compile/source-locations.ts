@@ -52,8 +52,9 @@ export class ConfigurationSource implements PlanConfiguration {
     const snippets = this.#sources.filter((source) => source !== this.#main).flatMap(linesOf);
     const found = line === undefined ? undefined : findWriter([...own, ...snippets], line, own);
     // No literal text matches. If only one template was edited, it probably wrote the line.
-    if (found === undefined && edited.length > 0 && edited.every(({ source }) => source === edited[0]!.source))
+    if (found === undefined && edited.length > 0 && edited.every(({ source }) => source === edited[0]!.source)) {
       return { ...placeOf(edited[0]!.source, edited[0]!.number), isEdited: true };
+    }
     if (found !== undefined) return { ...placeOf(found.source, found.number), isExact: true };
     const location = own[0] ?? findWriter(snippets, section);
     return placeOf(location?.source ?? this.#main, location?.number);

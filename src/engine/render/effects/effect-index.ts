@@ -41,10 +41,12 @@ const STATUS_PATCHES: EffectKind<StatusPatch> = {
     // A status patch has one variant per rollout outcome, and `enforced` normally overrides `deployed`. Drop the
     // earlier call's `enforced` fields that the later call sets in `deployed`, so that the later call wins.
     const isReplaced = ([field]: [string, unknown]): boolean => Object.hasOwn(later.variants.deployed ?? {}, field);
-    if (variants.enforced !== undefined)
+    if (variants.enforced !== undefined) {
       variants.enforced = Object.fromEntries(Object.entries(variants.enforced).filter((entry) => !isReplaced(entry)));
-    for (const name of Object.keys(later.variants) as StatusVariant[])
+    }
+    for (const name of Object.keys(later.variants) as StatusVariant[]) {
       variants[name] = { ...variants[name], ...later.variants[name] };
+    }
     const ownership = { ...earlier.ownership, ...later.ownership };
     const gracePeriodsMs = { ...earlier.gracePeriodsMs, ...later.gracePeriodsMs };
     return {

@@ -37,8 +37,9 @@ export class TreeTable<T> implements EffectTable<T> {
   /** Undefined removes a key. Returns this table when no content changes. */
   update(entries: Iterable<readonly [string, T | undefined]>): TreeTable<T> {
     let tree: OrderedTree<T> | undefined;
-    for (const [key, value] of entries)
+    for (const [key, value] of entries) {
       if (!sameJson(this.get(key), value)) (tree ??= new OrderedTree(this.#tree)).put(key, value);
+    }
     return tree === undefined ? this : new TreeTable(tree);
   }
 }

@@ -84,11 +84,12 @@ export class Recorder {
 
   /** Builds the run's result. Throws TemplateFault if it misused `shared.Unique` or `BackendWhenAny`. */
   result(segments: readonly Segment[], usage?: SnippetUsage): RunResult {
-    if (this.uniques.length > 0 && segments.length > 0)
+    if (this.uniques.length > 0 && segments.length > 0) {
       throw new TemplateFault(
         "a snippet that calls shared.Unique must not write other text",
         "whitespace is text too: trim it with {%- -%} and {{- -}}",
       );
+    }
     this.#checkConditions();
     return {
       segments,
@@ -117,11 +118,12 @@ export class Recorder {
     const published = new Set(this.#publications.map(({ key }) => key));
     for (const [backend, keys] of this.#conditions) {
       const missing = keys.find((key) => !published.has(key))?.split("\0");
-      if (missing !== undefined)
+      if (missing !== undefined) {
         throw new TemplateFault(
           `backend ${backend.name} depends on key "${missing[2]}" of cell "${missing[1]}", which this snippet did not publish`,
           "call shared.Publish for every key that BackendWhenAny lists",
         );
+      }
     }
   }
 }

@@ -69,9 +69,11 @@ export class RenderedResources {
         for (const [key, resource] of parsed) {
           const { kind, metadata } = resource.object;
           const first = resources.get(key);
-          if (first === undefined) resources.set(key, resource);
-          else if (!sameJson(first.object, resource.object))
+          if (first === undefined) {
+            resources.set(key, resource);
+          } else if (!sameJson(first.object, resource.object)) {
             reject(`defines ${kind} ${metadata.name} again with different content`, "render each object once");
+          }
         }
       }
     }
@@ -96,8 +98,9 @@ function parseDocument({ name, entry }: Root, text: string): Parsed {
     if (!isRecord(value)) return "is not an object";
     const metadata = isRecord(value["metadata"]) ? value["metadata"] : {};
     const required = { apiVersion: value["apiVersion"], kind: value["kind"], "metadata.name": metadata["name"] };
-    for (const [field, given] of Object.entries(required))
+    for (const [field, given] of Object.entries(required)) {
       if (typeof given !== "string" || given === "") return `needs a string in ${field}`;
+    }
     const namespace = metadata["namespace"] ?? "";
     if (typeof namespace !== "string") return "needs a string in metadata.namespace";
     const object = deepFreeze(value as KubeObject);

@@ -10,8 +10,9 @@ const text = (value: unknown): string => (typeof value === "string" ? value : ""
 export function referenceOf(resource: unknown, call: string): ObjectReference {
   const object = isRecord(resource) ? resource : {};
   const metadata = isRecord(object["metadata"]) ? object["metadata"] : {};
-  if (text(object["kind"]) === "" || text(metadata["name"]) === "")
+  if (text(object["kind"]) === "" || text(metadata["name"]) === "") {
     throw new TemplateFault(`${call} requires a resource as its first argument`, "pass an object from a store");
+  }
   return {
     apiVersion: text(object["apiVersion"]),
     kind: text(object["kind"]),
@@ -45,31 +46,36 @@ const VARIANTS: readonly StatusVariant[] = [
 /** Parses the arguments of `statusPatch(resource, variants[, ownership[, gracePeriods]])`. */
 export function parseStatusPatch(resource: unknown, variants: unknown, rest: readonly unknown[]): StatusPatch {
   const object = referenceOf(resource, "statusPatch");
-  if (!isRecord(variants) || Object.keys(variants).length === 0)
+  if (!isRecord(variants) || Object.keys(variants).length === 0) {
     throw new TemplateFault("statusPatch requires a map of variants", `its keys are ${VARIANTS.join(", ")}`);
+  }
   const contents: Partial<Record<StatusVariant, Readonly<Record<string, unknown>>>> = {};
   for (const [name, content] of Object.entries(variants)) {
     const variant = VARIANTS.find((known) => known === name);
-    if (variant === undefined)
+    if (variant === undefined) {
       throw new TemplateFault(
         `statusPatch: unknown variant ${JSON.stringify(name)}`,
         `use one of ${VARIANTS.join(", ")}`,
       );
-    if (!isRecord(content))
+    }
+    if (!isRecord(content)) {
       throw new TemplateFault(`statusPatch: the variant ${name} must be a map`, "pass the fields of .status directly");
-    if ("status" in content && Object.keys(content).length === 1)
+    }
+    if ("status" in content && Object.keys(content).length === 1) {
       throw new TemplateFault(
         `statusPatch: the variant ${name} must not have a status key`,
         "pass the fields of .status directly",
       );
+    }
     contents[variant] = plainJson(content) as Readonly<Record<string, unknown>>;
   }
   const ownership = plainJson(rest[0] ?? null);
   const gracePeriods = plainJson(rest[1] ?? null);
-  if (rest.length > 2 || [ownership, gracePeriods].some((argument) => argument !== null && !isRecord(argument)))
+  if (rest.length > 2 || [ownership, gracePeriods].some((argument) => argument !== null && !isRecord(argument))) {
     throw new TemplateFault(
       "statusPatch takes a resource, variants and an optional map of owned list entries, then one of grace periods",
     );
+  }
   return {
     object,
     variants: contents,
@@ -82,8 +88,9 @@ function parseGracePeriods(periods: Readonly<Record<string, unknown>>): Record<s
   return Object.fromEntries(
     Object.entries(periods).map(([path, period]) => {
       const ms = parseDuration(period === 0 ? "0" : text(period));
-      if (ms === undefined || ms < 0)
+      if (ms === undefined || ms < 0) {
         throw new TemplateFault(`statusPatch: the grace period of ${path} must be a duration`, 'write it like "5m"');
+      }
       return [path, Math.ceil(ms)];
     }),
   );
@@ -97,16 +104,18 @@ export function parseEvent(
   severity: readonly string[],
 ): TemplateEvent {
   const { resourceVersion: _version, generation: _generation, ...object } = referenceOf(resource, "recordEvent");
-  if (!/^[A-Z][A-Za-z0-9]{0,127}$/.test(reason))
+  if (!/^[A-Z][A-Za-z0-9]{0,127}$/.test(reason)) {
     throw new TemplateFault(
       `recordEvent: invalid reason ${JSON.stringify(reason)}`,
       "a reason is one word in CamelCase",
     );
-  if (severity.length > 0 && severity.join() !== "error")
+  }
+  if (severity.length > 0 && severity.join() !== "error") {
     throw new TemplateFault(
       `recordEvent: invalid severity ${JSON.stringify(severity.join())}`,
       'pass "error", or nothing',
     );
+  }
   const event = { object, reason, message: message.length > 1000 ? `${message.slice(0, 1000)}…` : message };
   return severity.length > 0 ? { ...event, severity: "error" } : event;
 }

@@ -80,11 +80,12 @@ function indexServers(config: string): Map<string, () => ServerIndex[string]> {
     }
     const servers: typeof current = [];
     current = servers;
-    if (keyword === "backend" || keyword === "listen")
+    if (keyword === "backend" || keyword === "listen") {
       index.set(
         name,
         once(() => Object.freeze(Object.fromEntries(servers))),
       );
+    }
   }
   return index;
 }

@@ -51,20 +51,27 @@ export class FileRecorder {
    * error.
    */
   register(kind: string, name: string, content: string, reloadOnPush?: boolean): string {
-    if (!Object.hasOwn(KINDS, kind))
+    if (!Object.hasOwn(KINDS, kind)) {
       throw new TemplateFault(
         `file kind ${JSON.stringify(kind)} is unknown`,
         `valid kinds: ${Object.keys(KINDS).join(", ")}`,
       );
-    if (reloadOnPush !== undefined && KINDS[kind] !== "general")
+    }
+    if (reloadOnPush !== undefined && KINDS[kind] !== "general") {
       throw new TemplateFault("reloadOnPush applies only to the kinds file, sensitive-file and secret");
+    }
     if (name === "") throw new TemplateFault(`a ${kind} has no name`);
     const blob = this.#blobs?.get(content);
-    if (this.#blobs !== undefined && content.includes(BLOB_PREFIX) && (blob === undefined || KINDS[kind] !== "general"))
+    if (
+      this.#blobs !== undefined &&
+      content.includes(BLOB_PREFIX) &&
+      (blob === undefined || KINDS[kind] !== "general")
+    ) {
       throw new TemplateFault(
         "a blob must be the whole content of a file, sensitive-file or secret",
         "use http.Fetch for text",
       );
+    }
     const file: RegisteredFile = {
       ...(blob !== undefined && { blob }),
       path: this.#paths.resolve(name, kind),
@@ -74,8 +81,9 @@ export class FileRecorder {
       secret: kind === "secret" || kind === "sensitive-file",
     };
     const known = this.#files.get(file.path);
-    if (known !== undefined && !sameFile(known, file))
+    if (known !== undefined && !sameFile(known, file)) {
       throw new TemplateFault(`${file.path} is registered twice with different contents`);
+    }
     this.#files.set(file.path, file);
     return file.path;
   }

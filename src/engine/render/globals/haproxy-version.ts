@@ -22,8 +22,12 @@ export function withHaproxyVersion(
   { options }: Program,
   settings: Settings,
 ): (capabilities: RenderContext["capabilities"]) => Settings {
-  if (Object.hasOwn(settings, "haproxyVersion") || !options.sources.some(({ text }) => text.includes("haproxyVersion")))
+  if (
+    Object.hasOwn(settings, "haproxyVersion") ||
+    !options.sources.some(({ text }) => text.includes("haproxyVersion"))
+  ) {
     return () => settings;
+  }
   const forVersion = (haproxyVersion: string): Settings => Object.freeze({ ...settings, haproxyVersion });
   const variants = SERIES.map(([capability, version]) => [capability, forVersion(version)] as const);
   const oldest = forVersion("3.0");

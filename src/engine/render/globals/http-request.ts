@@ -50,22 +50,26 @@ const MAX_TIMEOUT_MS = 300_000;
 
 function duration(value: unknown, option: string): number {
   const ns = typeof value === "string" ? durationOf(value) : value === 0 ? 0n : undefined;
-  if (ns === undefined || ns < 0n)
+  if (ns === undefined || ns < 0n) {
     throw new TemplateFault(`${option} must be a duration`, 'write it like "30s" or "5m"');
+  }
   return Number(ns / 1_000_000n);
 }
 
 function retries(value: unknown): number {
-  if (typeof value !== "number" || !Number.isInteger(value) || value < 0 || value > 10)
+  if (typeof value !== "number" || !Number.isInteger(value) || value < 0 || value > 10) {
     throw new TemplateFault("retries must be a whole number from 0 to 10");
+  }
   return value;
 }
 
 function statuses(value: unknown): readonly number[] {
   const list: readonly unknown[] = Array.isArray(value) ? value : [value];
-  for (const status of list)
-    if (typeof status !== "number" || !Number.isInteger(status) || status < 100 || status > 599)
+  for (const status of list) {
+    if (typeof status !== "number" || !Number.isInteger(status) || status < 100 || status > 599) {
       throw new TemplateFault("acceptStatus must be a list of HTTP status codes", "write it like []any{200, 404}");
+    }
+  }
   return [...(list as readonly number[])];
 }
 
@@ -93,14 +97,16 @@ function authOf(given: unknown): HttpAuth {
   if (!isRecord(given)) throw new TemplateFault("auth must be a map");
   const want = (key: string): string => {
     const value = Object.hasOwn(given, key) ? given[key] : undefined;
-    if (typeof value !== "string" || value === "")
+    if (typeof value !== "string" || value === "") {
       throw new TemplateFault(`auth of type ${String(given["type"])} requires ${key}, a string`);
+    }
     return value;
   };
   const only = (...keys: string[]): void => {
     const other = Object.keys(given).find((key) => key !== "type" && !keys.includes(key));
-    if (other !== undefined)
+    if (other !== undefined) {
       throw new TemplateFault(`auth has an unknown member ${JSON.stringify(other)}`, `known are ${keys.join(", ")}`);
+    }
   };
   switch (given["type"]) {
     case "bearer":
@@ -114,11 +120,14 @@ function authOf(given: unknown): HttpAuth {
     case "header": {
       only("headers");
       const headers = given["headers"];
-      if (!isRecord(headers) || !Object.values(headers).every((value) => typeof value === "string"))
+      if (!isRecord(headers) || !Object.values(headers).every((value) => typeof value === "string")) {
         throw new TemplateFault("auth of type header requires headers, a map of strings");
-      for (const [name, value] of Object.entries(headers))
-        if (!/^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/.test(name) || /[\r\n\0]/.test(value as string))
+      }
+      for (const [name, value] of Object.entries(headers)) {
+        if (!/^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/.test(name) || /[\r\n\0]/.test(value as string)) {
           throw new TemplateFault(`${JSON.stringify(name)} cannot be a header`);
+        }
+      }
       return new HttpAuth(
         "header",
         Object.fromEntries(Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value as string])),
@@ -140,10 +149,12 @@ export function redactUrl(url: string): string {
 
 export function checkUrl(url: string, call: string): void {
   const parsed = URL.parse(url);
-  if (parsed === null || (parsed.protocol !== "http:" && parsed.protocol !== "https:"))
+  if (parsed === null || (parsed.protocol !== "http:" && parsed.protocol !== "https:")) {
     throw new TemplateFault(`${call}: the first argument is not an http or https URL`);
-  if (parsed.username !== "" || parsed.password !== "")
+  }
+  if (parsed.username !== "" || parsed.password !== "") {
     throw new TemplateFault(`${call}: the URL holds credentials`, "pass them as the third argument");
+  }
 }
 
 /** `rest` is `[options[, auth]]`. Throws TemplateFault. */
@@ -173,8 +184,9 @@ function optionalText(value: unknown, option: string): string | undefined {
 
 function proxyOf(value: unknown): string | undefined {
   const proxy = optionalText(value, "proxy");
-  if (proxy !== undefined && !(/^https?:\/\/[^@/]+\/?$/.test(proxy) && URL.canParse(proxy)))
+  if (proxy !== undefined && !(/^https?:\/\/[^@/]+\/?$/.test(proxy) && URL.canParse(proxy))) {
     throw new TemplateFault("proxy must be a URL without a password or path", 'write it like "http://proxy:3128"');
+  }
   return proxy;
 }
 
@@ -183,13 +195,15 @@ function parseKeySetOptions([options = {}, ...more]: readonly unknown[]): Option
   if (!isRecord(options) || more.length > 0) throw new TemplateFault("takes a URL and a map of options");
   const { redirects = [], ca, proxy, token, apiServer = false, ...common } = options;
   const unknown = Object.keys(common).find((name) => !["interval", "timeout", "retries"].includes(name));
-  if (unknown !== undefined)
+  if (unknown !== undefined) {
     throw new TemplateFault(
       `unknown option ${JSON.stringify(unknown)}`,
       "known are interval, timeout, retries, redirects, ca, proxy, token and apiServer",
     );
-  if (!Array.isArray(redirects) || !redirects.every((url) => typeof url === "string"))
+  }
+  if (!Array.isArray(redirects) || !redirects.every((url) => typeof url === "string")) {
     throw new TemplateFault("redirects must be a list of URLs");
+  }
   if (typeof apiServer !== "boolean") throw new TemplateFault("apiServer must be a bool");
   const auth = optionalText(token, "token") === undefined ? undefined : { type: "bearer", token };
   const connection = { ca: optionalText(ca, "ca"), proxy: proxyOf(proxy), apiServer };
@@ -206,11 +220,15 @@ function parseOptions(rest: readonly unknown[]): Options {
   let critical = false;
   let acceptStatus: readonly number[] = [];
   for (const [name, value] of Object.entries(options ?? {})) {
-    if (name === "interval") intervalMs = duration(value, name);
-    else if (name === "timeout") timeoutMs = duration(value, name);
-    else if (name === "retries") attempts = retries(value);
-    else if (name === "acceptStatus") acceptStatus = statuses(value);
-    else if (name === "critical") {
+    if (name === "interval") {
+      intervalMs = duration(value, name);
+    } else if (name === "timeout") {
+      timeoutMs = duration(value, name);
+    } else if (name === "retries") {
+      attempts = retries(value);
+    } else if (name === "acceptStatus") {
+      acceptStatus = statuses(value);
+    } else if (name === "critical") {
       if (typeof value !== "boolean") throw new TemplateFault("critical must be a bool");
       critical = value;
     } else {
@@ -240,11 +258,12 @@ export class HttpRequests {
 
   add(request: HttpRequest): void {
     const known = this.#byUrl.get(request.url);
-    if (known !== undefined && declaration(known) !== declaration(request))
+    if (known !== undefined && declaration(known) !== declaration(request)) {
       throw new TemplateFault(
         `${request.call}: ${redactUrl(request.url)} is fetched with other options elsewhere in this template`,
         "use the same function, options and auth for one URL",
       );
+    }
     this.#byUrl.set(request.url, request);
   }
 

@@ -15,11 +15,12 @@ function read(run: Run, call: HttpRequest["call"], url: string, rest: readonly u
   if (run.suspended) return null;
   const body = run.external("http", request.key, request) as HttpBody | null;
   // The admission webhook never fetches, so failing there would forever deny the first object that uses a new URL.
-  if (body === null && request.critical && !isAdmission)
+  if (body === null && request.critical && !isAdmission) {
     throw new TemplateFault(
       `${call}: ${redactUrl(url)} is critical and has no content yet`,
       "the Events of the configuration give the cause; outside a cluster, pass --fetch",
     );
+  }
   return body;
 }
 

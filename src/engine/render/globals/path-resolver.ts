@@ -61,11 +61,12 @@ export class PathResolver {
    */
   resolve(name: string, type: string): string {
     const folder = this.#folders.get(type);
-    if (folder === undefined)
+    if (folder === undefined) {
       throw new TemplateFault(
         `unknown file type ${JSON.stringify(type)}`,
         `valid types: ${[...this.#folders.keys()].join(", ")}`,
       );
+    }
     if (name === "") return folder;
     const file = fileNameOf(name, type);
     const path = `${folder}/${file}`;

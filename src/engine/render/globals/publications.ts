@@ -28,17 +28,19 @@ export function ownCell(run: Run, cell: string, unique = false): string {
 function readableCell({ job: { component }, scope, sequence }: Run, group: string, cell: string): string {
   if (component === undefined) {
     const members = scope.program.declaredGroups.get(group);
-    if (!publishes(members))
+    if (!publishes(members)) {
       throw new TemplateFault(
         `no incremental snippet publishes values in a group ${JSON.stringify(group)}`,
         "give a snippet incremental.group and the effect publishValue",
       );
+    }
     if (!members![0]!.isFunction) sequence?.read(group);
-  } else if (!component.consumes.has(group))
+  } else if (!component.consumes.has(group)) {
     throw new TemplateFault(
       `snippet ${component.name} reads group ${JSON.stringify(group)} without declaring it`,
       "add the group to incremental.consumes or incremental.optionalConsumes",
     );
+  }
   return checkedCell(group, cell);
 }
 
@@ -46,11 +48,12 @@ function readValues(run: Run, group: string, cell: string): readonly unknown[] {
   const key = readableCell(run, group, cell);
   const { cellValues, graph } = run.scope;
   run.reads.add(Dependency.cell + key);
-  if (!cellValues.has(key))
+  if (!cellValues.has(key)) {
     cellValues.set(
       key,
       graph.publications.byOwner(key).map(({ value }) => value),
     );
+  }
   // The values are frozen, but the caller may sort its own list.
   return cellValues.get(key)!.slice();
 }
@@ -64,11 +67,12 @@ function readCount(run: Run, group: string, cell: string): number {
 function textCell(run: Run, group: string, cell: string): string {
   const key = readableCell(run, group, cell);
   run.reads.add(Dependency.cellIsText + key);
-  if (run.scope.graph.publications.stats(key).nonText > 0)
+  if (run.scope.graph.publications.stats(key).nonText > 0) {
     throw new TemplateFault(
       `cell ${JSON.stringify(cell)} of group ${JSON.stringify(group)} has a value that is not a string`,
       "publish only strings there, or read the cell with incremental_values",
     );
+  }
   return key;
 }
 
@@ -113,20 +117,22 @@ export function publicationMethods(current: () => Run): Methods {
   return {
     Publish: (cell: string, key: string, value: unknown) => publish("shared.Publish", cell, key, "", value),
     PublishRanked(cell: string, key: string, rank: string, value: unknown): string {
-      if (rank === "")
+      if (rank === "") {
         throw new TemplateFault(
           "shared.PublishRanked: the rank is empty",
           "use shared.Publish for values without a rank",
         );
+      }
       return publish("shared.PublishRanked", cell, key, rank, value);
     },
     Unique(cell: string, key: string, text: string): string {
       const run = current();
-      if (run.job.component!.effects.has("backendPlan"))
+      if (run.job.component!.effects.has("backendPlan")) {
         throw new TemplateFault(
           "a snippet with the backendPlan effect cannot use shared.Unique",
           "backends are already unique by name; move other text to a snippet of its own",
         );
+      }
       run.recorder.uniques.push(run.recorder.publish(ownCell(run, cell, true), key, "", text));
       return "";
     },

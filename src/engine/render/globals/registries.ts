@@ -22,8 +22,9 @@ export function fileRegistry(current: () => Run): HostObject {
  */
 function sections(run: Run, method: string, text = ""): PlanRecorder {
   run.require("backendPlan", method);
-  if (run.job.id.kind === "root" && !run.isMain)
+  if (run.job.id.kind === "root" && !run.isMain) {
     throw new TemplateFault(`${method} can be used in haproxy.cfg only`, "other roots may use MapMeta");
+  }
   run.recorder.tokens.forbid(text, "the text of a section");
   return run.recorder.plan;
 }
@@ -54,11 +55,12 @@ export function planRegistries({ paths }: Program, current: () => Run): Record<"
       BackendWhenAny(record: unknown, text: string, cell: string, keys: unknown): string {
         const run = current();
         sections(run, "planRegistry.BackendWhenAny", text);
-        if (!Array.isArray(keys) || keys.length === 0 || !keys.every((key) => typeof key === "string" && key !== ""))
+        if (!Array.isArray(keys) || keys.length === 0 || !keys.every((key) => typeof key === "string" && key !== "")) {
           throw new TemplateFault(
             "planRegistry.BackendWhenAny: keys must be a list of one or more non-empty strings",
             "use planRegistry.Backend for a backend without a condition",
           );
+        }
         const prefix = ownCell(run, cell);
         return run.recorder.conditionalBackend(
           record,

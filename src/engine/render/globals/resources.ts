@@ -76,16 +76,19 @@ function derive(run: Run, alias: string, item: unknown, path: string, value: unk
   const { source } = run.job.id;
   if (source === undefined) {
     const [owner] = findDerivers(run.scope.graph, run.scope.program.components.values(), alias);
-    if (owner !== undefined)
+    if (owner !== undefined) {
       throw new TemplateFault(
         `deriveResource: snippet ${owner.name} derives ${alias}`,
         "move this call into that snippet",
       );
-  } else if (source.alias !== alias || source.id !== idOf(item))
+    }
+  } else if (source.alias !== alias || source.id !== idOf(item)) {
     throw new TemplateFault("deriveResource: a snippet can derive only its own source object", "pass source and item");
+  }
   const derived = setAtPath(item, path, value);
-  if (idOf(derived) !== idOf(item))
+  if (idOf(derived) !== idOf(item)) {
     throw new TemplateFault("deriveResource cannot change the name or namespace of an object", "set another path");
+  }
   run.derive(alias, deepFreeze(plainJson(derived) as KubeObject));
   return derived;
 }
@@ -125,11 +128,12 @@ function storeObject(
     GetSingle(...given: readonly unknown[]): KubeObject | null {
       const keys = checked("GetSingle", given);
       const found = fetch(keys);
-      if (found.length > 1)
+      if (found.length > 1) {
         throw new TemplateFault(
           `${name}.GetSingle(${keys.join(", ")}) found ${found.length} objects`,
           "give more keys, or use Fetch",
         );
+      }
       return found[0] ?? null;
     },
     GetByName: (namespace: string, object: string) => current().object(alias, `${namespace}/${object}`),
@@ -146,7 +150,8 @@ function storeObject(
 function keyText(key: unknown, where: string): string {
   if (typeof key === "string") return key;
   if (typeof key === "number" || typeof key === "boolean" || typeof key === "bigint") return String(key);
-  if (key === null || key === undefined)
+  if (key === null || key === undefined) {
     throw new TemplateFault(`${where} got nil for a key`, 'use fallback("") where a field may be absent');
+  }
   throw new TemplateFault(`${where} got a list or map for a key`);
 }

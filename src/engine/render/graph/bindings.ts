@@ -51,11 +51,12 @@ function parseBindings(text: string, aliases: readonly string[]): Bindings {
   const bindings = new Map<string, Readonly<Record<string, unknown>>>();
   for (const alias of Object.keys(parsed).sort()) {
     const props = parsed[alias];
-    if (!aliases.includes(alias))
+    if (!aliases.includes(alias)) {
       throw new TemplateFault(
         `bindingsTemplate selects ${JSON.stringify(alias)}, which is not a watched resource`,
         `watchedResources has ${aliases.join(", ") || "no entry"}`,
       );
+    }
     if (!isRecord(props)) throw new TemplateFault(`bindingsTemplate: the props of ${alias} must be an object`, hint);
     bindings.set(alias, props);
   }
@@ -68,8 +69,9 @@ function project(run: Run, alias: string, descriptor: Readonly<Record<string, un
     new TemplateFault(`projection of ${alias}: ${message}`, hint);
   const [unknown] = Object.keys(others);
   if (unknown !== undefined) throw invalid(`unknown field ${JSON.stringify(unknown)}`);
-  if (typeof cell !== "string" || cell === "" || typeof key !== "string" || key === "")
+  if (typeof cell !== "string" || cell === "" || typeof key !== "string" || key === "") {
     throw invalid("cell and key must be non-empty strings");
+  }
   if (typeof rank !== "string") throw invalid("rank must be a string");
   const most = run.scope.program.options.spec.watchedResources?.[alias]?.indexBy?.length ?? 1;
   if (
@@ -77,10 +79,12 @@ function project(run: Run, alias: string, descriptor: Readonly<Record<string, un
     keys.length === 0 ||
     keys.length > most ||
     !keys.every((each) => typeof each === "string")
-  )
+  ) {
     throw invalid(`keys must be a list of 1 to ${most} strings`);
+  }
   const found = run.objects(alias, keys);
-  if (found.length > 1)
+  if (found.length > 1) {
     throw invalid(`${found.length} objects match ${JSON.stringify(keys)}`, "give keys that identify one object");
+  }
   if (found.length === 1) run.recorder.publish(cellKey(run.job.component!.group, cell), key, rank, found[0]);
 }

@@ -30,8 +30,9 @@ export function callMethods(current: () => Run): Readonly<Record<string, HostMet
     },
     Return(value: unknown): string {
       const run = current();
-      if (run.job.id.kind !== "function")
+      if (run.job.id.kind !== "function") {
         throw new TemplateFault("shared.Return is called outside a function", "set incremental.mode to function");
+      }
       run.returned = deepFreeze(plainJson(value));
       return "";
     },
@@ -52,11 +53,12 @@ function identify({ scope }: Run, name: string, given: unknown): NodeId {
 
 function findFunction({ scope }: Run, name: string): Component {
   const callee = scope.program.functions.get(name);
-  if (callee === undefined)
+  if (callee === undefined) {
     throw new TemplateFault(
       `shared.Call: there is no function ${JSON.stringify(name)}`,
       "name a snippet with incremental.mode: function",
     );
+  }
   return callee;
 }
 
@@ -67,11 +69,12 @@ function findFunction({ scope }: Run, name: string): Component {
 function checkCall({ job }: Run, callee: Component): "shared" | "inline" {
   const { component: caller, id } = job;
   const { name } = callee;
-  if (job.caller !== undefined)
+  if (job.caller !== undefined) {
     throw new TemplateFault(
       `function ${id.template} cannot call ${name} while it runs for ${job.caller.job.id.template}`,
       "call it from an incremental snippet, or from a function whose name sorts after its own",
     );
+  }
   if (caller === undefined || caller.effects.has("deriveResource") || (caller.isFunction && caller.name <= name)) {
     if (callee.effects.size + callee.consumes.size === 0) return "inline";
     throw new TemplateFault(
@@ -79,11 +82,13 @@ function checkCall({ job }: Run, callee: Component): "shared" | "inline" {
       "call it from an incremental snippet without deriveResource, or from a function whose name sorts after its own",
     );
   }
-  for (const group of callee.consumes)
-    if (!caller.consumes.has(group))
+  for (const group of callee.consumes) {
+    if (!caller.consumes.has(group)) {
       throw new TemplateFault(
         `snippet ${caller.name} calls ${name}, which reads group ${JSON.stringify(group)}`,
         "add the group to incremental.consumes or incremental.optionalConsumes",
       );
+    }
+  }
   return "shared";
 }

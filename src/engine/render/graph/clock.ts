@@ -18,8 +18,9 @@ const keyOf = (time: number): string => Dependency.time + (KEY_OFFSET_MS + time)
 
 export function timeHasPassed(run: Run, timestamp: string, seconds: number | bigint = 0): boolean {
   const parsed = parseTimestamp(timestamp);
-  if (parsed === undefined)
+  if (parsed === undefined) {
     throw new TemplateFault("timeHasPassed requires an RFC 3339 timestamp", "pass a text such as 2030-01-31T12:00:00Z");
+  }
   const time = Math.min(Math.max(parsed + Number(seconds) * 1000, EARLIEST_MS), LATEST_MS);
   run.reads.add(keyOf(time));
   return time <= run.scope.graph.time;
@@ -40,7 +41,8 @@ export function setClock(graph: Graph, instant: number): string[] {
   graph.time = Math.floor(instant);
   const keys: string[] = [];
   let time = findNextTime(graph, Math.min(before, graph.time));
-  for (; time !== undefined && time <= Math.max(before, graph.time); time = findNextTime(graph, time))
+  for (; time !== undefined && time <= Math.max(before, graph.time); time = findNextTime(graph, time)) {
     keys.push(keyOf(time));
+  }
   return keys;
 }

@@ -83,8 +83,9 @@ export class Evaluator {
     const remaining = new Set(program.groups.keys());
     const functions = new Set(program.functions.values());
     for (const [group, members] of program.groups) {
-      for (const each of functions)
+      for (const each of functions) {
         if (each.consumes.isDisjointFrom(remaining) && functions.delete(each)) await this.#updateFunction(each, views);
+      }
       await this.#runComponents(
         members.filter((member) => !derives(member)),
         stage,
@@ -142,8 +143,9 @@ export class Evaluator {
         if (this.#slices.due()) await this.#slices.turn();
       }
     }
-    for (const { subjects = NONE } of [this.#previous, this.#scope.inputs.context])
+    for (const { subjects = NONE } of [this.#previous, this.#scope.inputs.context]) {
       for (const each of subjects) note(each);
+    }
     return { views, changed };
   }
 
@@ -188,8 +190,9 @@ export class Evaluator {
       const { name, source, bindings } = component;
       if (bindings !== undefined && this.work.templates.delete(bindings)) await this.#rebind(component, stage.views);
       else if (source !== undefined && this.#previous === undefined) await this.#addAll(name, source, stage.views);
-      for (const alias of source === undefined ? activeBindings(this.#scope.graph, component).keys() : [source])
+      for (const alias of source === undefined ? activeBindings(this.#scope.graph, component).keys() : [source]) {
         for (const object of stage.changed.get(alias) ?? NONE) this.work.add(instanceId(name, object));
+      }
       const pending = this.work.takeInstances(name);
       if (pending !== NONE) await this.#runJobs(await this.#prepare(component, pending, stage.views));
     }
@@ -205,8 +208,9 @@ export class Evaluator {
     const before = activeBindings(graph, component);
     await this.#runJobs([{ id: component.bindings!, component, views }]);
     const after = activeBindings(graph, component);
-    for (const [alias, props] of after)
+    for (const [alias, props] of after) {
       if (!sameJson(before.get(alias), props)) await this.#addAll(component.name, alias, views);
+    }
     if ([...before.keys()].every((alias) => after.has(alias))) return;
     for (const { id } of graph.instances(component.name)) if (!after.has(id.source!.alias)) this.work.add(id);
   }
@@ -231,10 +235,16 @@ export class Evaluator {
       const stub = props && view?.get(id.source!.id);
       const isHidden = stub === undefined || (!runsWhenRejected && isClosedForm(stub));
       const item = isHidden ? null : inputs.object(view!, stub);
-      if (item === undefined) unloaded.push(id);
-      else if (item !== null && (triggers.length === 0 || triggers.some((path) => allValues(path, item).length > 0)))
+      if (item === undefined) {
+        unloaded.push(id);
+      } else if (
+        item !== null &&
+        (triggers.length === 0 || triggers.some((path) => allValues(path, item).length > 0))
+      ) {
         jobs.push({ id, component, views, item, props: props! });
-      else this.work.replace(graph.node(id), undefined);
+      } else {
+        this.work.replace(graph.node(id), undefined);
+      }
       if (this.#slices.due()) await this.#slices.turn();
     }
     if (unloaded.length === 0) return jobs;
@@ -269,8 +279,9 @@ export class Evaluator {
         for (const each of invalidates) this.work.invalidate(each, sourceName((after ?? before)!.owner));
         if (before !== after) this.winnerChanges.push({ key, before, after });
       }
-      if (before !== undefined && after !== undefined && before !== after)
+      if (before !== undefined && after !== undefined && before !== after) {
         for (const { owner } of [before, after]) this.#contested.set(owner.order, owner);
+      }
       if (this.#slices.due()) await this.#slices.turn();
     }
     for (const id of this.#contested.values()) {

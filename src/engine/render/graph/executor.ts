@@ -162,11 +162,12 @@ export class Executor {
     yield* id.kind === "bindings"
       ? program.bindingTemplates!.start(bindingTemplateName(id.template), environment)
       : program.templates.start(id.template, environment);
-    if (id.kind === "bindings")
+    if (id.kind === "bindings") {
       return bindingsResult(
         run,
         resolveText(sink.segments(), () => ""),
       );
+    }
     return run.finish(sink.segments());
   }
 
@@ -176,10 +177,11 @@ export class Executor {
     const { id, item } = job;
     const run = new Run(this.#scope, job, this.#runFunction);
     host.current = this.#stack[depth] = run;
-    if (depth === 0)
+    if (depth === 0) {
       provenance?.begin(
         item && { alias: id.source!.alias, namespace: item.metadata.namespace ?? "", name: item.metadata.name },
       );
+    }
     const sink = new OutputSink(run.recorder.tokens, (snippet) => run.sequence?.mount(snippet));
     const environment = {
       globals: host.globals(run),

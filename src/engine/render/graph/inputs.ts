@@ -159,8 +159,9 @@ export class Inputs {
     for (const [view, missed] of lastMisses) {
       const stubs = view.list();
       const start = stubs.indexOf(missed);
-      for (let i = 1; i < stubs.length && this.#missingObjects.size < limit; i++)
+      for (let i = 1; i < stubs.length && this.#missingObjects.size < limit; i++) {
         this.reading(view, stubs[(start + i) % stubs.length]!);
+      }
     }
   }
 
@@ -208,8 +209,9 @@ export type ContextField =
  */
 function admissionSubject({ renderMode, subjects = [] }: RenderContext): object {
   const [first] = subjects;
-  if (renderMode !== "admission" || first === undefined || subjects.some(({ id }) => id !== first.id))
+  if (renderMode !== "admission" || first === undefined || subjects.some(({ id }) => id !== first.id)) {
     return NO_SUBJECT;
+  }
   const [namespace, name] = first.id.split("/");
   const stores = Object.fromEntries(subjects.map(({ alias }) => [alias, true]));
   return deepFreeze({ namespace, name, stores, ...(subjects.length === 1 && { store: first.alias }) });

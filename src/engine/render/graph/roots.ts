@@ -27,8 +27,9 @@ export async function runRoots({ program, graph }: RunScope, work: Worklist, exe
       await executor.execute([{ id, views, shared }], (done) => (completion = done));
       const { suspended, usesShared } = completion.run;
       const incomplete = suspended || (usesShared && skippedSharer);
-      if (usesShared || before?.usesShared === true)
+      if (usesShared || before?.usesShared === true) {
         for (const other of sharers()) if (incomplete || other.order > id.order) pending.add(other);
+      }
       // Continue with the independent root templates, so that their missing inputs are loaded in the same batch.
       if (suspended && index > 0 && !usesShared && before?.usesShared !== true) continue;
       if (incomplete) return;
@@ -36,9 +37,12 @@ export async function runRoots({ program, graph }: RunScope, work: Worklist, exe
       const old = outputOf(before);
       const now = work.complete(completion).output;
       if (!sameJson(old.derived, now.derived)) for (const later of roots.slice(index + 1)) pending.add(later);
-      if (index === 0 && !sameList(completedGroups(old), completedGroups(now)))
+      if (index === 0 && !sameList(completedGroups(old), completedGroups(now))) {
         for (const reader of graph.dependencies.readers(Dependency.mainGroups)) pending.add(reader);
-    } else if (before?.usesShared === true) skippedSharer = true;
+      }
+    } else if (before?.usesShared === true) {
+      skippedSharer = true;
+    }
     views = withDerived(views, outputOf(graph.node(id)));
   }
 }
@@ -48,7 +52,8 @@ const completedGroups = ({ usage }: RunResult): string[] => [...(usage?.complete
 function withDerived(views: Views, { derived }: RunResult): Views {
   if (derived.length === 0) return views;
   const next = new Map(views);
-  for (const [alias, entries] of Map.groupBy(derived, (entry) => entry.alias))
+  for (const [alias, entries] of Map.groupBy(derived, (entry) => entry.alias)) {
     next.set(alias, views.get(alias)?.overlay(entries));
+  }
   return next;
 }

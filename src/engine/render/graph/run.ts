@@ -105,11 +105,12 @@ export class Run {
   /** Throws if an incremental snippet has not declared the effect. Root templates may use every effect. */
   require(effect: string, call = effect): void {
     const { component } = this.job;
-    if (component?.effects.has(effect) === false)
+    if (component?.effects.has(effect) === false) {
       throw new TemplateFault(
         `snippet ${component.name} uses ${call} without declaring it`,
         `add ${effect} to incremental.effects`,
       );
+    }
   }
 
   get views(): Views {
@@ -193,11 +194,12 @@ export class Run {
     const result = this.recorder.result(this.isMain ? positionProfiles(segments) : segments, this.sequence?.finish());
     for (const { path } of result.files) {
       const root = this.scope.program.roots.find((each) => each.path === path);
-      if (root !== undefined)
+      if (root !== undefined) {
         throw new TemplateFault(
           `${path} is registered, but ${root.id.template} also renders it`,
           "rename one of the files",
         );
+      }
     }
     return result;
   }
@@ -216,11 +218,12 @@ export class Run {
    */
   external(source: string, key: string, request?: unknown): unknown {
     // Content is accepted or rejected by trying it on the objects that read it.
-    if (!isBuiltInSource(source) && this.job.id.kind === "function")
+    if (!isBuiltInSource(source) && this.job.id.kind === "function") {
       throw new TemplateFault(
         `a function cannot read ${source} content`,
         "read it in the caller, and pass it in props",
       );
+    }
     const read = { source, key, request, template: this.job.id.template };
     const answer = this.scope.inputs.peek(read);
     if (answer === undefined) {

@@ -24,22 +24,24 @@ export class GroupSequence {
 
   mount(snippet: string): void {
     const { components, functions, groups } = this.#program;
-    if (functions.has(snippet))
+    if (functions.has(snippet)) {
       throw new TemplateFault(
         `the function ${snippet} cannot be rendered`,
         "use shared.Call in an incremental snippet",
       );
+    }
     const { group, consumes } = components.get(snippet)!;
     const members = groups.get(group)!;
     const position = this.#open.get(group) ?? 0;
     if (members[position]!.name !== snippet) throw this.#outOfSequence(group, `${snippet} is rendered`);
     for (const producer of consumes) {
       if (this.#open.has(producer)) throw this.#outOfSequence(producer, `its consumer ${snippet} is rendered`);
-      if (groups.has(producer) && !this.#usage.completedGroups.has(producer) && !this.#completedInMain(producer))
+      if (groups.has(producer) && !this.#usage.completedGroups.has(producer) && !this.#completedInMain(producer)) {
         throw new TemplateFault(
           `${snippet} is rendered before group "${producer}", which it consumes`,
           "render that group earlier in this root template, or in haproxy.cfg",
         );
+      }
     }
     this.#usage.mounted.add(snippet);
     this.#open.set(group, position + 1);

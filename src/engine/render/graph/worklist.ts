@@ -69,8 +69,9 @@ export class Worklist {
   /** Stores the outcome of a run. A node that failed keeps its last result. A function fails only in its callers. */
   complete({ run, result, problem }: Completion): GraphNode {
     const { id, views } = run.job;
-    if (id.kind === "function" && problem !== undefined)
+    if (id.kind === "function" && problem !== undefined) {
       return this.complete({ run, result: { ...EMPTY_RESULT, returned: { value: null, problem } } });
+    }
     const before = this.#graph.node(id);
     const after: GraphNode = {
       id: before?.id ?? id,
@@ -96,8 +97,9 @@ export class Worklist {
     this.revision++;
     const earlier = this.changes.get(id.order);
     this.changes.set(id.order, earlier === undefined ? change : { ...earlier, after });
-    if (id.kind === "instance" && !sameList(outputOf(before).segments, outputOf(after).segments))
+    if (id.kind === "instance" && !sameList(outputOf(before).segments, outputOf(after).segments)) {
       this.invalidate(Dependency.snippetText + id.template, sourceName(id));
+    }
     for (const key of before?.reads ?? NONE) if (key.startsWith(Dependency.returned)) this.#released.add(key.slice(1));
     if (id.kind !== "function" || after === undefined) return;
     // The run that called it first may have been discarded.
@@ -109,8 +111,9 @@ export class Worklist {
   *removeUncalled(): Generator<void> {
     for (const order of this.#released) {
       this.#released.delete(order);
-      if (!this.#graph.dependencies.hasReaders(Dependency.returned + order))
+      if (!this.#graph.dependencies.hasReaders(Dependency.returned + order)) {
         this.replace(this.#graph.node({ order }), undefined);
+      }
       yield;
     }
   }

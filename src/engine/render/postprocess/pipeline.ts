@@ -74,8 +74,9 @@ export class PostProcessing {
         const text = wanted("source");
         if (text === undefined) return;
         const { scope = "section" } = params;
-        if (scope !== "section" && scope !== "file")
+        if (scope !== "section" && scope !== "file") {
           this.#reject(locate(index, "scope"), `unknown scope ${JSON.stringify(scope)}`, "use section or file");
+        }
         const bySection = hasSections && scope === "section";
         neutral = false;
         const source = { ...locate(index, "source"), text };
@@ -120,11 +121,12 @@ export class PostProcessing {
   async planOf({ plan, text, name }: BackendDeclaration, slices: Slices): Promise<PlanBackend> {
     if (this.neutral) return plan;
     // A whole-file processor cannot be applied to one backend, so assume that it changes every backend.
-    if (this.#steps.some((step) => step.kind === "template" && !step.bySection))
+    if (this.#steps.some((step) => step.kind === "template" && !step.bySection)) {
       return planBackend(
         { name, servers: [], shape: "structural", shapeReason: "postProcessing has scope file" },
         text,
       );
+    }
     let after = text;
     try {
       for (const step of this.#steps) {

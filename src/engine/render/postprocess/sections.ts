@@ -24,8 +24,9 @@ export function cutSections(text: string): SectionCut {
       first >= 0x61 &&
       first <= 0x7a &&
       sectionKeyword(text.slice(at, newline < 0 ? undefined : newline)) !== undefined
-    )
+    ) {
       starts.push(at);
+    }
     at = newline < 0 ? text.length : newline + 1;
   }
   const last = starts.at(-1);

@@ -59,8 +59,9 @@ export function backendRecord(value: unknown): BackendRecord {
   const where = `backend ${name}`;
   rejectUnknownKeys(record, BACKEND_KEYS, where);
   const shape = text(record, "shape", where) ?? "structural";
-  if (shape !== "dynamic" && shape !== "structural")
+  if (shape !== "dynamic" && shape !== "structural") {
     throw new TemplateFault(`${where}: shape is ${JSON.stringify(shape)}`, "use dynamic or structural");
+  }
   const servers = list(record["servers"], `${where}: servers`).flatMap((server) => knownServerRecord(server, where));
   const names = new Set<string>();
   for (const server of servers) {
@@ -96,8 +97,9 @@ function serverRecord(value: unknown, backend: string): ServerRecord | [] {
   const where = `${backend}, server ${name}`;
   rejectUnknownKeys(record, SERVER_KEYS, where);
   const disabled = record["disabled"];
-  if (disabled !== undefined && disabled !== null && typeof disabled !== "boolean")
+  if (disabled !== undefined && disabled !== null && typeof disabled !== "boolean") {
     throw new TemplateFault(`${where}: disabled is not true or false`);
+  }
   const weight = integer(record["weight"], `${where}: weight`, 0, 256);
   const port = integer(record["port"], `${where}: port`, 0, 65_535) ?? 0;
   if ((integer(record["template"], `${where}: template`, 0, 1_000_000) ?? 0) > 0) return [];
@@ -143,12 +145,14 @@ export function groupLayout(value: unknown, tokens: Tokens): GroupLayout {
   rejectUnknownKeys(record, LAYOUT_KEYS, where);
   const common = list(record["common"], `${where}: common`).map((line) => scalar(line, `${where}: common`).trim());
   const unused = new Set(INHERITED_KEYWORDS);
-  for (const line of common)
-    if (line.includes("\n") || !unused.delete(keywordOf(line)))
+  for (const line of common) {
+    if (line.includes("\n") || !unused.delete(keywordOf(line))) {
       throw new TemplateFault(
         `${where}: profiles cannot share ${JSON.stringify(line)}`,
         `list at most one line for each of ${INHERITED_KEYWORDS.join(", ")}`,
       );
+    }
+  }
   const surroundings = texts(record, ["before", "after"], where);
   tokens.forbid(Object.values(surroundings).join(), "the text around the profiles");
   return { common, ...surroundings, ...purposeOf(record, where) };
@@ -204,18 +208,20 @@ function plainObject(value: unknown, what: string): Plain {
 
 function list(value: unknown, what: string): readonly unknown[] {
   if (value === undefined || value === null) return [];
-  if (!Array.isArray(value))
+  if (!Array.isArray(value)) {
     throw new TemplateFault(`${what} is not a list`, "write a list even for one item, as in []string{…} or []any{…}");
+  }
   return value;
 }
 
 function rejectUnknownKeys(record: Plain, known: ReadonlySet<string>, where: string): void {
   for (const key of Object.keys(record)) {
-    if (!known.has(key))
+    if (!known.has(key)) {
       throw new TemplateFault(
         `${where}: key ${JSON.stringify(key)} is unknown`,
         `valid keys: ${[...known].join(", ")}`,
       );
+    }
   }
 }
 
@@ -262,8 +268,9 @@ function integer(value: unknown, what: string, min: number, max: number): number
 function joinList(key: string, items: readonly unknown[], where: string): string {
   const what = `${where}: ${key}`;
   if (key === "defaultServer" || key === "extra") return items.map((item) => keywordText(item, what)).join(" ");
-  if (key === "body" || key === "profile" || key === "comments")
+  if (key === "body" || key === "profile" || key === "comments") {
     return items.map((item) => scalar(item, what)).join("\n");
+  }
   throw new TemplateFault(`${what} is not a string`);
 }
 

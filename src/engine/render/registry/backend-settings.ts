@@ -70,11 +70,12 @@ const MAX_MS = 2_147_483_647;
 function milliseconds(text: string, name: string): string {
   const match = /^(\d{1,10})(us|ms|s|m|h|d)?$/.exec(text);
   const value = match === null ? 0 : Math.ceil(Number(match[1]) * (UNITS[match[2] ?? "ms"] as number));
-  if (value < 1 || value > MAX_MS)
+  if (value < 1 || value > MAX_MS) {
     throw new TemplateFault(
       `setting ${JSON.stringify(name)} has the value ${JSON.stringify(text)}`,
       "use a duration such as 500ms, 30s or 1h, up to 24d",
     );
+  }
   return String(value);
 }
 
@@ -104,16 +105,19 @@ function readerOf(name: string, own: string | undefined, context: SettingsContex
   const identity = `${mode} ${latest} ${name}\n${own}`;
   let reader = known.get(identity);
   if (reader !== undefined) return reader;
-  if (!/^[a-z][a-z0-9]*([ -][a-z0-9]+)*$/.test(name) || name.length > 64)
+  if (!/^[a-z][a-z0-9]*([ -][a-z0-9]+)*$/.test(name) || name.length > 64) {
     throw new TemplateFault(
       `setting ${JSON.stringify(name)} has an invalid name`,
       "names are lower-case words separated by spaces or dashes, such as timeout server",
     );
+  }
   const rule = own ?? knownRule(name, context);
   const key = name.replaceAll(" ", "-");
-  if (rule === undefined) reader = { key, value: textValue };
-  else if (rule === "") reader = { key, lines: [], value: mapValue };
-  else {
+  if (rule === undefined) {
+    reader = { key, value: textValue };
+  } else if (rule === "") {
+    reader = { key, lines: [], value: mapValue };
+  } else {
     const variable = `txn.haptic_${key.replaceAll("-", "_")}`;
     const read = settingLookup(variable, mapPath(key));
     const value = own === undefined ? RULES[name]!.value : mapValue;
@@ -144,20 +148,23 @@ function readSetting(name: string, given: unknown): { readonly value: string; re
   const entries = typeof given === "object" && !Array.isArray(given) ? settingsOf(given) : undefined;
   const record = entries === undefined ? undefined : new Map(entries);
   const unknown = record === undefined ? undefined : [...record.keys()].find((key) => !SETTING_KEYS.has(key));
-  if (record === undefined || unknown !== undefined)
+  if (record === undefined || unknown !== undefined) {
     throw new TemplateFault(
       `setting ${JSON.stringify(name)} ${unknown === undefined ? "is not a string" : `has the key ${JSON.stringify(unknown)}`}`,
       "use a string, or a map with value and rules",
     );
+  }
   const value = record.get("value") ?? "";
   const rules = record.get("rules") ?? "";
-  if (record.get("mapOnly") === true && typeof value === "string" && rules === "")
+  if (record.get("mapOnly") === true && typeof value === "string" && rules === "") {
     return { value: value.trim(), rules };
-  if (typeof value !== "string" || typeof rules !== "string" || rules.trim() === "" || !rules.includes("$value"))
+  }
+  if (typeof value !== "string" || typeof rules !== "string" || rules.trim() === "" || !rules.includes("$value")) {
     throw new TemplateFault(
       `setting ${JSON.stringify(name)}: value and rules must be strings, and rules must contain $value`,
       'for example {"value": "DENY", "rules": "http-response set-header X-Frame-Options %[$value]"}',
     );
+  }
   return { value: value.trim(), rules };
 }
 
@@ -181,19 +188,21 @@ function ruleLines(rules: string, variable: string): string[] {
 }
 
 function mapValue(value: string, name: string): string {
-  if (!isPayloadSafe(value))
+  if (!isPayloadSafe(value)) {
     throw new TemplateFault(
       `setting ${JSON.stringify(name)} has an invalid map value`,
       "a value is one line without control characters",
     );
+  }
   return value;
 }
 
 function textValue(value: string, name: string): string {
-  if (!isPayloadSafe(value) || /["'\\#$]/.test(value))
+  if (!isPayloadSafe(value) || /["'\\#$]/.test(value)) {
     throw new TemplateFault(
       `setting ${JSON.stringify(name)} has the value ${JSON.stringify(value)}`,
       "a value is one line without quotes, backslashes, # and $",
     );
+  }
   return value;
 }

@@ -111,8 +111,9 @@ function profileOf(record: ProfileRecord, { rules, text }: SettledSettings): Pla
   if (record.balance !== undefined) lines.push(`    balance ${record.balance}`);
   if (record.hashType !== undefined) lines.push(`    hash-type ${record.hashType}`);
   if (record.defaultServer !== undefined) lines.push(`    default-server ${record.defaultServer}`);
-  for (const line of [...rules, ...record.body.split("\n"), ...text])
+  for (const line of [...rules, ...record.body.split("\n"), ...text]) {
     if (line.trim() !== "") lines.push(`    ${line.trim()}`);
+  }
   const body = `${lines.join("\n")}\n`;
   rejectUnsafeDirectives("a profile", body);
   const name = PROFILE_PREFIX + sha256(body).slice(0, 16);
@@ -216,8 +217,9 @@ export class PlanRecorder {
    * token.
    */
   section(kind: string, name: string, text: string): string {
-    if (kind !== "backend" && kind !== "profile")
+    if (kind !== "backend" && kind !== "profile") {
       throw new TemplateFault(`section kind ${JSON.stringify(kind)} is unknown`, "use backend or profile");
+    }
     const known = this.#sections?.get(`${kind} ${name}`);
     if (known !== undefined) {
       if (known.text === text) return known.token;
@@ -255,8 +257,9 @@ export class PlanRecorder {
   /** Declares whether the order of a map's entries matters. */
   mapMeta(path: string, ordered: boolean): void {
     const known = this.#mapOrder?.get(path);
-    if (known !== undefined && known !== ordered)
+    if (known !== undefined && known !== ordered) {
       throw new TemplateFault(`map ${path} is declared both ordered and not ordered`);
+    }
     (this.#mapOrder ??= new Map()).set(path, ordered);
   }
 
@@ -264,16 +267,18 @@ export class PlanRecorder {
   mapFields(path: string, value: unknown): void {
     const known = this.#mapFields?.get(path);
     const fields = mapFields(value, path);
-    if (known !== undefined && canonicalJson(known) !== canonicalJson(fields))
+    if (known !== undefined && canonicalJson(known) !== canonicalJson(fields)) {
       throw new TemplateFault(`map ${path} is declared twice with different fields`, "declare its fields once");
+    }
     (this.#mapFields ??= new Map()).set(path, fields);
   }
 
   /** Declares whether the first entry of a crt-list is the default certificate. With `strict-sni` it is not. */
   crtListMeta(path: string, defaultFirst: boolean): void {
     const known = this.#crtLists?.get(path);
-    if (known !== undefined && known !== defaultFirst)
+    if (known !== undefined && known !== defaultFirst) {
       throw new TemplateFault(`crt-list ${path} is declared both with and without a default certificate`);
+    }
     (this.#crtLists ??= new Map()).set(path, defaultFirst);
   }
 
@@ -281,12 +286,14 @@ export class PlanRecorder {
     const { names, unset } = this.#context.profiles.names(values);
     const isSet = [...values.values()].some((value) => value !== "");
     this.#settings = this.#settings.size === 0 ? names : new Set([...this.#settings, ...names]);
-    if (backend !== undefined) (this.#settingsOf ??= new Map()).set(backend, isSet ? values : unset);
-    else if (isSet)
+    if (backend !== undefined) {
+      (this.#settingsOf ??= new Map()).set(backend, isSet ? values : unset);
+    } else if (isSet) {
       throw new TemplateFault(
         "a profile has settings, but names no backend",
         "set backend to the backend's name, which is the key in the settings maps",
       );
+    }
   }
 
   #declare(backend: BackendDeclaration): string {
@@ -302,8 +309,9 @@ function beginsSection(text: string, header: string): boolean {
     if (
       (at === 0 || text[at - 1] === "\n") &&
       (after === undefined || after === " " || after === "\n" || after === "\t")
-    )
+    ) {
       return true;
+    }
   }
   return false;
 }
@@ -328,8 +336,9 @@ function whyNotDynamic(record: BackendRecord, text: string): string | undefined 
           : words[0] === "guid"
             ? words.length === 2 && words[1] === record.guid
             : false;
-    if (!known)
+    if (!known) {
       return `its text contains ${JSON.stringify(words[0] === "backend" ? line : words[0])}, which its record does not declare`;
+    }
   }
   return undefined;
 }

@@ -49,9 +49,11 @@ export function objectDependency(raw: boolean, alias: string, id: string): strin
 /** The keys that a changed object invalidates: its own, and every prefix of its index key, before and after. */
 export function changedDependencies(raw: boolean, { alias, id, before, after }: StoreChange): Set<string> {
   const keys = new Set([objectDependency(raw, alias, id)]);
-  for (const parts of [before ?? NONE, after ?? NONE])
-    for (let length = 0; length <= parts.length; length++)
+  for (const parts of [before ?? NONE, after ?? NONE]) {
+    for (let length = 0; length <= parts.length; length++) {
       keys.add(storeDependency(raw, alias, parts.slice(0, length)));
+    }
+  }
   return keys;
 }
 

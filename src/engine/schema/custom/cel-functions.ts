@@ -31,8 +31,9 @@ function registerFormats(environment: Environment): void {
   const formats = new Formats();
   environment.registerType("Formats", Formats).registerType("NamedFormat", NamedFormat);
   environment.registerConstant("format", "Formats", formats);
-  for (const [name, validate] of Object.entries(formats.validators))
+  for (const [name, validate] of Object.entries(formats.validators)) {
     environment.registerFunction(`Formats.${name}(): NamedFormat`, () => new NamedFormat(validate));
+  }
   environment.registerFunction("NamedFormat.validate(string): dyn", (format: NamedFormat, text: string) => {
     const problem = format.validate(text);
     return problem === undefined ? Optional.none() : Optional.of([problem]);

@@ -91,7 +91,9 @@ class Rules {
     if (Array.isArray(value) && schema.items !== undefined) {
       const before = oldItems(old, schema);
       for (const [i, item] of value.entries()) this.visit(item, before(item), schema.items, `${path}[${i}]`);
-    } else if (isRecord(value)) this.#properties(value, old, schema, path);
+    } else if (isRecord(value)) {
+      this.#properties(value, old, schema, path);
+    }
   }
 
   #properties(value: Fields, old: unknown, schema: StructuralSchema, path: string): void {

@@ -36,8 +36,11 @@ function objectValue(value: Fields, schema: StructuralSchema): Fields | Map<stri
     if (property !== undefined) {
       const name = celName(key);
       if (name !== undefined) result[name] = celValue(value[key], property as StructuralSchema);
-    } else if (extra !== undefined) result[key] = celValue(value[key], extra);
-    else if (!UNSAFE_KEYS.includes(key)) result[key] = celValue(value[key], {});
+    } else if (extra !== undefined) {
+      result[key] = celValue(value[key], extra);
+    } else if (!UNSAFE_KEYS.includes(key)) {
+      result[key] = celValue(value[key], {});
+    }
   }
   return result;
 }

@@ -25,8 +25,9 @@ class Check {
     this.#rules(schema, path);
     for (const part of ["allOf", "anyOf", "oneOf"] as const) {
       const free = part === "anyOf" && schema["x-kubernetes-int-or-string"] === true;
-      for (const [i, subschema] of (schema[part] ?? []).entries())
+      for (const [i, subschema] of (schema[part] ?? []).entries()) {
         this.#junctor(subschema, `${path}.${part}[${i}]`, free);
+      }
     }
     if (schema.not !== undefined) this.#junctor(schema.not, `${path}.not`);
     for (const [key, subschema] of Object.entries(schema.properties ?? {})) {
@@ -41,14 +42,17 @@ class Check {
 
   #type(schema: StructuralSchema, path: string, root: boolean): void {
     const types = ["array", "boolean", "integer", "number", "object", "string"];
-    if (schema.type && !types.includes(schema.type))
+    if (schema.type && !types.includes(schema.type)) {
       this.errors.push(fieldNotSupported(`${path}.type`, schema.type, types));
+    }
     const free =
       schema["x-kubernetes-int-or-string"] === true || schema["x-kubernetes-preserve-unknown-fields"] === true;
     if (root) {
-      if (!schema.type) this.errors.push(fieldRequired(`${path}.type`, "must not be empty at the root"));
-      else if (schema.type !== "object")
+      if (!schema.type) {
+        this.errors.push(fieldRequired(`${path}.type`, "must not be empty at the root"));
+      } else if (schema.type !== "object") {
         this.errors.push(fieldInvalid(`${path}.type`, schema.type, "must be object at the root"));
+      }
     } else if (!schema.type && !free) {
       const what = path.endsWith("]")
         ? "specified object fields"

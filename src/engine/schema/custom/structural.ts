@@ -81,12 +81,17 @@ export function prune(
   for (const key of Object.keys(value)) {
     const item = value[key];
     const property = schema.properties === undefined ? undefined : own(schema.properties, key);
-    if (embedded && (key === "metadata" || key === "apiVersion" || key === "kind")) setOwn(result, key, item);
-    else if (property !== undefined)
+    if (embedded && (key === "metadata" || key === "apiVersion" || key === "kind")) {
+      setOwn(result, key, item);
+    } else if (property !== undefined) {
       setOwn(result, key, prune(item, property as StructuralSchema, join(path, key), unknown));
-    else if (extra !== undefined) setOwn(result, key, prune(item, extra, join(path, key), unknown));
-    else if (open) setOwn(result, key, item);
-    else unknown.push(join(path, key));
+    } else if (extra !== undefined) {
+      setOwn(result, key, prune(item, extra, join(path, key), unknown));
+    } else if (open) {
+      setOwn(result, key, item);
+    } else {
+      unknown.push(join(path, key));
+    }
   }
   return result;
 }

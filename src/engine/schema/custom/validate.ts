@@ -72,9 +72,9 @@ class Validation {
   #string(value: string, schema: StructuralSchema, path: string): void {
     const length = [...value].length;
     // Report only the first of the length and pattern errors.
-    if (schema.maxLength !== undefined && length > schema.maxLength)
+    if (schema.maxLength !== undefined && length > schema.maxLength) {
       this.errors.push(fieldTooLong(path, schema.maxLength));
-    else if (schema.minLength !== undefined && length < schema.minLength) {
+    } else if (schema.minLength !== undefined && length < schema.minLength) {
       this.#reject(path, value, `should be at least ${schema.minLength} chars long`);
     } else if (
       schema.pattern !== undefined &&

@@ -22,8 +22,9 @@ function backendErrors(backend: unknown, path: string): FieldError[] {
   if (isRecord(service) && isRecord(resource)) {
     return [fieldInvalid(path, "", "cannot set both resource and service backends")];
   }
-  if (!isRecord(service) && !isRecord(resource))
+  if (!isRecord(service) && !isRecord(resource)) {
     return [fieldInvalid(path, "", "resource or service backend is required")];
+  }
   if (!isRecord(service)) return errors;
   if (stringAt(service, "name") === "") errors.push(fieldRequired(`${path}.service.name`));
   const name = stringAt(service, "port", "name");
@@ -43,9 +44,11 @@ function pathErrors(entry: unknown, path: string): FieldError[] {
   const errors: FieldError[] = [];
   const type = at(entry, "pathType");
   const text = stringAt(entry, "path");
-  if (type === undefined) errors.push(fieldRequired(`${path}.pathType`, "pathType must be specified"));
-  else if (!PATH_TYPES.includes(asText(type))) errors.push(fieldNotSupported(`${path}.pathType`, type, PATH_TYPES));
-  else if (type !== "ImplementationSpecific") {
+  if (type === undefined) {
+    errors.push(fieldRequired(`${path}.pathType`, "pathType must be specified"));
+  } else if (!PATH_TYPES.includes(asText(type))) {
+    errors.push(fieldNotSupported(`${path}.pathType`, type, PATH_TYPES));
+  } else if (type !== "ImplementationSpecific") {
     if (!text.startsWith("/")) errors.push(fieldInvalid(`${path}.path`, text, "must be an absolute path"));
     for (const bad of ["//", "/./", "/../", "%2f", "%2F"]) {
       if (text.includes(bad)) errors.push(fieldInvalid(`${path}.path`, text, `must not contain '${bad}'`));
@@ -97,8 +100,9 @@ function validateIngress(object: ApiObject, old: ApiObject | undefined): FieldEr
     for (const [n, entry] of paths.entries()) errors.push(...pathErrors(entry, `${path}.http.paths[${n}]`));
   }
   for (const [i, tls] of listAt(spec, "tls").entries()) {
-    for (const [n, host] of listAt(tls, "hosts").entries())
+    for (const [n, host] of listAt(tls, "hosts").entries()) {
       errors.push(...hostErrors(String(host), `spec.tls[${i}].hosts[${n}]`));
+    }
   }
   if (typeof className === "string") {
     const problem = validateSubdomain(className);
@@ -142,8 +146,9 @@ export const ingressClassRules: KindRules = {
   validate(object, old) {
     const controller = stringAt(object, "spec", "controller");
     const errors: FieldError[] = [];
-    if (controller === "") errors.push(fieldRequired("spec.controller"));
-    else if (!/^[a-z0-9.-]+\/.+$/.test(controller)) {
+    if (controller === "") {
+      errors.push(fieldRequired("spec.controller"));
+    } else if (!/^[a-z0-9.-]+\/.+$/.test(controller)) {
       errors.push(
         fieldInvalid("spec.controller", controller, `must be a domain-prefixed path (such as "acme.io/foo")`),
       );
@@ -161,10 +166,12 @@ function addressErrors(type: unknown, endpoint: unknown, path: string): FieldErr
   const errors: FieldError[] = [];
   for (const [i, address] of addresses.entries()) {
     const at = `${path}.addresses[${i}]`;
-    if (type === "IPv4" && isIP(address) !== 4)
+    if (type === "IPv4" && isIP(address) !== 4) {
       errors.push(fieldInvalid(`${path}.addresses`, address, "must be an IPv4 address"));
-    if (type === "IPv6" && isIP(address) !== 6)
+    }
+    if (type === "IPv6" && isIP(address) !== 6) {
       errors.push(fieldInvalid(`${path}.addresses`, address, "must be an IPv6 address"));
+    }
     const problem = type === "FQDN" ? validateSubdomain(address) : undefined;
     if (problem !== undefined) errors.push(fieldInvalid(at, address, problem));
   }
@@ -184,20 +191,22 @@ export const endpointSliceRules: KindRules = {
     const types = ["FQDN", "IPv4", "IPv6"];
     if (type === undefined || type === "") errors.push(fieldRequired("addressType"));
     else if (!types.includes(asText(type))) errors.push(fieldNotSupported("addressType", type, types));
-    if (old !== undefined && old["addressType"] !== type)
+    if (old !== undefined && old["addressType"] !== type) {
       return [fieldInvalid("addressType", null, "field is immutable")];
+    }
     for (const [i, endpoint] of listAt(object, "endpoints").entries()) {
       errors.push(...addressErrors(type, endpoint, `endpoints[${i}]`));
     }
     const names = new Set<string>();
     for (const [i, port] of listAt(object, "ports").entries()) {
       const name = stringAt(port, "name");
-      if (names.has(name))
+      if (names.has(name)) {
         errors.push({
           field: `ports[${i}].name`,
           reason: "FieldValueDuplicate",
           message: `Duplicate value: ${JSON.stringify(name)}`,
         });
+      }
       names.add(name);
       const problem = name === "" ? undefined : validateLabel(name);
       if (problem !== undefined) errors.push(fieldInvalid(`ports[${i}].name`, name, problem));

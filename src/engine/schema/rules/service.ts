@@ -104,8 +104,9 @@ function portErrors(spec: Fields): FieldError[] {
     const path = `spec.ports[${i}]`;
     const name = at(port, "name");
     const number = at(port, "port");
-    if (ports.length > 1 && (name === undefined || name === "")) errors.push(fieldRequired(`${path}.name`));
-    else if (typeof name === "string" && name !== "") {
+    if (ports.length > 1 && (name === undefined || name === "")) {
+      errors.push(fieldRequired(`${path}.name`));
+    } else if (typeof name === "string" && name !== "") {
       const problem = validateLabel(name);
       if (problem !== undefined) errors.push(fieldInvalid(`${path}.name`, name, problem));
       else if (names.has(name)) errors.push(fieldDuplicate(`${path}.name`, name));

@@ -16,8 +16,9 @@ function webhookDefaults(webhook: Fields, mutating: boolean): Fields {
   made["objectSelector"] ??= {};
   made["timeoutSeconds"] ??= 10;
   if (mutating) made["reinvocationPolicy"] ??= "Never";
-  if (Array.isArray(made["rules"]))
+  if (Array.isArray(made["rules"])) {
     made["rules"] = made["rules"].map((rule: Fields) => ({ ...rule, scope: rule["scope"] ?? "*" }));
+  }
   const config = fields(made["clientConfig"]);
   if (isRecord(config["service"])) {
     made["clientConfig"] = { ...config, service: { ...config["service"], port: config["service"]["port"] ?? 443 } };
@@ -53,16 +54,18 @@ function urlErrors(text: string, path: string): FieldError[] {
   const invalid = (why: string): FieldError[] => [fieldInvalid(path, text, `${why}${form}`)];
   if (!URL.canParse(text)) return invalid("url must be a valid URL");
   const url = new URL(text);
-  if (url.protocol !== "https:")
+  if (url.protocol !== "https:") {
     return [fieldInvalid(path, url.protocol.slice(0, -1), `'https' is the only allowed URL scheme${form}`)];
+  }
   if (url.hostname === "") return invalid("host must be specified");
   const errors: FieldError[] = [];
   if (url.username !== "" || url.password !== "") {
     errors.push(fieldInvalid(path, url.username, "user information is not permitted in the URL"));
   }
   if (url.hash !== "") errors.push(fieldInvalid(path, url.hash.slice(1), "fragments are not permitted in the URL"));
-  if (url.search !== "")
+  if (url.search !== "") {
     errors.push(fieldInvalid(path, url.search.slice(1), "query parameters are not permitted in the URL"));
+  }
   return errors;
 }
 

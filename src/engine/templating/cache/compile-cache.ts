@@ -34,12 +34,13 @@ export class CompileCache {
   *find(id: string, isCurrent: (dependencies: Dependencies) => boolean): Generator<CompiledUnit> {
     const known = this.#units.get(id) ?? [];
     yield* known.filter(({ dependencies }) => isCurrent(dependencies));
-    for (const file of this.#files)
+    for (const file of this.#files) {
       for (const unit of file.find(id, isCurrent)) {
         if (known.some(({ fingerprint }) => fingerprint === unit.fingerprint)) continue;
         this.#keep(id, unit);
         yield unit;
       }
+    }
   }
 
   add(id: string, unit: CompiledUnit): void {

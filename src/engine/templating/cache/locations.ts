@@ -40,8 +40,9 @@ function preparePrivateFolder(folder: string): boolean {
     const stats = lstatSync(folder);
     if (!stats.isDirectory() || stats.uid !== process.getuid?.() || (stats.mode & 0o077) !== 0) return false;
     // The folder's own time is that of its newest file's creation.
-    for (const name of readdirSync(folder).filter((each) => each !== unitFileName()))
+    for (const name of readdirSync(folder).filter((each) => each !== unitFileName())) {
       if (stats.mtimeMs - lstatSync(join(folder, name)).mtimeMs > STALE_MS) rmSync(join(folder, name), { force: true });
+    }
     return true;
   } catch {
     return false;

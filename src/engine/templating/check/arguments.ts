@@ -41,11 +41,13 @@ export abstract class Arguments extends Rendering {
     const fixed = variadic ? params.length - 1 : params.length;
     const forwarded = this.forwardedResults(name, params.slice(0, fixed), x);
     if (forwarded !== undefined) return [forwarded];
-    if (x.args.length < fixed)
+    if (x.args.length < fixed) {
       this.arity(name, variadic ? `at least ${fixed}` : String(fixed), x.args.length, true, x.at);
+    }
     if (!variadic && x.args.length > fixed) this.arity(name, String(fixed), x.args.length, false, x.at);
-    if (x.spread && (!variadic || x.args.length !== params.length))
+    if (x.spread && (!variadic || x.args.length !== params.length)) {
       this.fail(x.at, `cannot use ... in call to ${name}`);
+    }
     return x.args.map((arg, i): Code => {
       const to = i < fixed ? params[i]! : params.at(-1)!;
       if (!x.spread || i < fixed) return lower(arg, to);
@@ -82,8 +84,9 @@ export abstract class Arguments extends Rendering {
   protected argument(name: string, value: Value, to: Type, at: number, plain: boolean): Code {
     if (plain && to.kind === "any") {
       const { kind } = value.type;
-      if (isFloat(value.type))
+      if (isFloat(value.type)) {
         return value.constant === undefined ? value.code : this.convert(value, FLOAT, at, `argument to ${name}`);
+      }
       if (kind === "any" || kind === "pointer") return ["R_plain($, ", value.code, ")"];
       if (kind === "slice" || kind === "map") return value.code;
     }
@@ -103,11 +106,12 @@ export abstract class Arguments extends Rendering {
     name: string,
   ): Value {
     if (wanted > 1) {
-      if (results.length !== wanted)
+      if (results.length !== wanted) {
         this.fail(
           at,
           `assignment mismatch: ${wanted} variables but ${name} returns ${results.length} value${results.length === 1 ? "" : "s"}`,
         );
+      }
       return { code: pair(), type: results[0]!, results };
     }
     return { code: single(), type: results[0] ?? VOID };

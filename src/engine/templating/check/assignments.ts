@@ -15,12 +15,13 @@ export abstract class Assignments extends Calls {
   protected readonly inheritedCopies = new Set<Symbol_>();
 
   private warnIfInherited(symbol: Symbol_, at: number): void {
-    if (this.inheritedCopies.has(symbol))
+    if (this.inheritedCopies.has(symbol)) {
       this.host.warn(
         this.location(at),
         `assignment to ${symbol.name} does not reach the caller`,
         "inherit_context passes copies; store the value in a map that the caller declared",
       );
+    }
   }
 
   protected bind(symbol: Symbol_, code: Code): Code {
@@ -62,11 +63,12 @@ export abstract class Assignments extends Calls {
       if (type === undefined) this.fail(n.at, "syntax error: missing type or value in declaration");
       return n.names.map((name) => this.bind(this.addName(name.name, type, name.at), this.zero(type)));
     }
-    if (n.values.length !== n.names.length)
+    if (n.values.length !== n.names.length) {
       this.fail(
         n.at,
         `assignment mismatch: ${n.names.length} variable${n.names.length === 1 ? "" : "s"} but ${n.values.length} value${n.values.length === 1 ? "" : "s"}`,
       );
+    }
     this.iota = n.iota;
     const values = n.values.map((x) => this.expression(x, type));
     this.iota = undefined;
@@ -115,8 +117,9 @@ export abstract class Assignments extends Calls {
       const object = this.borrowed(inner.x);
       const entry = this.hostEntry(object, inner);
       if (entry !== undefined) return { code: ["[$r = ", entry.code, ", $r !== null]"], results: [entry.type, BOOL] };
-      if (isRecordType(object.type) && inner.index.kind === "string")
+      if (isRecordType(object.type) && inner.index.kind === "string") {
         this.field(object.type.record, inner.index.text, inner.at);
+      }
       if (object.type.kind === "map" || object.type.kind === "any") {
         const [keyType, element] = object.type.kind === "map" ? [object.type.key, object.type.element] : [ANY, ANY];
         const key = this.convert(this.expression(inner.index), keyType, inner.at, "map index");
@@ -156,8 +159,9 @@ export abstract class Assignments extends Calls {
       if (left.kind !== "name") this.fail(left.at, "non-name on left side of :=", "assign with =");
       return left;
     });
-    if (!names.some((name) => name.name !== "_" && !this.scope.names.has(name.name)))
+    if (!names.some((name) => name.name !== "_" && !this.scope.names.has(name.name))) {
       this.fail(n.at, "no new variables on left side of :=", "assign with =");
+    }
     const bindPart = (name: Expression & { kind: "name" }, value: Value): Code => {
       const existing = this.scope.names.get(name.name);
       if (existing !== undefined) return this.store(name, value, name.at);
@@ -173,11 +177,12 @@ export abstract class Assignments extends Calls {
         names.map((name, i) => bindPart(name, { code: `${from}[${i}]`, type: results[i]! })),
       ];
     }
-    if (n.right.length !== names.length)
+    if (n.right.length !== names.length) {
       this.fail(
         n.at,
         `assignment mismatch: ${names.length} variable${names.length === 1 ? "" : "s"} but ${n.right.length} value${n.right.length === 1 ? "" : "s"}`,
       );
+    }
     const values = n.right.map((x) => this.settled(this.expression(x), x.at));
 
     if (names.length === 1) return bindPart(names[0]!, values[0]!);
@@ -213,8 +218,9 @@ export abstract class Assignments extends Calls {
         "}\n",
       ];
     }
-    if (n.right.length !== left.length)
+    if (n.right.length !== left.length) {
       this.fail(n.at, `assignment mismatch: ${left.length} variables but ${n.right.length} values`);
+    }
     const values = n.right.map((x, i) => {
       const value = this.expression(x, this.targetType(left[i]!));
       return isValueType(value.type) ? this.settled(value, x.at) : value;
@@ -268,8 +274,9 @@ export abstract class Assignments extends Calls {
         return { kind: "name", name, at: x.at };
       };
       const mapped = bare.map((x): Expression => {
-        if (x.kind === "index" && needed(x))
+        if (x.kind === "index" && needed(x)) {
           return { ...x, x: steady(x.x) ? x.x : held(x.x), index: fixed(x.index) ? x.index : held(x.index) };
+        }
         return x.kind === "selector" && needed(x) ? { ...x, x: held(x.x) } : x;
       });
       return ["{\n", before, work(mapped), "}\n"];
@@ -306,8 +313,9 @@ export abstract class Assignments extends Calls {
       right.fn.kind !== "name" ||
       right.fn.name !== "append" ||
       right.spread
-    )
+    ) {
       return undefined;
+    }
     const first = right.args[0];
     const symbol = this.scope.lookup(left.name);
     if (
@@ -316,8 +324,9 @@ export abstract class Assignments extends Calls {
       symbol?.kind !== "var" ||
       symbol.imported === true ||
       this.scope.lookup("append") !== undefined
-    )
+    ) {
       return undefined;
+    }
     if (symbol.type.kind !== "slice" && symbol.type.kind !== "any") return undefined;
     const { type } = this.appendTypes(this.visible(symbol.type), first.at);
     const parts = this.appended(right, type);
@@ -346,16 +355,18 @@ export abstract class Assignments extends Calls {
         if (left.name === "_") return [this.settled(value, at).code, ";\n"];
         const symbol = this.scope.lookup(left.name);
         if (symbol === undefined) {
-          if (this.host.lookup.global(left.name) !== undefined || this.host.natives.has(left.name))
+          if (this.host.lookup.global(left.name) !== undefined || this.host.natives.has(left.name)) {
             this.fail(left.at, `cannot assign to ${left.name}`, "declare a variable with var");
+          }
           return this.undefinedName(left.name, left.at);
         }
-        if (symbol.kind !== "var")
+        if (symbol.kind !== "var") {
           this.fail(
             left.at,
             `cannot assign to ${left.name}`,
             `${left.name} is a ${symbol.kind === "const" ? "constant" : symbol.kind}`,
           );
+        }
         this.warnIfInherited(symbol, left.at);
         const keepsNil = symbol.optional === true && (isNil(value.type) || sameType(value.type, symbol.type));
         const code = keepsNil
@@ -366,8 +377,9 @@ export abstract class Assignments extends Calls {
       case "unary": {
         if (left.op !== "*") this.fail(left.at, "cannot assign to this expression");
         const pointer = this.borrowed(left.x);
-        if (pointer.type.kind !== "pointer" && pointer.type.kind !== "any")
+        if (pointer.type.kind !== "pointer" && pointer.type.kind !== "any") {
           this.fail(left.at, `invalid operation: cannot indirect a value of type ${typeName(pointer.type)}`);
+        }
         const element = pointer.type.kind === "pointer" ? pointer.type.element : ANY;
         return [
           this.site(at),
@@ -381,11 +393,13 @@ export abstract class Assignments extends Calls {
       case "index": {
         const object = this.structOf(this.borrowed(left.x), left.at);
         const { type } = object;
-        if (isRecordType(type) && left.index.kind === "string")
+        if (isRecordType(type) && left.index.kind === "string") {
           return this.store({ kind: "selector", x: left.x, name: left.index.text, at: left.at }, value, at);
+        }
         if (isString(type)) this.fail(left.at, "cannot assign to a byte of a string");
-        if (type.kind !== "map" && type.kind !== "slice" && type.kind !== "array" && type.kind !== "any")
+        if (type.kind !== "map" && type.kind !== "slice" && type.kind !== "array" && type.kind !== "any") {
           this.fail(left.at, `cannot assign to an element of ${typeName(type)}`);
+        }
         const key =
           type.kind === "map"
             ? this.convert(this.expression(left.index), type.key, left.at, "map index")
@@ -413,13 +427,15 @@ export abstract class Assignments extends Calls {
         const { type } = object;
         if (type.kind === "struct") {
           const field = this.field(type, left.name, left.at);
-          if (left.x.kind === "index" && isValueType(type) && this.isMapEntry(left.x))
+          if (left.x.kind === "index" && isValueType(type) && this.isMapEntry(left.x)) {
             this.fail(left.at, "cannot assign to a field of a map entry", "change a copy and store it again");
+          }
           const code = this.convert(value, field, at, "assignment");
           return [this.site(at), "$.setField(", object.code, `, ${literal(left.name)}, `, code, ");\n"];
         }
-        if (type.kind !== "any" && !(type.kind === "map" && (isString(type.key) || type.key.kind === "any")))
+        if (type.kind !== "any" && !(type.kind === "map" && (isString(type.key) || type.key.kind === "any"))) {
           this.fail(left.at, `cannot assign to a member of ${typeName(type)}`);
+        }
         return [
           this.site(at),
           "$.set(",

@@ -12,12 +12,13 @@ export abstract class Branches extends Output {
 
   /** Checks a condition. An error in it is reported instead of thrown, so that the block is still checked. */
   protected guarded(x: Expression): Code {
-    if (x.kind === "default")
+    if (x.kind === "default") {
       this.host.warn(
         this.location(x.at),
         "default is not valid in a condition",
         "assign the value to a variable first",
       );
+    }
     try {
       return this.condition(this.borrowed(x), x.at);
     } catch (fault) {
@@ -191,8 +192,9 @@ export abstract class Branches extends Output {
       const js = this.fresh("switch");
       const subject = this.fresh("t");
       const tag = n.tag === undefined ? undefined : this.settled(this.expression(n.tag), n.tag.at);
-      if (n.ofType && tag!.type.kind !== "any")
+      if (n.ofType && tag!.type.kind !== "any") {
         this.fail(n.at, `cannot type switch on a value of type ${typeName(tag!.type)}`);
+      }
       const last = n.cases.at(-1);
       for (const c of n.cases) {
         if (c.fallthrough && n.ofType) this.fail(c.at, "cannot fallthrough in a type switch");

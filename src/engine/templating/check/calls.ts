@@ -41,8 +41,9 @@ export abstract class Calls extends NativeCalls {
     if (fn.kind === "type" && fn.type.kind === "pointer" && fn.type.element.kind === "named") {
       // The parser cannot tell the call `(*p)(…)` from the conversion `(*T)(…)`.
       const { name, at } = fn.type.element;
-      if (this.scope.lookup(name)?.kind === "var")
+      if (this.scope.lookup(name)?.kind === "var") {
         return this.valueCall({ ...x, fn: { kind: "unary", op: "*", x: { kind: "name", name, at }, at } }, wanted);
+      }
     }
     if (fn.kind === "type") return this.convertCall(this.type(fn.type), x);
     if (fn.kind === "name") {
@@ -74,16 +75,18 @@ export abstract class Calls extends NativeCalls {
         return this.valueCall(x, wanted);
       }
       const object = this.borrowed(fn.x);
-      if (object.type.kind === "error" && fn.name === "Error" && x.args.length === 0)
+      if (object.type.kind === "error" && fn.name === "Error" && x.args.length === 0) {
         return { code: [this.site(x.at), "$.errorText(", object.code, ")"], type: STRING };
+      }
       if (object.type.kind === "host") return this.methodCall(object, object.type.name, fn, x, wanted);
     }
     return this.valueCall(x, wanted);
   }
 
   private convertCall(to: Type, x: Call): Value {
-    if (x.args.length !== 1 || x.spread)
+    if (x.args.length !== 1 || x.spread) {
       this.fail(x.at, `conversion to ${typeName(to)} takes one value, got ${x.args.length}`);
+    }
     return this.conversion(to, this.expression(x.args[0]!, to), x.at);
   }
 
@@ -219,12 +222,13 @@ export abstract class Calls extends NativeCalls {
     if (x.spread) this.fail(x.at, "cannot use ... in a call of an any value");
     const args = x.args.map((arg) => this.convert(this.expression(arg), ANY, arg.at, "argument"));
     const code: Code = [this.site(x.at), { node: "callValue", fn: fn.code, args: commas(args) }];
-    if (wanted > 1)
+    if (wanted > 1) {
       return {
         code: ["$.several(", code, `, ${wanted})`],
         type: ANY,
         results: Array.from({ length: wanted }, () => ANY),
       };
+    }
     return { code, type: ANY };
   }
 
@@ -232,8 +236,9 @@ export abstract class Calls extends NativeCalls {
 
   private builtin(name: string, x: Call, wanted: number): Value | undefined {
     const count = (least: number, most: number): void => {
-      if (x.args.length < least)
+      if (x.args.length < least) {
         this.arity(name, most === Infinity ? `at least ${least}` : String(least), x.args.length, true, x.at);
+      }
       if (x.args.length > most) this.arity(name, String(most), x.args.length, false, x.at);
     };
     const used = (): void => {
@@ -248,14 +253,16 @@ export abstract class Calls extends NativeCalls {
         const { type } = value;
         if (name === "cap") {
           if (type.kind === "array") return this.constantValue(BigInt(type.length), INT);
-          if (type.kind !== "slice" && type.kind !== "any")
+          if (type.kind !== "slice" && type.kind !== "any") {
             this.fail(x.args[0]!.at, `invalid argument for cap: ${typeName(type)} has no capacity`);
+          }
           return { code: [this.site(x.at), "$.cap(", value.code, ")"], type: INT };
         }
         if (typeof value.constant === "string") return this.constantValue(BigInt(byteLength(value.constant)), INT);
         if (type.kind === "array") return this.constantValue(BigInt(type.length), INT);
-        if (!isString(type) && type.kind !== "slice" && type.kind !== "map" && type.kind !== "any")
+        if (!isString(type) && type.kind !== "slice" && type.kind !== "map" && type.kind !== "any") {
           this.fail(x.args[0]!.at, `invalid argument for ${name}: ${typeName(type)} has no length`);
+        }
         if (type.kind === "slice") return { code: ["($r = ", value.code, ", $r === null ? 0 : $r.length)"], type: INT };
         return { code: [this.site(x.at), "$.len(", value.code, ")"], type: INT };
       }
@@ -273,8 +280,9 @@ export abstract class Calls extends NativeCalls {
       case "delete": {
         count(2, 2);
         const map = this.borrowed(x.args[0]!);
-        if (map.type.kind !== "map" && map.type.kind !== "any")
+        if (map.type.kind !== "map" && map.type.kind !== "any") {
           this.fail(x.args[0]!.at, `invalid argument for delete: ${typeName(map.type)} is not a map`);
+        }
         const key = this.convert(
           this.expression(x.args[1]!),
           map.type.kind === "map" ? map.type.key : ANY,
@@ -304,10 +312,12 @@ export abstract class Calls extends NativeCalls {
         count(2, 2);
         const target = this.borrowed(x.args[0]!);
         const from = this.borrowed(x.args[1]!);
-        if (target.type.kind !== "slice" && target.type.kind !== "any")
+        if (target.type.kind !== "slice" && target.type.kind !== "any") {
           this.fail(x.args[0]!.at, `invalid argument for copy: ${typeName(target.type)} is not a slice`);
-        if (from.type.kind !== "slice" && from.type.kind !== "any" && !isString(from.type))
+        }
+        if (from.type.kind !== "slice" && from.type.kind !== "any" && !isString(from.type)) {
           this.fail(x.args[1]!.at, `invalid argument for copy: ${typeName(from.type)} is not a slice`);
+        }
         return { code: [this.site(x.at), "$.copyItems(", target.code, ", ", from.code, ")"], type: INT };
       }
       case "panic": {
@@ -350,15 +360,17 @@ export abstract class Calls extends NativeCalls {
   /** The result type of append: the slice's own type, or []any for nil and `any`. */
   protected appendTypes(list: Type, at: number): { type: Type & { kind: "slice" } } {
     if (list.kind === "slice") return { type: list };
-    if (list.kind !== "any" && !isNil(list))
+    if (list.kind !== "any" && !isNil(list)) {
       this.fail(at, `first argument to append must be a slice, not ${typeName(list)}`);
+    }
     return { type: ANY_SLICE as Type & { kind: "slice" } };
   }
 
   protected appended(x: Call, target: Type & { kind: "slice" }): Code[] {
     return x.args.slice(1).map((arg, i) => {
-      if (x.spread && i === x.args.length - 2)
+      if (x.spread && i === x.args.length - 2) {
         return ["...$.list(", this.convert(this.borrowed(arg), target, arg.at, "argument to append"), ")"];
+      }
       return this.convert(this.expression(arg, target.element), target.element, arg.at, "argument to append");
     });
   }

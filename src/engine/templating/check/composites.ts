@@ -87,10 +87,12 @@ export abstract class Composites extends Operators {
       const base = this.structOf(object, inner.at);
       const { type } = base;
       const key: Code = inner.kind === "selector" ? literal(inner.name) : this.expression(inner.index).code;
-      if (inner.kind === "selector" && type.kind === "struct")
+      if (inner.kind === "selector" && type.kind === "struct") {
         return pointer(["$.place(", base.code, ", ", key, ")"], this.field(type, inner.name, inner.at));
-      if (inner.kind === "index" && (type.kind === "slice" || type.kind === "array"))
+      }
+      if (inner.kind === "index" && (type.kind === "slice" || type.kind === "array")) {
         return pointer([this.site(x.at), "$.place(", base.code, ", ", key, ")"], type.element);
+      }
       if (type.kind === "any") return this.expression(inner);
     }
     this.fail(x.at, "invalid operation: cannot take address of this expression");
@@ -127,8 +129,9 @@ export abstract class Composites extends Operators {
 
   /** Checks that a constant index is a non-negative integer, and returns it. */
   protected fitIndex(index: Value, at: number): bigint {
-    if (!isInteger(index.type) && !isFloat(index.type))
+    if (!isInteger(index.type) && !isFloat(index.type)) {
       this.fail(at, `invalid index: must be an integer, not ${typeName(index.type)}`);
+    }
     const value = this.fitConstant(index.constant!, INT, at) as bigint;
     if (value < 0n) this.fail(at, `invalid index ${value}: must not be negative`);
     return value;
@@ -142,7 +145,9 @@ export abstract class Composites extends Operators {
       // The length of [...]T is that of the literal.
       const element = this.type(x.type.element);
       type = { kind: "array", length: this.items(x, element, Infinity).length, element };
-    } else if (x.type !== undefined) type = this.type(x.type);
+    } else if (x.type !== undefined) {
+      type = this.type(x.type);
+    }
     // In a list of pointers, `{…}` is short for `&T{…}`.
     if (x.type === undefined && type?.kind === "pointer" && isValueType(type.element)) {
       const value = this.composite(x, type.element);
@@ -172,11 +177,13 @@ export abstract class Composites extends Operators {
           this.convert(this.expression(element.value, elementType), elementType, element.value.at, "map literal"),
         ] as const;
       });
-      if (isString(keyType) && pairs.length === 0 && elementType.kind !== "any")
+      if (isString(keyType) && pairs.length === 0 && elementType.kind !== "any") {
         return this.tagged("R_dictionary()", type);
+      }
       // A computed key makes even "__proto__" an own property.
-      if (isString(keyType))
+      if (isString(keyType)) {
         return this.tagged(["{", commas(pairs.map(([key, value]): Code => [property(key), value])), "}"], type);
+      }
       const entries = commas(pairs.map(([key, value]): Code => ["[", key, ", ", value, "]"]));
       return this.tagged([this.site(x.at), "$.map([", entries, "])"], type);
     }
@@ -213,8 +220,9 @@ export abstract class Composites extends Operators {
   private recordLiteral(x: Expression & { kind: "composite" }, type: RecordType): Value {
     const members = new Map<string, Code>();
     for (const { key, value } of x.elements) {
-      if (key?.kind !== "name" && key?.kind !== "string")
+      if (key?.kind !== "name" && key?.kind !== "string") {
         this.fail(value.at, `missing field name in ${typeName(type)} literal`);
+      }
       const name = key.kind === "name" ? key.name : key.text;
       const field = this.field(type.record, name, key.at);
       if (members.has(name)) this.fail(key.at, `duplicate field ${name} in ${typeName(type)} literal`);
@@ -227,8 +235,9 @@ export abstract class Composites extends Operators {
     const names = [...type.fields.keys()];
     const given = new Map<string, Code>();
     const named = x.elements.some((element) => element.key !== undefined);
-    if (!named && x.elements.length > 0 && x.elements.length !== names.length)
+    if (!named && x.elements.length > 0 && x.elements.length !== names.length) {
       this.fail(x.at, `too ${x.elements.length < names.length ? "few" : "many"} values in ${type.name} literal`);
+    }
     x.elements.forEach(({ key, value }, i) => {
       if (named && key?.kind !== "name") this.fail(value.at, `mixture of fields and values in ${type.name} literal`);
       const at = key?.at ?? value.at;

@@ -90,8 +90,9 @@ export function foldNumbers(op: string, a: Constant, b: Constant): bigint | Frac
     const value = foldIntegers(op, a, b);
     return value !== undefined && bits(value) > 516 ? "large" : value;
   }
-  if (typeof a === "string" || typeof a === "boolean" || typeof b === "string" || typeof b === "boolean")
+  if (typeof a === "string" || typeof a === "boolean" || typeof b === "string" || typeof b === "boolean") {
     return undefined;
+  }
   const x = Fraction.of(a);
   const y = Fraction.of(b);
   let value: Fraction | undefined;

@@ -63,13 +63,15 @@ export class Declarations {
       for (const [method, written] of Object.entries(declaration.methods ?? {})) {
         const given: MethodDeclaration = typeof written === "string" ? { signature: written } : written;
         const type = parseType(given.signature, known, this.resource);
-        if (type.kind !== "func")
+        if (type.kind !== "func") {
           throw new TypeError(`method ${name}.${method} is declared as ${typeName(type)}, not as a function`);
+        }
         methods.set(method, { type, suspends: given.suspends ?? false });
       }
       const members = new Map<string, Type>();
-      for (const [member, type] of Object.entries(declaration.members ?? {}))
+      for (const [member, type] of Object.entries(declaration.members ?? {})) {
         members.set(member, parseType(type, known, this.resource));
+      }
       this.hostTypes.set(name, {
         methods,
         members,

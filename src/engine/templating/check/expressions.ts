@@ -127,8 +127,9 @@ export abstract class Expressions extends Composites {
           variadic: x.params.at(-1)?.variadic ?? false,
           results: x.results.map((r) => this.type(r)),
         };
-        if (type.results.length > 0 && !terminates(x.body))
+        if (type.results.length > 0 && !terminates(x.body)) {
           this.fail(x.at, "missing return", "every code path must end with return");
+        }
         return { code: this.functionLiteral(params, type, x.body, x.resultNames), type };
       }
       case "lambda": {
@@ -153,8 +154,9 @@ export abstract class Expressions extends Composites {
    */
   protected assertedOperand(x: Expression & { kind: "assert" }, to: Type): Code {
     const value = this.expression(x.x);
-    if (value.type.kind !== "error" && assignable(value.type, to) === "no")
+    if (value.type.kind !== "error" && assignable(value.type, to) === "no") {
       this.fail(x.at, `invalid type assertion: operand is not any but ${typeName(value.type)}`);
+    }
     return value.nullable === undefined || isFloat(to)
       ? this.convert(value, ANY, x.at, "type assertion")
       : value.nullable;
@@ -167,8 +169,9 @@ export abstract class Expressions extends Composites {
   protected name(name: string, at: number, aliases: boolean): Value {
     const symbol = this.scope.lookup(name);
     if (symbol !== undefined) {
-      if (symbol.constant !== undefined)
+      if (symbol.constant !== undefined) {
         return { code: constantCode(symbol.constant), type: symbol.type, constant: symbol.constant };
+      }
       if (symbol.kind === "module") this.fail(at, `use of package ${name} without selector`);
       if (symbol.kind === "type") this.fail(at, `${name} is a type, not an expression`);
       if (symbol.macro !== undefined) {
@@ -177,14 +180,17 @@ export abstract class Expressions extends Composites {
       }
       return this.variable(symbol, aliases);
     }
-    if (name === "true" || name === "false")
+    if (name === "true" || name === "false") {
       return this.constantValue(name === "true", { kind: "untyped", name: "bool" });
-    if (name === "iota" && this.iota !== undefined)
+    }
+    if (name === "iota" && this.iota !== undefined) {
       return this.constantValue(BigInt(this.iota), { kind: "untyped", name: "int" });
+    }
     if (name === "nil") return { code: "null", type: { kind: "untyped", name: "nil" } };
     const type = this.host.lookup.global(name);
-    if (type === undefined && !this.host.natives.has(name) && this.host.lookup.ask("watched", name))
+    if (type === undefined && !this.host.natives.has(name) && this.host.lookup.ask("watched", name)) {
       return this.call(listOf(name, at), 1);
+    }
     // A host function cannot be used as a value, because its arguments are checked only at compile time.
     if (type?.kind === "func") this.fail(at, `${name} must be called`, `write ${name}(…), or a lambda that calls it`);
     if (type !== undefined) return { code: this.global(name), type, path: this.global(name) };
@@ -261,8 +267,9 @@ export abstract class Expressions extends Composites {
     if (module?.kind === "module") {
       const symbol = module.exports!.get(x.name);
       if (symbol === undefined) this.fail(x.at, `undefined: ${module.name}.${x.name}`);
-      if (symbol.constant !== undefined)
+      if (symbol.constant !== undefined) {
         return { code: constantCode(symbol.constant), type: symbol.type, constant: symbol.constant };
+      }
       if (symbol.kind === "type") this.fail(x.at, `${module.name}.${x.name} is a type, not an expression`);
       return symbol.macro === undefined ? this.variable(symbol, true) : this.macroValue(symbol.macro);
     }
@@ -271,21 +278,25 @@ export abstract class Expressions extends Composites {
     if (type.kind === "object") return this.objectField(object, type, x.name, x.at);
     if (isRecordType(type)) return this.recordField(object, type, x.name, x.at);
     if (type.kind === "struct") return this.member(object, x.name, this.field(type, x.name, x.at), x.at, true);
-    if (object.json === true && type.kind === "map" && type.element.kind === "basic")
+    if (object.json === true && type.kind === "map" && type.element.kind === "basic") {
       return this.optional(this.member(object, x.name, ANY, x.at, true).code, type.element, x.at);
-    if (type.kind === "map" && (isString(type.key) || type.key.kind === "any"))
+    }
+    if (type.kind === "map" && (isString(type.key) || type.key.kind === "any")) {
       return this.member(object, x.name, type.element, x.at, isString(type.key));
+    }
     if (type.kind === "any") return this.member(object, x.name, ANY, x.at, true);
     if (type.kind === "host") {
       const member = this.host.lookup.ask("member", type.name, x.name);
-      if (member !== undefined)
+      if (member !== undefined) {
         return {
           code: [this.site(x.at), "$.member(", object.code, `, ${literal(type.name)}, ${literal(x.name)})`],
           type: member,
           ...(object.path === undefined ? {} : { path: `${object.path}.${x.name}` }),
         };
-      if (this.host.lookup.ask("method", type.name, x.name) !== undefined)
+      }
+      if (this.host.lookup.ask("method", type.name, x.name) !== undefined) {
         this.fail(x.at, `method ${typeName(type)}.${x.name} must be called`, `write .${x.name}(…)`);
+      }
       this.unknownMember(type.name, x.name, x.at);
     }
     this.fail(x.at, `cannot select ${x.name} of a value of type ${typeName(type)}`);
@@ -310,8 +321,9 @@ export abstract class Expressions extends Composites {
       const json = name === field.json;
       // An optional number or bool behaves like a Go pointer, so it can be nil. An optional string does not, unless it
       // is selected by its JSON name.
-      if (field.type.kind === "basic" && (json || (field.optional && !isString(field.type))))
+      if (field.type.kind === "basic" && (json || (field.optional && !isString(field.type)))) {
         return this.optional(code, field.type, at);
+      }
       return { code: this.checked(code, field.type, at), type: field.type, json };
     }
     if (type.open) return this.member(object, name, ANY, at, true);
@@ -391,8 +403,9 @@ export abstract class Expressions extends Composites {
     if (isRecordType(type) && x.index.kind === "string") return this.recordField(object, type, x.index.text, x.at);
     if (type.kind === "map") {
       const key = this.convert(this.expression(x.index), type.key, x.at, "map index");
-      if (object.json === true && type.element.kind === "basic")
+      if (object.json === true && type.element.kind === "basic") {
         return this.optional(["R_dug($, ", object.code, ", ", key, ")"], type.element, x.at);
+      }
       if (isValueType(type.element)) {
         const code: Code = [
           this.site(x.at),
@@ -406,8 +419,9 @@ export abstract class Expressions extends Composites {
         ];
         return { code, type: type.element };
       }
-      if (isString(type.key) && x.index.kind === "string")
+      if (isString(type.key) && x.index.kind === "string") {
         return this.member(object, x.index.text, type.element, x.at, true);
+      }
       return {
         code: [this.site(x.at), "$.get(", object.code, ", ", key, ", ", this.zero(type.element), ")"],
         type: type.element,
@@ -415,15 +429,18 @@ export abstract class Expressions extends Composites {
     }
     if (type.kind === "object" && x.index.kind === "string") return this.objectField(object, type, x.index.text, x.at);
     const index = this.expression(x.index);
-    if (type.kind === "object")
+    if (type.kind === "object") {
       return { code: [this.site(x.at), "$.index(", object.code, ", ", index.code, ")"], type: ANY };
+    }
     if (type.kind === "slice" || type.kind === "array" || isString(type)) {
       const constant = index.constant === undefined ? undefined : this.fitIndex(index, x.at);
-      if (index.type.kind !== "any" && constant === undefined && !isInteger(index.type))
+      if (index.type.kind !== "any" && constant === undefined && !isInteger(index.type)) {
         this.fail(x.at, `invalid index: must be an integer, not ${typeName(index.type)}`);
+      }
       const length = type.kind === "array" ? type.length : Infinity;
-      if (constant !== undefined && constant >= length)
+      if (constant !== undefined && constant >= length) {
         this.fail(x.at, `invalid index ${constant}: out of bounds [0:${length}]`);
+      }
       const at: Code = constant === undefined ? index.code : constantCode(constant);
       if (isString(type)) return { code: [this.site(x.at), "$.byteAt(", object.code, ", ", at, ")"], type: UINT8 };
       return {
@@ -431,8 +448,9 @@ export abstract class Expressions extends Composites {
         type: (type as Type & { kind: "slice" | "array" }).element,
       };
     }
-    if (type.kind === "any")
+    if (type.kind === "any") {
       return { code: [this.site(x.at), "$.index(", object.code, ", ", index.code, ")"], type: ANY };
+    }
     this.fail(x.at, `invalid operation: type ${typeName(type)} does not support indexing`);
   }
 
@@ -443,13 +461,15 @@ export abstract class Expressions extends Composites {
       if (part === undefined) return "null";
       const value = this.expression(part);
       if (value.constant !== undefined) return constantCode(this.fitIndex(value, part.at));
-      if (value.type.kind !== "any" && !isInteger(value.type))
+      if (value.type.kind !== "any" && !isInteger(value.type)) {
         this.fail(part.at, `invalid slice index: must be an integer, not ${typeName(value.type)}`);
+      }
       return value.code;
     };
     const { type } = object;
-    if (!isString(type) && type.kind !== "slice" && type.kind !== "array" && type.kind !== "any")
+    if (!isString(type) && type.kind !== "slice" && type.kind !== "array" && type.kind !== "any") {
       this.fail(x.at, `cannot slice a value of type ${typeName(type)}`);
+    }
     if (x.max !== undefined && isString(type)) this.fail(x.at, "a string has no capacity to slice to");
     const max: Code = x.max === undefined ? "" : [", ", bound(x.max)];
     return {

@@ -23,25 +23,28 @@ export abstract class Functions extends Branches {
         const values = names.map((symbol): Code => symbol.js);
         return values.length > 1 ? ["return [", commas(values), "];\n"] : ["return ", values[0] ?? "null", ";\n"];
       }
-      if (n.values.length !== results.length)
+      if (n.values.length !== results.length) {
         this.fail(n.at, `wrong number of values in return: have ${n.values.length}, want ${results.length}`);
+      }
       const values = n.values.map((x, i) => this.convert(this.expression(x, results[i]), results[i]!, x.at, "return"));
       return results.length > 1 ? ["return [", commas(values), "];\n"] : ["return ", values[0] ?? "null", ";\n"];
     }
-    if (n.values.length > 0)
+    if (n.values.length > 0) {
       this.fail(
         n.at,
         "a macro or template cannot return values",
         "show the text; use a function literal for other values",
       );
+    }
     if (this.inlineEnd !== undefined) return `break ${this.inlineEnd};\n`;
     if (kind === "capture") return `{ ${this.recordOrigins}return $.charged(o); }\n`;
     const { macro } = this.frame;
-    if (kind === "macro")
+    if (kind === "macro") {
       return () =>
         macro?.leaf === true && this.host.piece === undefined
           ? LEAF_END
           : `{ ${macro?.leaf === true ? "" : "$.depth--; "}${this.recordOrigins}return $.charged(o); }\n`;
+    }
     return "{ $.flush(o); return; }\n";
   }
 

@@ -51,11 +51,14 @@ export function parseInlineMacro(
   const parts: (string | Expression)[] = [];
   let values = 0;
   for (const statement of n.body) {
-    if (statement.kind === "text") parts.push(statement.text);
-    else if (statement.kind === "show" && statement.values.every(simple)) {
+    if (statement.kind === "text") {
+      parts.push(statement.text);
+    } else if (statement.kind === "show" && statement.values.every(simple)) {
       values += statement.values.length;
       parts.push(...statement.values);
-    } else return undefined;
+    } else {
+      return undefined;
+    }
   }
   return values > 0 && values <= MAX_VALUES ? { source, parts } : undefined;
 }
@@ -73,8 +76,9 @@ export function substituteLiterals(x: Expression, texts: ReadonlyMap<string, str
     case "binary": {
       const left = substituteLiterals(x.left, texts);
       const right = substituteLiterals(x.right, texts);
-      if (left.kind === "string" && right.kind === "string" && PLAIN.test(left.text) && PLAIN.test(right.text))
+      if (left.kind === "string" && right.kind === "string" && PLAIN.test(left.text) && PLAIN.test(right.text)) {
         return { kind: "string", text: left.text + right.text, at: x.at };
+      }
       return { ...x, left, right };
     }
     case "call":

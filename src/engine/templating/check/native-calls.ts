@@ -27,8 +27,9 @@ import { IN_PLACE_SUFFIX } from "../functions/define.ts";
 /** Whether evaluating the expression has no side effects and cannot fail. */
 function isPure(x: Expression): boolean {
   if (x.kind === "paren") return isPure(x.x);
-  if (x.kind === "composite")
+  if (x.kind === "composite") {
     return x.elements.every(({ key, value }) => (key === undefined || isPure(key)) && isPure(value));
+  }
   return x.kind === "string" || x.kind === "int" || x.kind === "float" || x.kind === "rune" || x.kind === "name";
 }
 
@@ -114,8 +115,9 @@ export abstract class NativeCalls extends Arguments {
     const symbol = operand?.kind === "name" ? this.scope.lookup(operand.name) : undefined;
     const { code, type } =
       symbol?.kind === "var" && symbol.lazy === undefined ? this.variablePointer(operand!, symbol) : this.expression(x);
-    if (type.kind !== "pointer" && type.kind !== "map" && type.kind !== "any")
+    if (type.kind !== "pointer" && type.kind !== "map" && type.kind !== "any") {
       this.fail(x.at, `cannot unmarshal into ${typeName(type)}`, "pass a pointer: &target");
+    }
     return [code, `, ${JSON.stringify(describeShape(type.kind === "pointer" ? type.element : type))}`];
   }
 
@@ -155,17 +157,19 @@ export abstract class NativeCalls extends Arguments {
       const keys = x.args.slice(1).map((arg) => (arg.kind === "string" ? arg.text : undefined));
       if (keys.every((key) => key !== undefined)) {
         const object = this.borrowed(x.args[0]!);
-        if (object.type.kind === "host")
+        if (object.type.kind === "host") {
           this.fail(x.at, `cannot use ${typeName(object.type)} as a plain value in argument to dig`);
+        }
         if (object.type.kind === "object") return this.digTyped(object, object.type, keys);
-        if (object.type.kind !== "pointer" && keys.every(plainKey))
+        if (object.type.kind !== "pointer" && keys.every(plainKey)) {
           return {
             code: ["(", object.code, keys.map((key) => `?.[${literal(key)}]`).join(""), " ?? null)"],
             type: ANY,
           };
+        }
       }
     }
-    if (fn.clock === true && this.kind === "component")
+    if (fn.clock === true && this.kind === "component") {
       this.fail(
         x.at,
         `${name} is not available in an incremental snippet`,
@@ -173,12 +177,14 @@ export abstract class NativeCalls extends Arguments {
           ? "its output is cached, so it cannot depend on randomness"
           : "its output is cached; use timeHasPassed(timestamp), which runs it again at that time",
       );
+    }
     // `??` skips its right operand, so inline fallback() only if that operand has no side effects.
     const passes =
       (name === "fallback" || name === "coalesce") && x.args.length === 2 && !x.spread && isPure(x.args[1]!);
     const [only] = x.args;
-    if (name === "on_own_lines" && x.args.length === 1 && only!.kind === "render")
+    if (name === "on_own_lines" && x.args.length === 1 && only!.kind === "render") {
       return { code: [this.site(x.at), "$.ownLines([", commas(this.renderedParts(only)), "])"], type: STRING };
+    }
     const located = name === "join_tokens" ? this.joinTokensOfSnippets(x) : undefined;
     if (located !== undefined) return { code: located, type: STRING };
     const { args, types } = this.nativeArguments(name, x, !passes && (x.spread || !IN_PLACE.has(name)));
@@ -193,7 +199,7 @@ export abstract class NativeCalls extends Arguments {
     if (wanted === 0 && fn.effect !== true) this.notUsed(name, x.at);
     const withError = type.results.length === 2 && type.results[1]!.kind === "error";
     const inner = args.length === 0 ? [] : [", ", commas(args)];
-    if (name === "dig" && !x.spread)
+    if (name === "dig" && !x.spread) {
       return this.outcome(
         type.results,
         wanted,
@@ -202,6 +208,7 @@ export abstract class NativeCalls extends Arguments {
         x.at,
         name,
       );
+    }
     this.natives.add(name);
     const known = IN_PLACE.get(name);
     if (known !== undefined && !x.spread) {

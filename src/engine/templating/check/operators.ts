@@ -73,12 +73,14 @@ export abstract class Operators extends UnitContext {
     if (type.kind === "void") this.fail(at, "expression has no value");
     if (to.kind === "any" && value.stored !== undefined) return value.stored;
     if (to.kind === "any" && isRecordType(type)) return value.code;
-    if (to.kind === "any" && (type.kind === "slice" || type.kind === "map"))
+    if (to.kind === "any" && (type.kind === "slice" || type.kind === "map")) {
       return ["(", value.code, ` ?? $.typedNil(${literal(typeKey(type))}))`];
+    }
     if (to.kind === "any" && type.kind === "host" && !this.host.lookup.isBound(type)) return value.code;
     if (isDuration(to) && isNumber(type)) return ["$.duration(", this.convert(value, INT, at, what), ")"];
-    if (to.kind === "pointer" && nullable !== undefined && assignable(type, to.element) === "yes")
+    if (to.kind === "pointer" && nullable !== undefined && assignable(type, to.element) === "yes") {
       return ["(($r = ", nullable, ") === null ? null : $.cell($r))"];
+    }
     const how = assignable(type, to);
     if (how === "no") {
       const shown =
@@ -87,8 +89,9 @@ export abstract class Operators extends UnitContext {
           : value.constant === undefined
             ? "value"
             : constantText(value.constant);
-      if (type.kind === "host" && to.kind === "any")
+      if (type.kind === "host" && to.kind === "any") {
         this.fail(at, `cannot use ${typeName(type)} as a plain value in ${what}`, "call one of its methods instead");
+      }
       this.fail(
         at,
         `cannot use ${shown} (type ${typeName(type)}) as type ${typeName(to)} in ${what}`,
@@ -142,8 +145,9 @@ export abstract class Operators extends UnitContext {
       return this.fitConstant(whole, to, at);
     }
     const range = to.kind === "basic" ? RANGES.get(to.name) : undefined;
-    if (typeof value === "bigint" && range !== undefined && (value < range[0] || value > range[1]))
+    if (typeof value === "bigint" && range !== undefined && (value < range[0] || value > range[1])) {
       this.fail(at, `constant ${value} overflows ${typeName(to)}`);
+    }
     return value;
   }
 
@@ -158,8 +162,9 @@ export abstract class Operators extends UnitContext {
 
   /** Gives a constant a type, checking the type's range and rounding to its precision. */
   protected typedConstant(value: Constant, type: Type, at: number): Value {
-    if (type.kind !== "basic" || typeof value === "string" || typeof value === "boolean")
+    if (type.kind !== "basic" || typeof value === "string" || typeof value === "boolean") {
       return this.constantValue(value, type);
+    }
     return this.constantValue(isFloat(type) ? this.fitFloat(value, type, at) : this.fitConstant(value, type, at), type);
   }
 
@@ -197,12 +202,13 @@ export abstract class Operators extends UnitContext {
       case "not":
         return { code: ["!", this.condition(x, at)], type: BOOL };
       case "!":
-        if (!isBool(x.type) && x.type.kind !== "any")
+        if (!isBool(x.type) && x.type.kind !== "any") {
           this.fail(
             at,
             `invalid operation: operator ! not defined on ${typeName(x.type)}`,
             'use "not" to test any value for truthiness',
           );
+        }
         return { code: ["!", this.condition(x, at)], type: BOOL };
       case "-":
       case "+":
@@ -212,15 +218,18 @@ export abstract class Operators extends UnitContext {
           const value = op === "-" ? -x.constant : op === "^" ? ~x.constant : x.constant;
           return this.typedConstant(value, x.type, at);
         }
-        if (x.constant instanceof Fraction && op !== "^")
+        if (x.constant instanceof Fraction && op !== "^") {
           return this.constantValue(op === "-" ? new Fraction(-x.constant.n, x.constant.d) : x.constant, x.type);
-        if ((!isNumber(x.type) && x.type.kind !== "any") || (op === "^" && isFloat(x.type)))
+        }
+        if ((!isNumber(x.type) && x.type.kind !== "any") || (op === "^" && isFloat(x.type))) {
           this.fail(at, `invalid operation: operator ${op} not defined on ${typeName(x.type)}`);
+        }
         if (op === "+") return x;
         if (isFloat(x.type)) return { code: ["(-", x.code, ")"], type: x.type };
         const type = defaultType(x.type);
-        if (x.type.kind === "any" || isWord(type))
+        if (x.type.kind === "any" || isWord(type)) {
           return { code: [this.site(at), `$.unary(${literal(op)}, `, x.code, ")"], type };
+        }
         const zero = op === "-" ? "0" : "-1";
         const sized = op === "-" ? "-" : "^";
         return {
@@ -302,8 +311,9 @@ export abstract class Operators extends UnitContext {
         side.type.kind === "host" ||
         side.type.kind === "pointer" ||
         isValueType(side.type)
-      )
+      ) {
         this.mismatch("+", left, right, at);
+      }
       return ["$.text(", side.type.kind === "untyped" ? this.convert(side, ANY, at, "operation") : side.code, ")"];
     };
     const constant = whole(left.constant, -1) ?? whole(right.constant, 0);
@@ -324,12 +334,15 @@ export abstract class Operators extends UnitContext {
       left.type.kind === "basic" &&
       right.type.kind === "basic" &&
       isInteger(left.type) !== isInteger(right.type)
-    )
+    ) {
       this.mismatch(op, left, right, at);
+    }
     if (isInteger(type)) {
-      for (const constant of [a, b])
-        if (constant instanceof Fraction && constant.whole === undefined)
+      for (const constant of [a, b]) {
+        if (constant instanceof Fraction && constant.whole === undefined) {
           this.fail(at, `constant ${constantText(constant)} truncated to integer`);
+        }
+      }
     }
     if (op === "/" || op === "%") {
       const zero = b === 0n || (b instanceof Fraction && b.n === 0n);
@@ -346,8 +359,9 @@ export abstract class Operators extends UnitContext {
       return this.typedConstant(folded, type, at);
     }
     if (isFloat(type)) {
-      if (!["+", "-", "*", "/"].includes(op))
+      if (!["+", "-", "*", "/"].includes(op)) {
         this.fail(at, `invalid operation: operator ${op} not defined on ${typeName(type)}`);
+      }
       const to = defaultType(type);
       const code: Code = [
         "(",
@@ -370,8 +384,9 @@ export abstract class Operators extends UnitContext {
   }
 
   protected comparison(op: string, left: Value, right: Value, at: number): Value {
-    if ([left, right].some(({ type }) => isDuration(type)) && !isNil(left.type) && !isNil(right.type))
+    if ([left, right].some(({ type }) => isDuration(type)) && !isNil(left.type) && !isNil(right.type)) {
       return this.comparison(op, asNanoseconds(left), asNanoseconds(right), at);
+    }
     const equality = op === "==" || op === "!=";
     for (const side of [left, right]) if (side.type.kind === "void") this.fail(at, "expression has no value");
     const nil = isNil(left.type) || isNil(right.type);
@@ -379,8 +394,9 @@ export abstract class Operators extends UnitContext {
       const other = isNil(left.type) ? right : left;
       if (isValueType(other.type)) this.fail(at, `invalid operation: cannot compare ${typeName(other.type)} with nil`);
       if (!equality || isNil(other.type)) this.fail(at, `invalid operation: operator ${op} not defined on nil`);
-      if (other.nullable === undefined && (isString(other.type) || isNumber(other.type) || isBool(other.type)))
+      if (other.nullable === undefined && (isString(other.type) || isNumber(other.type) || isBool(other.type))) {
         this.fail(at, `invalid operation: cannot compare ${typeName(other.type)} with nil`, "it is never nil");
+      }
       return { code: ["(", other.nullable ?? other.code, op === "==" ? " === null)" : " !== null)"], type: BOOL };
     }
     const known = (side: Value): string | undefined => {
@@ -405,18 +421,20 @@ export abstract class Operators extends UnitContext {
       if (a === "bool") this.fail(at, `invalid operation: operator ${op} not defined on bool`);
       return { code: ["($.compareText(", left.code, ", ", right.code, `) ${op} 0)`], type: BOOL };
     }
-    if (equality && (isValueType(left.type) || left.type.kind === "pointer") && sameType(left.type, right.type))
+    if (equality && (isValueType(left.type) || left.type.kind === "pointer") && sameType(left.type, right.type)) {
       return {
         code: [this.site(at), op === "==" ? "" : "!", "$.equal(", left.code, ", ", right.code, ")"],
         type: BOOL,
       };
+    }
     for (const [side, other] of [
       [left, right],
       [right, left],
     ] as const) {
       const { kind } = side.type;
-      if ((kind === "struct" || kind === "array" || kind === "pointer") && (other.type.kind !== "any" || !equality))
+      if ((kind === "struct" || kind === "array" || kind === "pointer") && (other.type.kind !== "any" || !equality)) {
         this.mismatch(op, left, right, at);
+      }
       if (
         (kind === "slice" || kind === "map" || kind === "func" || kind === "host") &&
         (other.type.kind !== "any" || !equality)
@@ -431,8 +449,9 @@ export abstract class Operators extends UnitContext {
         const y = this.plainNumber(right, at);
         return { code: [op === "==" ? "" : "!", "$.same(", x, ", ", y, ")"], type: BOOL };
       }
-      if (primitive !== undefined)
+      if (primitive !== undefined) {
         return { code: ["(", left.code, op === "==" ? " === " : " !== ", right.code, ")"], type: BOOL };
+      }
       return {
         code: [this.site(at), op === "==" ? "" : "!", "R_equal($, ", left.code, ", ", right.code, ")"],
         type: BOOL,
@@ -470,22 +489,25 @@ export abstract class Operators extends UnitContext {
 
   protected containment(container: Value, item: Value, at: number): Value {
     const { type } = container;
-    if (isNumber(type) || isBool(type) || type.kind === "host" || type.kind === "func")
+    if (isNumber(type) || isBool(type) || type.kind === "host" || type.kind === "func") {
       this.fail(at, `invalid operation: operator contains not defined on ${typeName(type)}`);
-    if (isString(type) && !isString(item.type) && !isNumber(item.type) && item.type.kind !== "any")
+    }
+    if (isString(type) && !isString(item.type) && !isNumber(item.type) && item.type.kind !== "any") {
       this.mismatch("contains", container, item, at);
+    }
     const element =
       type.kind === "map" ? type.key : type.kind === "slice" || type.kind === "array" ? type.element : ANY;
     if (element.kind === "struct" && item.type.kind === "struct" && hasSameFields(element, item.type)) {
       const key: Code = [`$.struct(${literal(element.id)}, `, item.code, ")"];
       return { code: [this.site(at), "$.contains(", container.code, ", ", key, ")"], type: BOOL };
     }
-    if (assignable(item.type, element) === "no" && !(isNumber(item.type) && isNumber(element)))
+    if (assignable(item.type, element) === "no" && !(isNumber(item.type) && isNumber(element))) {
       this.host.warn(
         this.location(at),
         `mismatched types ${typeName(element)} and ${typeName(item.type)} for operator contains`,
         "convert the right operand",
       );
+    }
     return { code: [this.site(at), "$.contains(", container.code, ", ", item.code, ")"], type: BOOL };
   }
 
@@ -497,21 +519,24 @@ export abstract class Operators extends UnitContext {
     if (x.type.kind === "host") this.fail(at, `cannot convert ${typeName(x.type)} to type ${typeName(to)}`);
     if (isInteger(to)) {
       if (isNumber(x.type) && constant !== undefined) return this.typedConstant(constant, to, at);
-      if (isString(x.type) || isBool(x.type))
+      if (isString(x.type) || isBool(x.type)) {
         this.fail(at, `cannot convert a ${typeName(x.type)} to type ${typeName(to)}`, "use toint()");
+      }
       return { code: [this.site(at), "$.toInteger(", x.code, `, ${literal(typeName(to))})`], type: to };
     }
     if (isFloat(to)) {
       if (typeof constant === "bigint" || constant instanceof Fraction) return this.typedConstant(constant, to, at);
-      if (isString(x.type) || isBool(x.type))
+      if (isString(x.type) || isBool(x.type)) {
         this.fail(at, `cannot convert a ${typeName(x.type)} to type ${typeName(to)}`, "use tofloat()");
+      }
       const code: Code = [this.site(at), "$.toFloat(", x.code, ")"];
       return { code: typeName(to) === "float32" ? ["$.single(", code, ")"] : code, type: to };
     }
     if (isString(to)) {
       if (isString(x.type)) return { code: x.code, type: to, ...(constant === undefined ? {} : { constant }) };
-      if (isFloat(x.type) || isBool(x.type) || x.type.kind === "map" || x.type.kind === "func")
+      if (isFloat(x.type) || isBool(x.type) || x.type.kind === "map" || x.type.kind === "func") {
         this.fail(at, `cannot convert a ${typeName(x.type)} to type string`, "use tostring()");
+      }
       if (x.type.kind === "slice" && isInteger(x.type.element)) {
         const runes = typeName(x.type.element) === "int32";
         return { code: [this.site(at), runes ? "$.runesText(" : "$.bytesText(", x.code, ")"], type: to };
@@ -520,8 +545,9 @@ export abstract class Operators extends UnitContext {
     }
     if (to.kind === "slice" && (isString(x.type) || x.type.kind === "any") && isInteger(to.element)) {
       const name = typeName(to.element);
-      if (name === "uint8" || name === "int32")
+      if (name === "uint8" || name === "int32") {
         return { code: [this.site(at), name === "uint8" ? "$.textBytes(" : "$.textRunes(", x.code, ")"], type: to };
+      }
     }
     return { code: this.convert(x, to, at, "conversion"), type: to };
   }
@@ -533,8 +559,9 @@ export abstract class Operators extends UnitContext {
   protected settled(value: Value, at: number): Value {
     if (value.type.kind === "void") this.fail(at, "expression has no value");
     if (isNil(value.type)) return { code: "null", type: ANY };
-    if (isValueType(value.type))
+    if (isValueType(value.type)) {
       return { code: value.isFresh === true ? value.code : ["$.copy(", value.code, ")"], type: value.type };
+    }
     if (value.type.kind !== "untyped") return value;
     const type = defaultType(value.type);
     return { code: this.convert(value, type, at, "assignment"), type };

@@ -121,8 +121,9 @@ export abstract class Output extends Assignments {
     }
     const names = this.rendered(x, path) ?? this.missingTemplate("render", path, x.pathAt);
     const codes: Code[] = [];
-    for (const name of names)
+    for (const name of names) {
       codes.push(this.inheritsContext(name, x) ? yield* this.inline(name, x) : this.showSnippet(name, x));
+    }
     return codes;
   }
 
@@ -136,8 +137,9 @@ export abstract class Output extends Assignments {
     }
     const key = this.host.requireUnit(name, this.location(x.at));
     this.includes.add(key);
-    if (this.frame.kind === "main")
+    if (this.frame.kind === "main") {
       return ["o = $.flush(o);\n", { node: "delegate", code: [this.site(x.at), `$.include(${literal(key)})`] }, ";\n"];
+    }
     return this.piece({ node: "delegate", code: [this.site(x.at), `$.renderText(${literal(key)})`] }, x.at);
   }
 
@@ -145,8 +147,9 @@ export abstract class Output extends Assignments {
   protected *inline(name: string, x: RenderExpression): Steps<Code> {
     const source = this.host.lookup.source(name)!;
     if (this.inlining.includes(name)) this.fail(x.pathAt, `render cycle: ${[...this.inlining, name].join(" → ")}`);
-    if (this.host.lookup.ask("incremental", name))
+    if (this.host.lookup.ask("incremental", name)) {
       this.fail(x.pathAt, `incremental snippet ${JSON.stringify(name)} cannot inherit a context`);
+    }
     const outer = [this.source, this.from, this.inlineEnd, this.jumps, this.enterScope()] as const;
     const from = this.location(x.at);
     const end = this.fresh("end");

@@ -23,20 +23,22 @@ export abstract class Rendering extends Expressions {
         : this.expression(left);
     }
     const name = left.kind === "name" ? left : left.kind === "call" && left.fn.kind === "name" ? left.fn : undefined;
-    if (name === undefined)
+    if (name === undefined) {
       this.fail(
         x.at,
         "default needs a name, a call or a render on its left",
         "use fallback() for values that may be nil",
       );
+    }
     const local = this.scope.lookup(name.name);
     // Do not warn in a snippet that is rendered with inherit_context: only some callers may declare the variable.
-    if (left.kind === "name" && local?.kind === "var" && local.imported !== true && this.inlineEnd === undefined)
+    if (left.kind === "name" && local?.kind === "var" && local.imported !== true && this.inlineEnd === undefined) {
       this.host.warn(
         this.location(left.at),
         `${name.name} is declared here, so default never applies`,
         "use fallback() for a value that may be nil",
       );
+    }
     const declared =
       local !== undefined ||
       (name.name === "iota" && this.iota !== undefined) ||
@@ -54,12 +56,13 @@ export abstract class Rendering extends Expressions {
     for (const name of this.rendered(x, x.path)!) {
       const source = this.host.lookup.source(name)!;
       const offset = findPrintedText(finish(this.host.tree(source)), source.text);
-      if (offset !== undefined)
+      if (offset !== undefined) {
         this.host.warn(
           { source, offset },
           `this text is discarded: ${x.path} snippets run only for their effects`,
           "change the variables that the extension point provides, or move the text to one that prints it",
         );
+      }
     }
   }
 
@@ -68,14 +71,16 @@ export abstract class Rendering extends Expressions {
     if (x.path !== undefined) return x.path;
     const value = this.expression(x.dynamic!);
     if (typeof value.constant === "string") return value.constant;
-    if (!isString(value.type) && value.type.kind !== "any")
+    if (!isString(value.type) && value.type.kind !== "any") {
       this.fail(x.pathAt, `the name of a snippet must be a string, not ${typeName(value.type)}`);
-    if (x.inheritContext)
+    }
+    if (x.inheritContext) {
       this.fail(
         x.pathAt,
         "inherit_context needs a literal name",
         "the snippet is compiled here: choose with if or switch between literal names",
       );
+    }
     return { code: this.convert(value, STRING, x.pathAt, "render"), type: STRING };
   }
 
@@ -135,8 +140,9 @@ export abstract class Rendering extends Expressions {
 
   protected renderedText(x: RenderExpression): Code {
     const path = this.renderPath(x);
-    if (typeof path !== "string")
+    if (typeof path !== "string") {
       return { node: "delegate", code: [this.site(x.at), "$.renderNamed(", this.named(x, path), ")"] };
+    }
     const parts = this.renderedParts(x);
     if (parts.length === 0) return '""';
     return parts.length === 1 ? parts[0]! : ["(", parts.flatMap((part, i) => (i === 0 ? [part] : [" + ", part])), ")"];
@@ -145,8 +151,9 @@ export abstract class Rendering extends Expressions {
   /** Emits the output of each snippet that a render refers to, as the items of an array literal. */
   protected renderedParts(x: RenderExpression): Code[] {
     const path = this.renderPath(x);
-    if (typeof path !== "string")
+    if (typeof path !== "string") {
       return [["...", { node: "delegate", code: [this.site(x.at), "$.renderEach(", this.named(x, path), ")"] }]];
+    }
     const names = this.rendered(x, path) ?? this.missingTemplate("render", path, x.pathAt);
     return names.map((name): Code => {
       if (this.inheritsContext(name, x)) return this.inlineText(name, x);
@@ -184,11 +191,12 @@ export abstract class Rendering extends Expressions {
   }
 
   protected rejectMountInComponent(x: RenderExpression): void {
-    if (this.kind === "component")
+    if (this.kind === "component") {
       this.fail(
         x.at,
         "an incremental snippet cannot render another incremental snippet",
         "render it from a root template",
       );
+    }
   }
 }

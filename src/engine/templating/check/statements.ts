@@ -76,8 +76,9 @@ export class Statements extends Functions {
   private lower(n: Statement): Code {
     switch (n.kind) {
       case "text":
-        if (this.frame.kind === "import" && n.text.trim() !== "")
+        if (this.frame.kind === "import" && n.text.trim() !== "") {
           this.declarationsOnly("text", n.at + (n.text.length - n.text.trimStart().length));
+        }
         return this.frame.kind === "import" ? "" : this.literalText(n.text, n.at);
       case "expression":
         return this.expressionStatement(n.x);
@@ -105,8 +106,9 @@ export class Statements extends Functions {
   private *lowerInSteps(n: Statement): Steps<Code> {
     switch (n.kind) {
       case "show": {
-        if (this.frame.kind === "literal")
+        if (this.frame.kind === "literal") {
           this.fail(n.at, "show is not allowed in a function literal", "return the text, or use a macro");
+        }
         if (this.frame.kind === "import") this.declarationsOnly("show", n.at);
         const codes: Code[] = [];
         for (const value of n.values) codes.push(yield* this.show(value));
@@ -153,8 +155,9 @@ export class Statements extends Functions {
       !isDuration(current.type) &&
       current.type.kind !== "any" &&
       !(n.op === "+" && isString(current.type))
-    )
+    ) {
       this.fail(n.at, `invalid operation: operator ${n.op} not defined on ${typeName(current.type)}`);
+    }
     const operand: Value =
       n.value === undefined
         ? { code: "1", type: { kind: "untyped", name: "int" }, constant: 1n }
@@ -183,8 +186,9 @@ export class Statements extends Functions {
     visitNodes(n.statement, (node) => {
       used ||= node.kind === "name" && node.name === "itea";
     });
-    if (!used)
+    if (!used) {
       this.host.warn(this.location(n.at), "itea is not used", "use itea in the statement, or remove the using block");
+    }
     let before: Code;
     if (n.params === undefined) {
       const text = yield* this.captured(this.block(n.body));
@@ -228,8 +232,9 @@ export class Statements extends Functions {
   private structFields(type: StructType, n: TypeStatement): void {
     if (n.type.kind !== "struct") return;
     for (const field of n.type.fields) {
-      if (type.fields.has(field.name) && field.name !== "_")
+      if (type.fields.has(field.name) && field.name !== "_") {
         this.report(new CheckFault(field.at, `duplicate field ${field.name}`));
+      }
       const resolved = this.type(field.type);
       if (holds(resolved, type)) {
         this.report(
@@ -270,9 +275,11 @@ export class Statements extends Functions {
     this.imports.set(imported.key, js);
     for (const key of imported.eagerImports) this.eagerImports.add(key);
     const module = `(${js} ??= $.lazyModule(${literal(imported.key)}))`;
-    for (const [name, { kind, type }] of imported.exports)
-      if (kind === "type" && (n.names.length === 0 || n.names.some((each) => each.name === name)))
+    for (const [name, { kind, type }] of imported.exports) {
+      if (kind === "type" && (n.names.length === 0 || n.names.some((each) => each.name === name))) {
         this.learnRecords(type);
+      }
+    }
     const bound = (symbol: Symbol_): Symbol_ => ({
       ...symbol,
       js: `${module}.${symbol.js.replace(EXPORTS_PREFIX, "")}`,
@@ -305,10 +312,11 @@ export class Statements extends Functions {
         this.addName(name, ANY, at);
         continue;
       }
-      if (this.scope.names.has(name))
+      if (this.scope.names.has(name)) {
         this.report(
           new CheckFault(at, `${name} redeclared in this block`, "choose another name, or import with an alias"),
         );
+      }
       this.scope.names.set(name, bound(symbol));
     }
     return "";
@@ -407,8 +415,9 @@ export class Statements extends Functions {
     const code: Code[] = [];
     for (const n of flat) if (n.kind === "import") code.push(yield* this.steps(n));
     const structs = new Map<Statement, StructType>();
-    for (const n of flat)
+    for (const n of flat) {
       if (n.kind === "type" && n.type.kind === "struct" && !n.alias) structs.set(n, this.structName(n));
+    }
     for (const n of flat) {
       if (n.kind !== "type") continue;
       const struct = structs.get(n);
@@ -420,9 +429,11 @@ export class Statements extends Functions {
     for (const n of initializationOrder(flat)) code.push(this.statement(n));
     for (const n of flat) {
       const info = n.kind === "macro" ? heads.get(n) : undefined;
-      if (info !== undefined) code.push(yield* this.macroBody(n as MacroStatement, info));
-      else if (n.kind === "text" || n.kind === "show") code.push(this.statement(n));
-      else if (n.kind !== "import" && !declaresVariable(n) && n.kind !== "type") {
+      if (info !== undefined) {
+        code.push(yield* this.macroBody(n as MacroStatement, info));
+      } else if (n.kind === "text" || n.kind === "show") {
+        code.push(this.statement(n));
+      } else if (n.kind !== "import" && !declaresVariable(n) && n.kind !== "type") {
         try {
           this.declarationsOnly("statement", n.at);
         } catch (fault) {

@@ -248,10 +248,12 @@ export function assignable(from: Type, to: Type): "yes" | "check" | "no" {
   }
   if (isNumber(from) && isNumber(to)) return sameType(from, to) || (isInteger(from) && isInteger(to)) ? "yes" : "no";
   if (from.kind === "slice" && to.kind === "slice") return "yes";
-  if (from.kind === "map" && to.kind === "map" && from.record !== undefined && to.record !== undefined)
+  if (from.kind === "map" && to.kind === "map" && from.record !== undefined && to.record !== undefined) {
     return to.record.fields.keys().every((name) => from.record!.fields.has(name)) ? "yes" : "no";
-  if (from.kind === "map" && to.kind === "map")
+  }
+  if (from.kind === "map" && to.kind === "map") {
     return sameType(from.key, to.key) || from.key.kind === "any" || to.key.kind === "any" ? "yes" : "no";
+  }
   if (from.kind === "func" && to.kind === "func") return "yes";
   if (from.kind === "host" && to.kind === "host") return isHostSubtype(from.name, to.name) ? "yes" : "no";
   // Resource objects are plain maps at run time, so they convert to and from string-keyed maps.
@@ -300,8 +302,9 @@ export function resolveType(node: TypeNode, names: TypeNames): Type {
       return { kind: "array", length: names.length?.(node.length) ?? 0, element: resolveType(node.element, names) };
     case "map": {
       const key = resolveType(node.key, names);
-      if (key.kind !== "any" && key.kind !== "basic" && key.kind !== "pointer" && !isValueType(key))
+      if (key.kind !== "any" && key.kind !== "basic" && key.kind !== "pointer" && !isValueType(key)) {
         names.invalidKey?.(key, node.key.at);
+      }
       return { kind: "map", key, element: resolveType(node.element, names) };
     }
     case "pointer": {

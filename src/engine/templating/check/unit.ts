@@ -243,8 +243,9 @@ export abstract class UnitContext {
     const other = this.kind === "root" ? "component" : "root";
     let hint: string | undefined;
     const near = nearestName(name, known);
-    if (near !== undefined) hint = `did you mean "${near}"?`;
-    else if (declarations.globals[other].has(name)) {
+    if (near !== undefined) {
+      hint = `did you mean "${near}"?`;
+    } else if (declarations.globals[other].has(name)) {
       hint =
         this.kind === "component"
           ? `${name} is not available in an incremental snippet`
@@ -255,8 +256,9 @@ export abstract class UnitContext {
     if (
       isRendered &&
       (hint === undefined || (near?.startsWith(name) === true && this.scope.lookup(near) === undefined))
-    )
+    ) {
       hint = `${hint ?? "declare it with var."} To use the caller's variables, render this snippet with inherit_context`;
+    }
     this.fail(at, `undefined: ${name}`, hint);
   }
 

@@ -150,8 +150,9 @@ export function* print(code: Code): Generator<void, Printed, void> {
     if (typeof piece === "string") {
       parts.push(piece);
       length += piece.length;
-    } else if (typeof piece === "function") open.push(piece());
-    else if (Array.isArray(piece)) {
+    } else if (typeof piece === "function") {
+      open.push(piece());
+    } else if (Array.isArray(piece)) {
       const list = piece as readonly Code[];
       for (let i = list.length - 1; i >= 0; i--) open.push(list[i]!);
     } else {
@@ -163,7 +164,9 @@ export function* print(code: Code): Generator<void, Printed, void> {
         parts.push(node.resumable);
         patches.push(length, node.direct);
         length += node.resumable.length;
-      } else open.push(written(node));
+      } else {
+        open.push(written(node));
+      }
     }
   }
   return { text: parts.join(""), patches, offsets, locations };

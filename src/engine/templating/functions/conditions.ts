@@ -27,15 +27,18 @@ export const conditionFunctions: readonly TemplateFunction[] = [
       time: string,
     ) => {
       if (type === "") throw new TemplateFault("condition: the type is empty");
-      if (!["True", "False", "Unknown"].includes(status))
+      if (!["True", "False", "Unknown"].includes(status)) {
         throw new TemplateFault(`condition: the status is ${JSON.stringify(status)}`, "use True, False or Unknown");
-      if (!/^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$/.test(reason))
+      }
+      if (!/^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$/.test(reason)) {
         throw new TemplateFault(
           `condition: the reason is ${JSON.stringify(reason)}`,
           "a reason is one word in CamelCase",
         );
-      if (generation !== null && typeof generation !== "number" && typeof generation !== "bigint")
+      }
+      if (generation !== null && typeof generation !== "number" && typeof generation !== "bigint") {
         throw new TemplateFault("condition: observedGeneration must be a number", "pass item.metadata.generation");
+      }
       return {
         type,
         status,

@@ -17,11 +17,12 @@ const DIALECT: Dialect = { name: /(?:\\.|[^\\.[\]])+/sy, index: /\d+/y, reserves
 export function jsonPathSegments(path: string, fn: string): PathSegment[] {
   const text = path.trim().replace(/^\{(.*)\}$/s, "$1");
   const { segments, end, problem } = parseSegments(text, DIALECT);
-  if (problem !== undefined)
+  if (problem !== undefined) {
     throw new TemplateFault(
       `${fn}: cannot parse path ${JSON.stringify(path)} at ${JSON.stringify(text.slice(end))}`,
       "use dotted keys, ['key'], [0] and [*]",
     );
+  }
   return segments;
 }
 
@@ -81,8 +82,9 @@ export function replaceAt(
     if (!Array.isArray(value)) return value === null && step === undefined ? null : reject("a list");
     runtime.charge(value.length);
     if (step === undefined) return value.map((item: unknown) => replaceAt(runtime, item, rest, to, fn));
-    if (step > value.length)
+    if (step > value.length) {
       throw new TemplateFault(`${fn}: index ${step} is beyond the end of a list of ${value.length}`);
+    }
     const out: unknown[] = [...(value as unknown[])];
     out[step] = replaceAt(runtime, out[step] ?? null, rest, to, fn);
     return out;

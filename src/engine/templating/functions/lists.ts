@@ -201,15 +201,17 @@ export const listFunctions: readonly TemplateFunction[] = [
         return known.slice();
       }
       const matches = globMatcher(pattern);
-      if (matches === undefined)
+      if (matches === undefined) {
         throw new TemplateFault(`glob_match: syntax error in pattern ${JSON.stringify(pattern)}`);
+      }
       if (items === null || items === "") return [];
       if (!Array.isArray(items)) throw new TemplateFault(`glob_match: ${kindOf(items)} is not a list`);
       runtime.charge(items.length * (1 + (pattern.length >> 3)));
       const found = (items as unknown[]).filter((item) => {
         const name: unknown = typeof item === "string" ? item : memberOf(item, "name");
-        if (typeof name !== "string")
+        if (typeof name !== "string") {
           throw new TemplateFault("glob_match: an item is neither a string nor a map with a name");
+        }
         return matches(name);
       });
       rememberGlob(items, pattern, found);
@@ -328,8 +330,9 @@ export const listFunctions: readonly TemplateFunction[] = [
         const wanted = new Set(listOf(value).map(textOf));
         return list.filter((item) => wanted.has(textOf(memberOf(item, attr))));
       }
-      if (op !== "eq" && op !== "ne")
+      if (op !== "eq" && op !== "ne") {
         throw new TemplateFault(`selectattr: unknown test ${JSON.stringify(textOf(op))}`, "use eq, ne or in");
+      }
       return list.filter((item) => (textOf(memberOf(item, attr)) === textOf(value)) === (op === "eq"));
     },
   }),

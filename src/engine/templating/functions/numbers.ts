@@ -21,8 +21,9 @@ const numeric = (args: readonly Type[]): Type =>
 
 /** Validates the arguments of the template function `formatFloat`, and formats the number. */
 function floatText(v: number, format: string, precision: number): string {
-  if (!["e", "f", "g"].includes(format))
+  if (!["e", "f", "g"].includes(format)) {
     throw new TemplateFault(`formatFloat: the format is ${JSON.stringify(format)}`, 'use "e", "f" or "g"');
+  }
   if (precision < -1 || precision > 100) throw new TemplateFault("formatFloat: the precision is out of range");
   return formatFloat(v, format, precision);
 }
@@ -109,16 +110,19 @@ export const numberFunctions: readonly TemplateFunction[] = [
       let value = 0n;
       for (const digit of text.replace(/^[+-]/, "")) {
         const n = Number.parseInt(digit, 36);
-        if (!DIGITS.test(text) || !(n < base))
+        if (!DIGITS.test(text) || !(n < base)) {
           throw new TemplateFault(`parseInt: ${JSON.stringify(text)} is not an integer in base ${base}`);
+        }
         value = value * BigInt(base) + BigInt(n);
         if (value > 2n ** 63n) break;
       }
-      if (!DIGITS.test(text))
+      if (!DIGITS.test(text)) {
         throw new TemplateFault(`parseInt: ${JSON.stringify(text)} is not an integer in base ${base}`);
+      }
       if (text.startsWith("-")) value = -value;
-      if (BigInt.asIntN(64, value) !== value)
+      if (BigInt.asIntN(64, value) !== value) {
         throw new TemplateFault(`parseInt: ${JSON.stringify(text)} overflows 64 bits`);
+      }
       return short(value);
     },
   }),
@@ -131,8 +135,9 @@ export const numberFunctions: readonly TemplateFunction[] = [
       ['{% var _, err = parseFloat("x") %}{{ err }}', 'parseFloat: "x" is not a number'],
     ],
     run: (_: Runtime, text: string) => {
-      if (!DECIMAL.test(text) || !Number.isFinite(Number(text)))
+      if (!DECIMAL.test(text) || !Number.isFinite(Number(text))) {
         throw new TemplateFault(`parseFloat: ${JSON.stringify(text)} is not a number`);
+      }
       return Number(text);
     },
   }),

@@ -17,8 +17,9 @@ import { DECIMAL } from "../runtime/coercion.ts";
  * configuration.
  */
 export function scalarText(v: unknown, fn: string): string {
-  if (typeof v === "object" && v !== null && !ErrorValue.is(v) && !FloatValue.is(v) && !HostObject.is(v))
+  if (typeof v === "object" && v !== null && !ErrorValue.is(v) && !FloatValue.is(v) && !HostObject.is(v)) {
     throw new TemplateFault(`${fn}: expected a scalar, got ${kindOf(v)}`, "use toJSON() or join()");
+  }
   return v === null || v === undefined ? "" : show(v);
 }
 
@@ -44,8 +45,9 @@ export function jsonText(runtime: Pick<Runtime, "charge" | "chargeText">, v: unk
     if (depth > MAX_JSON_DEPTH) throw new TemplateFault(TOO_DEEP);
     if (value === null || value === undefined || isTypedNil(value)) return "null";
     if (FloatValue.is(value)) return JSON.stringify(FloatValue.number(value));
-    if (TypeTag.read(value) === "[]uint8")
+    if (TypeTag.read(value) === "[]uint8") {
       return `"${Buffer.from((value as unknown[]).map((byte) => Number(integerOf(byte)))).toString("base64")}"`;
+    }
     if (typeof value === "string") return JSON.stringify(value);
     if (typeof value === "number") {
       if (!Number.isFinite(value)) throw new TemplateFault(`toJSON: unsupported value ${show(value)}`);
@@ -53,8 +55,9 @@ export function jsonText(runtime: Pick<Runtime, "charge" | "chargeText">, v: unk
     }
     if (typeof value !== "object") return show(value);
     if (PointerValue.is(value)) return write(PointerValue.target(value), margin, depth + 1);
-    if (HostObject.is(value) || FunctionValue.is(value))
+    if (HostObject.is(value) || FunctionValue.is(value)) {
       throw new TemplateFault(`toJSON: unsupported type ${kindOf(value)}`);
+    }
     if (ErrorValue.is(value)) return JSON.stringify(ErrorValue.message(value));
     const inner = indent === "" ? "" : `${margin}${indent}`;
     const gap = indent === "" ? "" : `\n${inner}`;
@@ -65,8 +68,9 @@ export function jsonText(runtime: Pick<Runtime, "charge" | "chargeText">, v: unk
       return out === "" ? "[]" : `[${out}${end}]`;
     }
     const colon = indent === "" ? ":" : ": ";
-    for (const key of sortedKeys(value))
+    for (const key of sortedKeys(value)) {
       out += `${out === "" ? "" : ","}${gap}${JSON.stringify(String(key))}${colon}${write(entryOf(value, key), inner, depth + 1)}`;
+    }
     return out === "" ? "{}" : `{${out}${end}}`;
   };
   const text = write(v, "", 0);
@@ -96,8 +100,9 @@ function copyJson(v: unknown, depth: number): unknown {
     // A list that grew by `push` has spare capacity.
     return items.slice();
   }
-  if (!isMap(v) && !StructValue.is(v))
+  if (!isMap(v) && !StructValue.is(v)) {
     return JSON.parse(jsonText({ charge: () => undefined, chargeText: () => undefined }, v));
+  }
   const copy = {};
   for (const key of sortedKeys(v)) setMember(copy, String(key), copyJson(entryOf(v, key), depth + 1));
   return copy;

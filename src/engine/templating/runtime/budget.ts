@@ -72,8 +72,9 @@ export abstract class Budget {
     this.fuel -= units;
     this.#charged += units;
     if ((this.#total -= units) < 0) throw new LimitFault("the template exceeded its work budget (fuel limit reached)");
-    if ((this.#stretch += units) > MAX_STRETCH)
+    if ((this.#stretch += units) > MAX_STRETCH) {
       throw new LimitFault("too much work without a pause: a single function call exceeded its work budget");
+    }
   }
 
   /** Counts a string against the output limit before it is built. */
@@ -129,7 +130,8 @@ export abstract class Budget {
   #checkHeap(): void {
     this.#looks = 0;
     const heap = getHeapStatistics();
-    if (heap.used_heap_size > heap.heap_size_limit * MAX_HEAP)
+    if (heap.used_heap_size > heap.heap_size_limit * MAX_HEAP) {
       throw new LimitFault("the template exceeded the memory limit");
+    }
   }
 }

@@ -106,8 +106,9 @@ export abstract class Collections extends Operations {
 
   #outside(i: unknown, length: number): never {
     const index = FloatValue.is(i) ? undefined : numberIn(i);
-    if (index === undefined || (typeof index === "number" && !Number.isInteger(index)))
+    if (index === undefined || (typeof index === "number" && !Number.isInteger(index))) {
       throw new TemplateFault(`invalid index: ${text.kindOf(i)} is not an integer`);
+    }
     throw new TemplateFault(`index out of range [${index}] with length ${length}`);
   }
 
@@ -133,8 +134,9 @@ export abstract class Collections extends Operations {
   }
 
   set(target: unknown, key: unknown, value: unknown): void {
-    if (target === null || (isTypedNil(target) && isMap(target)))
+    if (target === null || (isTypedNil(target) && isMap(target))) {
       throw new TemplateFault("assignment to entry in nil map", "initialize it first: map[string]any{}");
+    }
     if (Array.isArray(target)) {
       this.at(target, key);
       this.#writable(partOf(target).base);
@@ -150,7 +152,9 @@ export abstract class Collections extends Operations {
       setMember(target, name, value);
     } else if (PointerValue.is(target)) {
       this.setField(PointerValue.target(target), nameOf(key), value);
-    } else throw new TemplateFault(`cannot assign to a member of ${text.kindOf(target)}`);
+    } else {
+      throw new TemplateFault(`cannot assign to a member of ${text.kindOf(target)}`);
+    }
   }
 
   #entries = 0;
@@ -168,16 +172,18 @@ export abstract class Collections extends Operations {
       this.#grown = 0;
     }
     if (++this.#grown > MAX_MAP) throw new LimitFault(`a map has more than ${MAX_MAP} entries`);
-    if (++this.#entries > MAX_ENTRIES)
+    if (++this.#entries > MAX_ENTRIES) {
       throw new LimitFault(`the template creates more than ${MAX_ENTRIES} map entries`);
+    }
   }
 
   #writable(target: object): void {
-    if (Object.isFrozen(target))
+    if (Object.isFrozen(target)) {
       throw new TemplateFault(
         "this value belongs to a watched resource or a setting and cannot be changed",
         "copy it first: merge(value, map[string]any{…})",
       );
+    }
   }
 
   /** Returns a pointer to a list element or a struct field. */
@@ -199,11 +205,14 @@ export abstract class Collections extends Operations {
 
   remove(map: unknown, key: unknown): void {
     if (map === null) return;
-    if (map instanceof Map) map.delete(this.#key(key));
-    else if (isMap(map)) {
+    if (map instanceof Map) {
+      map.delete(this.#key(key));
+    } else if (isMap(map)) {
       this.#writable(map);
       delete (map as Record<string, unknown>)[nameOf(key)];
-    } else throw new TemplateFault(`cannot delete from ${text.kindOf(map)}`);
+    } else {
+      throw new TemplateFault(`cannot delete from ${text.kindOf(map)}`);
+    }
   }
 
   map(entries: readonly (readonly [unknown, unknown])[]): Map<unknown, unknown> {
@@ -319,8 +328,9 @@ export abstract class Collections extends Operations {
     const { base, offset, length, capacity } = partOf(list);
     const to = bound(high, length);
     const end = bound(max, capacity);
-    if (from < 0 || from > to || to > end || end > capacity)
+    if (from < 0 || from > to || to > end || end > capacity) {
       throw new TemplateFault(`slice bounds out of range [${from}:${to}] with ${describe(length, capacity)}`);
+    }
     if (v === null) return null;
     // A sub-slice that is sliced in full is returned as it is. Any other list gets a Proxy over its elements even then,
     // because it may be a fixed-length array and the result must be a slice.
@@ -341,8 +351,9 @@ export abstract class Collections extends Operations {
       throw new TemplateFault(`operator contains not defined on string and ${text.kindOf(item)}`);
     }
     if (Array.isArray(container)) {
-      if (typeof item === "string" && container.length > LONG_LIST && Object.isFrozen(container))
+      if (typeof item === "string" && container.length > LONG_LIST && Object.isFrozen(container)) {
         return this.#itemsOf(container).has(item);
+      }
       this.charge(container.length >> 1);
       // A sub-slice is a Proxy with slow element access, so search a copy.
       const { base, offset, length } = partOf(container);

@@ -9,9 +9,11 @@ function parsePattern(pattern: string): Atom[] | undefined {
   const atoms: Atom[] = [];
   for (let i = 0; i < points.length; i++) {
     const c = String.fromCodePoint(points[i]!);
-    if (c === "*") atoms.push({ kind: "star" });
-    else if (c === "?") atoms.push({ kind: "any" });
-    else if (c === "[") {
+    if (c === "*") {
+      atoms.push({ kind: "star" });
+    } else if (c === "?") {
+      atoms.push({ kind: "any" });
+    } else if (c === "[") {
       let negated = false;
       const ranges: [number, number][] = [];
       i++;
@@ -76,7 +78,9 @@ export function globMatcher(pattern: string): ((name: string) => boolean) | unde
       } else if (starAtom >= 0 && points[starPoint] !== 0x2f) {
         a = starAtom + 1;
         p = ++starPoint;
-      } else return false;
+      } else {
+        return false;
+      }
     }
     while (atoms[a]?.kind === "star") a++;
     return a === atoms.length;

@@ -45,7 +45,9 @@ export function ownMember(object: object, key: string): unknown {
 
 /** Writes an own property of any name. Plain assignment fails for a name inherited from a frozen prototype. */
 export function setMember(object: object, key: string, value: unknown): void {
-  if (unsafeNames.has(key) && !has(object, key))
+  if (unsafeNames.has(key) && !has(object, key)) {
     Object.defineProperty(object, key, { value, writable: true, enumerable: true, configurable: true });
-  else (object as Record<string, unknown>)[key] = value;
+  } else {
+    (object as Record<string, unknown>)[key] = value;
+  }
 }

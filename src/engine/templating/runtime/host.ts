@@ -38,8 +38,9 @@ export class HostObject extends Opaque {
   }
 
   static method(value: unknown, type: string, name: string): HostMethod {
-    if (!HostObject.is(value) || !isHostSubtype(value.#type, type))
+    if (!HostObject.is(value) || !isHostSubtype(value.#type, type)) {
       throw new TemplateFault(`${name} called on a value that is not a ${type}`);
+    }
     const method = ownMember(value.#methods, name) as HostMethod | undefined;
     if (method === undefined) throw new TemplateFault(`this ${type} has no method ${name}`);
     return method;
@@ -56,8 +57,9 @@ export class HostObject extends Opaque {
   }
 
   static member(value: unknown, type: string, name: string): unknown {
-    if (!HostObject.is(value) || !isHostSubtype(value.#type, type))
+    if (!HostObject.is(value) || !isHostSubtype(value.#type, type)) {
       throw new TemplateFault(`${name} read from a value that is not a ${type}`);
+    }
     return ownMember(value.#members, name) ?? null;
   }
 }
@@ -94,10 +96,11 @@ export class FunctionValue extends Opaque {
   }
 
   static parts(value: unknown): { run: Plain; suspends: boolean } {
-    if (!FunctionValue.is(value))
+    if (!FunctionValue.is(value)) {
       throw new TemplateFault(
         value === null || value === undefined ? "call of a nil function" : "cannot call a value that is not a function",
       );
+    }
     return { run: value.#run, suspends: value.#suspends };
   }
 }

@@ -160,11 +160,12 @@ export function arithmetic(op: string, a: unknown, b: unknown): unknown {
   }
   const x = numberIn(a);
   const y = numberIn(b);
-  if (x === undefined || y === undefined)
+  if (x === undefined || y === undefined) {
     throw new TemplateFault(
       `operator ${op} not defined on ${kindOf(a)} and ${kindOf(b)}`,
       "convert with toint() or tofloat()",
     );
+  }
   return FloatValue.of(floats(op, Number(x), Number(y)));
 }
 

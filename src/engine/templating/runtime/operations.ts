@@ -36,8 +36,9 @@ export abstract class Operations extends Budget {
 
   toText(v: unknown): string {
     if (typeof v === "bigint") return "\uFFFD";
-    if (typeof v === "number" && Number.isInteger(v))
+    if (typeof v === "number" && Number.isInteger(v)) {
       return v >= 0 && v <= 0x10ffff && (v < 0xd800 || v > 0xdfff) ? String.fromCodePoint(v) : "\uFFFD";
+    }
     if (Array.isArray(v)) return this.bytesText(v);
     return this.asString(v);
   }
@@ -58,8 +59,9 @@ export abstract class Operations extends Budget {
     if (!Array.isArray(v)) throw new TemplateFault(`cannot convert ${text.kindOf(v)} to string`, "use tostring()");
     this.charge(v.length);
     return Array.from(v as unknown[], (item) => {
-      if (typeof item !== "number" || !Number.isInteger(item))
+      if (typeof item !== "number" || !Number.isInteger(item)) {
         throw new TemplateFault(`cannot convert a list of ${text.kindOf(item)} to string`, "use join()");
+      }
       return item;
     });
   }
@@ -318,8 +320,9 @@ export abstract class Operations extends Budget {
         .map((field, i) => this.equal(field, others[i]))
         .every(Boolean);
     }
-    if (isFixedArray(a) && isFixedArray(b))
+    if (isFixedArray(a) && isFixedArray(b)) {
       return a.length === b.length && a.map((item, i) => this.equal(item, b[i])).every(Boolean);
+    }
     if (StructValue.is(a) || StructValue.is(b)) return false;
     return this.#uncomparable(a);
   }

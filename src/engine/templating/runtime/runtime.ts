@@ -112,11 +112,12 @@ export class Runtime extends Collections {
 
   incremental(name: string): string {
     const render = this.#environment.renderIncremental;
-    if (render === undefined)
+    if (render === undefined) {
       throw new TemplateFault(
         `the text of incremental snippet "${name}" is not available here`,
         "render it at the top level of a root template",
       );
+    }
     const rendered = render(name);
     return this.charged(this.#environment.provenance?.plain(rendered) ?? rendered);
   }
@@ -130,8 +131,9 @@ export class Runtime extends Collections {
     this.enter();
     const { profile } = this.#environment;
     const steps = this.#source.unit(key)(this) as Steps<void>;
-    if (this.variant === "resumable")
+    if (this.variant === "resumable") {
       yield* profile === undefined ? steps : profile.measure(key.slice(key.indexOf(":") + 1), steps);
+    }
     this.depth--;
   }
 
@@ -149,10 +151,11 @@ export class Runtime extends Collections {
 
   *renderEach(path: string, directory: string, kind: string, glob: boolean): Steps<string[]> {
     const parts: string[] = [];
-    for (const { key, incremental } of this.#named(path, directory, kind, glob))
+    for (const { key, incremental } of this.#named(path, directory, kind, glob)) {
       parts.push(
         incremental === undefined ? yield* this.renderText(key!) : this.incremental(this.#mountable(incremental, kind)),
       );
+    }
     return parts;
   }
 
@@ -357,8 +360,9 @@ export class Runtime extends Collections {
   }
 
   several(v: unknown, count: number): unknown[] {
-    if (!Array.isArray(v) || v.length !== count)
+    if (!Array.isArray(v) || v.length !== count) {
       throw new TemplateFault(`the function does not return ${count} values`);
+    }
     return v;
   }
 

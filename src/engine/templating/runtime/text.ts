@@ -147,10 +147,12 @@ function longLength(s: string): number {
 export function byteAt(s: string, i: unknown): number {
   const bytes = bytesOf(s);
   const length = bytes === undefined ? s.length : bytes.length;
-  if (typeof i !== "number" && typeof i !== "bigint")
+  if (typeof i !== "number" && typeof i !== "bigint") {
     throw new TemplateFault(`invalid index: ${kindOf(i)} is not an integer`);
-  if (typeof i === "bigint" || !Number.isInteger(i) || i < 0 || i >= length)
+  }
+  if (typeof i === "bigint" || !Number.isInteger(i) || i < 0 || i >= length) {
     throw new TemplateFault(`index out of range [${i}] with length ${length}`);
+  }
   return bytes === undefined ? s.charCodeAt(i) : bytes[i]!;
 }
 
@@ -164,8 +166,9 @@ export function sliceBytes(s: string, low: number, high: number | null): string 
 }
 
 export function checkBounds(low: number, high: number, length: number): void {
-  if (!Number.isInteger(low) || !Number.isInteger(high) || low < 0 || high > length || low > high)
+  if (!Number.isInteger(low) || !Number.isInteger(high) || low < 0 || high > length || low > high) {
     throw new TemplateFault(`slice bounds out of range [${low}:${high}] with length ${length}`);
+  }
 }
 
 /** Whether a string starts with an escaped byte that is not valid UTF-8. */

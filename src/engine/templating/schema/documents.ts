@@ -84,8 +84,9 @@ class SchemaTable implements Schemas {
     if (!isRecord(document)) return false;
     if (document["kind"] === "CustomResourceDefinition") return this.#addDefinition(document);
     const items = document["items"];
-    if (text(document["kind"]).endsWith("List") && Array.isArray(items))
+    if (text(document["kind"]).endsWith("List") && Array.isArray(items)) {
       return items.map((item) => this.add(item)).some(Boolean);
+    }
     const schemas = own(document["components"], "schemas") ?? document["definitions"];
     if (isRecord(schemas)) {
       const used = this.#addSchemas(schemas);

@@ -152,8 +152,9 @@ export class ExpressionParser {
       this.expect(")");
       return type;
     }
-    if (this.is("chan") || this.is("<-"))
+    if (this.is("chan") || this.is("<-")) {
       throw new SyntaxFault(at, "channels are not supported", "templates run sequentially");
+    }
     let { text } =
       this.token?.kind === "name"
         ? this.expectName()
@@ -179,8 +180,9 @@ export class ExpressionParser {
       if (
         this.is("*") ||
         (this.token?.kind === "name" && (this.peek()?.text === "}" || this.peek()?.kind === "semicolon"))
-      )
+      ) {
         throw new SyntaxFault(this.token!.at, "embedded fields are not supported", "give the field a name");
+      }
       const names = [fieldName()];
       while (this.accept(",")) names.push(fieldName());
       const type = this.type();
@@ -230,8 +232,9 @@ export class ExpressionParser {
     this.expect("(");
     let pending: Token[] = [];
     const takePendingAsTypes = (): void => {
-      for (const { text, at } of pending.splice(0))
+      for (const { text, at } of pending.splice(0)) {
         params.push({ name: "_", type: { kind: "named", name: text, at }, variadic: false, at });
+      }
     };
     while (!this.is(")")) {
       this.skipNewlines();
@@ -282,8 +285,9 @@ export class ExpressionParser {
   private binary(above: number): Expression {
     let left = this.unary();
     for (let operators = 0; ; operators++) {
-      if (operators > MAX_CHAIN)
+      if (operators > MAX_CHAIN) {
         throw new SyntaxFault(this.token?.at ?? this.endAt, "expression has too many operators");
+      }
       const { token } = this;
       if (token === undefined || token.kind === "string" || token.kind === "rune") break;
       const negated = token.text === "not" && this.peek()?.text === "contains";
@@ -469,7 +473,9 @@ export class ExpressionParser {
         const type = this.inHeader ? undefined : namedType(x);
         if (type === undefined) return x;
         x = this.composite(type);
-      } else return x;
+      } else {
+        return x;
+      }
     }
   }
 
@@ -483,7 +489,9 @@ export class ExpressionParser {
       if (this.startsTypeArgument()) {
         const typeAt = this.token!.at;
         args.push({ kind: "type", type: this.type(), at: typeAt });
-      } else args.push(this.expression());
+      } else {
+        args.push(this.expression());
+      }
       if (this.accept("...")) spread = true;
       this.skipNewlines();
       if (!this.accept(",")) break;

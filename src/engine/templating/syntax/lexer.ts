@@ -34,8 +34,9 @@ export function* lexInSteps(source: string): Generator<void, Segment[], void> {
       text(source.length);
       break;
     }
-    if (open.kind === "stray")
+    if (open.kind === "stray") {
       throw new SyntaxFault(open.at, "syntax error: unexpected #}", 'write {{ "#}" }} for these two characters');
+    }
     const { at } = open;
     const width = open.kind === "block" ? 3 : 2;
     // A dash after an opening delimiter is a trim marker only before whitespace: `{{-1}}` is minus one.

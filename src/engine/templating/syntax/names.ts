@@ -74,8 +74,9 @@ export function isLiteralDeclaration(n: Statement, isConstant: (name: string) =>
   const isLiteral = (x: Expression): boolean => {
     if (x.kind === "name") return isConstant(x.name);
     if (x.kind === "binary") return isLiteral(x.left) && isLiteral(x.right);
-    if (x.kind === "composite")
+    if (x.kind === "composite") {
       return x.elements.every(({ key, value }) => isLiteral(key ?? value) && isLiteral(value));
+    }
     return ["func", "string", "int", "float", "rune"].includes(x.kind);
   };
   return n.kind === "var" && (n.constant || n.values.every(isLiteral));

@@ -144,8 +144,9 @@ class TemplateParser {
     const parser = new StatementParser(tokens, segment.closeAt);
     if (segment.kind === "show") {
       return this.attempt(() => {
-        if (tokens.length === 0)
+        if (tokens.length === 0) {
           throw new SyntaxFault(segment.closeAt, "syntax error: unexpected }}, expecting expression");
+        }
         // `{{ go M() }}` is accepted, but runs sequentially.
         const from = tokens[0]!.text === "go" && tokens[0]!.kind === "keyword" ? 1 : 0;
         const show = new StatementParser(tokens.slice(from), segment.closeAt);
@@ -154,12 +155,13 @@ class TemplateParser {
         return { kind: "show", values, at } satisfies Statement;
       }, undefined);
     }
-    if (segment.kind === "block")
+    if (segment.kind === "block") {
       return this.attempt((): Statement => {
         const body = parser.sequence();
         this.extending ||= body[0]?.kind === "extends";
         return { kind: "sequence", body, at };
       }, undefined);
+    }
     if (tokens.length === 0) {
       this.warnings.push(new SyntaxFault(at, "the tag has no statement", "remove it, or write a comment: {# #}"));
       return undefined;
@@ -172,8 +174,9 @@ class TemplateParser {
       label = first.text;
       word = tokens[2]?.text;
       header = tokens.slice(2);
-      if (word !== "for" && word !== "switch")
+      if (word !== "for" && word !== "switch") {
         this.warnings.push(new SyntaxFault(first.at, `label ${label} must precede for or switch`, "remove the label"));
+      }
     }
     switch (word) {
       case "if":
@@ -349,7 +352,7 @@ class TemplateParser {
     const stray = (yield* this.statements()).find(
       (statement) => statement.kind !== "text" || statement.text.trim() !== "",
     );
-    if (stray !== undefined)
+    if (stray !== undefined) {
       this.faults.push(
         new SyntaxFault(
           stray.at,
@@ -357,6 +360,7 @@ class TemplateParser {
           "only whitespace is allowed between switch and case",
         ),
       );
+    }
     const cases: Case[] = [];
     for (;;) {
       const branch = this.segments[this.position];

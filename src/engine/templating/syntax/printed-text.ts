@@ -37,8 +37,9 @@ export function findPrintedText(body: readonly Statement[], source: string): num
           .slice(lineStart, start + index)
           .trimStart()
           .startsWith("#")
-      )
+      ) {
         return start + index;
+      }
     }
   }
   return undefined;

@@ -186,8 +186,9 @@ export class StatementParser extends ExpressionParser {
       while (!this.accept("}")) cases.push(this.bracedCase(header.ofType));
       return { kind: "switch", label, ...header, cases, at };
     }
-    if (label === undefined || this.done || this.is(";") || this.is("}"))
+    if (label === undefined || this.done || this.is(";") || this.is("}")) {
       throw this.unexpected("a statement", "a label must precede a statement, usually for or switch");
+    }
     return this.statement();
   }
 
@@ -242,16 +243,18 @@ export class StatementParser extends ExpressionParser {
   /** Parses the header of an `if`: `condition` or `init; condition`. */
   condition(): { init: Statement | undefined; condition: Expression } {
     if (this.done || this.is("{") || this.is(";")) {
-      if (!this.is(";"))
+      if (!this.is(";")) {
         throw new SyntaxFault(this.token?.at ?? this.endAt, "syntax error: missing condition in if statement");
+      }
     }
     let statement = this.is(";") ? undefined : this.simple();
     let init: Statement | undefined;
     if (this.is(";") && this.token!.text === ";") {
       this.position++;
       init = statement;
-      if (this.done || this.is("{"))
+      if (this.done || this.is("{")) {
         throw new SyntaxFault(this.token?.at ?? this.endAt, "syntax error: missing condition in if statement");
+      }
       statement = this.simple();
     }
     if (statement?.kind !== "expression") {
@@ -279,8 +282,9 @@ export class StatementParser extends ExpressionParser {
       init = first;
     }
     if (!this.accept(";")) {
-      if (init?.kind !== "expression" || !atEnd())
+      if (init?.kind !== "expression" || !atEnd()) {
         throw this.unexpected("; or range", 'write "for _, v := range list" or "for v in list"');
+      }
       return { kind: "for", condition: init.x };
     }
     const condition = this.is(";") ? undefined : this.expression();
@@ -295,12 +299,13 @@ export class StatementParser extends ExpressionParser {
     const left = [this.expression()];
     while (this.accept(",")) left.push(this.expression());
     if (this.accept("in")) {
-      if (left.length !== 1 || left[0]!.kind !== "name")
+      if (left.length !== 1 || left[0]!.kind !== "name") {
         throw new SyntaxFault(
           at,
           "syntax error: for … in takes one name",
           "use for i, v := range x for index and value",
         );
+      }
       return { kind: "range", key: undefined, value: left[0], define: true, subject: this.expression() };
     }
     if ((this.is(":=") || this.is("=")) && this.peek()?.text === "range" && this.peek()?.kind === "keyword") {
@@ -330,13 +335,16 @@ export class StatementParser extends ExpressionParser {
       statement.left[0]!.kind === "name"
     ) {
       const guard = statement.right[0];
-      if (guard?.kind === "assert" && guard.type === undefined)
+      if (guard?.kind === "assert" && guard.type === undefined) {
         return { init, tag: guard.x, binding: statement.left[0].name, ofType: true };
+      }
     }
-    if (statement.kind !== "expression")
+    if (statement.kind !== "expression") {
       throw new SyntaxFault(statement.at, "syntax error: cannot use this statement as a switch value");
-    if (statement.x.kind === "assert" && statement.x.type === undefined)
+    }
+    if (statement.x.kind === "assert" && statement.x.type === undefined) {
       return { init, tag: statement.x.x, binding: undefined, ofType: true };
+    }
     return { init, tag: statement.x, binding: undefined, ofType: false };
   }
 
@@ -444,8 +452,9 @@ export class StatementParser extends ExpressionParser {
         return { kind: "update", op: token.text[0]!, x: left[0]!, value: undefined, at: token.at };
       }
       const op = ASSIGN_OP.exec(token.text)?.[1];
-      if (token.text === "<-")
+      if (token.text === "<-") {
         throw new SyntaxFault(token.at, "channels are not supported", "templates have no channels");
+      }
       if (op !== undefined) {
         this.position++;
         return { kind: "update", op, x: left[0]!, value: this.expression(), at: token.at };

@@ -88,16 +88,18 @@ export function scanCode(source: string, at: number, close: TagEnd, openedAt: nu
     return { tokens, next: closeAt + close.length + (trimRight ? 1 : 0), trimRight, closeAt };
   };
   for (;;) {
-    if (i >= source.length)
+    if (i >= source.length) {
       throw new SyntaxFault(openedAt, `syntax error: unexpected EOF, expecting ${close}`, "close the tag");
+    }
     const c = source[i]!;
     if (c === "\n") {
-      if (close === "}}" && statementMayEnd && braces + brackets === 0 && match(SHOW_END, source, i) === undefined)
+      if (close === "}}" && statementMayEnd && braces + brackets === 0 && match(SHOW_END, source, i) === undefined) {
         throw new SyntaxFault(
           i,
           "syntax error: unexpected newline, expecting }}",
           "close the tag, or break the line after an operator, a comma or an opening bracket",
         );
+      }
       if (statementMayEnd) push("semicolon", "\n", i);
       statementMayEnd = false;
       i++;
@@ -141,12 +143,13 @@ export function scanCode(source: string, at: number, close: TagEnd, openedAt: nu
     if (c === "'") {
       const end = endOfQuoted(source, i, "'", "rune literal");
       const value = unquote(source, i + 1, end, "'");
-      if ([...value].length !== 1)
+      if ([...value].length !== 1) {
         throw new SyntaxFault(
           i,
           "syntax error: a rune literal must contain exactly one character",
           'use "…" for strings',
         );
+      }
       push("rune", value, end + 1);
       continue;
     }
@@ -178,8 +181,9 @@ export function scanCode(source: string, at: number, close: TagEnd, openedAt: nu
 function endOfQuoted(source: string, at: number, quote: string, what: string): number {
   for (let k = at + 1; ; k++) {
     const c = source[k];
-    if (c === undefined || c === "\n")
+    if (c === undefined || c === "\n") {
       throw new SyntaxFault(at, `syntax error: ${what} not terminated`, `close it with ${quote} on the same line`);
+    }
     if (c === "\\") k++;
     else if (c === quote) return k;
   }
@@ -211,8 +215,9 @@ function unquote(source: string, from: number, to: number, quote: string): strin
       i += all.length;
       if (short !== undefined || long !== undefined) {
         const point = Number.parseInt(short ?? long!, 16);
-        if (point > 0x10ffff || (point >= 0xd800 && point <= 0xdfff))
+        if (point > 0x10ffff || (point >= 0xd800 && point <= 0xdfff)) {
           throw new SyntaxFault(from + i, "syntax error: escape sequence is invalid Unicode code point");
+        }
         flush();
         out += String.fromCodePoint(point);
       } else if (quote === "'") {
@@ -225,12 +230,13 @@ function unquote(source: string, from: number, to: number, quote: string): strin
       continue;
     }
     const simple = rest[0] === quote ? quote : ESCAPES[rest[0] ?? ""];
-    if (simple === undefined)
+    if (simple === undefined) {
       throw new SyntaxFault(
         from + i,
         `syntax error: unknown escape sequence \\${rest[0] ?? ""}`,
         'write "\\\\" for a backslash, or use a `raw string`',
       );
+    }
     flush();
     out += simple;
     i++;

@@ -20,8 +20,9 @@ export function expandWildcards(loop: Range): Range {
   const subject = replaceLast(loop.subject);
   if (outer === undefined) return loop;
   if (subject === element) return expandWildcards({ ...loop, subject: outer });
-  if (loop.otherwise !== undefined)
+  if (loop.otherwise !== undefined) {
     throw new SyntaxFault(loop.at, "a range with [*] cannot have an else branch", "flatten the list with flat_map()");
+  }
   const body = [{ ...loop, label: undefined, subject }];
   return expandWildcards({ ...loop, key: undefined, value: element, define: true, subject: outer, body });
 }

@@ -91,8 +91,9 @@ export class ExposureChanges {
       return { cause: "bypass", subject, object, detail };
     }
     const refused = this.#findRefused(way, open);
-    if (refused !== undefined)
+    if (refused !== undefined) {
       return { cause: "bypass", subject, object, detail: `${refused} did not reach the Service ${way.pods.get(key)}.` };
+    }
     const here = open.filter((old) => sharesEntrance(old, way));
     const elsewhere = open.filter((old) => !sharesEntrance(old, way));
     const old = this.#findOverlap(way, elsewhere, here);

@@ -65,8 +65,9 @@ export class PodIndex {
     if (Object.keys(selector).length === 0) return this.#listAddresses(id, stringsAt(entry, "name")[0]);
     const namespace = namespaceOf(service);
     const selected = (this.#workloads.get(namespace) ?? []).filter((each) => selects(selector, podsOf(each)!.labels));
-    if (selected.length > 0)
+    if (selected.length > 0) {
       return selected.map((each) => `${nameOf(each)}:${resolveTargetPort({ port, targetPort }, podsOf(each)!)}`);
+    }
     return (this.#formerServices.get(namespace) ?? [])
       .filter((each) => selects(selector, selectorOf(each)) || selects(selectorOf(each), selector))
       .map((each) => `pods of ${idOf(each)}:${String(targetPort)}`);

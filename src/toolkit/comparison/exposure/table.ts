@@ -80,8 +80,9 @@ export class Exposure {
       }),
     );
     this.#byRule = new Map(this.ways.map((way) => [way.rule, way]));
-    for (const way of this.ways)
+    for (const way of this.ways) {
       for (const key of way.pods.keys()) (this.#byPods.get(key) ?? this.#byPods.set(key, []).get(key)!).push(way);
+    }
     const refusing = this.ways.filter(({ rule, pods }) => hasFixedRefusal(rule) || (rule.isClosed && pods.size > 0));
     this.#refusing = Map.groupBy(
       refusing.map(({ rule }) => rule),

@@ -46,8 +46,9 @@ export class ConnectionSettings {
           .split("#")[0] ?? "";
       for (const line of linesOf(readFile(plan, path))) {
         const [, file = "", own = "", filters = ""] = /^(\S+)(?: \[(.*)\])?(.*)/.exec(line)!;
-        for (const key of (filters.match(/\S+/g) ?? ["*"]).map((filter) => `${port}|${filter}`))
+        for (const key of (filters.match(/\S+/g) ?? ["*"]).map((filter) => `${port}|${filter}`)) {
           this.#offers.set(key, [...(this.#offers.get(key) ?? []), { file, options: `${inherited} ${own}` }]);
+        }
       }
     }
   }

@@ -67,8 +67,9 @@ export function keepsSnippetGuards(before: readonly Setting[], after: readonly S
   const isHarmless = (added: Directive, former: readonly Directive[]): boolean => {
     const { name, block } = added;
     // A new location has none of the annotations' guards, so it must refuse everyone.
-    if (name === "location")
+    if (name === "location") {
       return block.some(isRefusal) && block.every((each) => isRefusal(each) || isPlainHeader(each));
+    }
     if (name === "if") return block.every((each) => isHarmless(each, []));
     // A block with its own address rules or add_header no longer inherits any.
     if (name === "access") return isRefusal(added) || !has("access");

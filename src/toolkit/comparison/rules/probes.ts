@@ -112,9 +112,11 @@ export function routingProbes(rule: Rule, neighbors: readonly Rule[]): Probe[] {
   const rivals = neighbors.filter(
     (each) => each.matcher !== rule.matcher && (each.match === "regex" || each.conditions.length > 0),
   );
-  for (const rival of rivals.slice(0, MAX_NEIGHBORS))
-    for (const path of rival.match === "regex" ? pathsOf(rival) : ["/"])
+  for (const rival of rivals.slice(0, MAX_NEIGHBORS)) {
+    for (const path of rival.match === "regex" ? pathsOf(rival) : ["/"]) {
       probes.push({ ...plainProbe(rival, base + path), gateway: undefined, ...rule.listener, host: plain.host });
+    }
+  }
   return [
     ...probes,
     ...requestsFor(base, "")

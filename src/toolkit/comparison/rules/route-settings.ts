@@ -71,13 +71,14 @@ export class RouteSettings {
       if (!IMPLIED_STEP.test(step.name)) settings.push(...own);
       if (this.#catalog[step.name]?.check) checks.push(own[0].label);
       if (step.name !== "authorize") continue;
-      if (valueOf(own[0], "satisfy") === "any" && checks.length > 1)
+      if (valueOf(own[0], "satisfy") === "any" && checks.length > 1) {
         settings.push({
           kind: "any",
           label: "choice of checks",
           isGuard: false,
           fields: { "any of": shown(...checks) },
         });
+      }
       checks = [];
     }
     return settings;
@@ -99,8 +100,9 @@ export class RouteSettings {
       else fields[field.name] = { items: values.slice(index), isPublic: false };
     }
     const looser = entry?.looser ?? impliedLooser(kind);
-    if (kind === "redirect" && masked["scheme"] === "https" && masked["host"] === undefined)
+    if (kind === "redirect" && masked["scheme"] === "https" && masked["host"] === undefined) {
       return [{ kind, label: "HTTPS redirect", isGuard: true, fields, looser }];
+    }
     // A fixed response protects only if it refuses.
     const isGuard = entry?.guard === true && (!entry.alwaysAnswers || masked["status"]?.startsWith("4") === true);
     return [{ kind, label, isGuard, fields, looser }, ...nested];

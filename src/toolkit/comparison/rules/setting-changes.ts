@@ -146,8 +146,9 @@ export function compareSettings(before: readonly Setting[], after: readonly Sett
       const change = { kind: old.kind, setting: old.label, ...compareFields(old, now) };
       if (now !== undefined) return { ...change, change: "changed" };
       const header = blockedHeader(old);
-      if (header !== undefined && !after.some((each) => blockedHeader(each) === header))
+      if (header !== undefined && !after.some((each) => blockedHeader(each) === header)) {
         return { ...change, change: "removed", protection: "unverified" };
+      }
       // An NGINX snippet or a backend's rules may only have set headers.
       const loss = /^(nginx_|pod_rules$|flag$)/.test(old.kind) ? "unverified" : "lost";
       const protects = old.isGuard && !wasAlternative(old, before, after);
@@ -170,8 +171,9 @@ export function compareSettings(before: readonly Setting[], after: readonly Sett
     changes.some(isOfSnippet) &&
     isAccessDeferred(before) === isAccessDeferred(after) &&
     keepsSnippetGuards(before, after)
-  )
+  ) {
     return changes.map((change) => (isOfSnippet(change) ? { ...change, protection: "kept" } : change));
+  }
   if (changes.length > 0 || before.every((old, index) => isEqual(old, after[index]!))) return changes;
   return [{ kind: "order", setting: "order of steps", change: "changed", protection: "kept", fields: [] }];
 }

@@ -217,8 +217,9 @@ export class Proxy {
     if (bind === undefined) return { outcome: { status: "no response" }, log: {} };
     const { status = "no response", headers: sent = {}, certificate, log } = await this.#sandbox.send(bind, request);
     // The stand-in pod does not speak TLS, so only the log tells which one got the connection.
-    if (probe.isStream || (probe.passesThrough && request.tls && status === "no response"))
+    if (probe.isStream || (probe.passesThrough && request.tls && status === "no response")) {
       return { outcome: this.#describeStream(log), log };
+    }
     const received = this.#options.guards === "stubbed" ? this.#received.slice(-1) : this.#received;
     const upstream = received.flatMap((each, index) => {
       const prefix = received.length === 1 ? "upstream" : `upstream ${index + 1}`;

@@ -68,8 +68,9 @@ export function exampleTexts(pattern: string): string[] {
   for (let step = 0; step < MAX_EXPANSIONS && pending.length > 0 && texts.size < MAX_EXAMPLES; step++) {
     const text = pending.pop()!;
     const [, before, group, count, after] = INNER_GROUP.exec(text) ?? [];
-    if (group === undefined) texts.add(decodeURIComponent(text));
-    else {
+    if (group === undefined) {
+      texts.add(decodeURIComponent(text));
+    } else {
       const choices = group.startsWith(ASSERTION) ? [""] : group.split("|");
       pending.push(...choices.map((choice) => before + repeat(choice, count) + after).reverse());
     }

@@ -93,8 +93,9 @@ export class ManifestsFolder {
     const complete = problems.length === 0;
     if (complete) for (const each of this.#transform?.defaults(objects.map(({ object }) => object)) ?? []) add(each);
     for (const { object, position } of objects) {
-      for (const each of this.#transform?.replace(object) ?? [object])
+      for (const each of this.#transform?.replace(object) ?? [object]) {
         add(each, relative(this.#folder, position.file), position.line);
+      }
     }
     return { manifests, complete };
   }

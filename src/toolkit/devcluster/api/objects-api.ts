@@ -111,8 +111,9 @@ export class ObjectsApi {
 
   #view(apiVersion: string, kind: string): View {
     const view = this.#state.registry.findKind(apiVersion, kind);
-    if (view === undefined)
+    if (view === undefined) {
       throw badRequest(`no matches for kind ${JSON.stringify(kind)} in version ${JSON.stringify(apiVersion)}`);
+    }
     return view;
   }
 

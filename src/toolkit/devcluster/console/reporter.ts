@@ -111,14 +111,22 @@ export class ConsoleReporter implements DevListener {
   output(source: string, line: string): void {
     const tail = this.#tails.get(source) ?? [];
     this.#tails.set(source, [...tail, line].slice(-KEPT_LINES));
-    if (this.#options.verbose) this.#options.sink.line(`${source}: ${line}`, { type: "output", source });
-    else if (this.#options.accessLog === true && source.endsWith("/haproxy") && this.#accessLines.accepts(source, line))
+    if (this.#options.verbose) {
+      this.#options.sink.line(`${source}: ${line}`, { type: "output", source });
+    } else if (
+      this.#options.accessLog === true &&
+      source.endsWith("/haproxy") &&
+      this.#accessLines.accepts(source, line)
+    ) {
       this.#options.sink.line(`${source}: ${line}`, { type: "access", source, request: parse(line) });
+    }
     if (this.#muted) return;
     const entry = parse(line);
-    if (entry !== undefined && source.startsWith("controller")) this.#handleControllerLog(source, entry);
-    else if (!this.#options.verbose && /\[ALERT\]/.test(line) && !SUMMARY_LINE.test(line))
+    if (entry !== undefined && source.startsWith("controller")) {
+      this.#handleControllerLog(source, entry);
+    } else if (!this.#options.verbose && /\[ALERT\]/.test(line) && !SUMMARY_LINE.test(line)) {
       this.say(`${source}: ${line}${line.includes("Address already in use") ? BIND_HINT : ""}`);
+    }
   }
 
   /** Stops reporting container output and exits, because shutdown has begun. */
@@ -183,8 +191,12 @@ export class ConsoleReporter implements DevListener {
     } else if (event === "fault.raised") {
       if (isConfiguration(object)) this.#tracker.configurationRejected();
       const isReported = this.#activeFaults.has(`${object} ${reason}`);
-      if (!this.#shouldReport(source, `${object} ${reason} ${message}`, true) || (isReported && REPEATED.test(message)))
+      if (
+        !this.#shouldReport(source, `${object} ${reason} ${message}`, true) ||
+        (isReported && REPEATED.test(message))
+      ) {
         return;
+      }
       this.#activeFaults.add(`${object} ${reason}`);
       this.#reportConfigFaults();
       const located = this.#options.addLocations?.(message) ?? message;
@@ -194,8 +206,9 @@ export class ConsoleReporter implements DevListener {
         ![...this.#faults.keys()]
           .filter((key) => key.startsWith(`${object} ${reason} `))
           .some((key) => this.#shouldReport(source, key, false))
-      )
+      ) {
         return;
+      }
       this.#activeFaults.delete(`${object} ${reason}`);
       this.#reportConfigFaults();
       sink.line(`resolved: ${object}: ${reason}`, { type: "mended", object, reason });

@@ -41,8 +41,9 @@ export async function takeAddresses(): Promise<AddressBlock> {
       pod: (index) => `${prefix}.${11 + index}`,
       take() {
         const address = free.shift();
-        if (address === undefined)
+        if (address === undefined) {
           throw new DevClusterError("all 150 backend addresses are in use; reduce the Deployments' replicas");
+        }
         return address;
       },
       give: (address) => void free.push(address),

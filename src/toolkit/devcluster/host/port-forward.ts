@@ -68,8 +68,9 @@ export async function forwardPorts(address: string, targets: readonly ForwardTar
   const relays = new Relays();
   try {
     for (const target of targets) {
-      for (const host of expandWildcard(address).filter((each) => each !== target.host))
+      for (const host of expandWildcard(address).filter((each) => each !== target.host)) {
         await relays.forward(host, target.port, target);
+      }
     }
   } catch (error) {
     relays.close();

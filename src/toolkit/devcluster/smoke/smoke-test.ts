@@ -58,8 +58,9 @@ async function waitUntil<T>(
   for (let pauseMs = 10; ; pauseMs = Math.min(pauseMs * 2, maxPauseMs)) {
     const seen = await poll();
     if (seen !== undefined) return seen;
-    if (performance.now() > end)
+    if (performance.now() > end) {
       throw new DevClusterError(`timed out after ${STEP_LIMIT_MS / 1_000} s waiting for ${what}`);
+    }
     await sleep(pauseMs);
   }
 }

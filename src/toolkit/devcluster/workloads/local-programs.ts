@@ -36,8 +36,9 @@ function describeMismatch(mapping: LocalMapping, services: readonly ApiObject[])
     const names = services.map(nameOf).map(({ namespace, name }) => `${namespace}/${name}`);
     return `there is no such Service; add it, or use one of: ${names.slice(0, MAX_SUGGESTIONS).join(", ") || "(none)"}`;
   }
-  if (specs.some(({ type }) => type === "ExternalName"))
+  if (specs.some(({ type }) => type === "ExternalName")) {
     return "an ExternalName Service has no endpoints; change its type to ClusterIP";
+  }
   const ports = specs.flatMap((spec) => spec.ports ?? []);
   if (ports.some((port) => matchesPort(mapping, port))) return undefined;
   return `the Service has no such port; use one of: ${ports.map(({ name, port }) => name ?? port).join(", ") || "(none)"}`;
@@ -68,8 +69,9 @@ export class LocalPrograms {
   /** The port of the relay for the last matching flag, if there is one. */
   async openRelay(service: ApiObject, port: ServicePort): Promise<number | undefined> {
     const mapping = this.#mappings.findLast((each) => matchesService(each, service) && matchesPort(each, port));
-    if (mapping !== undefined && !this.#relayPorts.has(mapping))
+    if (mapping !== undefined && !this.#relayPorts.has(mapping)) {
       this.#relayPorts.set(mapping, await this.#relays.listen(this.#address, 0, () => this.#connect(mapping)));
+    }
     return mapping && this.#relayPorts.get(mapping);
   }
 

@@ -39,10 +39,11 @@ export function startSharedCache(spec: ConfigSpec, options: SharedCacheOptions):
   if (!enabled) return;
   // Debian installs varnishd outside an ordinary user's PATH.
   const path = [...(environment["PATH"] ?? "").split(delimiter), "/usr/sbin"];
-  if (!path.some((each) => existsSync(join(each, "varnishd"))))
+  if (!path.some((each) => existsSync(join(each, "varnishd")))) {
     return say(
       "The shared cache needs varnishd on PATH. Install it with `apt install varnish` or `brew install varnish`, then restart.",
     );
+  }
 
   const folder = join(options.folder, "varnish");
   mkdirSync(folder, { recursive: true });

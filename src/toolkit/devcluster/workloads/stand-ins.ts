@@ -117,8 +117,9 @@ export class Workloads {
       );
     }
     for (const pod of terminating) void this.#end(pod);
-    for (const [object, message] of problems)
+    for (const [object, message] of problems) {
       if (this.#problems.get(object) !== message) this.#deps.warn(object, message);
+    }
     this.#problems = problems;
     for (const { owner } of this.#workloads.values()) this.#publishStatus(owner);
   }
@@ -148,8 +149,9 @@ export class Workloads {
     const serving = this.#listServing(owner);
     const kept = serving.filter((pod) => pod.revision === revision).slice(0, template.replicas);
     const missing = template.replicas - kept.length;
-    if (missing > this.#deps.addresses.countFree())
+    if (missing > this.#deps.addresses.countFree()) {
       throw new DevClusterError(`too few addresses are free for ${template.replicas} replicas; reduce the replicas`);
+    }
     // New pods start before old ones terminate.
     for (let started = 0; started < missing; started++) await this.#start(owner, template, revision);
     for (const pod of serving) if (!kept.includes(pod)) this.#terminate(pod);
@@ -198,13 +200,14 @@ export class Workloads {
     const local: Endpoint = { address: this.#deps.addresses.api, ports: [], terminating: false };
     const selected = [...this.#pods].filter(({ owner, template }) => isSelected(service, owner, template));
     const endpoints = new Map<RunningPod, Endpoint>();
-    for (const pod of selected)
+    for (const pod of selected) {
       endpoints.set(pod, {
         address: pod.backend.address,
         ports: [],
         terminating: pod.state !== "serving",
         pod: pod.object,
       });
+    }
     for (const servicePort of serviceSpec(service).ports ?? []) {
       const { name = "", protocol = "TCP", targetPort } = servicePort;
       const relay = await this.#local.openRelay(service, servicePort);
@@ -212,8 +215,9 @@ export class Workloads {
         local.ports.push({ name, protocol, port: relay });
         continue;
       }
-      if (selected.length > 0 && !selected.some(({ template }) => resolveTargetPort(servicePort, template)))
+      if (selected.length > 0 && !selected.some(({ template }) => resolveTargetPort(servicePort, template))) {
         report(`no pod has a port named ${targetPort}; correct targetPort, or name the container's port`);
+      }
       for (const [pod, endpoint] of endpoints) {
         const target = resolveTargetPort(servicePort, pod.template);
         const port = target && (pod.state === "stopping" ? pod.ports.get(target) : await this.#listen(pod, target));
@@ -246,7 +250,8 @@ export class Workloads {
       availableReplicas: replicas,
     };
     const stored = owner["status"] as Readonly<Record<string, unknown>> | undefined;
-    if (Object.entries(status).some(([name, value]) => (stored?.[name] ?? 0) !== value))
+    if (Object.entries(status).some(([name, value]) => (stored?.[name] ?? 0) !== value)) {
       this.#deps.api.objects.patch(nameOf(owner), { status }, "status");
+    }
   }
 }

@@ -80,8 +80,9 @@ function* checkMutualTls(controller: TlsSecret, agent: TlsSecret, agentName: str
   for (const [own, peer] of [
     [controller, agent],
     [agent, controller],
-  ] as const)
+  ] as const) {
     if (!isTrusted(own.chain, peer.cas)) yield report(own.object, `ca.crt of ${peer.object} does not trust it`);
+  }
   if (agent.chain[0].checkHost(agentName) === undefined) yield report(agent.object, `It is not valid for ${agentName}`);
 }
 

@@ -43,20 +43,22 @@ function* checkOwners(
   for (const each of classes.filter((candidate) => isOfRelease(candidate, rule))) {
     const isOwn = ownNames.includes(each.metadata.name);
     const named = String(fieldOf(each, field));
-    if (!isOwn && named === controller)
+    if (!isOwn && named === controller) {
       yield error(
         "ClassOfAnotherRelease",
         nameOf(kind, each),
         `Another release created it with ${field}: ${controller}, so this release also serves each ${usedBy.kind} of it.`,
         "Give each release its own ingressClass.controller, or delete the class if its release is gone.",
       );
-    if (isOwn && named !== controller)
+    }
+    if (isOwn && named !== controller) {
       yield error(
         "ClassControllerOutdated",
         nameOf(kind, each),
         `It has ${field}: ${named} instead of ${controller}, so another release may serve each ${usedBy.kind} of it.`,
         `The field is immutable. Delete the ${kind}, then run \`helm upgrade\`.`,
       );
+    }
   }
 }
 
@@ -85,32 +87,35 @@ export async function* checkClasses(release: Release): AsyncGenerator<Finding> {
     const isChecked = settingAt(settings, "classCheck.enabled") === true;
     const conflicts = isChecked ? [...checkOwners(rule, classes, controller, [ownName, secondName])] : [];
     yield* conflicts;
-    if (ours.length === 0 && conflicts.length === 0 && isEnabled)
+    if (ours.length === 0 && conflicts.length === 0 && isEnabled) {
       yield warning(
         "ClassMissing",
         kind,
         `No ${kind} has ${field}: ${controller}, so no ${usedBy.kind} can select this controller.`,
         "Create one, or restore the chart's with `helm upgrade`.",
       );
+    }
     const defaults = classes.filter(({ metadata }) => metadata.annotations?.[defaultAnnotation ?? ""] === "true");
-    if (defaults.length > 1 && defaults.some((each) => ours.includes(each)))
+    if (defaults.length > 1 && defaults.some((each) => ours.includes(each))) {
       yield warning(
         "SeveralDefaultClasses",
         `${kind} ${defaults.map(({ metadata }) => metadata.name).join(", ")}`,
         `Each is the default, so another controller may serve any ${usedBy.kind} without a class.`,
         `Remove the annotation ${defaultAnnotation} from all but one.`,
       );
+    }
     const names = new Set(classes.map(({ metadata }) => metadata.name));
     const choices = ours.map(({ metadata }) => metadata.name).join(" or ");
     for (const object of (await listWatched(usedBy)) ?? []) {
       const name = fieldOf(object, usedBy.field);
-      if (typeof name === "string" && !names.has(name))
+      if (typeof name === "string" && !names.has(name)) {
         yield warning(
           "ClassNotFound",
           nameOf(usedBy.kind, object),
           `${kind} ${JSON.stringify(name)} does not exist.`,
           choices === "" ? "Create the class." : `Create the class, or set ${usedBy.field} to ${choices}.`,
         );
+      }
     }
   }
 }

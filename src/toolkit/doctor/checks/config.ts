@@ -9,37 +9,39 @@ import type { Release } from "../release.ts";
 
 export async function* checkConfig(release: Release): AsyncGenerator<Finding> {
   const config = await release.findConfig();
-  if (config === undefined)
+  if (config === undefined) {
     return yield error(
       "ConfigMissing",
       `Namespace ${release.namespace}`,
       `It has no matching ${CONFIG_KIND}.`,
       "Find the release with `kubectl get htplcfg -A` and pass its namespace with -n, or install the chart.",
     );
+  }
   const object = nameOf(CONFIG_KIND, config);
   const { metadata, status } = config;
   const merged = assemble(config, await release.libraries());
-  if (merged.state === "hold")
+  if (merged.state === "hold") {
     yield error(
       "LibraryMissing",
       object,
       merged.message,
       "Apply the library with `helm upgrade`, or correct spec.libraryRefs.",
     );
-  else if (status?.observedGeneration !== metadata.generation)
+  } else if (status?.observedGeneration !== metadata.generation) {
     yield warning(
       "ConfigPending",
       object,
       `No controller has validated generation ${metadata.generation} yet.`,
       "Wait for its validation tests to finish. If this persists, read the leader's log.",
     );
-  else if (status?.validationStatus === "Invalid")
+  } else if (status?.validationStatus === "Invalid") {
     yield error(
       "ConfigInvalid",
       object,
       [status.validationMessage, ...(status.validationErrors ?? [])].filter(Boolean).join("\n"),
       "Correct the configuration, or run `helm rollback`. `haptic validate` reproduces the error.",
     );
+  }
 }
 
 export async function* checkQuarantine(release: Release): AsyncGenerator<Finding> {

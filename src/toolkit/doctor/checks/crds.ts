@@ -50,8 +50,9 @@ function* compare(wanted: Crd, actual: Crd | undefined): Generator<Finding> {
     }
     const missing = missingFields(schema?.openAPIV3Schema, version.schema?.openAPIV3Schema, "");
     const fields = missing.slice(0, 5).join(", ") + (missing.length > 5 ? ` and ${missing.length - 5} more` : "");
-    if (missing.length > 0)
+    if (missing.length > 0) {
       yield warning("CrdOutdated", object, `The API server drops fields that this version has: ${fields}.`, APPLY);
+    }
   }
 }
 

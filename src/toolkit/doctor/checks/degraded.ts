@@ -67,8 +67,9 @@ function adviseOnMetrics(pod: Pod, cause: unknown): string {
   const status = cause instanceof KubeError ? cause.status : 0;
   if (status === 403) return "Grant `get` on pods/proxy.";
   // The pod was just listed, so it is the proxy that is missing.
-  if (status === 404 || status === 405)
+  if (status === 404 || status === 405) {
     return `This API server has no pod proxy, as under \`haptic dev\`. Look for haptic_degraded_requests_total in http://${pod.status?.podIP}:${port}/metrics.`;
+  }
   return "Let the API server reach the agent's metrics port, for example with networkPolicy.monitoringFrom.";
 }
 

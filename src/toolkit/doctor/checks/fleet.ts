@@ -14,15 +14,17 @@ const isOverdue = (since: unknown): boolean => Date.now() - Date.parse(String(si
 function* checkConditions(cfg: HAProxyCfg): Generator<Finding> {
   const object = nameOf("HAProxyCfg", cfg);
   for (const { type, status, message = "" } of cfg.status?.conditions ?? []) {
-    if ((type === "ConfigValidated" && status === "False") || (type === "ConfigPinned" && status === "True"))
+    if ((type === "ConfigValidated" && status === "False") || (type === "ConfigPinned" && status === "True")) {
       yield error("RenderRejected", object, message, "Correct the template or object that HAProxy's message names.");
-    if (type === "Synced" && status === "False")
+    }
+    if (type === "Synced" && status === "False") {
       yield warning(
         "PublishFailed",
         object,
         message,
         "Remove the cause that the message names. Traffic is not affected.",
       );
+    }
   }
 }
 
@@ -31,36 +33,40 @@ function* checkPod(pod: Pod, { metadata, status }: HAProxyCfg): Generator<Findin
   const fix = `Read \`kubectl -n ${pod.metadata.namespace} logs ${pod.metadata.name} -c agent\`, or delete the pod.`;
   const entry = status?.deployedToPods?.find(({ podName }) => podName === pod.metadata.name);
   if (entry === undefined) {
-    if (isReady(pod) && isOverdue(pod.metadata["creationTimestamp"]))
+    if (isReady(pod) && isOverdue(pod.metadata["creationTimestamp"])) {
       yield error("PodBehind", object, "The controller has not deployed to it.", fix);
+    }
   } else if ((entry.consecutiveErrors ?? 0) > 0) {
     yield error("ApplyFailed", object, `The controller cannot update it: ${entry.lastError}`, fix);
   } else if (entry.runningPlanID !== metadata.annotations?.[PLAN_ANNOTATION]) {
     const ready = status?.conditions?.find(({ type }) => type === "Ready");
-    if (ready?.status === "False" && isOverdue(ready.lastTransitionTime))
+    if (ready?.status === "False" && isOverdue(ready.lastTransitionTime)) {
       yield warning("PodBehind", object, `It runs an older configuration. ${ready.message}.`, fix);
+    }
   }
 }
 
 export async function* checkFleet(release: Release): AsyncGenerator<Finding> {
   const config = nameOf(CONFIG_KIND, await release.config());
   const pods = await release.haproxyPods();
-  if (pods.length === 0)
+  if (pods.length === 0) {
     yield error(
       "NoHAProxyPods",
       config,
       "No pod matches spec.podSelector.",
       "Scale up the HAProxy workload, or correct the selector.",
     );
+  }
   yield* checkReadiness(pods, "HAProxyNotReady");
   const cfg = await release.published();
-  if (cfg === undefined)
+  if (cfg === undefined) {
     return yield error(
       "NotPublished",
       config,
       "It has no HAProxyCfg.",
       "Fix the other findings first, then read the leader's log.",
     );
+  }
   yield* checkConditions(cfg);
   for (const pod of pods) yield* checkPod(pod, cfg);
 }

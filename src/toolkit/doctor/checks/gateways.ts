@@ -48,9 +48,11 @@ export async function* checkGateways(release: Release): AsyncGenerator<Finding> 
     classes.has(each.spec.gatewayClassName),
   );
   // A tenant's mistake does not make the release unhealthy. The writes check reports the controller's own failures.
-  for (const gateway of gateways)
-    for (const finding of distinctFindings(fromConditions(nameOf("Gateway", gateway), gateway.status)))
+  for (const gateway of gateways) {
+    for (const finding of distinctFindings(fromConditions(nameOf("Gateway", gateway), gateway.status))) {
       yield { ...finding, severity: "warning" };
+    }
+  }
 
   const programmed = new Set(gateways.filter(isProgrammed).map(({ metadata }) => metadata.uid));
   if (programmed.size === 0) return;

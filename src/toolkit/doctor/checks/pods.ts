@@ -22,13 +22,14 @@ export function* checkReadiness(pods: readonly Pod[], code: string): Generator<F
 export async function* checkController(release: Release): AsyncGenerator<Finding> {
   const deployment = await release.controller();
   const pods = await release.controllerPods();
-  if (pods.length === 0)
+  if (pods.length === 0) {
     yield error(
       "ControllerNotReady",
       nameOf("Deployment", deployment),
       "It has no pods, so no change reaches HAProxy.",
       `Scale it up, or read \`kubectl -n ${release.namespace} describe deployment ${deployment.metadata.name}\`.`,
     );
+  }
   yield* checkReadiness(pods, "ControllerNotReady");
 }
 
@@ -45,12 +46,14 @@ export async function* checkLeader(release: Release): AsyncGenerator<Finding> {
   if (lease === undefined) return yield noLeader("It does not exist");
   if (lease.holder === "") return yield noLeader("No controller holds it");
   const age = Math.round((Date.now() - (lease.renewTimeMs ?? 0)) / 1_000);
-  if (age > lease.durationSeconds) yield noLeader(`${lease.holder} last renewed it ${age} s ago`);
-  else if (lease.isYielding)
+  if (age > lease.durationSeconds) {
+    yield noLeader(`${lease.holder} last renewed it ${age} s ago`);
+  } else if (lease.isYielding) {
     yield noLeader(
       `${lease.holder} holds it without a valid configuration`,
       "The configuration is invalid, or a watched resource cannot be read. See the other findings and that pod's log.",
     );
+  }
 }
 
 export async function* checkVersions(release: Release): AsyncGenerator<Finding> {
@@ -63,11 +66,12 @@ export async function* checkVersions(release: Release): AsyncGenerator<Finding> 
   const groups = [...Map.groupBy(images, ({ image }) => image)].map(
     ([image, pods]) => `${image} (${pods[0]!.pod}${pods.length > 1 ? ` and ${pods.length - 1} more` : ""})`,
   );
-  if (groups.length > 1)
+  if (groups.length > 1) {
     yield warning(
       "VersionSkew",
       `Namespace ${release.namespace}`,
       `Controllers and agents run different images: ${groups.join(", ")}.`,
       "Wait for the rollout to finish. If it is stuck, fix the unready pods or run `helm rollback`.",
     );
+  }
 }

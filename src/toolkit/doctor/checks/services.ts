@@ -41,13 +41,14 @@ export function findBreak(
   if (selected.length === 0) return selectsNoHaproxyPod(object, selector);
   const names = new Set(selected.flatMap(portsOf).map(({ name }) => name));
   const unknown = spec.ports?.find(({ targetPort }) => typeof targetPort === "string" && !names.has(targetPort));
-  if (unknown !== undefined)
+  if (unknown !== undefined) {
     return error(
       "ServicePortUnknown",
       object,
       `Its port ${unknown.port} leads to the port ${JSON.stringify(unknown.targetPort)}, which no HAProxy pod has.`,
       `${RESTORE}, or correct the targetPort.`,
     );
+  }
   if (slices.some(hasReadyEndpoint)) return undefined;
   const command = `kubectl -n ${metadata.namespace} get endpointslices -l ${SERVICE_NAME_LABEL}=${metadata.name}`;
   const writer = Object.keys(selector).length === 0 ? "the HAPTIC controller" : "kube-controller-manager";
@@ -74,24 +75,26 @@ export async function* checkServices(release: Release): AsyncGenerator<Finding> 
   const labeled = await release.list<Service>(release.target("v1", "services"), labels);
   // The Service for metrics has the same labels.
   const services = labeled.filter(({ spec }) => spec.publishNotReadyAddresses !== true);
-  if (services.length === 0 && !pods.flatMap(portsOf).some(({ hostPort }) => hostPort !== undefined))
+  if (services.length === 0 && !pods.flatMap(portsOf).some(({ hostPort }) => hostPort !== undefined)) {
     yield error(
       "ServiceMissing",
       `Namespace ${release.namespace}`,
       "The release has no HAProxy Service, and its pods have no host ports, so no request reaches an Ingress.",
       `${RESTORE}.`,
     );
+  }
   for (const service of services) {
     const { name } = service.metadata;
     const target = { ...ENDPOINT_SLICES, namespace: release.namespace };
     const finding = findBreak(service, await release.list<EndpointSlice>(target, { [SERVICE_NAME_LABEL]: name }), pods);
     if (finding !== undefined) yield finding;
-    if (isPending(service))
+    if (isPending(service)) {
       yield warning(
         "LoadBalancerPending",
         nameOf("Service", service),
         "Its load balancer has no address, so clients can use only its node ports.",
         `Read \`kubectl -n ${release.namespace} describe service ${name}\`. Without load balancers, use the type NodePort or host ports.`,
       );
+    }
   }
 }

@@ -38,15 +38,16 @@ export async function* checkStore(release: Release): AsyncGenerator<Finding> {
   const fix = `Run at least ${quorum + 1} pods. If some are missing or unready, read \`${kubectl} describe statefulset ${name}\`.`;
   const ready = pods.filter(isReady).length;
   const needed = Math.max(quorum, Math.floor(pods.length / 2) + 1);
-  if (ready === 0)
+  if (ready === 0) {
     yield error("StoreUnavailable", object, "No pod is ready, so rate limits count in each pod or answer 503.", fix);
-  else if (ready <= needed)
+  } else if (ready <= needed) {
     yield warning(
       "StoreCannotFailOver",
       object,
       `Losing the primary's pod would stop the store: a failover needs ${needed} other pods, and ${ready - 1} are ready.`,
       fix,
     );
+  }
   yield* checkReadiness(pods, "StoreNotReady");
 }
 
@@ -56,12 +57,13 @@ export async function* checkCache(release: Release): AsyncGenerator<Finding> {
   if (settingAt(settings, "sharedCache.enabled") !== true || typeof name !== "string") return;
   const pods = await podsBehind(release, name);
   if (pods === undefined) return;
-  if (!pods.some(isReady))
+  if (!pods.some(isReady)) {
     yield error(
       "CacheUnavailable",
       `Service ${release.namespace}/${name}`,
       "No Varnish pod is ready, so every request bypasses the cache.",
       `Scale up the workload ${name}, or read \`kubectl -n ${release.namespace} get events\`.`,
     );
+  }
   yield* checkReadiness(pods, "CacheNotReady");
 }

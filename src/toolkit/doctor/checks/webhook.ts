@@ -38,13 +38,14 @@ export async function* checkWebhook(release: Release): AsyncGenerator<Finding> {
       ({ name, clientConfig }) =>
         name.endsWith(".haproxy-haptic.org") && clientConfig.service?.namespace === release.namespace,
     );
-  if (hooks.length === 0)
+  if (hooks.length === 0) {
     return yield warning(
       "WebhookNotRegistered",
       nameOf("Deployment", deployment),
       "No ValidatingWebhookConfiguration points to its webhook, so invalid objects are admitted.",
       "Restore it with `helm upgrade`.",
     );
+  }
   const secretName = mountedSecret(spec, "run", directory);
   const secret = secretName === undefined ? undefined : await readTlsSecret(release, secretName);
   for (const group of Map.groupBy(hooks, ({ clientConfig }) => JSON.stringify(clientConfig)).values()) {
@@ -54,20 +55,22 @@ export async function* checkWebhook(release: Release): AsyncGenerator<Finding> {
     const effect = failsClosed ? "Writes of validated objects fail." : "Objects are admitted without validation.";
     const { name, namespace } = clientConfig.service!;
     const problem = await findServiceProblem(release, name);
-    if (problem !== undefined)
+    if (problem !== undefined) {
       yield error(
         "WebhookUnavailable",
         object,
         `Service ${namespace}/${name} ${problem}. ${effect}`,
         "Get a controller pod ready, or restore the Service with `helm upgrade`.",
       );
+    }
     // The certificates check reports an unusable Secret.
     if (secret?.chain[0] === undefined) continue;
     const host = `${name}.${namespace}.svc`;
     const fix = "Run `helm upgrade`. With cert-manager, check its Certificate and the CA injector.";
-    if (!isTrusted(secret.chain, parseCertificates(Buffer.from(clientConfig.caBundle ?? "", "base64"))))
+    if (!isTrusted(secret.chain, parseCertificates(Buffer.from(clientConfig.caBundle ?? "", "base64")))) {
       yield error("WebhookUntrusted", object, `Its caBundle does not trust ${secret.object}. ${effect}`, fix);
-    else if (secret.chain[0].checkHost(host, { subject: "never" }) === undefined)
+    } else if (secret.chain[0].checkHost(host, { subject: "never" }) === undefined) {
       yield error("WebhookUntrusted", object, `${secret.object} is not valid for ${host}. ${effect}`, fix);
+    }
   }
 }

@@ -21,8 +21,9 @@ export const readSetting = (spec: HAProxyTemplateConfigSpec, path: string): stri
   stringsAt(spec.templatingSettings?.extraContext, path)[0];
 
 export function classOf(object: KubeObject): { kind: ClassKind; name: string } | undefined {
-  if (object.kind === "Gateway" && isGatewayApi(object))
+  if (object.kind === "Gateway" && isGatewayApi(object)) {
     return { kind: "GatewayClass", name: stringsAt(object.spec, "gatewayClassName")[0] ?? "" };
+  }
   const [name = object.metadata.annotations?.["kubernetes.io/ingress.class"]] = stringsAt(
     object.spec,
     "ingressClassName",
@@ -38,8 +39,9 @@ export function createClass(kind: ClassKind, name: string, spec: HAProxyTemplate
 
 /** Without the chart's setting, the IngressClasses are those that every validation test may assume. */
 function listOwnNames(kind: ClassKind, spec: HAProxyTemplateConfigSpec): string[] {
-  if (kind === "GatewayClass")
+  if (kind === "GatewayClass") {
     return ["gatewayClass.name", "sharedAddress.className"].flatMap((path) => readSetting(spec, path) ?? []);
+  }
   const installed = readSetting(spec, "classCheck.ingressClass");
   if (installed !== undefined) return [installed];
   return valuesAt(spec.validationTests?.[GLOBAL_TEST], "fixtures.ingressClasses").flatMap((fixture) => {

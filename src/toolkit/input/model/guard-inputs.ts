@@ -124,13 +124,19 @@ export class SecretStandIns {
           "data"
         ] as Entries;
         entries[entry] = atob(identity[entry] ?? identity["tls.crt"]!);
-      } else if (entry === "pubkey.pem" || entry === "jwks.json") entries[entry] = createPublicKeys();
-      else if (entry === "auth") entries[entry] = `${STAND_IN_ISSUER}:{PLAIN}${digest}`;
+      } else if (entry === "pubkey.pem" || entry === "jwks.json") {
+        entries[entry] = createPublicKeys();
+      } else if (entry === "auth") {
+        entries[entry] = `${STAND_IN_ISSUER}:{PLAIN}${digest}`;
+      }
       // This is valid as an API key, and as the password of the user that the entry names.
-      else if (entry === "keys" || !(isClient || entry === "ca.crl")) entries[entry] = `{PLAIN}${digest}`;
+      else if (entry === "keys" || !(isClient || entry === "ca.crl")) {
+        entries[entry] = `{PLAIN}${digest}`;
+      }
     }
-    for (const [entry, text] of source.entries)
+    for (const [entry, text] of source.entries) {
       if (text !== undefined && !(identity && entry.startsWith("tls."))) entries[entry] = text;
+    }
     return entries;
   }
 }

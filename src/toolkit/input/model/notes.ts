@@ -14,8 +14,9 @@ const nameSome = (names: readonly string[]): string =>
 /** Each line completes "assuming …". */
 export function describeAssumed(objects: readonly KubeObject[]): string[] {
   return [...Map.groupBy(objects, ({ kind }) => kind)].flatMap(([kind, same]) => {
-    if (kind === "Gateway")
+    if (kind === "Gateway") {
       return same.map((each) => `the ${describeObject(each)}, with ${describeListeners(each)} and no policies`);
+    }
     const names = nameSome(same.map((each) => describeObject(each).slice(kind.length + 1)));
     const plural = kind.endsWith("s") ? "es" : "s";
     const suffix = `${same.length > 1 ? plural : ""} ${names}`;
@@ -31,8 +32,9 @@ export const describeAuthServices = (services: readonly KubeObject[]): string[] 
 
 /** Completes "assuming …". */
 export function describeSource({ object, metadata }: SecretSource, { data }: KubeObject): string {
-  if (object.kind === "Secret" && Object.keys(data as object).length === 0)
+  if (object.kind === "Secret" && Object.keys(data as object).length === 0) {
     return `unknown content in the encrypted ${keyOf("Secret", metadata)}`;
+  }
   const origin =
     object.kind === "Secret" ? "SOPS has encrypted" : `the ${object.kind} ${object.metadata.name} provides`;
   return `valid content in the ${keyOf("Secret", metadata)}, which ${origin}`;

@@ -41,8 +41,9 @@ function resolvePorts(service: KubeObject, pods: readonly WorkloadPods[] | undef
     const [name = ""] = stringsAt(entry, "name");
     const [protocol = "TCP"] = stringsAt(entry, "protocol");
     const [appProtocol] = stringsAt(entry, "appProtocol");
-    if (port !== undefined || pods === undefined)
+    if (port !== undefined || pods === undefined) {
       return { name, port: port ?? own, protocol, ...(appProtocol && { appProtocol }) };
+    }
     gaps.push(`no pod for port ${own} of the ${describeObject(service)}: no container has a port named ${targetPort}`);
     return [];
   });
@@ -67,13 +68,17 @@ export function assumePods(objects: readonly KubeObject[], { history, assumed, i
     const running = selected.filter(({ replicas }) => replicas > 0);
     const runsElsewhere = assumed.has(service) || (hasSelector && !described.has(namespace));
     for (const { object } of selected) used.add(describeObject(object));
-    if (runsElsewhere || running.length > 0)
+    if (runsElsewhere || running.length > 0) {
       slices.push(
         createSlice(service, resolvePorts(service, runsElsewhere ? undefined : running, gaps), indexOf(service)),
       );
-    else if (selected.length > 0) gaps.push(`no pod for the ${key}: its workload has 0 replicas`);
-    else if (hasSelector) gaps.push(`no pod for the ${key}: its selector matches no workload in the files`);
-    else gaps.push(`no pod for the ${key}: without a selector, pods come only from the EndpointSlices in the files`);
+    } else if (selected.length > 0) {
+      gaps.push(`no pod for the ${key}: its workload has 0 replicas`);
+    } else if (hasSelector) {
+      gaps.push(`no pod for the ${key}: its selector matches no workload in the files`);
+    } else {
+      gaps.push(`no pod for the ${key}: without a selector, pods come only from the EndpointSlices in the files`);
+    }
   }
   return { slices, used, gaps };
 }

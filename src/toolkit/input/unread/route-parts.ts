@@ -91,15 +91,19 @@ export function findRouteParts(root: unknown, prefixes: readonly string[]): Rout
   const visit = (value: unknown, path: readonly string[]): void => {
     const key = path.at(-1) ?? "";
     if (isRecord(value) && value["enabled"] === false && SECTION_KEY.test(key) && !hasMember(value, isEnabled)) return;
-    if (isPart(value, key) && !CLIENT_SPEC.test(`${kind} ${path.join(".")}`)) add(path, withoutPodSettings(value));
-    else if (Array.isArray(value)) for (const item of value) visit(item, path);
-    else if (isRecord(value)) for (const [name, member] of listMembers(value)) visit(member, [...path, name]);
-    else if (
+    if (isPart(value, key) && !CLIENT_SPEC.test(`${kind} ${path.join(".")}`)) {
+      add(path, withoutPodSettings(value));
+    } else if (Array.isArray(value)) {
+      for (const item of value) visit(item, path);
+    } else if (isRecord(value)) {
+      for (const [name, member] of listMembers(value)) visit(member, [...path, name]);
+    } else if (
       typeof value === "string" &&
       /:\s|":/.test(value) &&
       (path.length === 0 || EMBEDDING_PATH.test(path.join()))
-    )
+    ) {
       visitText(value, path);
+    }
   };
 
   visit(root, []);

@@ -24,10 +24,11 @@ function staysInside(link: string, root: string): boolean {
 /** Throws InputError if `root` is reached through a symbolic link, or has one that leaves it. */
 export function assertNoEscapingLinks(root: string): void {
   if (root === "-" || !existsSync(root)) return;
-  if (realpathSync.native(root) !== resolve(root))
+  if (realpathSync.native(root) !== resolve(root)) {
     throw new InputError([
       ofFile(root, "--untrusted refuses a path through a symbolic link; pass the real path, or -"),
     ]);
+  }
   if (!lstatSync(root).isDirectory()) return;
   const escaping = [...listLinks(root, false)].filter((link) => !staysInside(link, root));
   const message = `--untrusted refuses a symbolic link unless it leads to a visible file in ${root}; replace it with a copy`;

@@ -198,10 +198,11 @@ async function checkIngresses(
 
   const notes = [...input.notes, ...translation.notes, ...warnings];
   const classes = [...new Set(subjects.flatMap((subject) => subject.class ?? []))].sort();
-  if (classes.length > 1)
+  if (classes.length > 1) {
     notes.push(
       `The classes ${JSON.stringify(classes)} were checked as one release. Use --class to keep internal and public classes apart.`,
     );
+  }
   const dialects = loaded.spec.templatingSettings?.extraContext?.["annotationDialects"] as Record<string, Dialect>;
   return {
     objects,

@@ -59,8 +59,9 @@ async function compareOne(old: Address, next: Address, scheme: Scheme, probe: Pr
   const url = `${scheme}://${probe.host}${probe.target}`;
   const [before, after] = await Promise.all([replay(old, scheme, probe), replay(next, scheme, probe)]);
   let fields = differingFields(before, after);
-  if (fields.length > 0 && !fields.includes("status") && !probe.guardOnly)
+  if (fields.length > 0 && !fields.includes("status") && !probe.guardOnly) {
     fields = withoutVaryingFields(fields, before, await replay(old, scheme, probe), after);
+  }
   const found = classify(before, after, url, fields);
   const { object, method, guardOnly, unreached } = probe;
   const result = { object, method, url, old: before, new: after, fields };
@@ -76,8 +77,9 @@ export async function compareProxies(
 ): Promise<Comparison> {
   const schemes = SCHEMES.filter((scheme) => old.ports[scheme] !== undefined && next.ports[scheme] !== undefined);
   if (schemes.length === 0) throw new UsageError("--compare: one address is only HTTP and the other only HTTPS");
-  if (old.host === next.host && schemes.some((scheme) => old.ports[scheme] === next.ports[scheme]))
+  if (old.host === next.host && schemes.some((scheme) => old.ports[scheme] === next.ports[scheme])) {
     throw new UsageError("--compare: both addresses are the same", "Name the old proxy, then the new one.");
+  }
   for (const scheme of schemes) for (const address of [old, next]) await assertReachable(address, scheme);
 
   const jobs = probes.flatMap((probe) => schemes.map((scheme) => ({ probe, scheme })));

@@ -30,8 +30,9 @@ function classify(base: Finding, notice: Notice, { events }: Rules, input: Input
   const { reason, message } = notice;
   if (events.sharedReasons.includes(reason)) return { ...base, status: "different", message };
   const { kind, namespace, name = "" } = new RegExp(events.missingReference).exec(message)?.groups ?? {};
-  if (kind !== undefined && !input.knows(kind, namespace, name))
+  if (kind !== undefined && !input.knows(kind, namespace, name)) {
     return { ...base, status: "unverified", message: `${kind} ${name} is not in the input. ${base.message}`.trim() };
+  }
   const lost = { ...base, status: "lost", message } as const;
   if (closesRoute(notice, events)) return { ...lost, impact: "blocked" };
   return base.security ? { ...lost, impact: "exposed" } : lost;

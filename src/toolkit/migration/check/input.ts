@@ -87,8 +87,9 @@ export function fromFiles(files: LoadedFiles, { subject, references }: Rules, na
     const reject = (problem: string): InputError =>
       new InputError([ofFile(position.file, `${id} ${problem}`, position.line)]);
     if (object.kind === subject.kind) {
-      if (object.apiVersion !== subject.apiVersion)
+      if (object.apiVersion !== subject.apiVersion) {
         throw reject(`is ${object.apiVersion}. Convert it to ${subject.apiVersion}.`);
+      }
       if (ids.has(id)) throw reject("is defined twice. Check one environment at a time.");
     }
     ids.add(id);

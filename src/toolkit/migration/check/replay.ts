@@ -26,11 +26,12 @@ export function parseAddress(text: string): Address {
   const pattern = /^(?:(?<scheme>https?):\/\/)?(?<host>[-.\w]+|\[[\da-f:.]+\])(?<ports>(?::\d+){0,2})\/?$/i;
   const { scheme, host, ports = "" } = pattern.exec(isIP(text) === 6 ? `[${text}]` : text)?.groups ?? {};
   const numbers = ports.split(":").slice(1).map(Number);
-  if (host === undefined || numbers.some((port) => port < 1 || port > 65_535) || (scheme && numbers.length > 1))
+  if (host === undefined || numbers.some((port) => port < 1 || port > 65_535) || (scheme && numbers.length > 1)) {
     throw new UsageError(
       `--compare: ${JSON.stringify(text)} is not an address`,
       "Use HOST, HOST:HTTP_PORT:HTTPS_PORT, or http://HOST:PORT for one scheme.",
     );
+  }
   const name = host.replace(/^\[|\]$/g, "");
   const [first, second] = numbers;
   if (scheme?.toLowerCase() === "https") return { host: name, ports: { https: first ?? 443 } };

@@ -106,10 +106,12 @@ export function applyValues(finding: Finding, suggested: Pick<Translation, "valu
  * Whether `actual` contains `expected`. Maps, and lists of objects such as manifests and ports, may have extra entries.
  */
 function includes(actual: unknown, expected: unknown): boolean {
-  if (Array.isArray(actual) && Array.isArray(expected) && expected.some(isRecord))
+  if (Array.isArray(actual) && Array.isArray(expected) && expected.some(isRecord)) {
     return expected.every((item) => actual.some((other) => includes(other, item)));
-  if (isRecord(actual) && isRecord(expected))
+  }
+  if (isRecord(actual) && isRecord(expected)) {
     return Object.keys(expected).every((key) => includes(actual[key], expected[key]));
+  }
   return isDeepStrictEqual(actual, expected);
 }
 

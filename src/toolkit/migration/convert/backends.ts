@@ -29,18 +29,22 @@ export function targetsOf(
   if (!route.canary) return [{ backendRefs: [main] }];
   const canary = backendRefOf(installation, route, route.canary.path.backend);
   const own = route.canary.settings;
-  if (route.settings["affinity"] !== undefined && own["canary-sticky"] !== false)
+  if (route.settings["affinity"] !== undefined && own["canary-sticky"] !== false) {
     throw new Unconvertible(`The canary ${route.canary.name} is sticky. Use sessionPersistence with weights.`);
+  }
   const { "canary-by-header": name, "canary-by-header-value": value, "canary-by-header-pattern": pattern } = own;
   const on = (header: JsonMap, backend: JsonMap) => ({ headers: [header], backendRefs: [backend] });
   const both = (header: (word: string) => JsonMap) => [on(header("always"), canary), on(header("never"), main)];
   const targets = [];
-  if (name && value) targets.push(on({ name, value }, canary));
-  else if (name && pattern)
+  if (name && value) {
+    targets.push(on({ name, value }, canary));
+  } else if (name && pattern) {
     targets.push(on({ type: "RegularExpression", name, value: `.*(?:${pattern as string}).*` }, canary));
-  else if (name) targets.push(...both((word) => ({ name, value: word })));
+  } else if (name) {
+    targets.push(...both((word) => ({ name, value: word })));
+  }
   const cookie = (own["canary-by-cookie"] as string | undefined)?.replaceAll(".", "[.]");
-  if (cookie !== undefined)
+  if (cookie !== undefined) {
     targets.push(
       ...both((word) => ({
         type: "RegularExpression",
@@ -48,6 +52,7 @@ export function targetsOf(
         value: `(.*[;,] *)?${cookie}=${word}([;,].*)?`,
       })),
     );
+  }
   const total = Number(own["canary-weight-total"] ?? 100);
   const weight = Math.min(Number(own["canary-weight"] ?? 0), total);
   return [

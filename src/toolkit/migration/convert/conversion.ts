@@ -196,8 +196,9 @@ export async function convert(options: ConversionOptions): Promise<Conversion> {
   let notes: string[] | undefined;
   do {
     output = converter.build(options.allowDifferences);
-    if (await checkRound(converter, output, rendered, checked, options))
+    if (await checkRound(converter, output, rendered, checked, options)) {
       notes = await rehearseCreation(output, options);
+    }
   } while (notes === undefined);
   const results = [...output.byCandidate.keys()].flatMap((each) => checked.get(each) ?? []);
   const { target, existing, knowsCertificates } = installation;

@@ -182,8 +182,9 @@ export class Converter {
     if (!included.every(isNew)) return this.build(allowDifferences);
 
     const routes = [...new Set([...byCandidate.values()].flat())];
-    for (const each of this.candidates)
+    for (const each of this.candidates) {
       if (each.reasons.length === 0 && each.existingRoutes.length > 0) byCandidate.set(each, [...each.existingRoutes]);
+    }
     return {
       objects: routes.length === 0 ? [] : [...gateway.build(), ...routes],
       byCandidate,
@@ -220,7 +221,7 @@ export class Converter {
       ({ host }) => host,
     );
     const excluded = new Set(this.candidates.filter(({ reasons }) => reasons.length > 0));
-    for (const { ingress, hosts } of excluded)
+    for (const { ingress, hosts } of excluded) {
       for (const { host, each } of hosts.flatMap((name) => users.get(name)!)) {
         if (excluded.has(each)) continue;
         const shared = host === "" ? "rules without a host" : `the host ${host}`;
@@ -229,6 +230,7 @@ export class Converter {
         );
         excluded.add(each);
       }
+    }
   }
 
   /** An alias or a redirecting host gets the certificate of its main host, if that covers it. */
@@ -241,9 +243,11 @@ export class Converter {
     );
     for (const route of included.flatMap(({ routes }) => routes)) {
       const main = used.get(route.host);
-      for (const host of [...hostsOf(route), ...redirectingHosts(route)])
-        if (!used.has(host) && main?.names.some((name) => [host, host.replace(/^[^.]+/, "*")].includes(name)))
+      for (const host of [...hostsOf(route), ...redirectingHosts(route)]) {
+        if (!used.has(host) && main?.names.some((name) => [host, host.replace(/^[^.]+/, "*")].includes(name))) {
           used.set(host, { ...main, host });
+        }
+      }
     }
     const owners = Map.groupBy(
       included.flatMap((each) => (specOf(each.ingress).tls ?? []).map(({ secretName }) => ({ each, secretName }))),
@@ -283,9 +287,10 @@ function withDNS(object: KubeObject, { ingress }: Candidate): KubeObject {
 /** Adds a reason to the candidates whose objects the Gateway cannot take. */
 function rejectMisfits(byCandidate: Output["byCandidate"]): void {
   for (const [candidate, objects] of byCandidate) {
-    if (objects.some((each) => (gatewaySpecOf(each).parentRefs?.length ?? 0) > MAX_PARENT_REFS))
+    if (objects.some((each) => (gatewaySpecOf(each).parentRefs?.length ?? 0) > MAX_PARENT_REFS)) {
       candidate.reasons.push(
         `Its route would need more than ${MAX_PARENT_REFS} parents. Give the hosts below it a rule for /, or pass --listeners gateway.`,
       );
+    }
   }
 }

@@ -40,8 +40,9 @@ function nameAuthService(
     owner.canary ||
     hasAccessCheck(decodeChain(owner.steps), installation.context) ||
     !owner.ingress.startsWith(`${namespace}/`)
-  )
+  ) {
     throw new Unconvertible(`${url.key}: a route cannot ask its own host. Name the auth service's Service in the URL.`);
+  }
   const { name, port } = backendRefOf(installation, owner, owner.backend) as { name: string; port: number };
   settings.set("auth-url", {
     ...url,

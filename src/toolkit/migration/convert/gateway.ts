@@ -75,13 +75,15 @@ export class GatewayBuilder {
     const { target, existing, ports, certificates, defaultCertificate } = options;
     this.#names = new Set(existing.keys);
     this.#gateway = this.#addParent("Gateway", target, existing.gateway);
-    for (const set of existing.parents.filter(({ kind }) => kind === "ListenerSet"))
+    for (const set of existing.parents.filter(({ kind }) => kind === "ListenerSet")) {
       this.#addParent("ListenerSet", set.metadata as Reference, set);
+    }
 
     // With ListenerSets, each run has the same Gateway. Like an IngressClass, it is then open to all namespaces.
     const open = target.usesSets && { allowedRoutes: EVERY_NAMESPACE };
-    if (!this.#listenersOn("HTTP").some(({ host }) => host === ""))
+    if (!this.#listenersOn("HTTP").some(({ host }) => host === "")) {
       this.#addListener(this.#gateway, { name: "http", protocol: "HTTP", port: ports.http, ...open });
+    }
     const fallback = defaultCertificate === undefined ? [] : [{ host: "", secrets: [defaultCertificate], names: [] }];
     const taken = new Set(this.#listenersOn("HTTPS").map(({ host }) => host));
     const missing: HostCertificate[] = [...certificates, ...fallback].filter(({ host }) => !taken.has(host));
@@ -130,15 +132,17 @@ export class GatewayBuilder {
 
   #addListener(parent: Parent, spec: ListenerSpec, isNew = true): void {
     let { name } = spec;
-    for (let number = 2; parent.listeners.some((each) => each.spec.name === name); number++)
+    for (let number = 2; parent.listeners.some((each) => each.spec.name === name); number++) {
       name = `${spec.name}-${number}`;
+    }
     parent.listeners.push({ spec: { ...spec, name }, parent, host: spec.hostname ?? "", isNew, users: new Set() });
   }
 
   #freeName(kind: string, namespace: string, wanted: string): string {
     let name = wanted;
-    for (let number = 2; this.#names.has(`${kind} ${namespace}/${name}`); number++)
+    for (let number = 2; this.#names.has(`${kind} ${namespace}/${name}`); number++) {
       name = `${wanted.slice(0, 240).replace(/[-.]+$/, "")}-${number}`;
+    }
     this.#names.add(`${kind} ${namespace}/${name}`);
     return name;
   }

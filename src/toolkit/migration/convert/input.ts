@@ -78,11 +78,12 @@ async function readConfiguration(kube: KubeClient, wanted: string | undefined): 
     });
   const found = items.filter((each) => wanted === undefined || [idOf(each), each.metadata.name].includes(wanted));
   if (found.length === 0 && wanted === undefined) return [];
-  if (found.length !== 1)
+  if (found.length !== 1) {
     throw new UsageError(
       `the cluster has ${found.length} ${CONFIG_KIND} objects${wanted === undefined ? "" : ` named ${wanted}`}`,
       `Select one with --crd-name: ${items.map(idOf).join(", ")}.`,
     );
+  }
   const libraries = await listLibraries({ kube, namespace: found[0]!.metadata.namespace ?? "" });
   const withKind = (kind: string) => (object: KubeObject) => ({ ...object, apiVersion: API_VERSION, kind });
   return [...found.map(withKind(CONFIG_KIND)), ...libraries.map(withKind(LIBRARY_KIND))];
@@ -117,10 +118,12 @@ async function readExisting(kube: KubeClient, namespace: string | undefined) {
     let found = await tryListing(kube, kind, { apiVersion, resource });
     if (found === 403) forbidden.push(resource);
     else (found === 404 ? absent : listed).add(kind);
-    if (found === 403 && namespace !== undefined)
+    if (found === 403 && namespace !== undefined) {
       found = await tryListing(kube, kind, { apiVersion, resource, namespace });
-    if (typeof found !== "number")
+    }
+    if (typeof found !== "number") {
       existing.push(...found.filter(({ metadata }) => kind !== "Ingress" || metadata.namespace !== namespace));
+    }
   }
   const note = `Listing ${forbidden.join(", ")} in all namespaces is forbidden, so the result may not fit the existing ones.`;
   return { existing, listed, absent, notes: forbidden.length === 0 ? [] : [note] };

@@ -48,10 +48,11 @@ function priorityOf({ match, path, length }: IngressRoute): number {
 
 /** Throws Unconvertible. */
 export function checkPath({ match, path }: IngressRoute): void {
-  if (match === "regex" && /\(\?[=!]/.test(path))
+  if (match === "regex" && /\(\?[=!]/.test(path)) {
     throw new Unconvertible(
       `The path ${JSON.stringify(path)} looks ahead, which a route cannot. Split it into several.`,
     );
+  }
 }
 
 /**
@@ -84,8 +85,9 @@ export function matchesOf(routes: readonly IngressRoute[]): Map<IngressRoute, Pa
 /** The one of a host's routes that serves a path. Undefined also if JavaScript cannot evaluate an expression. */
 export function findRoute(routes: readonly IngressRoute[], path: string): IngressRoute | undefined {
   const serves = ({ match, path: own }: IngressRoute): boolean => {
-    if (match === "regex")
+    if (match === "regex") {
       return new RegExp(`^(?:${own.replace("(?i)", "")})`, own.includes("(?i)") ? "i" : "").test(path);
+    }
     if (match === "exact") return path === own;
     return match === "string-prefix" ? path.startsWith(own) : `${path}/`.startsWith(`${withoutSlash(own)}/`);
   };

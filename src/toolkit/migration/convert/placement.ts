@@ -53,12 +53,15 @@ export class Placer {
       const isGuardFeature = guardFeatures.has(setting.feature ?? "");
       this.#entries.set(name, { ...setting, isGuardFeature, annotation: isTaken ? annotation : undefined });
     };
-    for (const setting of features.flatMap(({ settings }) => settings))
+    for (const setting of features.flatMap(({ settings }) => settings)) {
       add(setting.name, setting, setting.native === false ? undefined : PREFIX + setting.name);
+    }
     // A user's own annotation keeps its name.
-    for (const { detect, annotations } of dialects)
-      for (const each of annotations.filter(({ setting, feature }) => !this.#entries.has(setting) && !feature))
+    for (const { detect, annotations } of dialects) {
+      for (const each of annotations.filter(({ setting, feature }) => !this.#entries.has(setting) && !feature)) {
         add(each.setting, each, detect.annotationPrefixes[0] + each.name);
+      }
+    }
   }
 
   /** Throws Unconvertible. */
@@ -71,8 +74,9 @@ export class Placer {
     const placed = guardFields.map(([name, { value }]) => this.#toField(name, value, namespace));
     if (style === "standard" && placed.every((each) => each !== undefined)) {
       fields.push(...placed);
-      for (const name of own.keys())
+      for (const name of own.keys()) {
         if (this.#entries.get(name)?.isGuardFeature && !this.#staysAnnotation(name, all)) own.delete(name);
+      }
     }
 
     const annotations: Record<string, string> = {};
@@ -88,8 +92,9 @@ export class Placer {
     }
     const policy = mergeAll(fields);
     const [problem] = fields.length === 0 ? [] : this.#schema.problems(policy);
-    if (problem !== undefined)
+    if (problem !== undefined) {
       throw new Unconvertible(`Its policy would be invalid: ${problem.field}: ${problem.message}. Convert it by hand.`);
+    }
     return { policy, isDefaultPolicy: defaultFields === fields.length, annotations };
   }
 
@@ -133,8 +138,9 @@ export class Placer {
   #unsupported(name: string, { key }: SettingValue): Unconvertible {
     const { advice } = this.#installation.context.conversion;
     const { feature = "", field } = this.#entries.get(name) ?? {};
-    if (field !== undefined)
+    if (field !== undefined) {
       return new Unconvertible(`${key}: spec.${field} of a policy cannot take this value. Change it.`);
+    }
     const fix = advice[name] ?? advice[feature] ?? "Remove it, or keep the Ingress";
     return new Unconvertible(`${key}: this setting is not converted. ${fix}.`);
   }

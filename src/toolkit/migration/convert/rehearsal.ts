@@ -29,8 +29,9 @@ const firstMatches = <T>(items: readonly T[], ...tests: ((item: T) => boolean)[]
 /** Returns why new objects must not make this change, or undefined if it only gives a route another listener. */
 function findObjection(change: RouteChange, { unverified }: Comparison, wasServed: boolean): string | undefined {
   const { route, before, after, settings, protection } = change;
-  if (wasServed)
+  if (wasServed) {
     return `Its objects would change ${before}: ${describeChange(change)}. Give that host a listener of its own first, or use another --gateway.`;
+  }
   const access = `${after} would also serve ${route} over ${describePorts(change)}`;
   const fix = "Give that route's parentRefs a sectionName, or use another --gateway.";
   const guards = settings.filter((each) => each.protection !== "kept").map(({ setting }) => setting);

@@ -64,10 +64,11 @@ export function mergeDrafts(drafts: readonly Draft[]): Draft[] {
     merged.flatMap(({ rules }) => rules).filter(({ policy }) => policy["rateLimit"]),
     ({ policy }) => policy,
   );
-  if (merged.filter(isLimited).length > 1 || limitedPolicies.length > 1)
+  if (merged.filter(isLimited).length > 1 || limitedPolicies.length > 1) {
     throw new Unconvertible(
       "Its paths share a rate limit, and each route or policy would get its own. Give the limit to a listener's policy.",
     );
+  }
   return merged;
 }
 

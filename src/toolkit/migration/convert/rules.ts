@@ -93,11 +93,12 @@ export class RuleConverter {
   }
 
   #convertPassthrough(route: IngressRoute, path: PathMatch, settings: Settings, style: Style): Draft[] {
-    if (this.#installation.target.isShared)
+    if (this.#installation.target.isShared) {
       throw new Unconvertible(
         `${settings.get("ssl-passthrough")!.key}: the shared address has no TLS listeners. ` +
           "Convert it in a later run with --address own and another --gateway.",
       );
+    }
     const { annotations } = this.#placer.place(addressLists(settings), "", "annotations");
     const rules = [
       { ...NO_ACTION, matches: [{}], backendRefs: [backendRefOf(this.#installation, route, route.backend!)] },
@@ -124,8 +125,9 @@ export class RuleConverter {
       !route.backend &&
       style === "standard" &&
       steps.every(({ name }) => this.#installation.context.routeSteps[name]?.forPods)
-    )
+    ) {
       return drafts;
+    }
     this.#writeOutDialect(route, settings, steps);
     const rewrite = convertRewrite(settings, steps, path.type === "PathPrefix");
     if (!route.backend) this.#answerWithoutPods(route, settings, steps);
@@ -168,8 +170,9 @@ export class RuleConverter {
   /** A path without a backend gets 404 after its guards, unless it has a response of its own. */
   #answerWithoutPods({ isLocation }: IngressRoute, settings: Settings, steps: readonly Step[]): void {
     if (isLocation || settings.has("fixed-response")) return;
-    for (const [name, value] of Object.entries({ "fixed-response": true, "fixed-response-code": 404 }))
+    for (const [name, value] of Object.entries({ "fixed-response": true, "fixed-response-code": 404 })) {
       settings.set(name, { key: name, value, isClusterDefault: false });
+    }
     // With no pod to protect and no credentials to guess, it needs no share of the Ingress's limit.
     if (steps.some(({ name }) => this.#installation.context.routeSteps[name]?.check && name !== "allow")) return;
     for (const name of settings.keys()) if (name.startsWith("rate-limit-")) settings.delete(name);
@@ -198,8 +201,9 @@ export class RuleConverter {
   #isRedirectedByRoot(route: IngressRoute): boolean {
     const all = this.#byHost.get(route.host)!;
     const root = all.find(isRoot);
-    if (root === undefined || root === route || hostsOf(route).some((host) => !hostsOf(root).includes(host)))
+    if (root === undefined || root === route || hostsOf(route).some((host) => !hostsOf(root).includes(host))) {
       return false;
+    }
     const hasSnippet = ({ flags }: IngressRoute): boolean => flags.includes("nginx-snippet");
     // The redirect has a snippet's headers. A location lacks those of the configuration snippet.
     const hasSameSnippets = route.isLocation ? !root.settings["configuration-snippet"] : root.ingress === route.ingress;
@@ -227,8 +231,9 @@ export class RuleConverter {
       const rules = [{ ...NO_ACTION, matches: [{ path: { type, value: "/" } }] }];
       drafts.push({ hosts: [route.host], scheme: "any", rules, annotations });
     }
-    for (const name of settings.keys())
+    for (const name of settings.keys()) {
       if (/^(host-alias$|apex-www-|redirect-from|default-backend-redirect|canary)/.test(name)) settings.delete(name);
+    }
     return drafts;
   }
 
@@ -242,8 +247,9 @@ export class RuleConverter {
     // Only such a route can have a snippet's headers on the redirect.
     const prefersRoute = style === "standard" || route.flags.includes("nginx-snippet");
     if (isOn && !isInherited && prefersRoute && trustedProxies.length === 0) return true;
-    if (isOn !== isInherited)
+    if (isOn !== isInherited) {
       settings.set("https-redirect", { key: "https-redirect", value: isOn, isClusterDefault: false });
+    }
     if (!isOn) for (const name of ["https-redirect-code", "https-redirect-port"]) settings.delete(name);
     return false;
   }
@@ -258,15 +264,20 @@ export class RuleConverter {
       set("backend-protocol", `${(protocol?.value as string | undefined)?.slice(0, 2) ?? "h1"}-ssl`);
       settings.delete("backend-tls");
     }
-    if ((settings.get("backend-protocol")?.value as string | undefined)?.endsWith("-ssl") !== true)
+    if ((settings.get("backend-protocol")?.value as string | undefined)?.endsWith("-ssl") !== true) {
       for (const name of ["backend-ciphers", "backend-ciphersuites", "backend-ssl-protocols"]) settings.delete(name);
+    }
     // An Ingress limits the cookie to its path.
-    if (settings.has("affinity") && !settings.has("session-cookie-path") && /^\/[-.~\w/]+$/.test(route.written))
+    if (settings.has("affinity") && !settings.has("session-cookie-path") && /^\/[-.~\w/]+$/.test(route.written)) {
       set("session-cookie-path", route.written.replace(/\/$/, ""));
+    }
     if (!route.isNginx) return;
     set("nginx-compatible", true);
     if (settings.has("affinity") && redirectsToHTTPS(route)) set("session-cookie-secure", true);
-    if (steps.some(({ name, fields }) => name === "remove_request_header" && /^authorization$/i.test(fields["name"]!)))
+    if (
+      steps.some(({ name, fields }) => name === "remove_request_header" && /^authorization$/i.test(fields["name"]!))
+    ) {
       append(settings, "request-remove-header", "auth-secret", "Authorization");
+    }
   }
 }

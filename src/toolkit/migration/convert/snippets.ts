@@ -101,8 +101,9 @@ function applyHeader(settings: Settings, { name, args }: Directive, constants: R
     const setting = option === "always" ? "response-add-header" : "response-add-header-on-success";
     // The library adds one without a value, to stop those of the server from being inherited.
     if (value !== "") append(settings, setting, key, [header, value]);
-  } else if (value !== "") append(settings, `${side}-set-header`, key, [header, value]);
-  else {
+  } else if (value !== "") {
+    append(settings, `${side}-set-header`, key, [header, value]);
+  } else {
     // Removals run first, so this one must also undo what was set before it.
     const earlier = settings.get(`${side}-set-header`);
     const kept = (earlier?.value as string[][] | undefined)?.filter(
@@ -121,8 +122,9 @@ function refuseSharedVariables(settings: Settings, { steps, authHeaders }: Ingre
   const reader = [...settings.values()].find(({ value }) => readsScope(value));
   if (reader === undefined && !readsScope(authHeaders) && !steps.includes("nginx_auth,")) return;
   const key = reader?.key ?? (settings.get("auth-snippet") ?? settings.get("auth-headers-configmap"))?.key;
-  if (key !== undefined)
+  if (key !== undefined) {
     throw new Unconvertible(`${key}: a route has no variables of NGINX snippets. Use those of annotations instead.`);
+  }
 }
 
 /** Throws Unconvertible. */
@@ -134,20 +136,25 @@ export function convertSnippets(settings: Settings, route: IngressRoute, context
     settings.delete(SNIPPETS[scope].name);
     for (const directive of programs[scope]) {
       const [variable = "", value = ""] = directive.args;
-      if (directive.name === "set" && variable !== "args") constants.set(variable, expand(value, constants));
+      if (directive.name === "set" && variable !== "args") {
+        constants.set(variable, expand(value, constants));
+      }
       // `grpc` only selects which directives apply, and locations.ts converts the answers.
       else if (
         sideOf(directive.name) === undefined &&
         directive.name !== "grpc" &&
         !(scope === "server" && answerOf(directive))
-      )
+      ) {
         throw refusal(scope, route, context);
+      }
     }
   }
   for (const name of Object.keys(HEADER_DIRECTIVES) as HeaderDirective[]) {
     if (route.backend === null && (sideOf(name) === "request" || name === "proxy_hide_header")) continue;
-    for (const directive of effective(programs, name))
-      if (!applyHeader(settings, directive, constants))
+    for (const directive of effective(programs, name)) {
+      if (!applyHeader(settings, directive, constants)) {
         throw refusal(programs.server.includes(directive) ? "server" : "location", route, context);
+      }
+    }
   }
 }

@@ -48,10 +48,11 @@ export function convertRewrite(settings: Settings, steps: readonly Step[], isPat
   const target = source.value as string;
   for (const name of ["rewrite-target", "prefix-rewrite"]) settings.delete(name);
   if (!target.startsWith("/")) {
-    if (/\$\{?\d/.test(target))
+    if (/\$\{?\d/.test(target)) {
       throw new Unconvertible(
         `${source.key}: a route cannot redirect with the groups of its path. Convert it by hand.`,
       );
+    }
     const location = steps.findLast(({ name }) => name === "redirect_url")!.fields["location"]!;
     settings.set("temporary-redirect", { ...source, value: location });
     return undefined;
@@ -64,8 +65,9 @@ export function convertRewrite(settings: Settings, steps: readonly Step[], isPat
     if (isPathPrefix) return urlRewrite("ReplacePrefixMatch", "replacePrefixMatch", target);
     throw new Unconvertible(`${source.key}: a route can replace only a path prefix. Use pathType: Prefix.`);
   }
-  if (rewrites.length === 1 && /^[-./\w]+$/.test(replacement))
+  if (rewrites.length === 1 && /^[-./\w]+$/.test(replacement)) {
     return urlRewrite("ReplaceFullPath", "replaceFullPath", replacement);
+  }
   append(settings, "path-rewrite", source.key, [withoutOuterGroup(pattern), replacement]);
   return undefined;
 }

@@ -45,20 +45,22 @@ export function chooseTarget({ gateway, address, listeners }: TargetFlags, surro
   const namespace = gateway.namespace ?? choose(inUse) ?? (address === "own" ? undefined : forSharing) ?? preferred[0]!;
 
   const found = named.find(({ metadata }) => metadata.namespace === namespace);
-  if (found !== undefined && !usable.includes(classOf(found)))
+  if (found !== undefined && !usable.includes(classOf(found))) {
     throw new UsageError(
       `the Gateway ${namespace}/${gateway.name} exists with the class ${JSON.stringify(classOf(found))}`,
       "Name another one with --gateway. If that class is the release's, pass its --values and omit --address.",
     );
+  }
   const isShared =
     found === undefined
       ? address === "shared" || (address === undefined && sharing.includes(namespace))
       : classOf(found) === classes.shared;
-  if (isShared && !sharing.includes(namespace))
+  if (isShared && !sharing.includes(namespace)) {
     throw new UsageError(
       `the release does not share its address with Gateways in the namespace ${namespace}`,
       "List the namespace in the Helm value sharedAddress.namespaces. With -f, pass all values of the release with --values.",
     );
+  }
   return {
     namespace,
     name: gateway.name,

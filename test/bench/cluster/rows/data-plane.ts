@@ -78,7 +78,7 @@ async function measureWorkload(workload, subjects, { haptic, changedId, figures 
       .filter((mode) => takesTurn(subject.key, workload, mode))
       .map((mode) => ({ subject, mode, runs: [] })),
   );
-  for (let round = 0; round < ROUNDS; round++)
+  for (let round = 0; round < ROUNDS; round++) {
     for (const { subject, mode, runs } of round % 2 === 0 ? turns : turns.toReversed()) {
       // Traefik would take much of a core for the changes of another proxy's turn.
       traefik?.process.kill(subject === traefik ? "SIGCONT" : "SIGSTOP");
@@ -86,6 +86,7 @@ async function measureWorkload(workload, subjects, { haptic, changedId, figures 
       await Promise.all([haptic.untilIdle(), untilIdle(...subject.processes)]);
       runs.push(await run(subject, workload, mode === CHANGING ? changedId : undefined));
     }
+  }
   for (const { subject, mode, runs } of turns) {
     const own = (figures[subject.key] ??= { "data plane: failed requests": 0 });
     own[`${workload.name}, ${mode}: requests/s per core`] = median(runs.map(({ perCore }) => perCore));

@@ -73,8 +73,9 @@ async function checkAndReload(haptic): Promise<void> {
   const reloads = await haptic.reloads();
   const maxconn = haptic.release.config.spec.templatingSettings.extraContext.maxconn - 1;
   await patch(CONFIG, { spec: { templatingSettings: { extraContext: { maxconn } } } });
-  for (const [index, controller] of haptic.controllers.entries())
+  for (const [index, controller] of haptic.controllers.entries()) {
     await timeUntil("the new configuration", async () => (await countAccepted(controller)) > accepted[index]);
+  }
   await timeUntil("the reload", async () => (await haptic.reloads()) > reloads);
   await haptic.untilIdle();
 }

@@ -16,8 +16,9 @@ export async function measureTraefik() {
       await untilIdle(traefik);
       figures["memory: total PSS, MiB"] = pssMiB(traefik);
     }
-    if (isSelected("changes"))
+    if (isSelected("changes")) {
       Object.assign(figures, await timeChanges(() => untilIdle(traefik), { hasWebhook: false }));
+    }
     return figures;
   } finally {
     // A graceful stop would wait for the client's idle connections.

@@ -54,8 +54,9 @@ export async function fuzz(options: FuzzOptions): Promise<FuzzReport> {
   const root = scratch("fuzz");
   const outside = join(root, "outside");
   mkdirSync(join(outside, "folder"), { recursive: true });
-  for (const name of ["target", "folder/target", "staged", "planned"])
+  for (const name of ["target", "folder/target", "staged", "planned"]) {
     writeFileSync(join(outside, name), `${name} is not the agent's`);
+  }
   const identities = await makeIdentities(root);
   const address = `${options.network}.1`;
   const upstream = `${options.network}.2`;
@@ -142,10 +143,12 @@ export async function fuzz(options: FuzzOptions): Promise<FuzzReport> {
         violations.push(`round ${round}: the agent is gone`);
         break;
       }
-      if (after.generation !== before.generation || after.applied_plan_id !== before.applied_plan_id)
+      if (after.generation !== before.generation || after.applied_plan_id !== before.applied_plan_id) {
         violations.push(`round ${round}: the plan was ${before.applied_plan_id} and is ${after.applied_plan_id}`);
-      if (after.haproxy?.worker_pid !== before.haproxy?.worker_pid)
+      }
+      if (after.haproxy?.worker_pid !== before.haproxy?.worker_pid) {
         violations.push(`round ${round}: HAProxy was reloaded`);
+      }
       if (holdingOf(pod.baseDir) !== held) violations.push(`round ${round}: files of the set have changed`);
       if (surroundings() !== untouched) {
         violations.push(`round ${round}: something outside the tree has changed`);
@@ -157,16 +160,18 @@ export async function fuzz(options: FuzzOptions): Promise<FuzzReport> {
         { kind: "map_del", path: "maps/host.map", key: `${round === 0 ? "first" : `good${round - 1}`}.example` },
         { kind: "map_add", path: "maps/host.map", key: `good${round}.example`, value: "one" },
       ]);
-      if (!result.ok || result.mode !== "runtime")
+      if (!result.ok || result.mode !== "runtime") {
         violations.push(
           `round ${round}: a good apply ended as ${result.mode}, ${JSON.stringify(result.error ?? result.op_results)}`,
         );
+      }
       goodApplies += 1;
       if (violations.length > 20) break;
       if (round % 20 === 19) options.say?.(`${requests} requests, ${violations.length} violations`);
     }
-    if (agent.exitCode !== null || agent.signalCode !== null)
+    if (agent.exitCode !== null || agent.signalCode !== null) {
       violations.push(`the agent ended: ${agent.exitCode ?? agent.signalCode}`);
+    }
   } finally {
     if (agent !== undefined && agent.exitCode === null && agent.signalCode === null) {
       const gone = once(agent, "exit");

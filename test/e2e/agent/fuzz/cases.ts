@@ -110,13 +110,18 @@ const badPath: Maker = (world) => {
   const manifest = clone(world.good.manifest);
   const files = manifest["files"] as Loose[];
   const place = whole(random, 5);
-  if (place === 0) files[whole(random, files.length)]!["path"] = path;
-  else if (place === 1) files.push({ ...files[0], path });
-  else if (place === 2) {
+  if (place === 0) {
+    files[whole(random, files.length)]!["path"] = path;
+  } else if (place === 1) {
+    files.push({ ...files[0], path });
+  } else if (place === 2) {
     delete manifest["files"];
     Object.assign(manifest, { changed: [], removed: ["general/gone", path] });
-  } else if (place === 3) manifest["ops"] = [{ kind: "map_add", path, key: "k", value: "v" }];
-  else manifest["in_place_ops"] = [{ kind: "crtlist_add", path: "general/list.txt", cert: path }];
+  } else if (place === 3) {
+    manifest["ops"] = [{ kind: "map_add", path, key: "k", value: "v" }];
+  } else {
+    manifest["in_place_ops"] = [{ kind: "crtlist_add", path: "general/list.txt", cert: path }];
+  }
   const what = `path ${JSON.stringify(path)?.slice(0, 60)} in place ${place}`;
   return {
     what,
@@ -252,10 +257,13 @@ const badOp: Maker = (world) => {
 const tooMany: Maker = (world) => {
   const manifest = clone(world.good.manifest);
   const kind = whole(world.random, 3);
-  if (kind === 0) manifest["ops"] = Array.from({ length: 1_001 }, () => ({ kind: "server_disable", ...SERVER }));
-  else if (kind === 1) {
+  if (kind === 0) {
+    manifest["ops"] = Array.from({ length: 1_001 }, () => ({ kind: "server_disable", ...SERVER }));
+  } else if (kind === 1) {
     manifest["files"] = Array.from({ length: 32_769 }, () => ({}));
-  } else Object.assign(manifest, { changed: [], removed: [] });
+  } else {
+    Object.assign(manifest, { changed: [], removed: [] });
+  }
   const says = [["operations"], ["32768 files"], ["exclude each other"]][kind]!;
   return { what: `too much, ${kind}`, request: withManifest(world, manifest), status: [400, 413], says };
 };
@@ -298,12 +306,19 @@ const wrongContent: Maker = (world) => {
     const at = whole(random, bytes.length);
     bytes[at] = bytes[at]! ^ (1 + whole(random, 255));
     parts.set(path, bytes);
-  } else if (kind === 1) parts.set(path, bytes.subarray(0, whole(random, bytes.length)));
-  else if (kind === 2) parts.set(path, Buffer.concat([bytes, Buffer.from("x")]));
-  else if (kind === 3) file["digest"] = Array.from({ length: 64 }, () => pick(random, [...hex])).join("");
-  else if (kind === 4) file["size"] = Number(file["size"]) + 1 + whole(random, 1_000);
-  else if (kind === 5) (file["blocks"] as Loose[])[0]!["size"] = whole(random, 0xffff_ffff);
-  else (file["blocks"] as Loose[]).push({ digest: "a".repeat(64), size: 0 });
+  } else if (kind === 1) {
+    parts.set(path, bytes.subarray(0, whole(random, bytes.length)));
+  } else if (kind === 2) {
+    parts.set(path, Buffer.concat([bytes, Buffer.from("x")]));
+  } else if (kind === 3) {
+    file["digest"] = Array.from({ length: 64 }, () => pick(random, [...hex])).join("");
+  } else if (kind === 4) {
+    file["size"] = Number(file["size"]) + 1 + whole(random, 1_000);
+  } else if (kind === 5) {
+    (file["blocks"] as Loose[])[0]!["size"] = whole(random, 0xffff_ffff);
+  } else {
+    (file["blocks"] as Loose[]).push({ digest: "a".repeat(64), size: 0 });
+  }
   const request = apply(bodyOf(piecesOf(json(manifest), parts)));
   return { what: `content that is not its digest, ${kind}`, request, status: REFUSED, says: [path] };
 };

@@ -105,8 +105,9 @@ export class StoredCluster {
       if (name === "move-records") for (const host of text.match(/[-*.\w]+\.test/g)) this.#onGateway.add(host);
       for (const command of commands) {
         const [namespace, verb, kind, ...words] = command.replaceAll("'", "").split(" ").slice(2);
-        if (verb === "delete")
+        if (verb === "delete") {
           for (const word of words) assert.ok(this.#objects.delete(`${kind} ${namespace}/${word}`));
+        }
         if (name !== "hand-over") continue;
         const { metadata } = this.#objects.get(`${kind} ${namespace}/${words[0]}`)!;
         const [key, value] = words.at(-1).split("=");

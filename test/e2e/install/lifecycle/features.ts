@@ -37,8 +37,9 @@ export class Features {
   spendBudget = async (client) => {
     const pods = await this.#podAddresses();
     const statuses = [];
-    for (const turn of [0, 1, 0, 1])
+    for (const turn of [0, 1, 0, 1]) {
       statuses.push(await this.status("scarce.test", `${pods[turn]}:8080`, "-H", `X-Client: ${client}`));
+    }
     return statuses;
   };
 
@@ -101,8 +102,9 @@ export class Features {
   /** Waits until each of these features works, and reports all that do not. */
   async assertWorking(names) {
     const failures = [];
-    for (const name of names)
+    for (const name of names) {
       await settles(`${name} works`, this.checks[name]).catch((error) => failures.push(error.message));
+    }
     assert.deepEqual(failures, []);
   }
 }

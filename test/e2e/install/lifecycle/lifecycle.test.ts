@@ -213,8 +213,9 @@ test("disabling OIDC sign-in and the WAF makes only the routes that require them
 });
 
 test("a Helm upgrade that disables Gateway API deletes the Gateways' Services and keeps Ingresses served", async () => {
-  for (const key of ["gateway", "haproxytech", "haproxyIngress", "nginxIngress", "zoneAwareRouting", "governance"])
+  for (const key of ["gateway", "haproxytech", "haproxyIngress", "nginxIngress", "zoneAwareRouting", "governance"]) {
     values[`controller.templateLibraries.${key}.enabled`] = false;
+  }
   await transition(() => upgrade(values), ["ingress"]);
   await isGone("services,endpointslices", OF_GATEWAYS);
   await isGone("gatewayclasses");

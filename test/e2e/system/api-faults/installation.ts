@@ -69,7 +69,7 @@ export class Installation extends InProcessCluster {
 
   /** Starts those that do not run, without waiting until they are ready. */
   async startControllers(): Promise<void> {
-    for (const controller of this.controllers)
+    for (const controller of this.controllers) {
       controller.replica ??= await this.startReplica({
         kube: this.connect(controller.proxy.url, undefined, CLIENT_OPTIONS),
         identity: `controller-${this.#serial++}`,
@@ -80,6 +80,7 @@ export class Installation extends InProcessCluster {
         debugPort: 0,
         webhook: { certDir: this.webhookCertDir, host: this.#addresses.api, port: 0, timeoutMs: 9_000 },
       });
+    }
   }
 
   leader(): Promise<Controller> {
@@ -112,12 +113,13 @@ export class Installation extends InProcessCluster {
     for (const { proxy } of this.controllers) proxy.heal();
     await this.#triggerDiscovery();
     await this.startControllers();
-    for (const { replica } of this.controllers)
+    for (const { replica } of this.controllers) {
       await eventually("the controller has recovered", () => {
         const faults = JSON.stringify(replica!.faults());
         if (!replica!.ready() || /WatchFailed|KindMissing|Paused|ConfigInvalid/.test(faults)) throw new Error(faults);
         return true;
       });
+    }
     await this.#registerWebhook(await this.leader());
   }
 

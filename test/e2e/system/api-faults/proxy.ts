@@ -95,8 +95,9 @@ export class FaultProxy {
 
   heal(): void {
     this.congestion = {};
-    for (const [resource, fault] of this.#faults)
+    for (const [resource, fault] of this.#faults) {
       if (fault === "silent" || fault === "frozen") this.#disconnect(resource);
+    }
     this.#faults.clear();
   }
 
@@ -126,14 +127,17 @@ export class FaultProxy {
     const fault = this.#faults.get(resource || incoming.url!);
     const code = fault === "gone" ? 404 : fault;
     if (code === "silent" || code === "frozen") return;
-    if (typeof code === "number") refuse(response, code, `${resource} failed in the proxy`);
-    else if (resource === "endpointslices")
+    if (typeof code === "number") {
+      refuse(response, code, `${resource} failed in the proxy`);
+    } else if (resource === "endpointslices") {
       this.#forward(incoming, response, (line) => line.replaceAll('["10.', '["127.'));
-    else if (match !== null && resource === "") this.#forward(incoming, response, (line) => this.#hide(line));
-    else
+    } else if (match !== null && resource === "") {
+      this.#forward(incoming, response, (line) => this.#hide(line));
+    } else {
       this.#forward(incoming, response, (line) =>
         this.#faults.get(resource) === "frozen" || this.#frozen.has(response) ? undefined : line,
       );
+    }
   }
 
   #hide(discovery: string): string {

@@ -70,8 +70,9 @@ export class Team {
     this.#cluster = cluster;
     this.#traffic = traffic;
     this.#random = random;
-    for (const [path, answer] of Object.entries({ shop: "blue", moving: "blue", vault: 403 }))
+    for (const [path, answer] of Object.entries({ shop: "blue", moving: "blue", vault: 403 })) {
       this.#expect(path, answer);
+    }
     traffic.expect(`${name}.test/admin`, 401);
     traffic.expect(`${name}.test/admin key-0`, "blue");
   }
@@ -134,13 +135,14 @@ export class Team {
     this.#forget(old);
     this.#expect(name, 403, ...NOT_YET);
     await this.#apply(guard(this.#name, name), route(this.#name, name, "blue"));
-    if (old !== undefined)
+    if (old !== undefined) {
       await eventually("the route is deleted", () =>
         this.#cluster.remove(route(this.#name, old, "blue")).then(
           () => true,
           (error) => error.status === 404,
         ),
       );
+    }
   }
 
   async #createOrGuardRoute(): Promise<void> {
@@ -159,8 +161,9 @@ export class Team {
 
   /** Repeats each write while the API server is away. */
   async #apply(...edited: object[]): Promise<void> {
-    for (const object of edited)
+    for (const object of edited) {
       await eventually("the edit is stored", () => this.#cluster.apply(object).then(() => true));
+    }
   }
 
   #expect(path: string, ...answers: [string | number, ...number[]]): void {

@@ -43,12 +43,14 @@ function hasGainedGuard({ url }: Probe, states: Answers, probes: readonly Probe[
 /** The rule that a response from this pod breaks, if any. */
 function findExposure(pod: string, response: Response, run: Run): string | undefined {
   const { probe, from, enforced, to } = response;
-  if (servicesOf([probe], run.answers.slice(enforced, to + 1)).size === 0)
+  if (servicesOf([probe], run.answers.slice(enforced, to + 1)).size === 0) {
     return `every state from ${enforced} on refuses it`;
+  }
   // A route's previous version can serve a key that is newer than itself.
   const alike = probe.isPermanent ? [probe] : run.probes.filter(({ url }) => url === probe.url);
-  if (!servicesOf(alike, run.answers.slice(from, to + 1)).has(serviceOf(pod)))
+  if (!servicesOf(alike, run.answers.slice(from, to + 1)).has(serviceOf(pod))) {
     return "no state sends it to that Service";
+  }
   return wasEndpoint(pod, response, run) ? undefined : `no state from ${enforced} on has that pod`;
 }
 

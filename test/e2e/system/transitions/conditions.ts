@@ -91,8 +91,9 @@ export const CONDITIONS: Record<string, Condition> = {
     let killed: Promise<void> | undefined;
     await system.admitOnStandby();
     await edits(async (index) => {
-      if (index === at)
+      if (index === at) {
         killed = until("the leader deploys", isDeploying, 60_000, 0).then(() => system.stopReplica(name, "kill"));
+      }
     });
     await killed;
     if (system.replicas.has(name)) throw new Error("the leader was not killed");

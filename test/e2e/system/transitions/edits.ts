@@ -41,8 +41,9 @@ export const SITE_EDITS: Record<string, Edit<Site>> = {
       yield;
       route.guards = [];
     } else {
-      for (const route of guardedRoutes(site))
+      for (const route of guardedRoutes(site)) {
         if (route.guards.length === 0) [route.guards, route.tuning] = [[pick(GUARDS)], otherTuning(route.tuning, pick)];
+      }
       yield;
       site.sharedGuards = [];
     }

@@ -115,8 +115,9 @@ export class Recording {
   async write(write: Write, pauseMs: number): Promise<void> {
     this.writes.push(write);
     const requested = this.system.pods.map((_, pod) => once(this.#turns, String(pod)));
-    if (write.isDeletion) this.system.remove(write.object);
-    else {
+    if (write.isDeletion) {
+      this.system.remove(write.object);
+    } else {
       const result = await this.system.submit(write.object);
       if (result !== "admitted") throw new Error(`${write.cause} of ${write.site}: ${result}`);
     }
@@ -145,8 +146,9 @@ export class Recording {
   }
 
   async #requestAll(probes: readonly Probe[]): Promise<void> {
-    for (const some of Map.groupBy(probes, ({ url }) => url).values())
+    for (const some of Map.groupBy(probes, ({ url }) => url).values()) {
       await Promise.all(some.flatMap((probe) => this.system.pods.map((_, pod) => this.#request(pod, probe))));
+    }
   }
 
   async #request(pod: number, probe: Probe): Promise<void> {

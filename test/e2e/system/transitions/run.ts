@@ -59,8 +59,9 @@ async function runRound(recording: Recording, { sites, vault, mover }: Tenants, 
   const edits = shuffle(Object.entries({ ...SITE_EDITS, ...VAULT_EDITS }), pick).slice(0, round.edits);
   const { system } = recording;
   const withConditions = (index: number, hooks: Parameters<Edits>[0][]): Promise<void> => {
-    if (index < names.length)
+    if (index < names.length) {
       return CONDITIONS[names[index]!]!(recording, (hook) => withConditions(index + 1, [...hooks, hook]), pick);
+    }
     return runEdits(hooks);
   };
   const runEdits = async (hooks: Parameters<Edits>[0][]): Promise<void> => {

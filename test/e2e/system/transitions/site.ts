@@ -144,10 +144,11 @@ export class Site {
   #guestObjects(): object[] {
     const { namespace } = this.#guest;
     const { paths, service } = this.guestRoute;
-    if (this.api === "ingress")
+    if (this.api === "ingress") {
       return [
         ingress(namespace, "guest", paths, { "allowlist-source-range": OFFICE.range }, { host: this.host, service }),
       ];
+    }
     const matches = paths.map((value) => ({ type: "PathPrefix", value }));
     const route = httpRoute(namespace, "guest", matches, { service, policy: "guest" });
     route.spec.parentRefs[0]!.sectionName = this.name;

@@ -52,10 +52,12 @@ test.after(() => rmSync(certDir, { recursive: true }));
 
 test("the webhook rejects malformed, misrouted and oversized requests with 4xx, and keeps serving", async () => {
   await start();
-  for (const body of ["", "{", "null", "[]", review({ uid: 1 }), review({ resource: null })])
+  for (const body of ["", "{", "null", "[]", review({ uid: 1 }), review({ resource: null })]) {
     assert.is(await call(body), 400);
-  for (const body of [review({ object: null }), review({}, { name: 5 })])
+  }
+  for (const body of [review({ object: null }), review({}, { name: 5 })]) {
     assert.is((await call(body)).status.code, 400);
+  }
   assert.is(await call(null, { method: "GET" }), 405);
   assert.is(await call(null, { method: "GET", path: "/healthz" }), 200);
   assert.is(await call("", { path: "/" }), 404);

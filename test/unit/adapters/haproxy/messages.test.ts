@@ -94,7 +94,7 @@ const TOKENS = ["eyJhbGci.Zq7x-41_k", "correct-horse-battery", "Zq7+k/Wm9=", "80
 
 test("a reported HAProxy error never reveals a password or token from the rejected line", async () => {
   let quoting = 0;
-  for (const [index, line] of LINES.entries())
+  for (const [index, line] of LINES.entries()) {
     for (const secret of ["marmalade", TOKENS[index % TOKENS.length]]) {
       const verdict = await check(line.replaceAll("SECRET", secret));
       if (verdict.unmasked().includes(secret)) quoting++;
@@ -102,6 +102,7 @@ test("a reported HAProxy error never reveals a password or token from the reject
       for (const part of secret.match(/\w{3,}/g)) assert.not.match(reported, part, `${line}: ${verdict.message}`);
       assert.is(summarizeRejection(verdict.message).message, verdict.message, "masking twice changes nothing");
     }
+  }
   assert.ok(quoting > LINES.length * 1.5, `HAProxy repeated only ${quoting} of them`);
 });
 

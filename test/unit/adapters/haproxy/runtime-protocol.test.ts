@@ -54,15 +54,17 @@ test("a Runtime API response's [3]: prefix is parsed as its severity and removed
 });
 
 test("a Runtime API argument is rejected if it is empty or contains whitespace, a semicolon, a backslash or <<", () => {
-  for (const word of ["a b", "a;b", "a\\b", "<<", "a<<b", "a\nb", "a\tb", "a\u0000", "", "\u00a0"])
+  for (const word of ["a b", "a;b", "a\\b", "<<", "a<<b", "a\nb", "a\tb", "a\u0000", "", "\u00a0"]) {
     assert.throws(() => safeWord("name", word), /is empty|cannot be written/, JSON.stringify(word));
+  }
   for (const word of ["be1", "*.example.com/path", "a<b", "näme"]) assert.is(safeWord("name", word), word);
 });
 
 test("a key in a Runtime API payload may contain semicolons, but no whitespace", () => {
   for (const key of ["^.*\\.example$", "a;b", "a<<b", '"q"']) assert.is(safePayloadKey(key), key);
-  for (const key of ["", "a b", "a\tb", "a\nb", "a\u0000", undefined])
+  for (const key of ["", "a b", "a\tb", "a\nb", "a\u0000", undefined]) {
     assert.throws(() => safePayloadKey(key), /cannot be written/);
+  }
 });
 
 test("a value in a Runtime API payload may contain spaces and semicolons, but no line break", () => {
@@ -90,8 +92,9 @@ test("Runtime API commands are joined into lines below the size limit, complete 
 });
 
 test("a Runtime API command over HAProxy's size limit fails before it is sent, with its size in the error", () => {
-  for (const text of ["", "a".repeat(LINE_LIMIT - 1), "é".repeat(LINE_LIMIT / 2 - 1)])
+  for (const text of ["", "a".repeat(LINE_LIMIT - 1), "é".repeat(LINE_LIMIT / 2 - 1)]) {
     assert.is(tooLong(text), undefined);
+  }
   for (const text of ["a".repeat(LINE_LIMIT), "é".repeat(LINE_LIMIT / 2), "€".repeat(LINE_LIMIT)]) {
     const refusal = tooLong(text)!;
     assert.ok(isFailure(refusal));

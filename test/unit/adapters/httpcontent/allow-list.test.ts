@@ -20,19 +20,22 @@ for (const [list, url, address, expected] of [
   ["10.0.0.0/8", "http://a.example", PUBLIC, false],
   ["[::1]:8000", "http://localhost:8000", "::1", true],
   ["127.0.0.1:8000", "http://localhost:8080", "127.0.0.1", false],
-])
+]) {
   test(`the HTTP allow-list "${list}" ${expected ? "allows" : "denies"} ${url} at ${address}`, () => {
     assert.is(new AllowList(list).allows(new URL(url), address), expected);
   });
+}
 
 test("an allow-listed host name is denied if it resolves to a loopback, link-local or unspecified address", () => {
-  for (const address of ["127.1.2.3", "0.0.0.0", "::", "::1", "::ffff:7f00:1", "169.254.1.1", "fe80::1"])
+  for (const address of ["127.1.2.3", "0.0.0.0", "::", "::1", "::ffff:7f00:1", "169.254.1.1", "fe80::1"]) {
     assert.not(new AllowList("*,a.example").allows(new URL("http://a.example"), address), address);
+  }
 });
 
 test("an HTTP allow-list entry with a scheme, a path, or an invalid wildcard, CIDR or port is rejected", () => {
-  for (const entry of ["https://a.example", "a.example/x", "a*.example", "10.0.0.0/33", "10.0.0", "a.example:0"])
+  for (const entry of ["https://a.example", "a.example/x", "a*.example", "10.0.0.0/33", "10.0.0", "a.example:0"]) {
     assert.throws(() => new AllowList(entry), /invalid HTTP allow-list entry/, entry);
+  }
 });
 
 test("a download may be redirected from HTTP to HTTPS, but not from HTTPS to HTTP", () => {

@@ -63,9 +63,10 @@ for (const [path, options, expected] of [
   ["/huge-gzip", {}, /exceeds maximum size/],
   ["/stalled", { timeout: "100ms" }, /timed out after 100 ms/],
   ["/truncated", {}, /Error/],
-])
+]) {
   test(`downloading ${path} gives a body or error that matches ${expected}`, async () =>
     assert.match(await outcome(request(path, options)), expected));
+}
 
 test("downloading a URL again reuses the previous content if its ETag is unchanged", async () => {
   const previous = await download(request("/etag"), { allowList, signal });
@@ -76,11 +77,12 @@ test("no request reaches a destination outside the allow-list, whether by IP add
   const named = `${other.url.replace("127.0.0.1", "localhost")}/echo`;
   assert.is(await outcome(request(named)), "anonymous");
   other.requests.length = 0;
-  for (const url of [`${other.url}/echo`, named, "/other"])
+  for (const url of [`${other.url}/echo`, named, "/other"]) {
     assert.match(
       await outcome(request(url), { allowList: new AllowList(`*,${new URL(own.url).host}`) }),
       "not an allowed destination",
     );
+  }
   assert.is(other.requests.length, 0);
 });
 
@@ -123,7 +125,7 @@ for (const [wait, delayMs, isReported] of [
   ["Wed, 01 Jan 2025 00:02:00 GMT", 120_000, true],
   ["Tue, 31 Dec 2024 00:00:00 GMT", 1_000, false],
   ["soon", 1_000, false],
-])
+]) {
   test(`Retry-After: ${wait} delays a download's retry by ${delayMs} ms, overriding the refresh interval`, async () => {
     const finished = Promise.withResolvers();
     const downloads = new Downloads({
@@ -139,6 +141,7 @@ for (const [wait, delayMs, isReported] of [
       [delayMs, isReported],
     );
   });
+}
 
 test("a CLI command does not retry a download that was answered with Retry-After", async () => {
   own.requests.length = 0;

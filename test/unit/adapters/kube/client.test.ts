@@ -344,11 +344,12 @@ test("30 open watches do not block another request of the Kubernetes client", as
     const watches = Array.from({ length: 30 }, () =>
       client.listWatch(TARGET).subscribe({ error: () => assert.unreachable() }),
     );
-    for (let i = 0; i < 30; i++)
+    for (let i = 0; i < 30; i++) {
       (await server.take((e) => !e.url.searchParams.has("watch"))).json(200, {
         metadata: { resourceVersion: "1" },
         items: [],
       });
+    }
     for (let i = 0; i < 30; i++) (await server.take((e) => e.url.searchParams.has("watch"))).open();
     const got = client.get(TARGET, "a");
     (await server.take((e) => e.url.pathname.endsWith("/a"))).json(200, thing);

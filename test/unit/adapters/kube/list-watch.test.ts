@@ -228,8 +228,9 @@ test("a paginated list restarts from the first page if its continue token has ex
 
 test("if every watch fails with 410 Gone, the client backs off before it lists the objects again", async () => {
   const server = await scriptedServer((exchange) => {
-    if (isList(exchange)) exchange.json(200, listOf("10", []));
-    else {
+    if (isList(exchange)) {
+      exchange.json(200, listOf("10", []));
+    } else {
       exchange.open();
       exchange.event("ERROR", gone);
       exchange.response.end();
@@ -258,8 +259,9 @@ test("a watch that gets 410 Gone lists the objects again at once, even if earlie
 
 test("watches that the server closes immediately are reported as errors and retried with exponential backoff", async () => {
   const server = await scriptedServer((exchange) => {
-    if (isList(exchange)) exchange.json(200, listOf("10", []));
-    else {
+    if (isList(exchange)) {
+      exchange.json(200, listOf("10", []));
+    } else {
       exchange.open();
       exchange.response.end();
     }
@@ -322,7 +324,7 @@ for (const [state, status, body, isEmpty] of [
   ["exists", 200, { metadata: {} }, false],
   ["a proxy hides", 404, "not found", false],
   ["cannot be read", 403, { kind: "Status", reason: "Forbidden" }, false],
-])
+]) {
   test(`a denied watch of a namespace that ${state} ${isEmpty ? "has no objects" : "keeps its objects"}`, async () => {
     const { bench, watch } = await watching({ namespaces: ["n"] });
     watch.event("ERROR", { kind: "Status", code: 403 });
@@ -333,6 +335,7 @@ for (const [state, status, body, isEmpty] of [
     assert.equal((await bench.until(3 + expected.length)).slice(3), expected);
     await bench.close();
   });
+}
 
 test("the first success after an outage wakes the sleeping watches, but not before their Retry-After", async () => {
   const clock = new SimulatedClock();
@@ -472,8 +475,9 @@ test("unsubscribing from a watch stops all requests, whether it is listing, watc
     const closed = new Promise((resolve) => open.request.socket.once("close", resolve));
     bench.subscription.unsubscribe();
     const count = bench.signals.length;
-    if (phase !== "pause")
+    if (phase !== "pause") {
       await Promise.race([closed, delay(1000).then(() => assert.unreachable(`${phase}: the request is still open`))]);
+    }
     await delay(60);
     assert.is(bench.signals.length, count);
     assert.is(bench.server.seen.length, phase === "watch" ? 2 : 1);
@@ -485,8 +489,9 @@ test("a flood of watch events is delivered in order without blocking the event l
   const { bench, watch } = await watching();
   const padding = "ü".repeat(2_000);
   let text = "";
-  for (let i = 0; i < 5_000; i++)
+  for (let i = 0; i < 5_000; i++) {
     text += `${JSON.stringify({ type: "MODIFIED", object: { ...thing(`t${i}`, String(100 + i)), padding } })}\n`;
+  }
   let longest = 0;
   let last = performance.now();
   const ticker = setInterval(() => {

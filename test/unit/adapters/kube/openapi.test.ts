@@ -23,9 +23,11 @@ async function withWorld(body: (world: World) => Promise<void>, requestTimeoutMs
     const { pathname, searchParams } = exchange.url;
     const status = broken.get(pathname) ?? 200;
     if (status === 0) return;
-    if (status !== 200) exchange.json(status, { kind: "Status", code: status, message: "broken" });
-    else if (pathname !== "/openapi/v3") exchange.json(200, { title: `${pathname} ${searchParams.get("hash")}` });
-    else {
+    if (status !== 200) {
+      exchange.json(status, { kind: "Status", code: status, message: "broken" });
+    } else if (pathname !== "/openapi/v3") {
+      exchange.json(200, { title: `${pathname} ${searchParams.get("hash")}` });
+    } else {
       const paths = Object.entries(index).map(([key, serverRelativeURL]) => [key, { serverRelativeURL }]);
       exchange.json(200, { paths: Object.fromEntries(paths) as unknown });
     }

@@ -54,8 +54,9 @@ export async function scriptedServer(script?: (exchange: Exchange, index: number
         },
       };
       seen.push(exchange);
-      if (script !== undefined) script(exchange, seen.length - 1);
-      else {
+      if (script !== undefined) {
+        script(exchange, seen.length - 1);
+      } else {
         const at = waiting.findIndex(({ predicate }) => predicate(exchange));
         if (at >= 0) waiting.splice(at, 1)[0]!.resolve(exchange);
         else untaken.push(exchange);

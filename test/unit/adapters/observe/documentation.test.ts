@@ -54,8 +54,9 @@ test("docs/reference/metrics.md lists exactly the registered metrics, with their
   const registries = [metrics().registry, agentMetrics().registry];
   void new AdmissionMetrics(registries[0], {});
   void new ProblemReporter({ registry: registries[0] });
-  for (const feature of [watchMetricsFeature, conditionMetricsFeature])
+  for (const feature of [watchMetricsFeature, conditionMetricsFeature]) {
     feature({ observation: { metrics: { registry: registries[0] } } });
+  }
   const all = registries.flatMap((registry) => registry.getMetricsAsArray() as unknown as Described[]);
   const existing = all.map(
     (metric) => `${metric.name} ${metric.constructor.name.toLowerCase()} ${(metric.labelNames ?? []).join(",")}`,
@@ -77,8 +78,9 @@ test("the controller's Prometheus metrics include internal event counts, resourc
     "haptic_publish_lag_seconds 4",
     'haptic_config_validated{status="True",reason="ValidationSucceeded"} 1',
     `haptic_build_info{version="1.2.3",haproxy_version="3.4.7",node_version="${process.versions.node}"} 1`,
-  ])
+  ]) {
     assert.ok(text.split("\n").includes(line), line);
+  }
 });
 
 test("the HAProxy agent's Prometheus metrics count applied updates, rejected updates and reloads", async () => {
@@ -121,8 +123,9 @@ test("the HAProxy agent's Prometheus metrics count applied updates, rejected upd
     "haptic_agent_old_workers 3",
     "haptic_agent_old_workers_memory_bytes 4096",
     'haptic_agent_pending_deletes{kind="server"} 2',
-  ])
+  ]) {
     assert.ok(lines.includes(line), line);
+  }
 });
 
 test("metrics of old HAProxy workers are omitted, not zero, if the workers cannot be queried", async () => {
@@ -166,14 +169,16 @@ test("the dashboard's architecture diagram shows every state machine of the cont
     // podProbe and podApply exchange events only with their parents.
     for (const type of reads) assert.ok(drawn.has(type), `${machine.id} reads ${type}`);
     const bus = edges.filter((edge) => edge.to === machine.id && edge.source === undefined);
-    for (const type of bus.flatMap((edge) => edge.types))
+    for (const type of bus.flatMap((edge) => edge.types)) {
       assert.ok(reads.includes(type), `the map says that ${machine.id} reads ${type}`);
+    }
   }
 });
 
 test("no two boxes of the component diagram overlap, in the wide or the tall layout", () => {
-  for (const layout of ["wide", "tall"] as const)
+  for (const layout of ["wide", "tall"] as const) {
     assert.is(new Set(nodes.map((node) => node[layout].join())).size, nodes.length, layout);
+  }
 });
 
 test.run();

@@ -20,7 +20,7 @@ const phases = {
   "an immediate": () => setImmediate(),
 };
 
-for (const [name, enter] of Object.entries(phases))
+for (const [name, enter] of Object.entries(phases)) {
   test(`the event loop lag shows a stall in ${name}`, async () => {
     await sleep(5);
     await scrape();
@@ -32,6 +32,7 @@ for (const [name, enter] of Object.entries(phases))
     const { max } = await scrape();
     assert.ok(max >= STALL_MS - 1, `the maximum is ${max} ms`);
   });
+}
 
 test("the metrics do not keep an idle event loop turning", async () => {
   const countTurns = (): number => performance.nodeTiming.uvMetricsInfo.loopCount;

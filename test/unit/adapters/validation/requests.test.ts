@@ -184,8 +184,9 @@ test("a mistake in a request names its field and leaves the other requests alone
   ];
   const errors = await check(cases.map(([assertion]) => assertion));
   for (const [index, [, pattern]] of cases.entries()) assert.match(String(errors[index]), pattern);
-  for (const now of ["2031-05-06", "2031-02-30T11:00:00Z"])
+  for (const now of ["2031-05-06", "2031-02-30T11:00:00Z"]) {
     assert.match((await check([get("/", ok)], { now }))[0], /now must be a time/);
+  }
 });
 
 test("the controller runs request tests, and its message has neither the trace nor the values that HAProxy sent", async () => {

@@ -68,8 +68,9 @@ test("if a validator sidecar drops the connection, the controller retries and re
   const errors = [{ path: "general/a.toml", line: 3, column: 2, message: "bad\nkey" }];
   await start(async (socket, count) => {
     if (count === 1) return socket.destroy();
-    for (const byte of frame({ result: "error", errors, warnings: [{ message: "old" }] }))
+    for (const byte of frame({ result: "error", errors, warnings: [{ message: "old" }] })) {
       await turn(socket.write(Buffer.of(byte)));
+    }
   });
   const { passed, message, warnings } = await validators.before(assert.unreachable)(plan(), signal);
   assert.equal(
@@ -116,8 +117,9 @@ test("the file globs in spec.validators follow the rules of Go's filepath.Match"
     ["[\\]x]", "]", "\\"],
     ["\\*.", "*.", "*a"],
     ["{a,b}", "{a,b}", "a"],
-  ])
+  ]) {
     assert.equal([match, other].map(compileFileGlob(pattern)), [true, false], pattern);
+  }
   const files = ["[", "[]", "[^]", "[a-]", "[z-a]", "a\\", "**/a", "/etc/haproxy/a"];
   const { problems } = assembleAndCheck({ ...EMPTY_CONFIG, spec: { validators: [{ name: "a", socketPath, files }] } });
   assert.is(problems.filter(({ field }) => field.startsWith("spec.validators[0].files")).length, files.length);

@@ -42,7 +42,7 @@ const WAYS: Readonly<Record<string, (from: string, to: string) => void>> = {
   },
 };
 
-for (const [way, turn] of Object.entries(WAYS))
+for (const [way, turn] of Object.entries(WAYS)) {
   for (const given of ["", "..data"]) {
     if (given !== "" && way !== "turned by another link") continue;
     test(`replaced TLS files (${way}) are reloaded from ${given === "" ? "the directory" : given}`, async () => {
@@ -56,6 +56,7 @@ for (const [way, turn] of Object.entries(WAYS))
       assert.equal(told(directory), told(new CredentialDirectory(next)));
     });
   }
+}
 
 test("TLS files are reloaded when the kubelet updates the Secret volume, even within one clock tick", async () => {
   const dir = await identity();

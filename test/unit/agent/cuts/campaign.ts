@@ -48,8 +48,9 @@ function setOf(files: Files): TestSet {
   for (const [path, text] of Object.entries(files)) {
     const lines = text.split(/(?<=\n)/);
     const blocks = [];
-    for (let at = 0; at < lines.length; at += LINES_A_BLOCK)
+    for (let at = 0; at < lines.length; at += LINES_A_BLOCK) {
       blocks.push(blockOf(Buffer.from(lines.slice(at, at + LINES_A_BLOCK).join(""))));
+    }
     set.set(path, { path, kind: KINDS.find(([pattern]) => pattern.test(path))?.[1] ?? "general", blocks });
   }
   return set;
@@ -176,8 +177,11 @@ class Campaign {
         const lines = files[path]!.split(/(?<=\n)/);
         lines.splice(whole(this.#random, lines.length), whole(this.#random, 3), `changed ${this.#seq}-${edit}\n`);
         files[path] = lines.join("");
-      } else if (dice < 0.93) files[`certs/c${whole(this.#random, 8)}.pem`] = `certificate ${this.#seq}\n`;
-      else delete files[`certs/c${whole(this.#random, 8)}.pem`];
+      } else if (dice < 0.93) {
+        files[`certs/c${whole(this.#random, 8)}.pem`] = `certificate ${this.#seq}\n`;
+      } else {
+        delete files[`certs/c${whole(this.#random, 8)}.pem`];
+      }
     }
     return this.#next(files);
   }
@@ -202,8 +206,9 @@ class Campaign {
     const staged = this.#random() < 0.2;
     for (const [path, blocks] of made.parts) {
       const bytes = Buffer.concat(blocks);
-      if (!staged) parts.set(path, { size: bytes.length, bytes });
-      else {
+      if (!staged) {
+        parts.set(path, { size: bytes.length, bytes });
+      } else {
         const place = this.#store.tree.stagingPath();
         writeFileSync(place, bytes);
         parts.set(path, { size: bytes.length, path: place });
@@ -311,8 +316,9 @@ class Campaign {
       // The disk works again, so the next checkpoint must bring the files up to date.
       this.#disk.plan(undefined);
       const claim = this.#store.model.planId;
-      if (name === "apply" && failure === undefined && claim !== next.planId)
+      if (name === "apply" && failure === undefined && claim !== next.planId) {
         return this.#violation(`${name}, ${code}: acknowledged ${next.planId}, claims ${claim}`);
+      }
       await this.#store.checkpoint().catch((error: unknown) => this.#violation(`${name}, ${code}: ${String(error)}`));
       const found = await this.#judge.judge(this.#base);
       if (found.current !== claim) this.#violation(`${name}, ${code}: claims ${claim}, the files are ${found.current}`);
@@ -386,9 +392,11 @@ class Campaign {
     await reconcile(this.#store);
     const claim = this.#store.model.planId;
     const wanted = [before.planId, next.planId, ...(what.startsWith("refused reload") ? [this.#former] : [])];
-    if (!wanted.includes(claim))
+    if (!wanted.includes(claim)) {
       this.#violation(`${what}: claims ${claim}, neither ${before.planId} nor ${next.planId}`);
-    else if (acknowledged && claim !== next.planId) this.#violation(`${what}: the acknowledged ${next.planId} is lost`);
+    } else if (acknowledged && claim !== next.planId) {
+      this.#violation(`${what}: the acknowledged ${next.planId} is lost`);
+    }
     this.#claimed[claim === next.planId ? "new" : "old"] += 1;
     await this.#store.checkpoint();
     const folded = await this.#judge.judge(this.#base);

@@ -57,8 +57,9 @@ export class Disk {
 
   remove(): void {
     for (const name of this.#replaced.sync) Object.assign(fs, { [name]: original[name as keyof typeof original] });
-    for (const name of this.#replaced.async)
+    for (const name of this.#replaced.async) {
       Object.assign(promises, { [name]: originalPromises[name as keyof typeof originalPromises] });
+    }
     syncBuiltinESMExports();
   }
 
@@ -162,8 +163,9 @@ export class Disk {
       return;
     }
     const names = original.readdirSync(path, { recursive: true }) as string[];
-    for (const name of names.slice(0, this.#part(names.length)))
+    for (const name of names.slice(0, this.#part(names.length))) {
       original.rmSync(join(path, name), { recursive: true, force: true });
+    }
   }
 }
 

@@ -62,9 +62,11 @@ function judge(base: string): Judgement {
 }
 
 process.on("message", (order: JudgeOrder) => {
-  if (order.do === "know") known.set(order.id, order.files);
-  else if (order.do === "forget") known.delete(order.id);
-  else {
+  if (order.do === "know") {
+    known.set(order.id, order.files);
+  } else if (order.do === "forget") {
+    known.delete(order.id);
+  } else {
     let answer: Judgement;
     try {
       answer = judge(order.base);

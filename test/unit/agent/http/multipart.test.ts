@@ -61,8 +61,9 @@ test("the agent reads the client's multipart body however it is split into chunk
         const got = await read(body, contentType, cuts, undefined, declared);
         assert.equal(got.manifest, naming(parts.keys()));
         assert.equal([...got.parts.keys()], [...parts.keys()]);
-        for (const [path, blocks] of parts)
+        for (const [path, blocks] of parts) {
           assert.ok(bytesOf(got.parts.get(path))!.equals(Buffer.concat(blocks)), path);
+        }
         assert.is(bytesOf(got.plan)?.toString("hex"), plan === null ? undefined : Buffer.from(plan).toString("hex"));
       },
     ),
@@ -72,9 +73,11 @@ test("the agent reads the client's multipart body however it is split into chunk
 test("line breaks and dashes inside a multipart upload are not mistaken for a boundary", async () => {
   const tricky = Buffer.from("\r\n--\r\n\r\n----\r\n--x--\r\n");
   const { body, contentType } = encodeApply(naming(["a"]), new Map([["a", [tricky]]]));
-  for (let cut = 0; cut < body.length; cut++)
-    for (const declared of [true, false])
+  for (let cut = 0; cut < body.length; cut++) {
+    for (const declared of [true, false]) {
       assert.ok(bytesOf((await read(body, contentType, [cut], undefined, declared)).parts.get("a"))!.equals(tricky));
+    }
+  }
 });
 
 test("a large part of a multipart upload is written to disk, and a small one stays in memory", async () => {
@@ -103,11 +106,12 @@ test("a multipart upload is rejected if a part is not in its manifest or has an 
   for (const [sent, type, words] of [
     [body, contentType, 'part "b" is not listed'],
     [long.body, long.contentType, "header is too long"],
-  ] as const)
+  ] as const) {
     await read(sent, type).then(
       () => assert.unreachable("taken"),
       (error: Error) => assert.match(error.message, words),
     );
+  }
   assert.is(readdirSync(dir).length, before);
 });
 

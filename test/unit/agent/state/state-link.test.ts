@@ -52,7 +52,7 @@ test("--state-file is rejected if it collides with a path that the agent or HAPr
     "haproxy-master.sock",
     "haptic-drain.sock",
     "/etc/haproxy/haproxy.cfg/state.json",
-  ])
+  ]) {
     assert.throws(
       () => agentPaths({ baseDir, stateFile }),
       (error: unknown) =>
@@ -61,6 +61,7 @@ test("--state-file is rejected if it collides with a path that the agent or HAPr
         error.hint !== undefined,
       stateFile,
     );
+  }
   assert.throws(
     () => agentPaths({ baseDir, config: "conf/haproxy.cfg", stateFile: "conf/state.json" }),
     /--state-file.*conf/,

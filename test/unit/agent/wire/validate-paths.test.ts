@@ -12,8 +12,9 @@ const refused = (path: string, reserved?: ReadonlySet<string>): void => {
 };
 
 test("the agent accepts plain relative file paths of up to 254 bytes", () => {
-  for (const path of ["haproxy.cfg", "maps/host.map", "ssl/example_com.pem", "a/b/c/d", "ä/ö.map", "x".repeat(254)])
+  for (const path of ["haproxy.cfg", "maps/host.map", "ssl/example_com.pem", "a/b/c/d", "ä/ö.map", "x".repeat(254)]) {
     checkPath(path);
+  }
 });
 
 test("the agent rejects file paths that escape its directory, are hidden or would break an HTTP header", () => {
@@ -35,8 +36,9 @@ test("the agent rejects file paths that escape its directory, are hidden or woul
     'a"b',
     "x".repeat(255),
     "ä".repeat(128),
-  ])
+  ]) {
     refused(path);
+  }
 });
 
 test("a name that the agent reserves is rejected at the start of a file path, but allowed in a subdirectory", () => {

@@ -75,8 +75,9 @@ test("applying an incremental update's patch to the old file gives the new file'
   const after = planWith({ "general/a": long(1_500) });
   const patched = deltaDelivery(after, before, podAt(before), token).manifest.changed?.[0];
   const refs = (before.files.get("general/a")?.blocks ?? []).map(({ digest, size }) => ({ digest, size }));
-  for (const { index, remove, insert } of (patched?.patch?.splices ?? []).toReversed())
+  for (const { index, remove, insert } of (patched?.patch?.splices ?? []).toReversed()) {
     refs.splice(index, remove, ...insert);
+  }
   assert.is(rootDigest(refs), patched?.digest);
 });
 

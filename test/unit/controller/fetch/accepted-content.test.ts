@@ -74,8 +74,9 @@ async function start(objects, responses, root = '{{ render "backend" }}') {
       Object.assign(routes, changes);
       now += 60_000;
       sources.schedule(http.store);
-      while (http.store.requests.values().some(({ source }) => sources.downloads.get(source).running))
+      while (http.store.requests.values().some(({ source }) => sources.downloads.get(source).running)) {
         await once(sources, "changed");
+      }
       await http.promote(signal);
       return world;
     },

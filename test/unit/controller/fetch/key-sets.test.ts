@@ -57,8 +57,9 @@ test("a fetched JWKS is reduced to its public keys, in a stable order", async ()
 test("an invalid or oversized JWKS response keeps the current keys, but an empty JWKS clears them", async () => {
   const own = replica();
   await own.refresh(keySet("a"));
-  for (const text of ["", "<html>", "null", "{}", '{"keys": [1]}'])
+  for (const text of ["", "<html>", "null", "{}", '{"keys": [1]}']) {
     assert.match(await own.refresh(text), /not a JSON Web/);
+  }
   assert.match(await own.refresh(keySet("x".repeat(70_000))), /exceed 65536 bytes/);
   assert.match(await own.refresh(" ".repeat(1_100_000)), /exceeds maximum size/);
   assert.is(own.keys(), keySet("a"));

@@ -14,8 +14,9 @@ test("an unclosed single or double quote is detected on any line of haproxy.cfg"
     `description "a \\"`,
     `description 'a' "b' c`,
     `description 'it\\'s'`,
-  ])
+  ]) {
     assert.ok(isOpen(text), text);
+  }
 });
 
 test("the haproxy.cfg check for unclosed quotes accepts closed, escaped, nested and commented-out quotes", () => {
@@ -29,8 +30,9 @@ test("the haproxy.cfg check for unclosed quotes accepts closed, escaped, nested 
     `description 'a \\'\n`,
     `acl a path -m str "x" # "\nacl b path -m str "#" '#'\n`,
     `http-request set-header X "%[var(txn.a)]"\n`,
-  ])
+  ]) {
     assert.not.ok(isOpen(text), text);
+  }
 });
 
 const planOf = (blocks: readonly Block[]): RenderPlan => {

@@ -132,7 +132,7 @@ for (const [what, [failure, isAwaited]] of Object.entries({
   hangs: [FAILURES.hangs, true],
   "gets 403": [refuse(403), false],
   "gets 404": [refuse(404), false],
-}))
+})) {
   test(`a first plan ${isAwaited ? "waits" : "does not wait"} for an object without content whose read ${what}`, async () => {
     const { api, registry, put, pass, read } = setUp();
     const awaited = (...before: string[]) => [...findAwaited(registry, new Set(before)).keys()];
@@ -149,6 +149,7 @@ for (const [what, [failure, isAwaited]] of Object.entries({
     await pass(15_000);
     assert.equal(registry.states(), {});
   });
+}
 
 const MANY = Array.from({ length: 320 }, (_, index) => `s${index}`);
 

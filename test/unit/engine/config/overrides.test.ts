@@ -77,8 +77,9 @@ test("a template that reads an annotation by a misspelled name gets a warning th
     warnings({ annotationDialects: { company } }, { "annotation-backend-700-a": { template: `{%% ${code} %%}` } }).map(
       (warning) => warning.replace(/.*has the setting /, ""),
     );
-  for (const access of ["s.taem", 's["taem"]', "settings.taem", "a.settings.taem"])
+  for (const access of ["s.taem", 's["taem"]', "settings.taem", "a.settings.taem"]) {
     assert.equal(read(`if ${access} { add("body", s.team) }`), ['"taem"; did you mean "team"?']);
+  }
   assert.equal(read("_ = s.allowed_methods"), ['"allowed_methods"; did you mean "allowed-methods"?']);
   assert.equal(read("_ = s.owner"), ['"owner"; use a setting that extraContext.annotationDialects declares']);
   for (const code of [
@@ -86,8 +87,9 @@ test("a template that reads an annotation by a misspelled name gets a warning th
     'add("body", "# s.taem") // s.taem\n',
     "for _, s := range service.spec.ports { _ = s.name }",
     "_ = service.spec.ports | map(s => s.name)",
-  ])
+  ]) {
     assert.equal(read(code), [], code);
+  }
 });
 
 test("every annotation that the bundled templates read is declared in a template library", () => {
@@ -112,8 +114,9 @@ test("a template that reads a misspelled setting gets a warning", () => {
     'extraContext["regoin"]',
     'dig(extraContext, "regoin")',
     'extraContext | dig("regoin")',
-  ])
+  ]) {
     assert.equal(read(`r-{{ ${access} }}`), expected("regoin", "region"));
+  }
   assert.equal(read("{{ extraContext.timeouts.cleint }}"), expected("timeouts.cleint", "client"));
   assert.equal(read('{{ extraContext.region }} {{ extraContext.zone | fallback("a") }}'), []);
   assert.equal(read('{% extraContext["regions"] = 1 %}{{ extraContext.regions }}'), []);
@@ -144,7 +147,7 @@ test("every renamed legacy setting maps to an existing setting and is listed in 
   for (const [path, { to, alias }] of Object.entries(extraContext.renamedSettings)) {
     // Only the names of Go HAPTIC belong in that guide.
     if (!alias) assert.match(page, `\`${path.split(".")[0]}`);
-    if (to !== undefined)
+    if (to !== undefined) {
       assert.is.not(
         to
           .replace(/^routeDefaults/, "annotationSettings")
@@ -153,6 +156,7 @@ test("every renamed legacy setting maps to an existing setting and is listed in 
         undefined,
         to,
       );
+    }
   }
 });
 
@@ -214,8 +218,9 @@ test("typos and wrong types get a warning in settings that use legacy names, suc
     [{ tune: { bufsize: "big" } }, "a number"],
     [{ statusAddresses: "192.0.2.1" }, "should be a list"],
     [{ hsts: { enabled: 0 } }, "true or false"],
-  ])
+  ]) {
     assert.match(warnings(settings).join(), expected);
+  }
   const open = { gateway: { service: { spec: { externalTrafficPolicy: "Local" } } }, hsts: { maxAge: "60" } };
   assert.equal(warnings(open), []);
   assert.equal(warnings({ tls: { own: 1 } }, { "global-top-500-a": { template: "{{ extraContext.tls.own }}" } }), []);

@@ -29,8 +29,9 @@ test("a duration setting accepts Go syntax such as 300ms or 2h45m, but not 1d or
     ["1000000ns", 1],
   ];
   for (const [text, ms] of readable) assert.is(parseDuration(text), ms, text);
-  for (const text of ["", "5", "s", "1 s", "1d", "1s2", "--1s", "1e3ms", "s1", "."])
+  for (const text of ["", "5", "s", "1 s", "1d", "1s2", "--1s", "1e3ms", "s1", "."]) {
     assert.is(parseDuration(text), undefined, text);
+  }
 });
 
 test("an empty or invalid debounceInterval defaults to 100 ms, and 0 turns debouncing off", () => {

@@ -60,8 +60,9 @@ ${scalars.map((scalar, index) => `  s${index}: ${scalar}\n`).join("")}`;
       { input: text, encoding: "utf8" },
     );
     const [{ spec }] = parseYaml(text);
-    for (const [key, value] of Object.entries(parseJson(output).spec))
+    for (const [key, value] of Object.entries(parseJson(output).spec)) {
       assert.equal(spec[key], value, scalars[key.slice(1)] ?? key);
+    }
   },
 );
 
@@ -152,8 +153,9 @@ test("UTF-16 and byte order marks are read; other encodings and oversized files 
     return problems[0]?.message ?? documents[0].value.a;
   };
   const text = "\uFEFFa: é\r\n";
-  for (const bytes of [Buffer.from(text), Buffer.from(text, "utf16le"), Buffer.from(text, "utf16le").swap16()])
+  for (const bytes of [Buffer.from(text), Buffer.from(text, "utf16le"), Buffer.from(text, "utf16le").swap16()]) {
     assert.is(read(bytes), "é");
+  }
   assert.match(read(Buffer.from("\na: é", "latin1")), "line 2 is not UTF-8");
   assert.match(read(Buffer.from("a"), 2 ** 29), "limit of 256 MiB");
 });

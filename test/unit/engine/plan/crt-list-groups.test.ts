@@ -24,8 +24,9 @@ test("lines stay apart if they are few, verify clients, or their order could mat
     `${DEFAULT}${plain}b.pem\n`,
     `${DEFAULT}${plain}b.pem !a1.test\n`,
     `# The first entry is the default.\n${plain}`,
-  ])
+  ]) {
     assert.is(group(text), text);
+  }
 });
 
 test("a wildcard with a negative filter keeps no other lines apart", () => {

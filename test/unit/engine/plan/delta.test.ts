@@ -46,11 +46,12 @@ test("a missing or damaged delta is an error, never another plan", async () => {
   const [first, second, third] = [5, 6, 7].map((size) => cluster(size));
   const snapshot = await encodeSnapshot(first, pause);
   const last = encodeDelta(third, second);
-  for (const deltas of [[], [last], [encodeDelta(second, first).subarray(0, 50), last]])
+  for (const deltas of [[], [last], [encodeDelta(second, first).subarray(0, 50), last]]) {
     assert.is(
       await decodeChain(third.id, [snapshot, ...deltas], pause).catch(({ code }) => code),
       "HAPTIC_E_PLAN_BLOB",
     );
+  }
 });
 
 test.run();

@@ -57,8 +57,11 @@ test("the Runtime API commands computed for a changed map file turn its old entr
         if (op.kind === "map_add" || op.kind === "map_set") {
           assert.is(entries.has(key), op.kind === "map_set");
           entries.set(key, op.value as string);
-        } else if (op.kind === "map_del") assert.ok(entries.delete(key));
-        else throw new Error(op.kind);
+        } else if (op.kind === "map_del") {
+          assert.ok(entries.delete(key));
+        } else {
+          throw new Error(op.kind);
+        }
         single += 1;
       }
       assert.equal([...entries].sort(), [...entriesOf(now)].sort());

@@ -47,8 +47,9 @@ test("a haproxy.cfg section with '# haptic:no-guard' on its header is ignored wh
   const users = (name: string) => `userlist all # haptic:no-guard\n    user ${name}\n`;
   assert.equal(headers(users("a")), ["userlist all"]);
   assert.is(guards(users("a")), guards(users("b")));
-  for (const header of ["frontend web", "  frontend web"])
+  for (const header of ["frontend web", "  frontend web"]) {
     assert.is.not(guards(`${users("a")}${header}\n`), guards(`${users("a")}${header}\n    http-request deny\n`));
+  }
 });
 
 test("adding a line with the comment '# haptic:deferred' leaves the checksum of its haproxy.cfg section unchanged", () => {

@@ -75,8 +75,9 @@ test("a server with an IP address and keywords that 'add server' supports needs 
 test("servers are added live with roundrobin, leastconn, random, first or consistent hashing, not static-rr", () => {
   const change = (fields: object) =>
     diff({ backends: { a: { ...fields, servers: [server("s")] } } }, { backends: { a: fields } });
-  for (const balance of ["roundrobin", "leastconn", "random", "random(2)", "first"])
+  for (const balance of ["roundrobin", "leastconn", "random", "random(2)", "first"]) {
     assert.is(change({ balance }).verdict, "runtime", balance);
+  }
   for (const balance of ["source", "uri whole", "hdr(host)", "url_param id", "hash path"]) {
     reloads(change({ balance }), /takes no server at run time/);
     assert.is(change({ balance, hashType: "consistent" }).verdict, "runtime", balance);
@@ -199,12 +200,13 @@ test("a new defaults section needs a reload, but removing an unused one does not
 });
 
 test("changing the text of a haproxy.cfg section needs a reload", () => {
-  for (const section of ["global", "frontend http", "listen l", "defaults base", "userlist u"])
+  for (const section of ["global", "frontend http", "listen l", "defaults base", "userlist u"]) {
     reloads(
       diff({ structure: { [section]: "2" } }, { structure: { [section]: "1" } }),
       `${section} changed`,
       "haproxyConfig.template",
     );
+  }
   reloads(diff({ structure: { "frontend http": "1" } }, {}), "frontend http is new");
   reloads(diff({}, { structure: { "frontend http": "1" } }), "frontend http is gone");
   const order = { "the order of sections": "1" };
@@ -360,8 +362,9 @@ test("changing or removing an auxiliary file reloads HAProxy only if the file se
     [general("2", false), general("1", false)],
     [{}, general("1", false)],
     [general("1", false), {}],
-  ] as const)
+  ] as const) {
     assert.is(diff(next, before).verdict, "file_only");
+  }
 });
 
 test("an HAProxy pod is reloaded if the record of its current configuration is missing or has a different schema version", () => {

@@ -579,7 +579,7 @@ frontend few from base
 for (const [what, templates] of [
   ["simple templates", TEMPLATES],
   ["templates with shared values and extra files", VARIANT],
-] as const)
+] as const) {
   test(`after any changes, an incremental render has the same bytes and id as a full render (${what})`, async () => {
     const namespace = fc.constantFrom("n1", "n2");
     const small = (prefix: string) => fc.integer({ min: 0, max: 2 }).map((i) => `${prefix}${i}`);
@@ -636,5 +636,6 @@ for (const [what, templates] of [
       { numRuns: 12 },
     );
   });
+}
 
 test.run();

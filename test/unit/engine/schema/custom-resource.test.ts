@@ -143,8 +143,9 @@ test("has() in a CEL rule tells whether an indexed list element has a field", ()
     "x-kubernetes-validations": [{ rule, message: "rejected" }],
   };
   assert.equal(texts(schema, [{ a: "", b: {} }]), []);
-  for (const value of [[{ b: {} }], [{ a: "", b: { c: "" } }], [{ a: "" }, { b: {} }]])
+  for (const value of [[{ b: {} }], [{ a: "", b: { c: "" } }], [{ a: "" }, { b: {} }]]) {
     assert.match(texts(schema, value).join(), /: rejected$/);
+  }
 });
 
 test("format.dns1123Label() in a CEL rule accepts a valid label and rejects one with a dot", () => {

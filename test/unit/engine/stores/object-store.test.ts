@@ -112,8 +112,9 @@ test("after random writes and relists, the object cache matches a reference mode
         assert.is(changed, before !== JSON.stringify(bareAll(model.content())));
       };
       for (const step of sequence) {
-        if (step.do === "put") put(step.object);
-        else if (step.do === "delete") {
+        if (step.do === "put") {
+          put(step.object);
+        } else if (step.do === "delete") {
           const before = model.content().length;
           model.all.delete(`${step.namespace}/${step.name}`);
           const changed = store.remove({ metadata: { namespace: step.namespace, name: step.name } });

@@ -94,8 +94,9 @@ function attacks(word: string): string[] {
     );
     for (const v of !core.includes(word)
       ? ["a", "s", "h", "shared"]
-      : ["a", "m", "x", "s", "n", "f", "h", "h.kids", "shared", "toLower", "Mac", "e"])
+      : ["a", "m", "x", "s", "n", "f", "h", "h.kids", "shared", "toLower", "Mac", "e"]) {
       out.push(`{{ ${v}.${word} }}`, `{{ ${v}.${word}("a") }}`, `{% ${v}.${word} = 1 %}{{ len(${v}) }}`);
+    }
   }
   const quoted = JSON.stringify(word);
   const deep = core.includes(word);

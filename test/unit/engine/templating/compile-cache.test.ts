@@ -82,7 +82,7 @@ test.before.each(() => rmSync(folder, { recursive: true, force: true }));
 const code = (set) => set.emitted().toSorted((a, b) => (a.key < b.key ? -1 : 1));
 const pieces = (set) => set.pieces.map(({ source, offset }) => `${source.name}:${offset}`).sort();
 
-for (const place of ["memory", "a file"])
+for (const place of ["memory", "a file"]) {
   test(`after any edits, compiled templates cached in ${place} behave like freshly compiled ones`, async () => {
     const edit = fc.constantFrom(
       ...Object.entries(VERSIONS).flatMap(([name, texts]) => texts.map((text) => ({ [name]: text }))),
@@ -102,6 +102,7 @@ for (const place of ["memory", "a file"])
       { numRuns: 60 },
     );
   });
+}
 
 /** How many units a new process compiles. */
 function misses(texts) {

@@ -399,9 +399,11 @@ test("compile errors and run-time errors of templates come with a hint on how to
     "{% var x %}",
     "{{ [1,2] }}",
   ];
-  for (const template of templates)
-    for (const problem of compile(template).problems)
+  for (const template of templates) {
+    for (const problem of compile(template).problems) {
       assert.type(problem.hint, "string", `${template}: ${problem.message}`);
+    }
+  }
   const runs = [
     "{% var l = []any{} %}{{ l[1] }}",
     "{% var x any = 5 %}{{ x.(string) }}",

@@ -22,8 +22,9 @@ for (const file of globSync(join(folder, "*.in.yaml"))) {
     const setup = { files: snippets, data };
     const set = compile(template, setup);
     let out = set.problems.map((problem) => problem.text).join("\n\n");
-    if (set.problems.length > 0) out += "\n";
-    else {
+    if (set.problems.length > 0) {
+      out += "\n";
+    } else {
       try {
         out = run(set, setup);
       } catch (error) {

@@ -37,14 +37,16 @@ test("a misspelled field is a compile error wherever a record is read, written o
     "{% all, _ := ReadAll(web) %}{% for each in all %}{{ each.nmae }}{% end %}",
     '{% _ = []Site{site} | filter(each => each.nmae == "") %}',
     '{{ map[string]Site{}["a"].nmae }}',
-  ])
+  ]) {
     assert.equal(errors(TYPED + text), ["Site has no field nmae"], text);
+  }
   assert.equal(errors(`${TYPED}{{ site.fault.raeson }}`), ["Fault has no field raeson"]);
 });
 
 test("a value of the wrong type is a compile error", () => {
-  for (const text of ['{% site.port = "80" %}', "{% _ = Site{name: 1} %}", '{% _ = NameOf(Named{name: "a"}) %}'])
+  for (const text of ['{% site.port = "80" %}', "{% _ = Site{name: 1} %}", '{% _ = NameOf(Named{name: "a"}) %}']) {
     assert.match(errors(TYPED + text).join(), /^cannot use /, text);
+  }
   assert.equal(typed("{% var named Named = site %}{{ named.name }}"), "web");
 });
 

@@ -116,8 +116,9 @@ test("go to definition finds variables, macros, fields and snippets", () => {
     ['{{ render_glob "util-ow‸*" }}', "{# Greets a person. #}"],
     ['{% import "util-escape" for Quote %}{{ Quo‸te("") }}', "Quote = func(text string) string {"],
     ["{{ toUp‸per(a) }}"],
-  ])
+  ]) {
     assert.equal(definitions(inSnippet(code)), expected, code);
+  }
 });
 
 test("no half-typed file makes a feature throw", async () => {

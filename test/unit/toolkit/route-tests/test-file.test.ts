@@ -35,8 +35,9 @@ test("a mistake is reported with its line, and never weakens a test", () => {
     [`now: 2030-01-31\n${entry("{status: 200}")}`, /:1: now: must be a time with its zone/],
     [`httpResources: [{content: a}]\n${entry("{status: 200}")}`, /:1: httpResources\[0\].url: is required/],
     [`${entry("{status: 200}")}    expect: {status: 403}`, /:4: .*expect/],
-  ])
+  ]) {
     assert.throws(() => read(text), message, text);
+  }
 });
 
 test.after(() => folder.remove());

@@ -67,8 +67,9 @@ function paxRecords(body: Buffer): { readonly path?: string; readonly size?: num
 
 function safePath(name: string): string {
   const parts = name.split("/").filter((part) => part !== "." && part !== "");
-  if (name.startsWith("/") || parts.includes("..") || parts.length === 0 || name.includes("\\"))
+  if (name.startsWith("/") || parts.includes("..") || parts.length === 0 || name.includes("\\")) {
     reject(`the entry ${JSON.stringify(name)} has an unsafe path`);
+  }
   return parts.join("/");
 }
 

@@ -66,8 +66,9 @@ function strayBlock(what: string, text: string, kinds: RegExp): string {
   if (text.replaceAll(BLOCK, "").includes("-----")) return `the ${what} text contains a truncated PEM block`;
   for (const found of text.matchAll(BLOCK)) {
     if (!kinds.test(found[1]!)) return `the ${what} text contains a PEM block of type ${found[1]}`;
-    if (found.index > 0 && text[found.index - 1] !== "\n")
+    if (found.index > 0 && text[found.index - 1] !== "\n") {
       return `the ${what} text contains a PEM block that does not begin its line`;
+    }
   }
   return "";
 }
@@ -87,8 +88,9 @@ const isoText = (ms: number): string => (Number.isNaN(ms) ? "" : new Date(ms).to
 function keySizeProblem(key: KeyObject): string {
   const { modulusLength, namedCurve } = key.asymmetricKeyDetails ?? {};
   const type = key.asymmetricKeyType ?? "";
-  if (type.startsWith("rsa") && modulusLength !== undefined && modulusLength < MIN_RSA_BITS)
+  if (type.startsWith("rsa") && modulusLength !== undefined && modulusLength < MIN_RSA_BITS) {
     return `the RSA key has ${modulusLength} bits, fewer than ${MIN_RSA_BITS}`;
+  }
   const curveBits = namedCurve === undefined ? undefined : CURVE_BITS[namedCurve];
   if (curveBits !== undefined && curveBits < MIN_EC_BITS) return `the EC curve ${namedCurve} is too small`;
   return "";
@@ -156,10 +158,11 @@ function validatePair(certificate: string, keyText: string): PairValidation {
     certificate,
     (name) => name === "CERTIFICATE" || name === "X509 CERTIFICATE" || name === "TRUSTED CERTIFICATE",
   );
-  if (chain.length === 0)
+  if (chain.length === 0) {
     return reject(
       certificate.trim() === "" ? "the certificate is empty" : "the certificate text contains no PEM certificate",
     );
+  }
   const parsed = chain.map((pem, index) => attempt(() => (index === 0 ? new X509Certificate(pem) : parseIssuer(pem))));
   const broken = parsed.indexOf(undefined);
   const leaf = parsed[0];
@@ -185,8 +188,9 @@ function validatePair(certificate: string, keyText: string): PairValidation {
     strayBlock("key", keyText, /PRIVATE KEY$|^EC PARAMETERS$/);
   if (stray !== "") return reject(stray);
   const keys = blocks(keyText, (name) => name.endsWith("PRIVATE KEY"));
-  if (keys.length === 0)
+  if (keys.length === 0) {
     return reject(keyText.trim() === "" ? "the private key is empty" : "the key text contains no PEM private key");
+  }
   if (keys.length > 1) return reject("the key text contains several private keys");
   if (/ENCRYPTED/.test(keys[0]!.slice(0, 200))) return reject("the private key is encrypted");
   const key = attempt(() => createPrivateKey(keys[0]!));
@@ -222,8 +226,9 @@ function publicKeyInfo(pem: string): Record<string, unknown> {
   if (found.length === 0) reject("the text contains no PEM block");
   if (found.length > 1 || pem.replace(BLOCK, "").trim() !== "") reject("the text contains more than one PEM block");
   const [block] = found;
-  if (block![1] !== "PUBLIC KEY" && block![1] !== "RSA PUBLIC KEY")
+  if (block![1] !== "PUBLIC KEY" && block![1] !== "RSA PUBLIC KEY") {
     reject(`the text contains a PEM block of type ${block![1]}, not PUBLIC KEY`);
+  }
   const key = attempt(() => createPublicKey(block![0])) ?? reject("the public key cannot be read");
   const type = key.asymmetricKeyType ?? "";
   const [algorithm, bits] = Object.hasOwn(ALGORITHMS, type) ? ALGORITHMS[type]! : [type, 0];

@@ -26,9 +26,11 @@ function percentEncoded(text: string): string {
 /** Converts a scalar or a []byte argument to bytes. */
 function bytesGiven(v: unknown, fn: string): Buffer {
   if (!Array.isArray(v)) return bytesOfText(scalarText(v, fn));
-  for (const byte of v as unknown[])
-    if (typeof byte !== "number" || !Number.isInteger(byte) || byte < 0 || byte > 255)
+  for (const byte of v as unknown[]) {
+    if (typeof byte !== "number" || !Number.isInteger(byte) || byte < 0 || byte > 255) {
       throw new TemplateFault(`${fn}: the list is not a []byte`, "use toJSON() or join()");
+    }
+  }
   return Buffer.from(v as number[]);
 }
 
@@ -63,8 +65,9 @@ export const encodingFunctions: readonly TemplateFunction[] = [
       // Encoding is far faster than the expression below.
       if (bytes.toString("base64") === given) return textOfBytes(bytes);
       const encoded = given.replace(/[\r\n]/g, "");
-      if (encoded.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/.test(encoded))
+      if (encoded.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/.test(encoded)) {
         throw new TemplateFault("b64decode: illegal base64 data");
+      }
       return textOfBytes(Buffer.from(encoded, "base64"));
     },
   }),
@@ -197,8 +200,9 @@ export const encodingFunctions: readonly TemplateFunction[] = [
     doc: "Like marshalJSON, but indented. Each new line starts with prefix, followed by one indent per level. Both may contain only spaces and tabs.",
     examples: [['{{ marshalJSONIndent(map[string]any{"a": []any{1}}, "", " ") }}', '{\n "a": [\n  1\n ]\n}']],
     run: (runtime: Runtime, value: unknown, prefix: string, indent: string) => {
-      if (!/^[ \t]*$/.test(prefix + indent))
+      if (!/^[ \t]*$/.test(prefix + indent)) {
         throw new TemplateFault("marshalJSONIndent: prefix and indent may contain only spaces and tabs");
+      }
       const text = forWeb(jsonText(runtime, value, indent === "" ? "\u0000" : indent));
       return text.replaceAll("\u0000", "").replaceAll("\n", `\n${prefix}`);
     },
@@ -285,8 +289,9 @@ function yamlValue(text: string, fn: string): unknown {
     intAsBigInt: true,
   });
   const error = document.errors[0];
-  if (error !== undefined)
+  if (error !== undefined) {
     throw new TemplateFault(`${fn}: ${error.code === "MULTIPLE_DOCS" ? "more than one document" : error.message}`);
+  }
   visit(document, {
     Scalar: (_, node) => {
       if (typeof node.value === "bigint") node.value = exactly(node.value);

@@ -65,8 +65,9 @@ function publicKeys(runtime: Runtime, document: string, algorithm: string): obje
     if (!canVerify(jwk, algorithm)) continue;
     runtime.charge(5000);
     const { kid } = jwk;
-    if (typeof kid !== "string" || kid === "" || kid.length > 256 || Object.hasOwn(pems, kid))
+    if (typeof kid !== "string" || kid === "" || kid.length > 256 || Object.hasOwn(pems, kid)) {
       reject(`keys[${i}] needs a unique kid of 1 to 256 characters`);
+    }
     setMember(pems, kid, toPem(jwk, `keys[${i}]`));
   }
   return pems;

@@ -32,11 +32,13 @@ function parseIPv6(text: string): bigint {
 function parseNetwork(text: string): Network {
   const [address = "", length] = text.trim().split("/");
   const bits = isIPv4(address) ? 32 : isIPv6(address) && !address.includes("%") ? 128 : undefined;
-  if (bits === undefined)
+  if (bits === undefined) {
     throw new TemplateFault(`cidr_partition: ${JSON.stringify(text)} is not an address or network`);
+  }
   const prefix = length === undefined ? bits : /^\d{1,3}$/.test(length) ? Number(length) : NaN;
-  if (!(prefix >= 0 && prefix <= bits))
+  if (!(prefix >= 0 && prefix <= bits)) {
     throw new TemplateFault(`cidr_partition: ${JSON.stringify(text)} has an invalid prefix length`);
+  }
   const value =
     bits === 32 ? address.split(".").reduce((sum, part) => (sum << 8n) | BigInt(part), 0n) : parseIPv6(address);
   const host = BigInt(bits - prefix);

@@ -35,8 +35,9 @@ function childrenOf(sequence: Element | undefined): Element[] {
 
 function serialOf(entry: Element): string {
   const [serial] = childrenOf(entry);
-  if (serial?.tag !== INTEGER || serial.content.length > MAX_SERIAL_BYTES || (serial.content[0] ?? 0x80) >= 0x80)
+  if (serial?.tag !== INTEGER || serial.content.length > MAX_SERIAL_BYTES || (serial.content[0] ?? 0x80) >= 0x80) {
     throw malformed();
+  }
   return serial.content.toString("hex").replace(/^0+(?=.)/, "");
 }
 

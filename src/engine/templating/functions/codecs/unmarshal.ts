@@ -33,8 +33,9 @@ export function describeShape(root: Type): Shape[] {
     };
     if ("element" in type) shape.element = indexOf(type.element);
     if (type.kind === "array") shape.length = type.length;
-    if (type.kind === "struct")
+    if (type.kind === "struct") {
       shape.fields = [...type.fields].map(([name, field]) => [name, type.tags.get(name) ?? "", indexOf(field)]);
+    }
     shapes.push(shape);
   }
   return shapes;
@@ -50,8 +51,9 @@ export function unmarshal(
   target: unknown,
   shapes?: readonly Shape[],
 ): unknown {
-  if (!PointerValue.is(target) && !isMap(target))
+  if (!PointerValue.is(target) && !isMap(target)) {
     throw new TemplateFault("assignment to entry in nil map", "pass a pointer: &target");
+  }
   const decoder = new Decoder(runtime, format, shapes ?? describeShape({ kind: "any" }));
   return runtime.attempt(() => decoder.store(parse(), target), [], null)[1];
 }
@@ -90,12 +92,13 @@ class Decoder {
       });
       return runtime.struct(key.slice(1, -1), Object.fromEntries(members));
     }
-    if (length !== undefined)
+    if (length !== undefined) {
       return runtime.array(
         length,
         () => this.#decode(null, element),
         this.#items(value ?? [], element, key).slice(0, length),
       );
+    }
     if (value === null) return zero;
     if (kind === "pointer") return runtime.cell(this.#decode(value, element));
     if (kind === "slice") return runtime.typed(this.#items(value, element, key), key);
@@ -106,8 +109,9 @@ class Decoder {
   }
 
   #fill(map: unknown, value: unknown, element: number): unknown {
-    for (const [name, entry] of this.#entries(value, "a map"))
+    for (const [name, entry] of this.#entries(value, "a map")) {
       this.#runtime.set(map, name, this.#decode(entry, element));
+    }
     return map;
   }
 

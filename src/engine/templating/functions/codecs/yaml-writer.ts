@@ -21,10 +21,11 @@ const isBlock = (value: unknown): value is object =>
 /** The caller indents the first line. Children of a map align to the next multiple of four. */
 function writeBlock(block: object, indent: number): string {
   const newline = `\n${" ".repeat(indent)}`;
-  if (Array.isArray(block))
+  if (Array.isArray(block)) {
     return block
       .map((item) => `- ${isBlock(item) ? writeBlock(item, indent + 2) : writeScalar(item, indent + 2)}`)
       .join(newline);
+  }
   const inner = indent + 4 - (indent % 4);
   const write = (value: unknown): string =>
     isBlock(value) ? `\n${" ".repeat(inner)}${writeBlock(value, inner)}` : ` ${writeScalar(value, inner)}`;
@@ -51,7 +52,8 @@ function writeScalar(value: unknown, indent: number): string {
 }
 
 function writeInline(text: string): string {
-  if ([KEYWORD, NUMBER, TIMESTAMP, UNPRINTABLE].some((pattern) => text.search(pattern) >= 0))
+  if ([KEYWORD, NUMBER, TIMESTAMP, UNPRINTABLE].some((pattern) => text.search(pattern) >= 0)) {
     return JSON.stringify(text).replace(UNPRINTABLE, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, "0")}`);
+  }
   return SYNTAX.test(text) ? `'${text.replaceAll("'", "''")}'` : text;
 }

@@ -154,8 +154,9 @@ export const regexFunctions: readonly TemplateFunction[] = [
       runtime.charge(8 + 4 * text.length * (1 + (pattern.length >> 4)));
       const tokens = text.match(/\S+/g) ?? [];
       const unexpected = tokens.find((token) => !regexTest(pattern)(token));
-      if (unexpected !== undefined)
+      if (unexpected !== undefined) {
         throw new TemplateFault(`unexpected text ${JSON.stringify(unexpected.slice(0, 60))}`, advice);
+      }
       return tokens.join("");
     },
   }),
@@ -204,8 +205,9 @@ export const regexFunctions: readonly TemplateFunction[] = [
     examples: [['{{ semver_gte("3.4.1", "3.3") }} {{ semver_gte("3.2", "3.10") }}', "true false"]],
     run: (_: Runtime, given: unknown, least: unknown) => {
       const wanted = version(scalarText(least, "semver_gte"));
-      if (wanted === undefined)
+      if (wanted === undefined) {
         throw new TemplateFault(`semver_gte: ${JSON.stringify(scalarText(least, "semver_gte"))} is not a version`);
+      }
       const have = version(scalarText(given, "semver_gte"));
       return have !== undefined && (have[0] > wanted[0] || (have[0] === wanted[0] && have[1] >= wanted[1]));
     },

@@ -104,17 +104,20 @@ function pad(runtime: Runtime, body: string, { verb, flags, width }: Directive):
 function formatScalar(v: unknown, directive: Directive): string | undefined {
   const { verb, flags, precision } = directive;
   if (typeof v === "boolean") return verb === "t" || verb === "v" ? String(v) : undefined;
-  if (verb === "d" && HostObject.is(v) && HostObject.typeName(v) === "Duration")
+  if (verb === "d" && HostObject.is(v) && HostObject.typeName(v) === "Duration") {
     return formatInteger(nanosecondsOf(v), directive);
+  }
   const number = numberIn(v);
-  if (number === undefined)
+  if (number === undefined) {
     return typeof v === "string" || "vs".includes(verb) || (verb === "q" && v !== null)
       ? formatString(format(v), directive)
       : undefined;
-  if (verb === "v")
+  }
+  if (verb === "v") {
     return precision >= 0 && (FloatValue.is(v) || kindOf(v) === "float64")
       ? formatFloat(Number(number), "g", Math.min(precision, 100))
       : format(v);
+  }
   // JSON does not distinguish 2 from 2.0, so whole numbers take both integer and float verbs.
   if ("eEfFgG".includes(verb)) {
     const lower = verb.toLowerCase();

@@ -108,11 +108,14 @@ function kebab(s: string): string {
   const isLower = (c: string | undefined): boolean => c !== undefined && /^\p{Ll}$/u.test(c);
   let out = "";
   points.forEach((c, i) => {
-    if (isLower(c) || /^\p{Nd}$/u.test(c)) out += c;
-    else if (/^\p{Lu}$/u.test(c)) {
+    if (isLower(c) || /^\p{Nd}$/u.test(c)) {
+      out += c;
+    } else if (/^\p{Lu}$/u.test(c)) {
       if (out !== "" && !out.endsWith("-") && (isLower(points[i - 1]) || isLower(points[i + 1]))) out += "-";
       out += lower(c);
-    } else if (out !== "" && !out.endsWith("-")) out += "-";
+    } else if (out !== "" && !out.endsWith("-")) {
+      out += "-";
+    }
   });
   return out.replace(/-$/, "");
 }

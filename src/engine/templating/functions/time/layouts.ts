@@ -181,20 +181,33 @@ export function parseLayout(layout: string, text: string): Omit<Civil, "weekday"
   tokens.forEach((token, i) => {
     const part = match[i + 1] ?? "";
     const n = Number(part);
-    if (token === "2006") t.year = n;
-    else if (token === "06") t.year = n + (n >= 69 ? 1900 : 2000);
-    else if (token === "January") t.month = MONTHS.indexOf(part) + 1;
-    else if (token === "Jan") t.month = MONTHS.findIndex((name) => name.startsWith(part)) + 1;
-    else if (token === "01" || token === "1") t.month = n;
-    else if (token === "02" || token === "2" || token === "_2") t.day = n;
-    else if (token === "002" || token === "__2") [t.month, t.day] = [1, n];
-    else if (token === "15" || token === "03" || token === "3") t.hour = n;
-    else if (token === "04" || token === "4") t.minute = n;
-    else if (token === "05" || token === "5") t.second = n;
-    else if (token === "PM" || token === "pm") afternoon = part.toUpperCase() === "PM";
-    else if (token === "MST") t.zone = part;
-    else if (/^[.,]/.test(token)) t.nanosecond = Number(part.slice(1).padEnd(9, "0").slice(0, 9));
-    else if (/^[-Z]07/.test(token) && part !== "Z") {
+    if (token === "2006") {
+      t.year = n;
+    } else if (token === "06") {
+      t.year = n + (n >= 69 ? 1900 : 2000);
+    } else if (token === "January") {
+      t.month = MONTHS.indexOf(part) + 1;
+    } else if (token === "Jan") {
+      t.month = MONTHS.findIndex((name) => name.startsWith(part)) + 1;
+    } else if (token === "01" || token === "1") {
+      t.month = n;
+    } else if (token === "02" || token === "2" || token === "_2") {
+      t.day = n;
+    } else if (token === "002" || token === "__2") {
+      [t.month, t.day] = [1, n];
+    } else if (token === "15" || token === "03" || token === "3") {
+      t.hour = n;
+    } else if (token === "04" || token === "4") {
+      t.minute = n;
+    } else if (token === "05" || token === "5") {
+      t.second = n;
+    } else if (token === "PM" || token === "pm") {
+      afternoon = part.toUpperCase() === "PM";
+    } else if (token === "MST") {
+      t.zone = part;
+    } else if (/^[.,]/.test(token)) {
+      t.nanosecond = Number(part.slice(1).padEnd(9, "0").slice(0, 9));
+    } else if (/^[-Z]07/.test(token) && part !== "Z") {
       const digits = part.slice(1).replaceAll(":", "");
       const seconds =
         Number(digits.slice(0, 2)) * 3600 + Number(digits.slice(2, 4) || 0) * 60 + Number(digits.slice(4, 6) || 0);

@@ -103,8 +103,9 @@ const times = new WeakMap<object, TimeValue>();
 
 function timeOf(time: unknown): TimeValue {
   const value = typeof time === "object" && time !== null ? times.get(time) : undefined;
-  if (value === undefined)
+  if (value === undefined) {
     throw new TemplateFault("expected a Time", "create one with date(…), parseTime(…) or unixTime(…)");
+  }
   return value;
 }
 
@@ -255,11 +256,12 @@ export const timeFunctions: readonly TemplateFunction[] = [
     ],
     run: (_: Runtime, text: string) => {
       const ns = durationOf(text);
-      if (ns === undefined)
+      if (ns === undefined) {
         throw new TemplateFault(
           `parseDuration: ${JSON.stringify(text)} is not a duration`,
           'use a value such as "1h30m" or "500ms"',
         );
+      }
       return makeDuration(ns);
     },
   }),

@@ -85,8 +85,9 @@ function errorResponseText(status: number, body: string): string {
     case 504:
       return "the server was unable to return a response in the time allotted, but may still be processing the request";
     default:
-      if (status >= 500)
+      if (status >= 500) {
         return `an error on the server (${JSON.stringify(body)}) has prevented the request from succeeding`;
+      }
       return `the server responded with the status code ${status} but did not return more information`;
   }
 }

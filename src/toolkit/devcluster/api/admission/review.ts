@@ -85,8 +85,9 @@ export function readReview(review: Fields, uid: string, version: string, mutatin
   if (!isRecord(response)) throw new InvalidResponse("webhook response was absent");
   const text = (name: string): string => (typeof response[name] === "string" ? response[name] : "");
   if (version === "v1") {
-    if (text("uid") !== uid)
+    if (text("uid") !== uid) {
       throw new InvalidResponse(`expected response.uid=${JSON.stringify(uid)}, got ${JSON.stringify(text("uid"))}`);
+    }
     const wanted = "admission.k8s.io/v1, Kind=AdmissionReview";
     if (typeName(review) !== wanted) {
       throw new InvalidResponse(`expected webhook response of ${wanted}, got ${typeName(review)}`);

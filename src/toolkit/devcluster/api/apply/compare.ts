@@ -80,8 +80,11 @@ class Comparer {
   #leaf(before: unknown, after: unknown, path: readonly string[]): void {
     if (before === undefined) {
       if (after !== undefined) this.added.add(path);
-    } else if (after === undefined) this.removed.add(path);
-    else if (!deepEqual(before, after)) this.modified.add(path);
+    } else if (after === undefined) {
+      this.removed.add(path);
+    } else if (!deepEqual(before, after)) {
+      this.modified.add(path);
+    }
   }
 
   #maps(before: unknown, after: unknown, node: TypeNode, path: readonly string[]): void {

@@ -113,12 +113,16 @@ export function pathText(path: readonly string[]): string {
   let text = "";
   for (const element of path) {
     const body = element.slice(2);
-    if (element.startsWith("f:")) text += `.${body}`;
-    else if (element.startsWith("k:")) {
+    if (element.startsWith("f:")) {
+      text += `.${body}`;
+    } else if (element.startsWith("k:")) {
       const keys = Object.entries(JSON.parse(body) as Fields);
       text += `[${keys.map(([key, value]) => `${key}=${JSON.stringify(value)}`).join(",")}]`;
-    } else if (element.startsWith("v:")) text += `[=${body}]`;
-    else text += `[${body}]`;
+    } else if (element.startsWith("v:")) {
+      text += `[=${body}]`;
+    } else {
+      text += `[${body}]`;
+    }
   }
   return text;
 }

@@ -104,9 +104,11 @@ function takeFromOthers(
 function store(managers: Map<string, ManagedSet>, write: WriteOfFields, set: FieldSet): void {
   const key = managerKey(write.writer);
   const known = write.managers.get(key);
-  if (isEmptySet(set)) managers.delete(key);
-  else if (known === undefined || !sameSet(known.set, set))
+  if (isEmptySet(set)) {
+    managers.delete(key);
+  } else if (known === undefined || !sameSet(known.set, set)) {
     managers.set(key, { ...write.writer, time: write.time, set });
+  }
 }
 
 /** Returns the field managers after a POST, PUT or PATCH. */

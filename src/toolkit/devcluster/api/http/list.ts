@@ -95,8 +95,9 @@ function recordsAt(store: ResourceStore, revision: number | undefined, message: 
 export function listPage(state: ApiState, view: View, selection: Selection, query: URLSearchParams): Page {
   const store = state.database.store(view.definition);
   const limitText = query.get("limit") ?? "0";
-  if (!/^-?\d+$/.test(limitText))
+  if (!/^-?\d+$/.test(limitText)) {
     throw badRequest(`strconv.ParseInt: parsing ${JSON.stringify(limitText)}: invalid syntax`);
+  }
   const limit = Math.max(0, Number(limitText));
   const continueText = query.get("continue") ?? "";
   let revision: number | undefined;
@@ -169,7 +170,9 @@ export function listBytes(view: View, page: Page): Buffer {
     const bytes = encodedBytes(view, record);
     if (strip !== "" && bytes.subarray(0, strip.length).equals(Buffer.from(strip))) {
       parts.push(BRACE, bytes.subarray(strip.length + 1));
-    } else parts.push(bytes);
+    } else {
+      parts.push(bytes);
+    }
   }
   parts.push(END);
   return Buffer.concat(parts);

@@ -82,8 +82,9 @@ export class OpenApi {
     this.#refresh();
     if (request.path === "/openapi/v3") {
       const paths: Fields = {};
-      for (const [path, { hash }] of this.#documents)
+      for (const [path, { hash }] of this.#documents) {
         paths[path] = { serverRelativeURL: `/openapi/v3/${path}?hash=${hash}` };
+      }
       sendJson(request, 200, { paths });
       return true;
     }

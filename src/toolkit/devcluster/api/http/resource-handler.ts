@@ -49,8 +49,11 @@ function sendObject(
   if (form === "table") {
     const metadata = { resourceVersion: object.metadata.resourceVersion ?? "" };
     sendJson(request, code, tableOf(view, metadata, [tableRow(view, object, state.now(), includeOf(request.query))]));
-  } else if (form === "partial") sendJson(request, code, partialMetadata(object));
-  else sendBytes(request, code, Buffer.concat([encodedBytes(view, stored), NEWLINE]));
+  } else if (form === "partial") {
+    sendJson(request, code, partialMetadata(object));
+  } else {
+    sendBytes(request, code, Buffer.concat([encodedBytes(view, stored), NEWLINE]));
+  }
 }
 const NEWLINE = Buffer.from("\n");
 
@@ -270,5 +273,7 @@ export async function serveResource(
     await serveObject(state, request, view, target, target.name);
   } else if (!definition.builtIn && (sub === "status" || sub === "scale")) {
     throw notFound(definition, target.name);
-  } else pageNotFound(request);
+  } else {
+    pageNotFound(request);
+  }
 }

@@ -59,8 +59,9 @@ async function requestedScale(request: ApiRequest, current: Fields): Promise<unk
   const type = mediaType(request);
   const body = await readPatch(request);
   if (type === "application/json-patch+json") return jsonPatch(current, body);
-  if (type === "application/merge-patch+json" || type === "application/strategic-merge-patch+json")
+  if (type === "application/merge-patch+json" || type === "application/strategic-merge-patch+json") {
     return mergePatch(current, body);
+  }
   throw unsupportedPatch(false, type);
 }
 

@@ -57,8 +57,9 @@ function deletedVersion(change: Change, before: StoredVersion): StoredVersion {
 /** The event that a change causes for a watch with these selectors, if any. */
 export function eventOf(view: View, change: Change, selection: Selection): WatchEvent | undefined {
   const { before, after, deleted } = change;
-  if (selection.namespace !== undefined && view.definition.namespaced && after.namespace !== selection.namespace)
+  if (selection.namespace !== undefined && view.definition.namespaced && after.namespace !== selection.namespace) {
     return undefined;
+  }
   if (selection.everything) {
     return { type: deleted ? "DELETED" : before === undefined ? "ADDED" : "MODIFIED", stored: after };
   }

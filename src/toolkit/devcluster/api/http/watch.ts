@@ -169,8 +169,9 @@ export class Watch {
   /** Starts buffering events, or stops and sends the buffered ones. */
   hold(on: boolean): void {
     const held = this.#held;
-    if (on) this.#held ??= [];
-    else {
+    if (on) {
+      this.#held ??= [];
+    } else {
       this.#held = undefined;
       for (const bytes of held ?? []) this.#write(bytes);
     }

@@ -37,8 +37,9 @@ function collectDependents(state: ApiState, owner: ApiObject): void {
       }
     }
     for (const reference of owner.metadata.ownerReferences ?? []) retryOwner(state, reference.uid);
-    if (namespace !== undefined && namespace !== "")
+    if (namespace !== undefined && namespace !== "") {
       continueDeletion(state, { group: "", plural: "namespaces" }, namespace);
+    }
     retryDefinition(state, owner);
   });
 }
@@ -117,8 +118,9 @@ function continueDeletion(state: ApiState, resource: ResourceName, key: string):
     if (finalizers.size === before && before > 0) return;
     const metadata = { ...stored.object.metadata, finalizers: [...finalizers] };
     const object = { ...stored.object, metadata };
-    if (finalizers.size > 0) store.put(key, object);
-    else {
+    if (finalizers.size > 0) {
+      store.put(key, object);
+    } else {
       store.remove(key, object);
       collectDependents(state, object);
     }

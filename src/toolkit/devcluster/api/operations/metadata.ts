@@ -99,8 +99,9 @@ function referenceErrors(metadata: Metadata): FieldError[] {
     if (!reference.uid) errors.push(fieldRequired(`${at}.uid`, "must not be empty"));
     if (!reference.name) errors.push(fieldRequired(`${at}.name`, "must not be empty"));
     if (!reference.kind) errors.push(fieldRequired(`${at}.kind`, "must not be empty"));
-    if (!reference.apiVersion)
+    if (!reference.apiVersion) {
       errors.push(fieldInvalid(`${at}.apiVersion`, reference.apiVersion ?? "", "version must not be empty"));
+    }
   }
   const controllers = (metadata.ownerReferences ?? []).filter((reference) => reference.controller === true);
   if (controllers.length > 1) {
@@ -123,8 +124,9 @@ function finalizerErrors(metadata: Metadata, old: Metadata | undefined): FieldEr
     const at = `metadata.finalizers[${i}]`;
     if (STANDARD_FINALIZERS.has(finalizer)) continue;
     const fault = validateQualifiedName(finalizer);
-    if (fault !== undefined) errors.push(fieldInvalid(at, finalizer, fault));
-    else if (!finalizer.includes("/")) {
+    if (fault !== undefined) {
+      errors.push(fieldInvalid(at, finalizer, fault));
+    } else if (!finalizer.includes("/")) {
       errors.push(fieldInvalid(at, finalizer, "name is neither a standard finalizer name nor is it fully qualified"));
     }
   }

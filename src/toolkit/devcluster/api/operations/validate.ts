@@ -24,15 +24,18 @@ function scaleErrors(view: View, object: ApiObject): FieldError[] {
       const actual = typeof value === "number" ? "float64" : typeof value === "boolean" ? "bool" : typeof value;
       const detail = `${text} accessor error: ${asText(value)} is of the type ${actual}, expected int64`;
       errors.push(fieldInvalid(text, 0, detail));
-    } else if ((value as number) < 0) errors.push(fieldInvalid(text, value, "should be a non-negative integer"));
+    } else if ((value as number) < 0) {
+      errors.push(fieldInvalid(text, value, "should be a non-negative integer"));
+    }
   }
   return errors;
 }
 
 export function validateObject(view: View, object: ApiObject, old: ApiObject | undefined, context: RuleContext): void {
   const errors = metadataErrors(view, object, old);
-  if (view.schema !== undefined)
+  if (view.schema !== undefined) {
     errors.push(...validateCustomResource(object, old, view.schema, scaleErrors(view, object)));
+  }
   errors.push(...(view.definition.rules.validate?.(object, old, context) ?? []));
   if (errors.length === 0) return;
   const name = object.metadata.name ?? "";

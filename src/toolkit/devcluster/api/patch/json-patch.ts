@@ -86,8 +86,9 @@ export function jsonPatch(target: unknown, patch: unknown): unknown {
         break;
       case "replace":
         read(root, path);
-        if (path.length === 0) root.value = value;
-        else {
+        if (path.length === 0) {
+          root.value = value;
+        } else {
           const parent = parentOf(root, path);
           const last = path.at(-1) as string;
           if (Array.isArray(parent)) parent[index(parent, last, false)] = value;

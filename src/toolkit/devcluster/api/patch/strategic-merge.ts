@@ -61,7 +61,9 @@ function mergeMaps(target: Fields, patch: Fields, node: TypeNode): Fields {
           list.filter((item) => !value.some((gone) => deepEqual(item, gone))),
         );
       }
-    } else if (!key.startsWith("$")) mergeField(result, key, value, node);
+    } else if (!key.startsWith("$")) {
+      mergeField(result, key, value, node);
+    }
   }
   for (const key of Object.keys(patch)) {
     const name = key.startsWith(ORDER) ? key.slice(ORDER.length) : key;
@@ -90,8 +92,11 @@ function mergeField(result: Fields, key: string, value: unknown, node: TypeNode)
   if (Array.isArray(value) && type.kind === "list" && type.mergeKey !== undefined) {
     const live = own(result, key);
     setOwn(result, key, mergeLists(Array.isArray(live) ? live : [], value, type, type.mergeKey));
-  } else if (isRecord(value)) setOwn(result, key, strategicMerge(own(result, key), value, type));
-  else setOwn(result, key, value);
+  } else if (isRecord(value)) {
+    setOwn(result, key, strategicMerge(own(result, key), value, type));
+  } else {
+    setOwn(result, key, value);
+  }
 }
 
 function mergeLists(live: readonly unknown[], patch: readonly unknown[], node: ListNode, mergeKey: string): unknown[] {
@@ -139,8 +144,9 @@ function inOrder(
   const result: unknown[] = [];
   let next = 0;
   for (const item of named) {
-    while (next < serverOnly.length && indexOf(item) >= 0 && indexOf(serverOnly[next]) < indexOf(item))
+    while (next < serverOnly.length && indexOf(item) >= 0 && indexOf(serverOnly[next]) < indexOf(item)) {
       result.push(serverOnly[next++]);
+    }
     result.push(item);
   }
   return [...result, ...serverOnly.slice(next)];

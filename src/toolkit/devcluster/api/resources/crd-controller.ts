@@ -31,16 +31,20 @@ function clash(state: ApiState, object: ApiObject): Pick<Condition, "reason" | "
       !state.registry
         .views()
         .some((view) => view.group === other.group && view.definition.plural === other.names.plural)
-    )
+    ) {
       continue;
+    }
     const kinds = new Set([other.names.kind, other.names.listKind]);
-    if (kinds.has(spec.names.kind))
+    if (kinds.has(spec.names.kind)) {
       return { reason: "KindConflict", message: `${JSON.stringify(spec.names.kind)} is already in use` };
-    if (kinds.has(spec.names.listKind))
+    }
+    if (kinds.has(spec.names.listKind)) {
       return { reason: "ListKindConflict", message: `${JSON.stringify(spec.names.listKind)} is already in use` };
+    }
     const short = spec.names.shortNames?.find((name) => other.names.shortNames?.includes(name));
-    if (short !== undefined)
+    if (short !== undefined) {
       return { reason: "ShortNamesConflict", message: `${JSON.stringify(short)} is already in use` };
+    }
   }
   return undefined;
 }

@@ -42,8 +42,9 @@ export function evaluateJsonPath(path: string): (value: unknown) => readonly unk
   const { segments, problem } = parseSegments(path, DIALECT);
   return (root) => {
     let values: readonly unknown[] = problem === undefined ? [root] : [];
-    for (const segment of segments)
+    for (const segment of segments) {
       values = values.flatMap((value) => select(value, segment)).filter((value) => value !== undefined);
+    }
     return values;
   };
 }

@@ -36,8 +36,9 @@ export function parseFieldSelector(
     const value = escaped.replaceAll(/\\(.)/g, "$1");
     const reader = readers.get(field);
     if (reader === undefined) throw badRequest(unknown(field));
-    if (operator === "!=") tests.push((object) => reader(object) !== value);
-    else {
+    if (operator === "!=") {
+      tests.push((object) => reader(object) !== value);
+    } else {
       tests.push((object) => reader(object) === value);
       if (field === "metadata.name") name = value;
     }

@@ -79,8 +79,9 @@ export function podStatus(object: ApiObject, now: number): PodStatus {
       .at(-1) ?? "";
   const phase = stringAt(object, "status", "reason") || stringAt(object, "status", "phase");
   let text = initText(object) ?? containersText(object, phase);
-  if (object.metadata.deletionTimestamp !== undefined)
+  if (object.metadata.deletionTimestamp !== undefined) {
     text = stringAt(object, "status", "reason") === "NodeLost" ? "Unknown" : "Terminating";
+  }
   return {
     ready: `${ready}/${containers.length + sidecars.length}`,
     text,

@@ -34,8 +34,9 @@ export async function withGatewayApi(input: Input, kube: KubeClient, namespace: 
     } catch (error) {
       if (!(error instanceof KubeError && error.status === 403)) throw error;
       notes.push(`Listing ${group === "" ? resource : `${resource}.${group}`} is forbidden, so they were not checked.`);
-      if (known !== undefined && (kind.endsWith("Policy") || known.selectsPods || known.defaultOf))
+      if (known !== undefined && (kind.endsWith("Policy") || known.selectsPods || known.defaultOf)) {
         unreadable.push(kind);
+      }
     }
   }
 
@@ -47,8 +48,9 @@ export async function withGatewayApi(input: Input, kube: KubeClient, namespace: 
       !each.group.endsWith(".k8s.io") &&
       /(Policy|Filter|Options?|XListenerSet)$/.test(each.kind));
   const usesGateways = others.some(({ object }) => object.kind !== "GatewayClass");
-  for (const each of served.filter((other) => other.group !== GATEWAY_GROUP && isForeign(other)))
+  for (const each of served.filter((other) => other.group !== GATEWAY_GROUP && isForeign(other))) {
     if (usesGateways || kinds[typeOf(each)]?.defaultOf) await list(each);
+  }
   return {
     ...input,
     others,

@@ -43,10 +43,11 @@ function filterFindings(reference: Reference, index: ObjectIndex, catalog: Catal
   const object = index.find(reference);
   const features = object === undefined ? [] : featuresOf(object, catalog);
   const id = describeReference(reference);
-  if (features.length === 0)
+  if (features.length === 0) {
     return [
       lost(id, reference.kind, `${problem} It may be a protection, so replace it before you remove it.`, "blocked"),
     ];
+  }
   return features.map((feature) => ({
     ...lost(id, feature.key, `${problem} ${adviceFor(feature)}`, "blocked"),
     security: feature.security ?? false,
@@ -54,7 +55,7 @@ function filterFindings(reference: Reference, index: ObjectIndex, catalog: Catal
 }
 
 export function routeFindings(route: KubeObject, index: ObjectIndex, catalog: Catalog): Finding[] {
-  if (route.kind === "UDPRoute")
+  if (route.kind === "UDPRoute") {
     return [
       lost(
         idOf(route),
@@ -63,6 +64,7 @@ export function routeFindings(route: KubeObject, index: ObjectIndex, catalog: Ca
         "blocked",
       ),
     ];
+  }
   const filters = rulesOf(route).flatMap(filtersOf);
   const foreignBackends = (references: readonly Reference[], effect: string, impact?: "blocked"): Finding[] =>
     references
@@ -174,17 +176,20 @@ function listenerFindings(owner: KubeObject, isTraefik: boolean, catalog: Catalo
       const message = `Traefik's Service maps port ${usual} to this one, but HAPTIC publishes a listener's own port. Change it to ${usual}.`;
       findings.push(lost(idOf(owner), `listeners.${name}.port`, message, "blocked"));
     }
-    for (const each of itemsAt(listener, "tls", "certificateRefs").map((each) => referenceOf(each, owner, "/Secret")))
-      if (each.type !== "/Secret")
+    for (const each of itemsAt(listener, "tls", "certificateRefs").map((each) => referenceOf(each, owner, "/Secret"))) {
+      if (each.type !== "/Secret") {
         findings.push(lost(describeReference(each), each.kind, "Certificates must be in Secrets.", "blocked"));
+      }
+    }
     return findings;
   });
 }
 
 /** For a Gateway or a ListenerSet. */
 export function gatewayFindings(object: KubeObject, index: ObjectIndex, catalog: Catalog): Finding[] {
-  if (object.kind === "XListenerSet")
+  if (object.kind === "XListenerSet") {
     return [lost(idOf(object), "kind", "HAPTIC reads only the kind ListenerSet. Rename it.", "blocked")];
+  }
   const listeners = listenerFindings(object, index.implementationOf(object).includes("traefik"), catalog);
   if (!isKind(object, "Gateway")) return listeners;
   return [...parameterFindings(object, index, catalog), ...exposureFindings(object, index, catalog), ...listeners];

@@ -88,8 +88,9 @@ function selectedGateways(policy: KubeObject, index: ObjectIndex, catalog: Catal
     const { name, namespace, labels: own } = gateway.metadata;
     if (![namespace, MESH_NAMESPACE].includes(policy.metadata.namespace)) return false;
     // A Gateway with an address may run on pods that were deployed by hand, whose labels it does not have.
-    if (dig(gateway, "spec", "addresses") !== undefined && /gateway/.test(JSON.stringify(Object.values(selector))))
+    if (dig(gateway, "spec", "addresses") !== undefined && /gateway/.test(JSON.stringify(Object.values(selector)))) {
       return true;
+    }
     const labels: Record<string, unknown> = {
       ...own,
       ...(itemsAt(gateway, "spec", "infrastructure", "labels")[0] as Selector | undefined),
@@ -123,8 +124,9 @@ function findTargets(policy: KubeObject, index: ObjectIndex, catalog: Catalog): 
   const known = catalog.kinds[typeOf(policy)];
   const targets = [...targetsOf(policy), ...selectedObjects(policy, index, known?.selectsEverywhere)];
   if (selectsPods(policy, catalog)) targets.push(...selectedGateways(policy, index, catalog));
-  if (known?.defaultOf !== undefined && policy.metadata.name === "default")
+  if (known?.defaultOf !== undefined && policy.metadata.name === "default") {
     targets.push(...gatewaysOf(known.defaultOf, index, catalog).map((each) => referenceTo(each)));
+  }
   if (typeOf(policy) === "networking.istio.io/DestinationRule") targets.push(...servicesOfHost(policy, index));
   return targets;
 }
@@ -194,8 +196,9 @@ export function policyFindings(
     const feature = featureFor(each, target);
     const base = { object: idOf(policy), key: feature.key, security: feature.security ?? false };
     const replacement = findReplacement(feature, target, index);
-    if (replacement !== undefined)
+    if (replacement !== undefined) {
       return { ...base, status: "unverified", message: `${replacement} has the equivalent. Compare their settings.` };
+    }
     const message = `HAPTIC ignores this policy of ${target.kind} ${target.name}${section}. ${adviceFor(feature)}${doubt}`;
     return { ...base, status: "lost", message, ...(base.security && { impact: "exposed" }) };
   });

@@ -39,14 +39,19 @@ const isClosedByField = ({ kind }: Pick<Subject, "kind">, { reason, message }: N
 function withoutForeignFields(source: KubeObject, index: ObjectIndex): KubeObject {
   const { status: _, ...object } = structuredClone(source);
   const writable = (fields: unknown): Record<string, unknown> => fields as Record<string, unknown>;
-  if (object.kind === "Gateway")
+  if (object.kind === "Gateway") {
     for (const spec of itemsAt(object, "spec")) writable(spec)["gatewayClassName"] = "haptic";
-  for (const each of itemsAt(object, "spec", "infrastructure"))
-    if (!itemsAt(each, "parametersRef").every((fields) => isOwnParameters(referenceOf(fields, source, "/"), index)))
+  }
+  for (const each of itemsAt(object, "spec", "infrastructure")) {
+    if (!itemsAt(each, "parametersRef").every((fields) => isOwnParameters(referenceOf(fields, source, "/"), index))) {
       delete writable(each)["parametersRef"];
-  for (const owner of rulesOf(object).flatMap((rule) => [rule, ...itemsAt(rule, "backendRefs")]))
-    if (Array.isArray(owner["filters"]))
+    }
+  }
+  for (const owner of rulesOf(object).flatMap((rule) => [rule, ...itemsAt(rule, "backendRefs")])) {
+    if (Array.isArray(owner["filters"])) {
       writable(owner)["filters"] = itemsAt(owner, "filters").filter((each) => !isForeignFilter(each, source));
+    }
+  }
   return { ...object, apiVersion: `${GATEWAY_GROUP}/v1` };
 }
 
@@ -98,12 +103,13 @@ export function renderFindings({ effects }: RenderResult, { events }: Rules, inp
     if (new RegExp(events.missingReference).test(notice.message) || notice.reason === "PolicyNotFound") {
       incomplete.add(id);
       findings.push(unverified(object, notice));
-    } else if (closesRoute(notice, events) || isClosedByField(object, notice))
+    } else if (closesRoute(notice, events) || isClosedByField(object, notice)) {
       findings.push(lost(id, notice.reason, notice.message, "blocked"));
-    else if (IGNORED_SETTINGS.has(notice.reason) && !notice.message.includes("tls.options"))
+    } else if (IGNORED_SETTINGS.has(notice.reason) && !notice.message.includes("tls.options")) {
       findings.push(
         lost(id, notice.reason, notice.message, notice.message.includes("tls.frontend") ? "exposed" : undefined),
       );
+    }
   }
   for (const { object, variants } of effects.statusPatches.values()) {
     const id = describeObject(object);

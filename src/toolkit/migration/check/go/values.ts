@@ -44,19 +44,24 @@ export function translateGoValues(old: object, checked?: Settings): { helmValues
       dig(schema, "additionalProperties") === false || listed.some((each) => each.startsWith(`${key}.`));
     const given = key.endsWith(".logLevel") && typeof value === "string" ? value.toLowerCase() : value;
     const choices = dig(schema, "enum");
-    if (Object.hasOwn(omitted, key)) findings.push(findingOf(ID, key, { status: "lost", ...omitted[key]! }));
-    else if (isRecord(value) && hasFields) {
-      for (const [name, each] of Object.entries(value))
+    if (Object.hasOwn(omitted, key)) {
+      findings.push(findingOf(ID, key, { status: "lost", ...omitted[key]! }));
+    } else if (isRecord(value) && hasFields) {
+      for (const [name, each] of Object.entries(value)) {
         if (each !== null) visit(`${key}.${name}`, `${path}.${name}`, each);
-    } else if (hasFields) findings.push(findingOf(ID, key, { status: "lost", note: "It must be a map here." }));
-    else if (schema === undefined && /^\w+\.podSpec\.\w+$/.test(key))
+      }
+    } else if (hasFields) {
+      findings.push(findingOf(ID, key, { status: "lost", note: "It must be a map here." }));
+    } else if (schema === undefined && /^\w+\.podSpec\.\w+$/.test(key)) {
       carry(key, key, value, { status: "same", note: "" });
-    else if (schema === undefined || (Array.isArray(choices) && !choices.includes(given))) {
+    } else if (schema === undefined || (Array.isArray(choices) && !choices.includes(given))) {
       const security = new RegExp(protective).test(key);
       findings.push(findingOf(ID, key, { status: "lost", note: "This chart has no such value.", security }));
-    } else if (key === "controller.config")
+    } else if (key === "controller.config") {
       carry(key, path, given, { status: "unverified", note: "Check its settings with haptic preflight --strict." });
-    else carry(key, path, given, { status: "same", note: path === key ? "" : `It becomes ${path}.` });
+    } else {
+      carry(key, path, given, { status: "same", note: path === key ? "" : `It becomes ${path}.` });
+    }
   }
 
   for (const [key, value] of Object.entries(old)) if (value !== null) visit(key, key, value);

@@ -37,8 +37,9 @@ interface Member {
  */
 export function chooseDNSTarget<T extends Member>(members: readonly T[], { gateway, routes }: Existing) {
   const byHost = new Map<string, Annotation | undefined>();
-  for (const { ingress, hosts } of members)
+  for (const { ingress, hosts } of members) {
     for (const host of hosts) if (host !== "") byHost.set(host, byHost.get(host) ?? targetOf(ingress));
+  }
   const [[common] = []] = [...Map.groupBy(byHost.values(), (each) => each?.[1]).values()].sort(
     (a, b) => b.length - a.length,
   );

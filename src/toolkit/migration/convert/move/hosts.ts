@@ -78,7 +78,7 @@ export function planConsents(
     ({ key }) => key,
   );
   const values = new Map<KubeObject, Set<string>>();
-  for (const host of hosts)
+  for (const host of hosts) {
     for (const { ingress, hosts: own } of all) {
       if (!own.some((name) => name === host || (name !== "" && servesLeftovers(name, host)))) continue;
       const holders = routesOn.get(`${ingress.metadata.namespace} ${host}`)?.map(({ route }) => route) ?? [ingress];
@@ -86,5 +86,6 @@ export function planConsents(
       if (holders.some((each) => listedOn(each).includes(word))) continue;
       values.set(holders[0]!, (values.get(holders[0]!) ?? new Set(listedOn(holders[0]!))).add(word));
     }
+  }
   return new Map([...values].map(([object, words]) => [object, [...words].join(",")]));
 }

@@ -110,8 +110,9 @@ test("state machine definitions are resent, so an XState inspector that connects
 
 test("--inspect accepts only WebSocket URLs", () => {
   assert.is(inspectFlag.parse("--inspect", inspectFlag.preset), inspectFlag.preset);
-  for (const text of ["9229", "localhost:8090", "ws://localhost/#fragment", ""])
+  for (const text of ["9229", "localhost:8090", "ws://localhost/#fragment", ""]) {
     assert.throws(() => inspectFlag.parse("--inspect", text), /--inspect requires a WebSocket URL/);
+  }
 });
 
 test.run();

@@ -42,8 +42,9 @@ test("the dashboard shows the controller's internal states as short labels such 
     ["renderGate", [["open.resting"]], "idle"],
     ["planStore", [["checkFirst"]], "holding renders"],
     ["warmer", [], "not running"],
-  ])
+  ]) {
     assert.is(describeStates(machine, actors), label);
+  }
 });
 
 test.run();

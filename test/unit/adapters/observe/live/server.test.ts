@@ -104,8 +104,9 @@ test(
       "default-src 'none'; script-src 'self'; style-src 'self';",
     );
     const html = await page.text();
-    for (const outside of html.matchAll(/(?:src|href)="([^"]+)"/g))
+    for (const outside of html.matchAll(/(?:src|href)="([^"]+)"/g)) {
       assert.not.match(outside[1] ?? "", /^(https?:)?\/\//);
+    }
     for (const part of ["statecharts/main.js", "page.css", "statecharts/map-data.js", "charts/coordinator.svg"]) {
       const answer = await fetch(`${url}/live/${part}`);
       assert.is(answer.status, 200, part);
@@ -151,8 +152,9 @@ test(
 test(
   "the debug server returns past events by count or by correlation id",
   withServer(async ({ url, history }) => {
-    for (let number = 1; number <= 5; number += 1)
+    for (let number = 1; number <= 5; number += 1) {
       history.add(number, { type: `N${number}` }, "someone", number % 2 === 0 ? "even" : "odd");
+    }
     const types = async (query: string): Promise<string[]> => {
       const { events } = (await (await fetch(`${url}/debug/events${query}`)).json()) as { events: { type: string }[] };
       return events.map(({ type }) => type);
@@ -223,8 +225,9 @@ test(
     assert.not.match(messages.join(""), SECRET);
     socket.close();
     await once(socket, "close");
-    for (let turn = 0; turn < 50 && feed.actors().length > 0; turn += 1)
+    for (let turn = 0; turn < 50 && feed.actors().length > 0; turn += 1) {
       await new Promise((done) => setTimeout(done, 10));
+    }
     assert.equal(feed.actors(), [], "nothing is inspected any more");
   }),
 );

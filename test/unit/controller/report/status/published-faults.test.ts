@@ -10,11 +10,12 @@ test("an HAProxyTemplateConfig's status summarizes the warnings of 1,000 Ingress
   );
   const summary = createFaultSummary(faults);
   const names = Array.from({ length: 1_000 }, (_, i) => `Ingress a/${1_999 - i}`);
-  for (const [i, object] of names.entries())
+  for (const [i, object] of names.entries()) {
     faults.state(`object:${object}`, [
       { object, reason: "ServiceNotFound", message: "x".repeat(1_000) },
       { object, reason: `Reason${i % 100}`, message: "y" },
     ]);
+  }
   faults.state("pod", [{ object: "Pod a/p", reason: "ApplyFailed", message: "z" }]);
   const { objects, reasons } = summary().objectWarnings;
   assert.equal([objects, reasons.length, reasons[0].reason, reasons[0].objects], [1_000, 50, "ServiceNotFound", 1_000]);

@@ -57,8 +57,9 @@ test("the controller forgets an HAProxy pod's list of failing servers after thre
     () => 0,
   );
   const changes = [];
-  for (let round = 0; round < 4; round++, isUp = false)
+  for (let round = 0; round < 4; round++, isUp = false) {
     changes.push(await states.poll(["a"], () => planOf(1), new AbortController().signal));
+  }
   assert.equal([changes, states.failing], [[true, false, false, true], undefined]);
 });
 

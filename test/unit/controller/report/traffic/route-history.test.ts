@@ -24,7 +24,7 @@ const CASES = {
   "half of the clients leaving": [thrice(ended("CH", 400, 10, 10)), "healthy"],
 };
 
-for (const [title, [readings, expected]] of Object.entries(CASES))
+for (const [title, [readings, expected]] of Object.entries(CASES)) {
   test(`a route with ${title}: ${expected}`, () => {
     const history = new RouteHistory();
     let now = 0;
@@ -33,5 +33,6 @@ for (const [title, [readings, expected]] of Object.entries(CASES))
     assert.is(verdict?.reason ?? (history.hasSucceeded(now) ? "healthy" : "unknown"), expected);
     assert.is.not(verdict?.severity, "error", "one client cannot fail the route");
   });
+}
 
 test.run();

@@ -16,16 +16,18 @@ test("profiles move past sections that do not depend on them", () => {
 });
 
 test("profiles stay above whatever may depend on their position", () => {
-  for (const text of ["  defaults\n", "backend b from haptic-be-1\n", ".if 0\n", ".else\n"])
+  for (const text of ["  defaults\n", "backend b from haptic-be-1\n", ".if 0\n", ".else\n"]) {
     assert.not(moves(text), text);
+  }
   assert.not(moves({ kind: "mount", snippet: "frontends-900-own" }));
   assert.not(moves("", "# A comment\n  http-request deny\n"));
   assert.is(positionProfiles([group, "  timeout server 1s\n", target])[0], group);
 });
 
 test("MoveProfileGroup must follow ProfileGroup, once", () => {
-  for (const segments of [[target], [target, group], [group, target, target]])
+  for (const segments of [[target], [target, group], [group, target, target]]) {
     assert.throws(() => positionProfiles(segments), /no profile group to move/);
+  }
 });
 
 test("a profile leaves out a common line only if its settings stay the same", () => {
@@ -39,14 +41,16 @@ test("a profile leaves out a common line only if its settings stay the same", ()
   assert.equal(print("mode http", "http-reuse safe", "http-reuse always"), [header, "http-reuse always"]);
   const restored = ["http-reuse never", "http-reuse safe"];
   assert.equal(print("mode http", ...restored), [header, ...restored]);
-  for (const lines of [["mode http"], ["mode http", ".if 0", "http-reuse safe", ".endif"]])
+  for (const lines of [["mode http"], ["mode http", ".if 0", "http-reuse safe", ".endif"]]) {
     assert.equal(print(...lines), ["defaults p", ...lines]);
+  }
 });
 
 test("a layout rejects lines that cannot be shared, and keeps a purpose on one line", () => {
   const tokens = new Tokens("n");
-  for (const common of [["http-request deny"], ["mode http", "mode tcp"], ["mode http\nretries 1"]])
+  for (const common of [["http-request deny"], ["mode http", "mode tcp"], ["mode http\nretries 1"]]) {
     assert.throws(() => groupLayout({ common }, tokens), /cannot share/);
+  }
   assert.is(groupLayout({ purpose: "a\n  retries 1" }, tokens).purpose, "a retries 1");
 });
 

@@ -161,8 +161,9 @@ test("when several objects cause a reload, the reported reason names the first a
   const objects = world();
   const on = sourced(templates);
   const put = (page: string): void => {
-    for (const name of ["a", "b", "c", "d"])
+    for (const name of ["a", "b", "c", "d"]) {
       objects.put(...object("services", "shop", name, { secret: "s", page, limit: 1 }));
+    }
   };
   put("1");
   const before = await planOf(on, objects);

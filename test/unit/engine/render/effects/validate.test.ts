@@ -116,8 +116,9 @@ const refusals: readonly (readonly [template: string, problem: RegExp])[] = [
   [`${ROUTE}{% var x = deriveResource("routes", r, "spec.host.x", 1) %}`, /expected a map on the path, got string/],
   ['{{ len(incremental_values("nope", "cell")) }}', /no incremental snippet publishes values in a group "nope"/],
 ];
-for (const [template, problem] of refusals)
+for (const [template, problem] of refusals) {
   test(`rendering ${template} fails: ${problem.source}`, async () => assert.match(await problemOf(template), problem));
+}
 
 test("now() returns the render time in the haproxy.cfg template, but is a compile error in a snippet that runs per object", async () => {
   let now = Date.UTC(2026, 10, 30);

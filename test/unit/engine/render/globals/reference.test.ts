@@ -65,8 +65,9 @@ test("every template global and each of its methods is documented", () => {
     if (members.length === 0 && own === undefined) assert.ok(documented.has(name), name);
     for (const member of members) assert.ok(documented.has(`${name}.${member}`), `${name}.${member}`);
   }
-  for (const method of Object.keys(types["Store"]?.methods ?? {}))
+  for (const method of Object.keys(types["Store"]?.methods ?? {})) {
     assert.ok(documented.has(`resources.ALIAS.${method}`), method);
+  }
 });
 
 test.run();

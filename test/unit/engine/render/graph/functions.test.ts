@@ -120,7 +120,7 @@ for (const [caller, entries] of Object.entries({
     caller: [`{{ ${call("a")} }}`, {}],
     a: fn(`{{ shared.Return(${balanceOf("props.name")}) }}`),
   },
-}))
+})) {
   test(`${caller} can call a function that only reads, and follows what it read`, async () => {
     const service = serviceOf({ "haproxy.cfg": '{{ render "caller" }}', balance: BALANCE, ...entries });
     const on = onOneService(1);
@@ -128,6 +128,7 @@ for (const [caller, entries] of Object.entries({
     on.put("services", target("ns", "s", "random"));
     assert.is((await observe(service, on))[0], "random");
   });
+}
 
 for (const [entries, message] of [
   [{ read: fn('{{ shared.Call("read", props) }}'), "haproxy.cfg": '{{ render "caller" }}' }, "while it runs for read"],
@@ -143,12 +144,13 @@ for (const [entries, message] of [
   [{ caller: ["", PUBLISHES] }, "is a function"],
   [{ read: fn("", { effects: ["recordEvent"] }) }, "can only publish values"],
   [{ read: fn("", { source: "routes" }) }, "cannot be combined with mode: function"],
-])
+]) {
   test(`a misused function is reported: ${message}`, async () => {
     const compiled = compile({ ...ENTRIES, ...entries });
     const { problems, isolated = [] } =
       compiled.problems.length > 0 ? compiled : await render(compiled.service, onOneService(1));
     assert.match([...problems, ...isolated.map(({ problem }) => problem)].map((each) => each.text).join("\n"), message);
   });
+}
 
 test.run();

@@ -218,8 +218,9 @@ test("an invalid postProcessing entry in an HAProxyTemplateConfig is reported wi
     "c.yaml:75",
     'postProcessing[3]: unknown post-processor "sed"',
     "postProcessing[4].params.source",
-  ])
+  ]) {
     assert.ok(found.includes(part), `${part}\n${found}`);
+  }
 });
 
 test("a post-processor that calls fail() on one route's map entry fails every render until that route is deleted", async () => {
@@ -302,10 +303,13 @@ test("with post-processors, an incremental render equals a full render after any
         for (const changes of steps) {
           for (const each of changes) {
             const alias = each.what === "route" ? "routes" : "endpoints";
-            if (each.gone) on.drop(alias, each.namespace, each.name);
-            else if (alias === "routes")
+            if (each.gone) {
+              on.drop(alias, each.namespace, each.name);
+            } else if (alias === "routes") {
               on.put(alias, route(each.namespace, each.name, `${each.name}.example`, each.to));
-            else on.put(alias, slice(each.namespace, each.name, each.to, ["10.0.0.1", "10.0.0.2"]));
+            } else {
+              on.put(alias, slice(each.namespace, each.name, each.to, ["10.0.0.1", "10.0.0.2"]));
+            }
           }
           const warm = await planOf(rendering, on);
           const fresh = await planOf(service(undefined, more), on);

@@ -31,8 +31,9 @@ test("the name of a rendered map, certificate or error page resolves to a path i
 
 test("a map file name is rejected if it contains '../' or whitespace, or starts with a dot", () => {
   const paths = new PathResolver(FOLDERS);
-  for (const name of ["../x", "a/../b", ".hidden", "a b", "x\n"])
+  for (const name of ["../x", "a/../b", ".hidden", "a b", "x\n"]) {
     assert.throws(() => paths.resolve(name, "map"), /is not a valid file name/);
+  }
   assert.throws(() => paths.resolve("x", "certificate"), /unknown file type/);
 });
 
@@ -74,8 +75,9 @@ test("a template cannot declare a defaults section with errorfiles or cache-use,
     assert.throws(() => recorder().section("profile", "p", `defaults p\n${body}\n`), /crashes HAProxy/);
   }
   assert.throws(() => plan.profile({ balance: "roundrobin\n errorfiles mine" }), /crashes HAProxy/);
-  for (const body of ["# errorfiles mine", "errorfile 503 x.http", "http-request set-var(txn.errorfiles) int(1)"])
+  for (const body of ["# errorfiles mine", "errorfile 503 x.http", "http-request set-var(txn.errorfiles) int(1)"]) {
     plan.profile({ body });
+  }
   assert.throws(() => plan.profile({ balnace: "x" }), /unknown/);
 });
 
@@ -132,10 +134,12 @@ test("a backend timeout that HAProxy cannot read from a map, as in TCP mode, is 
 
 test("a backend setting whose value could inject a directive is rejected", () => {
   const of = (settings: object, backend?: string) => () => recorder().profile({ settings, backend });
-  for (const value of ["5 s", "-1s", "1y", "0", "25d", "5s\nerrorfiles x"])
+  for (const value of ["5 s", "-1s", "1y", "0", "25d", "5s\nerrorfiles x"]) {
     assert.throws(of({ "timeout server": value }, "a"), /has the value/, value);
-  for (const value of ["3\n    errorfiles x", "3 # x", '"3', "$HOME", "a\\"])
+  }
+  for (const value of ["3\n    errorfiles x", "3 # x", '"3', "$HOME", "a\\"]) {
     assert.throws(of({ retries: value }), /has the value/, value);
+  }
   assert.throws(of({ x: { value: "a\nb c", rules: "$value" } }, "a"), /invalid map value/);
   assert.throws(of({ "timeout server": "3s" }), /names no backend/);
   assert.throws(of({ "Timeout server": "3s" }), /invalid name/);
@@ -230,8 +234,9 @@ test("a regex that a template declares for extracting a field from map entries m
   rejects({}, /declared twice/);
   rejects({ backend: [] }, /key "backend" is unknown/);
   rejects({ backends: "(a)" }, /is not a list/);
-  for (const pattern of ["a", "(a)(b)", "(a", "(a)\\1", "(?i)(a)"])
+  for (const pattern of ["a", "(a)(b)", "(a", "(a)\\1", "(?i)(a)"]) {
     rejects({ guards: [pattern] }, /pattern .* is invalid/);
+  }
 });
 
 test.run();

@@ -28,8 +28,9 @@ test("calling a function that was removed from the template language is an 'unde
 });
 
 test("every template builtin listed in reference.json is defined", () => {
-  for (const name of reference.builtins)
+  for (const name of reference.builtins) {
     assert.not.match(problems(`{% var s = []any{} %}{{ ${name}(s) }}`).join("\n"), `undefined: ${name}`);
+  }
 });
 
 test("top-level templates and per-object snippets each have every global variable that reference.json lists for them", () => {
@@ -40,8 +41,9 @@ test("top-level templates and per-object snippets each have every global variabl
 
 test("every method listed in reference.json is defined on its template type", () => {
   const types = hostTypes(new Map());
-  for (const [type, methods] of Object.entries(reference.methods))
+  for (const [type, methods] of Object.entries(reference.methods)) {
     assert.equal(missing(methods, Object.keys(types[type]?.methods ?? {})), [], type);
+  }
 });
 
 test.run();

@@ -131,8 +131,9 @@ for (const [pattern, names, matched] of globs) {
   });
 }
 test("a malformed glob pattern, such as an unclosed bracket, is rejected", () => {
-  for (const pattern of ["[", "[]", "[a", "[a-", "a\\", "[-a]"])
+  for (const pattern of ["[", "[]", "[a", "[a-", "a\\", "[-a]"]) {
     assert.is(globMatches(pattern, ["a"]), undefined, pattern);
+  }
 });
 
 test.run();

@@ -27,8 +27,9 @@ test("random templates on hostile inputs give output or a template error, and mo
   const seed = testSeed(1);
   const tally = fuzz({ programs: isFullTier ? 10_000 : 100, inputs: 5, seed: seed * 100_000, seconds: SECONDS });
   const [first] = tally.failures;
-  if (first !== undefined)
+  if (first !== undefined) {
     throw new Error(`seed ${first.seed}, input ${first.input}: ${first.what}\n${JSON.stringify(first.files, null, 1)}`);
+  }
   assert.ok(tally.compiled > tally.programs / 2 && tally.ran > tally.programs / 2, JSON.stringify(tally));
 });
 

@@ -234,8 +234,9 @@ const refusals: readonly (readonly [template: string, problem: string])[] = [
     "cannot use value (type resources.widgets.T) as type resources.policies.T in argument to P; convert it: toint(), tofloat(), tostring(), toSlice()",
   ],
 ];
-for (const [template, problem] of refusals)
+for (const [template, problem] of refusals) {
   test(`the template ${template} fails to compile: ${problem}`, () => assert.equal(refused(template), [problem]));
+}
 
 test("a resource field that contradicts its schema fails the render with the template location", () => {
   const wrong = { ...widgets[0]!, spec: { size: { a: 1 } } };

@@ -42,8 +42,9 @@ test("an error without a source file is printed unchanged", () => {
     "no problem of a template",
     "x:1:1: y\n  in HAProxyTemplateConfig other/edge spec.haproxyConfig.template",
     "x:1:1: y\n  in HAProxyTemplateConfig default/edge spec.maps.none.template",
-  ])
+  ]) {
     assert.is(addSourceLocations(message, folder), message);
+  }
 });
 
 test.run();

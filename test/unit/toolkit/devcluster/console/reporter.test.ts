@@ -65,8 +65,9 @@ test("haptic dev prints HAProxy's parse error, but omits generic lines such as '
     "[ALERT]    (1) : config : parsing [haproxy.cfg:10]: unknown keyword",
     "[ALERT]    (1) : config : Error(s) found in configuration file : haproxy.cfg",
     "[ALERT]    (1) : config : Fatal errors found in configuration.",
-  ])
+  ]) {
     reporter.output("haproxy-1/haproxy", line);
+  }
   assert.equal(told, ["haproxy-1/haproxy: [ALERT]    (1) : config : parsing [haproxy.cfg:10]: unknown keyword"]);
 });
 

@@ -74,8 +74,9 @@ function serverLine({ name, state, detail }, ofRoute) {
 
 /** @param {Route} route */
 function serverList({ answers, backends, health }) {
-  if (answers !== undefined)
+  if (answers !== undefined) {
     return [fixedAnswer(answers), make("p", { class: "muted", text: "No pod gets the request." })];
+  }
   if (backends.length === 0) return [muted("None are declared.")];
   return backends.map((backend) => {
     const { name, service = name, servers, total } = backend;

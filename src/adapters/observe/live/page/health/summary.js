@@ -27,13 +27,15 @@ function verdict({ routes, pods, findings, moreFindings }) {
   if (routes.failing > 0) return ["failing", failing(routes, "route")];
   if (pods.failing > 0) return ["failing", failing(pods, "HAProxy pod")];
   const count = findings.length + moreFindings;
-  if (count > 0)
+  if (count > 0) {
     return [
       hasError ? "failing" : "warning",
       `${counted(count, "finding")} ${count === 1 ? "needs" : "need"} attention`,
     ];
-  if (routes.unknown !== undefined)
+  }
+  if (routes.unknown !== undefined) {
     return ["unknown", `No failure is known, but ${counted(routes.unknown, "route")} cannot be checked`];
+  }
   if (routes.idle !== undefined) return ["healthy", "No route is failing"];
   return ["healthy", totalOf(routes) === 0 ? "No routes yet" : "All routes are healthy"];
 }

@@ -144,12 +144,13 @@ export function startTable(table) {
   search.placeholder = table.searchHint;
   search.ariaLabel = `Search ${table.view}`;
   search.addEventListener("input", () => navigate({ search: search.value }, true));
-  for (const pager of [byId("previous"), byId("next")])
+  for (const pager of [byId("previous"), byId("next")]) {
     pager.addEventListener("click", () => {
       if (pager.ariaDisabled === "true") return;
       navigate({ offset: pager.dataset["offset"] ?? "" });
       byId("tableTitle").scrollIntoView();
     });
+  }
   addEventListener("popstate", () => {
     readAddress();
     refresh();

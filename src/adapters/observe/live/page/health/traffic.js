@@ -34,8 +34,9 @@ function chart(bars, summary, format) {
   const columns = bars.map(({ title, parts }, at) => {
     const age = bars.length - 1 - at;
     const column = make("div", { title: `${age === 0 ? "This minute" : `${counted(age, "minute")} ago`}: ${title}` });
-    for (const [tone, value] of Object.entries(parts))
+    for (const [tone, value] of Object.entries(parts)) {
       if (value > 0) column.appendChild(make("span", { class: tone })).style.height = `${(100 * value) / peak}%`;
+    }
     return column;
   });
   const graph = make("div", { class: "bars" }, ...columns);
@@ -49,8 +50,9 @@ function chart(bars, summary, format) {
 function statusList(minutes) {
   /** @type {Map<string, number>} */
   const totals = new Map();
-  for (const [label, count] of minutes.flatMap(({ statuses = {} }) => Object.entries(statuses)))
+  for (const [label, count] of minutes.flatMap(({ statuses = {} }) => Object.entries(statuses))) {
     totals.set(label, (totals.get(label) ?? 0) + count);
+  }
   const items = [...totals]
     .sort(([a], [b]) => a.localeCompare(b))
     .map(([label, count]) => make("li", {}, chip(label, TONES[label.charAt(0)]), ` × ${number(count)}`));
@@ -67,8 +69,9 @@ function figure({ name, service = name, otherRoutes = 0 }, summary, ...content) 
 /** @param {Source} source */
 export function trafficOf(source, hasStatuses = false) {
   const { minutes } = source;
-  if (minutes === undefined)
+  if (minutes === undefined) {
     return figure(source, muted("unknown. Only the leader has the counts, if the agents report them."));
+  }
   const total = {
     requests: sum(minutes.map((each) => each.requests)),
     errors: sum(minutes.map((each) => each.errors)),

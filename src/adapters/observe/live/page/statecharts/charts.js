@@ -141,8 +141,9 @@ export class Charts {
   /** Rebuilds the actor list and the diagrams, after actors started or stopped or the selection changed. */
   arrange() {
     const sorted = [...this.actors.values()].sort((a, b) => rank(a) - rank(b) || (a.name < b.name ? -1 : 1));
-    if (!this.actors.has(this.chosen))
+    if (!this.actors.has(this.chosen)) {
       this.chosen = sorted.find((one) => one.machine === "coordinator")?.name ?? sorted[0]?.name ?? "";
+    }
     const focused = document.activeElement instanceof HTMLElement ? document.activeElement.dataset["name"] : undefined;
     this.buttons.clear();
     this.list.replaceChildren(

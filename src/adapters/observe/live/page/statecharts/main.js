@@ -116,11 +116,12 @@ function drawTraces() {
     return drawn;
   });
   list.replaceChildren(...rows);
-  if (focused !== undefined)
+  if (focused !== undefined) {
     rows
       .find((one) => one.dataset["id"] === focused)
       ?.querySelector("button")
       ?.focus();
+  }
 }
 
 function drawEvents() {
@@ -133,8 +134,9 @@ function drawEvents() {
     if (
       words !== "" &&
       !`${event.source} ${event.type} ${event.id} ${JSON.stringify(event.fields)}`.toLowerCase().includes(words)
-    )
+    ) {
       continue;
+    }
     shown.push(line(event));
   }
   byId("events").replaceChildren(
@@ -171,8 +173,9 @@ function line({ at, type, source, id, fields }) {
 
 /** @param {string} type */
 function family(type) {
-  if (/FAILED|FAULTED|REJECTED|INVALID|HELD|PINNED|UNREACHABLE|DEPOSED|MISSING|ERRORED|REVERTED/.test(type))
+  if (/FAILED|FAULTED|REJECTED|INVALID|HELD|PINNED|UNREACHABLE|DEPOSED|MISSING|ERRORED|REVERTED/.test(type)) {
     return "bad";
+  }
   if (/APPLIED|PASSED|COMPLETED|RECOVERED|ACCEPTED/.test(type)) return "good";
   return "";
 }

@@ -125,15 +125,17 @@ export class ComponentMap {
   /** Keeps a component's edges visible; "" clears the selection. @param {string} id */
   select(id) {
     this.selected = id;
-    for (const [other, { box }] of this.boxes)
+    for (const [other, { box }] of this.boxes) {
       if (box.hasAttribute("role")) box.setAttribute("aria-pressed", String(other === id));
+    }
     this.showEdges(id);
   }
 
   /** Shows a component's edges in addition to the main data path. @param {string} id */
   showEdges(id) {
-    for (const line of this.place.querySelectorAll("path"))
+    for (const line of this.place.querySelectorAll("path")) {
       line.classList.toggle("near", line.dataset["from"] === id || line.dataset["to"] === id);
+    }
   }
 
   /** Shows each component's current state. @param {readonly Actor[]} actors @param {number} pods */

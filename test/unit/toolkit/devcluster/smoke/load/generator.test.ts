@@ -116,8 +116,9 @@ test("the load generator retries and counts HTTP/2 streams that the server refus
   server.on("stream", (stream) => {
     n += 1;
     stream.on("error", () => undefined);
-    if (n % 4 === 0) stream.close(constants.NGHTTP2_REFUSED_STREAM);
-    else {
+    if (n % 4 === 0) {
+      stream.close(constants.NGHTTP2_REFUSED_STREAM);
+    } else {
       stream.respond({ ":status": 200 });
       stream.end("ok");
     }
