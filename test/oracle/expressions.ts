@@ -351,7 +351,9 @@ export abstract class Expressions {
     if (v === null && t.k !== "slice") return { v: null, t: ANY };
     if (typeof v !== "string" && !(v instanceof Slice) && v !== null) throw new Stop("type", "cannot be indexed");
     if (typeof i !== "bigint") throw new Stop("range", "index is not an integer");
-    const element: Type = t.k === "slice" ? t.e : isString(t) ? { k: "int", name: "uint8" } : ANY;
+    let element: Type = ANY;
+    if (t.k === "slice") element = t.e;
+    else if (isString(t)) element = { k: "int", name: "uint8" };
     if (typeof v === "string") {
       const all = bytes(v);
       if (i < 0n || i >= BigInt(all.length)) throw new Stop("range", "index out of range");
@@ -370,8 +372,9 @@ export abstract class Expressions {
         : whole;
     const bound = (part: Expression | undefined, otherwise: number): number =>
       part === undefined ? otherwise : Number(convert(this.value(part, env, frame), INT));
-    const size =
-      typeof object.v === "string" ? bytes(object.v).length : object.v instanceof Slice ? object.v.length : 0;
+    let size = 0;
+    if (typeof object.v === "string") size = bytes(object.v).length;
+    else if (object.v instanceof Slice) size = object.v.length;
     const low = bound(x.low, 0);
     const high = bound(x.high, size);
     if (object.v !== null && typeof object.v !== "string" && !(object.v instanceof Slice)) {
@@ -520,7 +523,8 @@ export abstract class Expressions {
       const there = this.files(left, env, frame) !== undefined;
       return this.value(there ? left : x.otherwise, env, frame, hint);
     }
-    const name = left.kind === "name" ? left.name : left.kind === "call" && left.fn.kind === "name" ? left.fn.name : "";
+    const subject = left.kind === "call" ? left.fn : left;
+    const name = subject.kind === "name" ? subject.name : "";
     const there = env.find(name) !== undefined || this.program.globals.has(name) || functionTable.has(name);
     return this.value(there ? left : x.otherwise, env, frame, hint);
   }
@@ -745,8 +749,11 @@ export abstract class Expressions {
       const held = this.value(inner.x, env, frame);
       const t = this.type(env, inner.type!);
       const ok = this.holds(held.v, t);
+      let { v } = held;
+      if (!ok) v = zero(t);
+      else if (t.k !== "any") v = convert({ v, t: ANY }, t);
       return [
-        { v: ok ? (t.k === "any" ? held.v : convert({ v: held.v, t: ANY }, t)) : zero(t), t },
+        { v, t },
         { v: ok, t: BOOL },
       ];
     }

@@ -268,8 +268,9 @@ export class Interpreter extends Expressions {
         if (object.v instanceof Composite) {
           const at = typeof key === "string" ? key : (key as bigint);
           if (!object.v.parts.has(at)) throw new Stop("range", "index out of range");
-          const part =
-            t.k === "struct" ? t.fields.get(left.kind === "selector" ? left.name : "")! : t.k === "array" ? t.e : ANY;
+          let part: Type = ANY;
+          if (t.k === "struct") part = t.fields.get(left.kind === "selector" ? left.name : "")!;
+          else if (t.k === "array") part = t.e;
           object.v.parts.set(at, stored(convert(x, part)));
           return;
         }
@@ -337,14 +338,7 @@ export class Interpreter extends Expressions {
 
   private turns(x: Typed): readonly (readonly [Typed, Typed])[] {
     const { v, t } = x;
-    const [keyType, element]: readonly [Type, Type] =
-      t.k === "map"
-        ? [t.key, t.e]
-        : t.k === "slice"
-          ? [INT, t.e]
-          : t.k === "any"
-            ? [ANY, ANY]
-            : [INT, { k: "int", name: "int32" }];
+    const [keyType, element] = rangeTypes(t);
     if (v === null) return [];
     if (v instanceof Composite) {
       return [...v.parts.values()].map((item, i) => [
@@ -396,7 +390,9 @@ export class Interpreter extends Expressions {
   }
 
   private choose(n: Statement & { kind: "switch" }, env: Env, frame: Frame): Signal {
-    this.meet(n.ofType ? "type switch" : n.tag === undefined ? "switch without value" : "switch with value");
+    if (n.ofType) this.meet("type switch");
+    else if (n.tag === undefined) this.meet("switch without value");
+    else this.meet("switch with value");
     const scope = new Env(env);
     if (n.init !== undefined) this.statement(n.init, scope, frame);
     const tag = n.tag === undefined ? undefined : this.settled(this.value(n.tag, scope, frame));
@@ -538,4 +534,11 @@ export function interpret(program: Program, main = "main"): Result {
     if (error instanceof RangeError) return { stop: new Stop("unsupported", String(error)), met: run.met };
     throw error;
   }
+}
+
+function rangeTypes(t: Type): readonly [key: Type, element: Type] {
+  if (t.k === "map") return [t.key, t.e];
+  if (t.k === "slice") return [INT, t.e];
+  if (t.k === "any") return [ANY, ANY];
+  return [INT, { k: "int", name: "int32" }];
 }

@@ -249,7 +249,9 @@ export function unary(op: string, x: Typed): Typed {
     case "^": {
       const { v } = x;
       if (typeof v === "bigint") {
-        const result = op === "-" ? -v : op === "^" ? ~v : v;
+        let result = v;
+        if (op === "-") result = -v;
+        else if (op === "^") result = ~v;
         return { v: x.t.k === "untyped" ? result : fit(result, x.t), t: x.t };
       }
       if (typeof v === "number" && op !== "^") return { v: op === "-" ? -v : v, t: x.t };
@@ -267,12 +269,16 @@ export function comparison(op: string, left: Typed, right: Typed): Typed {
   }
   if (op === "==" || op === "!=") return { v: equal(left.v, right.v) === (op === "=="), t: BOOL };
   if (isFloat(left.t) && isFloat(right.t)) {
-    const x = Number(left.v);
-    const y = Number(right.v);
-    return { v: op === "<" ? x < y : op === "<=" ? x <= y : op === ">" ? x > y : x >= y, t: BOOL };
+    return { v: isOrdered(op, Number(left.v), Number(right.v)), t: BOOL };
   }
-  const c = order(left.v, right.v);
-  return { v: op === "<" ? c < 0 : op === "<=" ? c <= 0 : op === ">" ? c > 0 : c >= 0, t: BOOL };
+  return { v: isOrdered(op, order(left.v, right.v), 0), t: BOOL };
+}
+
+function isOrdered(op: string, x: number, y: number): boolean {
+  if (op === "<") return x < y;
+  if (op === "<=") return x <= y;
+  if (op === ">") return x > y;
+  return x >= y;
 }
 
 export function contains(container: Value, item: Value): boolean {

@@ -15,7 +15,7 @@ export function compileFileGlob(pattern: string): ((path: string) => boolean) | 
   for (const [token, negation, members] of pattern.matchAll(TOKEN)) {
     consumed += token.length;
     if (members === undefined) {
-      source += token === "*" ? "[^/]*" : token === "?" ? "[^/]" : literal(token);
+      source += tokenSource(token);
       continue;
     }
     const ranges = [...members.matchAll(RANGE)].map(([, low, high]) => [low!, high ?? low!] as const);
@@ -26,4 +26,11 @@ export function compileFileGlob(pattern: string): ((path: string) => boolean) | 
   const expression = RE2JS.compile(source);
   const [prefix] = /^[^*?[\\]*/.exec(pattern)!;
   return (path) => path.startsWith(prefix) && expression.matches(path);
+}
+
+/** The regular expression for a wildcard or a literal token. */
+function tokenSource(token: string): string {
+  if (token === "*") return "[^/]*";
+  if (token === "?") return "[^/]";
+  return literal(token);
 }

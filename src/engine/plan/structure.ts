@@ -95,7 +95,9 @@ export function structurePieces(
   const flush = (): void => {
     if (body === "") return;
     const digest = sha256(body);
-    const guardDigest = guards === body ? digest : guards === "" ? NO_GUARDS : sha256(guards);
+    let guardDigest = NO_GUARDS;
+    if (guards === body) guardDigest = digest;
+    else if (guards !== "") guardDigest = sha256(guards);
     pieces.push({ header: current, digest, guardDigest });
     [body, guards] = ["", ""];
   };

@@ -213,7 +213,7 @@ class Service implements RenderService {
     }
     slices.end();
     const outcome = state.outcome({
-      cacheState: base === undefined ? "cold" : changes.size > 0 ? "warm" : "replay",
+      cacheState: cacheStateOf(base !== undefined, changes.size),
       stats: {
         components: state.graph.instanceCount,
         executed: executor.executed,
@@ -262,4 +262,9 @@ class Service implements RenderService {
         ),
     };
   }
+}
+
+function cacheStateOf(hasBase: boolean, changeCount: number): "cold" | "warm" | "replay" {
+  if (!hasBase) return "cold";
+  return changeCount > 0 ? "warm" : "replay";
 }

@@ -104,8 +104,11 @@ function without(value: unknown, segments: readonly PathSegment[], at: number): 
   const last = at === segments.length - 1;
   if (Array.isArray(value)) {
     if (segment.type === "key") return value;
-    const index = segment.type === "index" ? (segment.index < 0 ? value.length + segment.index : segment.index) : -1;
-    if (segment.type === "index" && (index < 0 || index >= value.length)) return value;
+    let index = -1;
+    if (segment.type === "index") {
+      index = segment.index < 0 ? value.length + segment.index : segment.index;
+      if (index < 0 || index >= value.length) return value;
+    }
     if (last) {
       if (segment.type === "all") return value.length === 0 ? value : [];
       return value.toSpliced(index, 1);

@@ -156,22 +156,27 @@ class Engine implements CompiledSet {
     if (!known && !tooDeep) return error;
     const name = key.slice(key.indexOf(":") + 1);
     const [location, ...callers] = this.#linker.locate(String(raised.stack));
-    const message = tooDeep
-      ? raised.message.includes("string length")
-        ? "the template produces too much text"
-        : "calls are nested too deeply"
-      : raised.message;
+    const message = tooDeep ? describeRangeError(raised) : raised.message;
     const limit = error instanceof LimitFault || tooDeep;
     const problem = makeProblem(
       limit ? "HAPTIC_E_TEMPLATE_LIMIT" : "HAPTIC_E_TEMPLATE_RUN",
       location ?? { source: { name, text: "" }, offset: 0 },
       message,
-      // A message from fail() is shown as the author wrote it, without a hint.
-      error instanceof FailFault ? null : error instanceof TemplateFault ? error.hint : undefined,
+      hintOf(error),
       chain(location, callers),
     );
     return new TemplateError(limit ? "HAPTIC_E_TEMPLATE_LIMIT" : "HAPTIC_E_TEMPLATE_RUN", problem, error);
   }
+}
+
+function describeRangeError({ message }: Error): string {
+  return message.includes("string length") ? "the template produces too much text" : "calls are nested too deeply";
+}
+
+function hintOf(error: unknown): string | null | undefined {
+  // A message from fail() is shown as the author wrote it, without a hint.
+  if (error instanceof FailFault) return null;
+  return error instanceof TemplateFault ? error.hint : undefined;
 }
 
 /**

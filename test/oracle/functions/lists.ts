@@ -133,8 +133,8 @@ export const listFunctions: Readonly<Record<string, Row>> = {
       listOf(
         itemsOf(items).filter((item) => {
           if (!globIsValid(pattern)) failing("glob_match: bad pattern");
-          const name =
-            typeof item === "string" ? item : item instanceof Table ? member(item, "name") : failing("glob_match");
+          if (typeof item === "string") return globMatches(pattern, item);
+          const name = item instanceof Table ? member(item, "name") : failing("glob_match");
           return globMatches(pattern, typeof name === "string" ? name : failing("glob_match: no name"));
         }),
       ),

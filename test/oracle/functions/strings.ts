@@ -107,13 +107,14 @@ function abbreviate(given: string, n: number): string {
   return `${kept}...`;
 }
 
+function indentation(width: Value): string {
+  if (typeof width === "string") return width;
+  if (!isNumber(width) || Number(width) < 0) return failing("indent");
+  return " ".repeat(bounded(Number(width)));
+}
+
 function indent(given: Value, ...[width = 4n, first = false, blank = false]: Value[]): string {
-  const pad =
-    typeof width === "string"
-      ? width
-      : isNumber(width)
-        ? " ".repeat(Number(width) < 0 ? failing("indent") : bounded(Number(width)))
-        : failing("indent");
+  const pad = indentation(width);
   return split(scalar(given), "\n")
     .map((line, i) => ((i === 0 && first !== true) || (strip(line) === "" && blank !== true) ? line : pad + line))
     .join("\n");

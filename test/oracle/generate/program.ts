@@ -67,12 +67,10 @@ export class ProgramGenerator extends Expressions {
     this.room = size;
     // Some programs only call the least exercised functions. A few end with a deliberate error.
     const what = r.next();
-    const body =
-      what < 0.4
-        ? this.calls(calls + r.int(calls))
-        : what < 0.65
-          ? this.rare(3 + r.int(4))
-          : this.statements(2 + r.int(size), 3);
+    let body: string;
+    if (what < 0.4) body = this.calls(calls + r.int(calls));
+    else if (what < 0.65) body = this.rare(3 + r.int(4));
+    else body = this.statements(2 + r.int(size), 3);
     const end = r.chance(0.14) ? this.tag(`${r.pick(["fail", "panic"])}(${this.e("string", 1)})`) : "";
     let main = head + body + end;
     if (r.chance(0.07) && !head.includes("import")) main = this.extending(main);
@@ -591,8 +589,9 @@ export class ProgramGenerator extends Expressions {
     if (!call.startsWith(name)) {
       call = this.callText("b64decode", 1).startsWith("b64decode") ? 'b64decode("aGk=")' : 'b64decode("?")';
     }
-    const type = call.startsWith("b64decode") ? "string" : call.startsWith("parse_yaml") ? "any" : "[]any";
-    this.introduce(v, type);
+    if (call.startsWith("b64decode")) this.introduce(v, "string");
+    else if (call.startsWith("parse_yaml")) this.introduce(v, "any");
+    else this.introduce(v, "[]any");
     const open = r.chance(0.5) ? `var ${v}, ${err} = ${call}` : `${v}, ${err} := ${call}`;
     return this.tag(open) + this.shown(`${err} ${r.pick(["==", "!="])} nil`);
   }
@@ -780,7 +779,8 @@ export class ProgramGenerator extends Expressions {
         head += `${name} := ${this.e("int", 1)}; `;
         this.introduce(name, "int");
       }
-      head += none ? (head === "switch " ? "" : "true") : this.e(type, 2);
+      if (!none) head += this.e(type, 2);
+      else if (head !== "switch ") head += "true";
       const of = (): string =>
         none ? this.e("bool", 2) : this.e(type === "any" ? r.pick(["int", "string"]) : type, 1);
       let text = this.tag(head);

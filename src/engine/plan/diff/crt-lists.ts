@@ -179,7 +179,9 @@ function orderReloadCause(
   for (let i = now.length - 1; i >= 0 && i >= first; i--) {
     const entry = now[i] as CrtListEntry;
     const was = grown.get(entry);
-    const own = was !== undefined ? gainedNames(entry, was) : isNew(entry) || i > first ? names(entry, next) : [];
+    let own: readonly string[] | undefined = [];
+    if (was !== undefined) own = gainedNames(entry, was);
+    else if (isNew(entry) || i > first) own = names(entry, next);
     if (
       isNew(entry) &&
       later.size > 0 &&

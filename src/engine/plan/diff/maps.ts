@@ -28,7 +28,8 @@ const ENTRY_OPS = 500;
 
 /** The keys whose first value differs, in the changed blocks. */
 export function changedEntries(before: PlanFile, after: PlanFile): Map<string, EntryChange> {
-  const [lost, come]: [BlockIndex[], BlockIndex[]] = [[], []];
+  const lost: BlockIndex[] = [];
+  const come: BlockIndex[] = [];
   for (const { index, remove, insert } of splices(before.blocks, after.blocks)) {
     const own = ownEntries(before.blocks.slice(index, index + remove), insert);
     lost.push(...own[0]);
@@ -69,7 +70,8 @@ export function changedMap(
   const now = after.blocks;
   if (!hasContent) return replace();
   const keys = new Set<string>();
-  const [removed, added]: [BlockIndex[], BlockIndex[]] = [[], []];
+  const removed: BlockIndex[] = [];
+  const added: BlockIndex[] = [];
   for (const splice of splices(old, now)) {
     const gone = old.slice(splice.index, splice.index + splice.remove);
     const atEnd = splice.index + splice.remove === old.length;

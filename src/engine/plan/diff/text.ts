@@ -50,9 +50,15 @@ export function changedText(
     // Adding or removing a section also changes the order, which needs no reason of its own.
     if (section === SECTION_ORDER && [...sections.keys()].some(isHeader)) continue;
     const rule = ruleOf(section, isAdded && !hasSection(section, baseline), isRemoved && !hasSection(section, next));
-    const what = rule === "section-new" ? "is new" : rule === "section-gone" ? "is gone" : "changed";
+    const what = describeChange(rule);
     builder.reload(rule, `${section} ${what}`, () => detailsOf(section, keys, { next, baseline, sources, rule }));
   }
+}
+
+function describeChange(rule: ReturnType<typeof ruleOf>): string {
+  if (rule === "section-new") return "is new";
+  if (rule === "section-gone") return "is gone";
+  return "changed";
 }
 
 interface SectionChange {

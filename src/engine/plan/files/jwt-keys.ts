@@ -11,11 +11,16 @@ export const isJwtKey = (path: string): boolean => path.endsWith(JWT_KEY_SUFFIX)
 
 const TAGS = { integer: 2, bits: 3, oid: 6, text: 12, utcTime: 23, time: 24, sequence: 48, set: 49 } as const;
 
+function derLength(length: number): number[] {
+  if (length < 0x80) return [length];
+  if (length < 0x100) return [0x81, length];
+  return [0x82, length >> 8, length & 0xff];
+}
+
 /** Encodes one DER value of less than 64 KiB. */
 function der(tag: keyof typeof TAGS, ...parts: readonly Uint8Array[]): Buffer {
   const content = Buffer.concat(parts);
-  const { length } = content;
-  const size = length < 0x80 ? [length] : length < 0x100 ? [0x81, length] : [0x82, length >> 8, length & 0xff];
+  const size = derLength(content.length);
   return Buffer.concat([Buffer.from([TAGS[tag], ...size]), content]);
 }
 

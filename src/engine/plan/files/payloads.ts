@@ -22,7 +22,9 @@ export function oversized(file: PlanFile): string | undefined {
       : [false, true].map((key) => blocks.reduce((sum, { bytes, isKey }) => (isKey === key ? sum + bytes : sum), 0));
   const largest = Math.max(...sizes);
   if (largest < LINE_LIMIT) return undefined;
-  const what = file.kind === "ca" ? "one of its blocks" : largest === sizes[1] ? "its key" : "its chain";
+  let what = "its chain";
+  if (file.kind === "ca") what = "one of its blocks";
+  else if (largest === sizes[1]) what = "its key";
   return `${what} has ${largest} bytes, more than the runtime API's limit of ${LINE_LIMIT}`;
 }
 

@@ -62,6 +62,14 @@ const LATER: Readonly<Record<string, { readonly args: 0 | 1; readonly since: Ver
   "no-renegotiate": { args: 0, since: 3004 },
 };
 
+/** How many arguments a keyword takes. Undefined if this version does not take the keyword at run time. */
+function argumentCount(name: string, version: VersionNumber): number | undefined {
+  if (FLAGS.has(name)) return 0;
+  if (VALUES.has(name)) return 1;
+  const later = LATER[name];
+  return later !== undefined && later.since <= version ? later.args : undefined;
+}
+
 /** Parses server keywords, or returns why they cannot be used at run time, such as quotes, escapes or variables. */
 export function parseKeywords(text: string, version: VersionNumber): Keyword[] | string {
   if (/["'\\$#]/.test(text)) return "keywords with quotes, escapes or variables";
@@ -69,14 +77,7 @@ export function parseKeywords(text: string, version: VersionNumber): Keyword[] |
   const keywords: Keyword[] = [];
   for (let i = 0; i < tokens.length; i++) {
     const name = tokens[i] as string;
-    const later = LATER[name];
-    const args = FLAGS.has(name)
-      ? 0
-      : VALUES.has(name)
-        ? 1
-        : later !== undefined && later.since <= version
-          ? later.args
-          : undefined;
+    const args = argumentCount(name, version);
     if (args === undefined) return `keyword ${name}, which HAProxy does not take at run time`;
     const value = args === 1 ? tokens[++i] : undefined;
     if (args === 1 && value === undefined) return `keyword ${name} without a value`;

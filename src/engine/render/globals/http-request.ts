@@ -49,7 +49,8 @@ const DEFAULT_TIMEOUT_MS = 30_000;
 const MAX_TIMEOUT_MS = 300_000;
 
 function duration(value: unknown, option: string): number {
-  const ns = typeof value === "string" ? durationOf(value) : value === 0 ? 0n : undefined;
+  if (value === 0) return 0;
+  const ns = typeof value === "string" ? durationOf(value) : undefined;
   if (ns === undefined || ns < 0n) {
     throw new TemplateFault(`${option} must be a duration`, 'write it like "30s" or "5m"');
   }

@@ -329,13 +329,9 @@ function whyNotDynamic(record: BackendRecord, text: string): string | undefined 
     if (isServerLine(line)) continue;
     const words = line.split(/\s+/);
     const known =
-      words[0] === "backend"
-        ? words.length === 4 && words[2] === "from" && words[3] === record.profile
-        : words[0] === "mode"
-          ? words.length === 2 && words[1] === record.mode
-          : words[0] === "guid"
-            ? words.length === 2 && words[1] === record.guid
-            : false;
+      (words[0] === "backend" && words.length === 4 && words[2] === "from" && words[3] === record.profile) ||
+      (words[0] === "mode" && words.length === 2 && words[1] === record.mode) ||
+      (words[0] === "guid" && words.length === 2 && words[1] === record.guid);
     if (!known) {
       return `its text contains ${JSON.stringify(words[0] === "backend" ? line : words[0])}, which its record does not declare`;
     }

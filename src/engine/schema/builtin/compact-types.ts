@@ -71,7 +71,7 @@ class Reader {
   }
 
   #fieldType(number: number, text: string): FieldNode {
-    const presence = text.endsWith("*") ? "always" : text.endsWith("?") ? "omitEmpty" : "pointer";
+    const presence = presenceOf(text);
     let rest = presence === "pointer" ? text : text.slice(0, -1);
     const retainKeys = rest.endsWith("^");
     if (retainKeys) rest = rest.slice(0, -1);
@@ -85,7 +85,7 @@ class Reader {
       const match = /^(?:\((.*?)\))?(?:@(\w*))?$/.exec(text.slice(end));
       if (match === null) throw new Error(`bad list type ${text}`);
       const keys = match[1];
-      const list = keys === undefined ? "atomic" : keys === "" ? "set" : "map";
+      const list = listKindOf(keys);
       return { kind: "list", items, list, keys: keys ? keys.split(",") : [], mergeKey: match[2] };
     }
     if (text.startsWith("{")) {
@@ -106,3 +106,14 @@ export const builtinType = (name: string): StructNode => reader.struct(name);
 
 /** The type of every object's metadata. */
 export const objectMetaType: StructNode = reader.struct("ObjectMeta");
+
+function presenceOf(text: string): FieldNode["presence"] {
+  if (text.endsWith("*")) return "always";
+  if (text.endsWith("?")) return "omitEmpty";
+  return "pointer";
+}
+
+function listKindOf(keys: string | undefined): "atomic" | "set" | "map" {
+  if (keys === undefined) return "atomic";
+  return keys === "" ? "set" : "map";
+}

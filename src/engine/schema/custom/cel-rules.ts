@@ -102,7 +102,9 @@ class Rules {
       const property = own(schema.properties ?? {}, key);
       const child = property ?? (isRecord(schema.additionalProperties) ? schema.additionalProperties : undefined);
       if (child === undefined) continue;
-      const at = property === undefined ? `${path}[${key}]` : path === "" ? key : `${path}.${key}`;
+      let at = key;
+      if (property === undefined) at = `${path}[${key}]`;
+      else if (path !== "") at = `${path}.${key}`;
       this.visit(value[key], own(before, key), child, at);
     }
   }

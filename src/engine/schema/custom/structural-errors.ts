@@ -54,11 +54,7 @@ class Check {
         this.errors.push(fieldInvalid(`${path}.type`, schema.type, "must be object at the root"));
       }
     } else if (!schema.type && !free) {
-      const what = path.endsWith("]")
-        ? "specified object fields"
-        : path.endsWith(".items")
-          ? "specified array items"
-          : "specified object fields";
+      const what = path.endsWith(".items") ? "specified array items" : "specified object fields";
       this.errors.push(fieldRequired(`${path}.type`, `must not be empty for ${what}`));
     }
   }

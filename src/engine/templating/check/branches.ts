@@ -40,7 +40,9 @@ export abstract class Branches extends Output {
 
   protected tick(at: number, body: Code): Code {
     const { kind } = this.frame;
-    const output = kind === "main" ? "flush" : kind === "macro" || kind === "capture" ? "keep" : "none";
+    let output: "flush" | "keep" | "none" = "none";
+    if (kind === "main") output = "flush";
+    else if (kind === "macro" || kind === "capture") output = "keep";
     return [this.site(at), { node: "tick", output, body }];
   }
 
@@ -133,7 +135,7 @@ export abstract class Branches extends Output {
     const forIn = n.key === undefined;
     if ((type.kind === "map" && !forIn) || isString(type) || (type.kind === "any" && named(n.key))) {
       // `$.pairs` returns keys and values: the sorted keys of a map, or the byte offsets and runes of a string.
-      [keyType, valueType] = type.kind === "map" ? [type.key, type.element] : isString(type) ? [INT, RUNE] : [ANY, ANY];
+      [keyType, valueType] = pairTypes(type);
       source = [this.site(n.subject.at), "$.pairs(", subject.code, ")"];
       key = `$.keyAt(${list}, ${i})`;
       value = `${list}.values[${i}]`;
@@ -265,4 +267,11 @@ export abstract class Branches extends Output {
       this.scope = outer;
     }
   }
+}
+
+/** The types of what `$.pairs` returns for a value of this type. */
+function pairTypes(type: Type): [key: Type, value: Type] {
+  if (type.kind === "map") return [type.key, type.element];
+  if (isString(type)) return [INT, RUNE];
+  return [ANY, ANY];
 }

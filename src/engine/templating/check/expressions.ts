@@ -10,7 +10,7 @@ import { nearestName } from "../../../common/spelling.ts";
 import type { Expression, Named, RenderExpression, Statement } from "../syntax/tree.ts";
 import { Composites } from "./composites.ts";
 import { constantCode, parseFloat_, parseInteger } from "./constants.ts";
-import { coerced } from "./operators.ts";
+import { coerced } from "./operands.ts";
 import { isRecordType } from "./records.ts";
 import type { MacroInfo, Symbol_, Value } from "./scope.ts";
 import { terminates } from "./terminating.ts";
@@ -474,10 +474,17 @@ export abstract class Expressions extends Composites {
     const max: Code = x.max === undefined ? "" : [", ", bound(x.max)];
     return {
       code: [this.site(x.at), "$.slice_(", object.code, ", ", bound(x.low), ", ", bound(x.high), max, ")"],
-      type: isString(type) ? STRING : type.kind === "array" ? { kind: "slice", element: type.element } : type,
+      type: slicedType(type),
     };
   }
 
   protected abstract defaulted(x: Expression & { kind: "default" }): Value;
   protected abstract renderedText(x: RenderExpression): Code;
+}
+
+/** The type of `x[low:high]`, given the type of `x`. */
+function slicedType(type: Type): Type {
+  if (isString(type)) return STRING;
+  if (type.kind === "array") return { kind: "slice", element: type.element };
+  return type;
 }

@@ -4,6 +4,7 @@
  */
 import { literal, type Code } from "../emit/code.ts";
 import { compareNumbers, constantCode, constantText, foldNumbers, Fraction, type Constant } from "./constants.ts";
+import { asDuration, asNanoseconds, coerced, containedType, describeValue } from "./operands.ts";
 import { isRecordType } from "./records.ts";
 import type { Value } from "./scope.ts";
 import {
@@ -25,7 +26,6 @@ import {
   typeName,
   zeroOf,
   type Type,
-  DURATION,
   INT,
   isDuration,
 } from "./types.ts";
@@ -83,12 +83,7 @@ export abstract class Operators extends UnitContext {
     }
     const how = assignable(type, to);
     if (how === "no") {
-      const shown =
-        typeof value.constant === "string"
-          ? literal(value.constant)
-          : value.constant === undefined
-            ? "value"
-            : constantText(value.constant);
+      const shown = describeValue(value);
       if (type.kind === "host" && to.kind === "any") {
         this.fail(at, `cannot use ${typeName(type)} as a plain value in ${what}`, "call one of its methods instead");
       }
@@ -215,7 +210,9 @@ export abstract class Operators extends UnitContext {
       case "^": {
         if (isDuration(x.type)) return asDuration(this.unaryOperator(op, asNanoseconds(x), at));
         if (typeof x.constant === "bigint") {
-          const value = op === "-" ? -x.constant : op === "^" ? ~x.constant : x.constant;
+          let value = x.constant;
+          if (op === "-") value = -value;
+          else if (op === "^") value = ~value;
           return this.typedConstant(value, x.type, at);
         }
         if (x.constant instanceof Fraction && op !== "^") {
@@ -414,7 +411,7 @@ export abstract class Operators extends UnitContext {
         const type = defaultType(this.resultType(left, right));
         const side = (value: Value): Code =>
           value.constant === undefined ? value.code : this.convert(value, type, at, "comparison");
-        const js = op === "==" ? "===" : op === "!=" ? "!==" : op;
+        const js = equality ? `${op}=` : op;
         return { code: ["(", side(left), ` ${js} `, side(right), ")"], type: BOOL };
       }
       if (equality) return { code: ["(", left.code, op === "==" ? " === " : " !== ", right.code, ")"], type: BOOL };
@@ -495,8 +492,7 @@ export abstract class Operators extends UnitContext {
     if (isString(type) && !isString(item.type) && !isNumber(item.type) && item.type.kind !== "any") {
       this.mismatch("contains", container, item, at);
     }
-    const element =
-      type.kind === "map" ? type.key : type.kind === "slice" || type.kind === "array" ? type.element : ANY;
+    const element = containedType(type);
     if (element.kind === "struct" && item.type.kind === "struct" && hasSameFields(element, item.type)) {
       const key: Code = [`$.struct(${literal(element.id)}, `, item.code, ")"];
       return { code: [this.site(at), "$.contains(", container.code, ", ", key, ")"], type: BOOL };
@@ -592,24 +588,3 @@ const WORD_OPERATORS: ReadonlyMap<string, string> = new Map([
   ["/", "$.divide("],
   ["%", "$.modulo("],
 ]);
-
-/** Converts an `any` towards the scalar type `to`. The result is still an `any`, because not every value converts. */
-export function coerced(value: Value, to: Type): Value {
-  const kind = isString(to)
-    ? "string"
-    : isInteger(to)
-      ? "int"
-      : isFloat(to)
-        ? "float"
-        : isBool(to)
-          ? "bool"
-          : undefined;
-  return value.type.kind !== "any" || kind === undefined
-    ? value
-    : { code: [`R_${kind}($, `, value.code, ")"], type: ANY };
-}
-
-const asNanoseconds = (value: Value): Value =>
-  isDuration(value.type) ? { code: ["$.nanoseconds(", value.code, ")"], type: INT } : value;
-
-const asDuration = (value: Value): Value => ({ code: ["$.duration(", value.code, ")"], type: DURATION });

@@ -8,7 +8,7 @@ import type { Expression, RenderExpression, Statement } from "../syntax/tree.ts"
 import { constantText } from "./constants.ts";
 import { Assignments } from "./assignments.ts";
 import { finish, type Steps } from "./unit.ts";
-import { defaultType, isBool, isFloat, isInteger, isString, typeName } from "./types.ts";
+import { defaultType, isBool, isFloat, isInteger, isString, typeName, type Type } from "./types.ts";
 import { assignedNames } from "../syntax/names.ts";
 
 export interface Jump {
@@ -77,11 +77,8 @@ export abstract class Output extends Assignments {
     if (isString(type) || isInteger(type) || isBool(type)) {
       const { constant } = value;
       if (typeof constant === "bigint") this.fitConstant(constant, defaultType(type), x.at);
-      const text = isString(type)
-        ? value.code
-        : this.host.piece === undefined
-          ? value.code
-          : ["$.show(", value.code, ")"];
+      const isShownAsIs = isString(type) || this.host.piece === undefined;
+      const text = isShownAsIs ? value.code : ["$.show(", value.code, ")"];
       return constant === undefined ? text : literal(constantText(constant));
     }
     if (
@@ -96,15 +93,7 @@ export abstract class Output extends Assignments {
       type.kind === "void" ||
       (type.kind === "untyped" && type.name === "nil")
     ) {
-      const hint =
-        type.kind === "slice" || type.kind === "array"
-          ? "use join() or a for loop"
-          : type.kind === "map" || type.kind === "struct" || type.kind === "object"
-            ? "use toJSON() or show its members"
-            : type.kind === "func"
-              ? "call it with ()"
-              : undefined;
-      this.fail(x.at, `cannot show value of type ${typeName(type)}`, hint);
+      this.fail(x.at, `cannot show value of type ${typeName(type)}`, showHint(type));
     }
     const code = isFloat(type) ? this.convert(value, defaultType(type), x.at, "show") : value.code;
     // `R_show` returns strings, the common case, without calling the runtime.
@@ -194,4 +183,12 @@ export abstract class Output extends Assignments {
       [this.frame, this.jumps, this.inlineEnd] = outer;
     }
   }
+}
+
+/** What to write instead, for a type that cannot be shown. */
+function showHint({ kind }: Type): string | undefined {
+  if (kind === "slice" || kind === "array") return "use join() or a for loop";
+  if (kind === "map" || kind === "struct" || kind === "object") return "use toJSON() or show its members";
+  if (kind === "func") return "call it with ()";
+  return undefined;
 }

@@ -22,8 +22,8 @@ export abstract class Rendering extends Expressions {
         ? this.expression(x.otherwise)
         : this.expression(left);
     }
-    const name = left.kind === "name" ? left : left.kind === "call" && left.fn.kind === "name" ? left.fn : undefined;
-    if (name === undefined) {
+    const name = left.kind === "call" ? left.fn : left;
+    if (name.kind !== "name") {
       this.fail(
         x.at,
         "default needs a name, a call or a render on its left",

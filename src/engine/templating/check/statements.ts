@@ -62,15 +62,7 @@ export class Statements extends Functions {
 
   /** Declares the names of a statement that failed, so that their uses cause no follow-up errors. */
   private declareAfterFault(n: Statement): void {
-    const names =
-      n.kind === "var"
-        ? n.names.map((name) => name.name)
-        : n.kind === "assign" && n.define
-          ? n.left.flatMap((left) => (left.kind === "name" ? [left.name] : []))
-          : n.kind === "import"
-            ? n.names.map((name) => name.name)
-            : [];
-    for (const name of names) if (!this.scope.names.has(name)) this.addName(name, ANY, n.at);
+    for (const name of declaredNames(n)) if (!this.scope.names.has(name)) this.addName(name, ANY, n.at);
   }
 
   private lower(n: Statement): Code {
@@ -477,3 +469,9 @@ function holds(type: Type, struct: StructType): boolean {
 }
 
 const flatten = (n: Statement): readonly Statement[] => (n.kind === "sequence" ? n.body.flatMap(flatten) : [n]);
+
+function declaredNames(n: Statement): string[] {
+  if (n.kind === "var" || n.kind === "import") return n.names.map((name) => name.name);
+  if (n.kind === "assign" && n.define) return n.left.flatMap((left) => (left.kind === "name" ? [left.name] : []));
+  return [];
+}

@@ -160,13 +160,9 @@ export function typeName(t: Type): string {
       const params = t.params
         .map((p, i) => (t.variadic && i === t.params.length - 1 ? `...${typeName(p)}` : typeName(p)))
         .join(", ");
-      const results =
-        t.results.length > 1
-          ? ` (${t.results.map(typeName).join(", ")})`
-          : t.results.length === 1
-            ? ` ${typeName(t.results[0]!)}`
-            : "";
-      return `func(${params})${results}`;
+      if (t.results.length === 0) return `func(${params})`;
+      if (t.results.length === 1) return `func(${params}) ${typeName(t.results[0]!)}`;
+      return `func(${params}) (${t.results.map(typeName).join(", ")})`;
     }
   }
 }

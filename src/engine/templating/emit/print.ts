@@ -204,18 +204,18 @@ export const unitEntry =
   (body: Code): Code =>
   () => [entry(body), look(0)];
 
+/** What a tick does with the output collected so far. */
+const TICK_OUTPUT = {
+  flush: "if (o.length > 16384) o = $.flush(o);\n",
+  keep: "if (o.length > o$n) o$n = $.settle(o);\n",
+  none: "",
+} as const;
+
 /** Expands a node to JavaScript. */
 function written(node: Exclude<CodeNode, { readonly node: "site" | "variants" }>): Code {
   switch (node.node) {
     case "tick":
-      return [
-        node.output === "flush"
-          ? "if (o.length > 16384) o = $.flush(o);\n"
-          : node.output === "keep"
-            ? "if (o.length > o$n) o$n = $.settle(o);\n"
-            : "",
-        look(weightOf(node.body)),
-      ];
+      return [TICK_OUTPUT[node.output], look(weightOf(node.body))];
     case "call":
       return [node.fn.suspends ? CALL_GENERATOR : "", node.target, "(", node.args, node.fn.suspends ? "))" : ")"];
     case "callValue":

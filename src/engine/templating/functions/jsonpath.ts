@@ -39,17 +39,22 @@ export function follow(runtime: Runtime, value: unknown, steps: readonly Step[])
     const step = steps[i];
     runtime.charge(1);
     if (step === undefined) {
-      const items: unknown[] = Array.isArray(at)
-        ? at
-        : isRecord(at)
-          ? sortedKeys(at).map((key) => memberOf(at, String(key)))
-          : [];
+      const items = childrenOf(at);
       return items.map((item) => follow(runtime, item, steps.slice(i + 1))).filter((item) => item !== null);
     }
-    at = typeof step === "number" ? (Array.isArray(at) ? ((at[step] as unknown) ?? null) : null) : memberOf(at, step);
+    if (typeof step !== "number") at = memberOf(at, step);
+    else if (Array.isArray(at)) at = (at[step] as unknown) ?? null;
+    else return null;
     if (at === null) return null;
   }
   return at;
+}
+
+/** The values that a wildcard step selects. */
+function childrenOf(value: unknown): unknown[] {
+  if (Array.isArray(value)) return value;
+  if (isRecord(value)) return sortedKeys(value).map((key) => memberOf(value, String(key)));
+  return [];
 }
 
 /** `jsonpathSet` for TypeScript callers: returns a copy of `value` with `to` at the path. */
@@ -102,13 +107,17 @@ export function replaceAt(
 
 /** Modifies `target`. Read-only values along the path are replaced with modified copies. */
 function setInPlace(runtime: Runtime, target: unknown, [step, ...rest]: readonly Step[], to: unknown): void {
-  const keys = step !== undefined ? [step] : Array.isArray(target) ? [...target.keys()] : runtime.iterated(target);
-  for (const key of keys) {
+  for (const key of selectedKeys(runtime, target, step)) {
     runtime.charge(4);
     const child = runtime.index(target, key);
     if (rest.length > 0 && !Object.isFrozen(child)) setInPlace(runtime, child, rest, to);
     else runtime.set(target, key, replaceAt(runtime, child, rest, to, "jsonpathSet"));
   }
+}
+
+function selectedKeys(runtime: Runtime, target: unknown, step: Step): readonly unknown[] {
+  if (step !== undefined) return [step];
+  return Array.isArray(target) ? [...target.keys()] : runtime.iterated(target);
 }
 
 export const jsonPathFunctions: readonly TemplateFunction[] = [

@@ -42,13 +42,28 @@ export function bytesOfText(text: string): Buffer {
 function sequenceLength(bytes: Uint8Array, at: number): number {
   const first = bytes[at]!;
   if (first < 0x80) return 1;
-  const length =
-    first >= 0xc2 && first <= 0xdf ? 2 : first >= 0xe0 && first <= 0xef ? 3 : first >= 0xf0 && first <= 0xf4 ? 4 : 0;
+  const length = announcedLength(first);
   if (length === 0 || at + length > bytes.length) return 0;
   const second = bytes[at + 1]!;
-  const least = first === 0xe0 ? 0xa0 : first === 0xf0 ? 0x90 : 0x80;
-  const most = first === 0xed ? 0x9f : first === 0xf4 ? 0x8f : 0xbf;
-  if (second < least || second > most) return 0;
+  if (!isValidSecondByte(first, second)) return 0;
   for (let i = at + 2; i < at + length; i++) if ((bytes[i]! & 0xc0) !== 0x80) return 0;
   return length;
+}
+
+/** The length that the first byte of a multi-byte sequence announces, or 0 if no such sequence starts with it. */
+function announcedLength(first: number): number {
+  if (first >= 0xc2 && first <= 0xdf) return 2;
+  if (first >= 0xe0 && first <= 0xef) return 3;
+  if (first >= 0xf0 && first <= 0xf4) return 4;
+  return 0;
+}
+
+/** The narrower ranges exclude overlong forms, surrogates and code points above U+10FFFF. */
+function isValidSecondByte(first: number, second: number): boolean {
+  if (second < 0x80 || second > 0xbf) return false;
+  if (first === 0xe0) return second >= 0xa0;
+  if (first === 0xf0) return second >= 0x90;
+  if (first === 0xed) return second <= 0x9f;
+  if (first === 0xf4) return second <= 0x8f;
+  return true;
 }

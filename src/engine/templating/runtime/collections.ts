@@ -61,7 +61,10 @@ export abstract class Collections extends Operations {
         keys.push(offset);
         values.push(point);
         // An invalid UTF-8 byte counts as one byte.
-        offset += point < 0x80 || point !== c.codePointAt(0) ? 1 : point < 0x800 ? 2 : point < 0x10000 ? 3 : 4;
+        if (point < 0x80 || point !== c.codePointAt(0)) offset += 1;
+        else if (point < 0x800) offset += 2;
+        else if (point < 0x10000) offset += 3;
+        else offset += 4;
       }
       return { keys, values };
     }

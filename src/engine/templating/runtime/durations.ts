@@ -76,7 +76,9 @@ export function makeDuration(ns: bigint): HostObject {
       const to = step(unit);
       if (to <= 0n) return makeDuration(ns);
       const rest = ns % to;
-      const away = 2n * (rest < 0n ? -rest : rest) >= to ? (ns < 0n ? -to : to) : 0n;
+      const roundsTowardZero = 2n * (rest < 0n ? -rest : rest) < to;
+      if (roundsTowardZero) return makeDuration(ns - rest);
+      const away = ns < 0n ? -to : to;
       return makeDuration(ns - rest + away);
     },
   });

@@ -338,8 +338,9 @@ export abstract class Operations extends Budget {
     if (x !== undefined && y !== undefined) {
       if (x < y) return -1;
       if (x > y) return 1;
-      return x == y ? 0 : Number.NaN;
-    } // oxlint-disable-line eqeqeq -- forms of numbers
+      // Unlike `===`, `<=` holds for a number and a bigint of equal value.
+      return x <= y ? 0 : Number.NaN;
+    }
     if (typeof a === "string" && typeof b === "string") return text.compareText(a, b);
     throw new TemplateFault(
       `cannot order ${text.kindOf(a)} and ${text.kindOf(b)}`,

@@ -131,7 +131,7 @@ class SchemaTable implements Schemas {
   #addSchema(schema: Schema, resolve: Resolve): boolean {
     const marks = schema["x-kubernetes-group-version-kind"];
     let used = false;
-    for (const mark of Array.isArray(marks) ? (marks as unknown[]) : isRecord(marks) ? [marks] : []) {
+    for (const mark of markList(marks)) {
       const kind = text(own(mark, "kind"));
       if (kind === "" || schema.properties === undefined) continue;
       const apiVersion = joined(text(own(mark, "group")), text(own(mark, "version")));
@@ -204,4 +204,10 @@ export function readSchemas(documents: readonly unknown[]): Schemas {
     if (!table.add(document)) table.unused.push(i);
   });
   return table;
+}
+
+/** `x-kubernetes-group-version-kind` holds either a list of marks or a single one. */
+function markList(marks: unknown): readonly unknown[] {
+  if (Array.isArray(marks)) return marks;
+  return isRecord(marks) ? [marks] : [];
 }

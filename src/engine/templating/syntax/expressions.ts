@@ -76,14 +76,7 @@ export class ExpressionParser {
 
   protected unexpected(expecting?: string, hint?: string): SyntaxFault {
     const { token } = this;
-    const found =
-      token === undefined
-        ? "end of tag"
-        : token.kind === "semicolon" && token.text === "\n"
-          ? "newline"
-          : token.kind === "string"
-            ? JSON.stringify(token.text)
-            : token.text;
+    const found = describeToken(token);
     return new SyntaxFault(
       token?.at ?? this.endAt,
       `syntax error: unexpected ${found}${expecting === undefined ? "" : `, expecting ${expecting}`}`,
@@ -544,4 +537,10 @@ export function namedType(x: Expression): TypeNode | undefined {
   if (x.kind === "name") return { kind: "named", name: x.name, at: x.at };
   if (x.kind === "selector" && x.x.kind === "name") return { kind: "named", name: `${x.x.name}.${x.name}`, at: x.x.at };
   return undefined;
+}
+
+function describeToken(token: Token | undefined): string {
+  if (token === undefined) return "end of tag";
+  if (token.kind === "semicolon" && token.text === "\n") return "newline";
+  return token.kind === "string" ? JSON.stringify(token.text) : token.text;
 }

@@ -47,7 +47,9 @@ export function* lexInSteps(source: string): Generator<void, Segment[], void> {
       const trimRight = source[i - 3] === "-" && i - at > 4;
       segments.push({ kind: "comment", at, end: i, tokens: [], trimLeft, trimRight, closeAt: i - 2 });
     } else {
-      const close: TagEnd = open.kind === "block" ? "%%}" : open.kind === "statement" ? "%}" : "}}";
+      let close: TagEnd = "}}";
+      if (open.kind === "block") close = "%%}";
+      else if (open.kind === "statement") close = "%}";
       const scanned = scanCode(source, at + width + (trimLeft ? 1 : 0), close, at);
       i = scanned.next;
       const { trimRight } = scanned;

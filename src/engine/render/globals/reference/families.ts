@@ -25,7 +25,9 @@ function declared({ name, where }: Provided): string {
   for (const member of members) {
     const host: HostTypeDeclaration | undefined = type === undefined ? undefined : types[type];
     const method = host?.methods?.[member];
-    type = method === undefined ? host?.members?.[member] : typeof method === "string" ? method : method.signature;
+    if (method === undefined) type = host?.members?.[member];
+    else if (typeof method === "string") type = method;
+    else type = method.signature;
   }
   if (type === undefined) throw new TypeError(`${name} is not declared`);
   return type;

@@ -29,13 +29,25 @@ function parseIPv6(text: string): bigint {
   return groups.reduce((value, group) => (value << 16n) | BigInt(`0x${group}`), 0n);
 }
 
+function addressBits(address: string): 32 | 128 | undefined {
+  if (isIPv4(address)) return 32;
+  if (isIPv6(address) && !address.includes("%")) return 128;
+  return undefined;
+}
+
+/** The number after the slash, or NaN if it is malformed. Without one, the prefix is the whole address. */
+function prefixLength(text: string | undefined, bits: number): number {
+  if (text === undefined) return bits;
+  return /^\d{1,3}$/.test(text) ? Number(text) : NaN;
+}
+
 function parseNetwork(text: string): Network {
   const [address = "", length] = text.trim().split("/");
-  const bits = isIPv4(address) ? 32 : isIPv6(address) && !address.includes("%") ? 128 : undefined;
+  const bits = addressBits(address);
   if (bits === undefined) {
     throw new TemplateFault(`cidr_partition: ${JSON.stringify(text)} is not an address or network`);
   }
-  const prefix = length === undefined ? bits : /^\d{1,3}$/.test(length) ? Number(length) : NaN;
+  const prefix = prefixLength(length, bits);
   if (!(prefix >= 0 && prefix <= bits)) {
     throw new TemplateFault(`cidr_partition: ${JSON.stringify(text)} has an invalid prefix length`);
   }

@@ -29,7 +29,7 @@ export function describeShape(root: Type): Shape[] {
     const shape: Shape = {
       kind: type.kind,
       key: typeKey(type),
-      zero: isString(type) ? "" : isNumber(type) ? 0 : isBool(type) ? false : null,
+      zero: scalarZero(type),
     };
     if ("element" in type) shape.element = indexOf(type.element);
     if (type.kind === "array") shape.length = type.length;
@@ -39,6 +39,13 @@ export function describeShape(root: Type): Shape[] {
     shapes.push(shape);
   }
   return shapes;
+}
+
+function scalarZero(type: Type): Shape["zero"] {
+  if (isString(type)) return "";
+  if (isNumber(type)) return 0;
+  if (isBool(type)) return false;
+  return null;
 }
 
 type Format = "json" | "yaml";

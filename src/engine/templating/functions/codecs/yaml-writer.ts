@@ -47,8 +47,15 @@ function writeScalar(value: unknown, indent: number): string {
   if (typeof value !== "string") return format(value);
   const literal = value.includes("\n") && !/^\s| \n| $/.test(value);
   if (!literal || value.replace(/[\n\t]/g, "").search(UNPRINTABLE) >= 0) return writeInline(value);
-  const chomping = value.endsWith("\n\n") ? "+" : value.endsWith("\n") ? "" : "-";
+  const chomping = chompingIndicator(value);
   return `|${chomping}\n${value.replace(/\n$/, "").replace(/^(?=.)/gm, " ".repeat(indent))}`;
+}
+
+/** Tells a reader of a block scalar how many final newlines to keep: all, one or none. */
+function chompingIndicator(text: string): string {
+  if (text.endsWith("\n\n")) return "+";
+  if (text.endsWith("\n")) return "";
+  return "-";
 }
 
 function writeInline(text: string): string {

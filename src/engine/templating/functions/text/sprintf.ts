@@ -26,7 +26,7 @@ function formatPlain(text: string, values: readonly unknown[]): string | undefin
   let from = 0;
   for (const value of values) {
     const at = text.indexOf("%", from);
-    const verb = typeof value === "string" ? "s" : Number.isSafeInteger(value) ? "d" : undefined;
+    const verb = plainVerb(value);
     if (at < 0 || verb === undefined || text[at + 1] !== verb) return undefined;
     parts.push(text.slice(from, at), value as string | number);
     from = at + 2;
@@ -34,6 +34,11 @@ function formatPlain(text: string, values: readonly unknown[]): string | undefin
   if (text.includes("%", from)) return undefined;
   parts.push(text.slice(from));
   return parts.join("");
+}
+
+function plainVerb(value: unknown): "s" | "d" | undefined {
+  if (typeof value === "string") return "s";
+  return Number.isSafeInteger(value) ? "d" : undefined;
 }
 
 /** As in Go, a wrong verb or a missing value is written as `%!d(string=x)` or `%!d(MISSING)`. */
@@ -121,7 +126,8 @@ function formatScalar(v: unknown, directive: Directive): string | undefined {
   // JSON does not distinguish 2 from 2.0, so whole numbers take both integer and float verbs.
   if ("eEfFgG".includes(verb)) {
     const lower = verb.toLowerCase();
-    const text = formatFloat(Number(number), lower, precision >= 0 ? Math.min(precision, 100) : lower === "g" ? -1 : 6);
+    const defaultPrecision = lower === "g" ? -1 : 6;
+    const text = formatFloat(Number(number), lower, precision >= 0 ? Math.min(precision, 100) : defaultPrecision);
     return (/^[-+]/.test(text) ? "" : plusSign(flags)) + (verb === lower ? text : text.replace("e", "E"));
   }
   return typeof number === "bigint" || Number.isInteger(number) ? formatInteger(BigInt(number), directive) : undefined;
