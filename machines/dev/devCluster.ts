@@ -70,12 +70,17 @@ const notProvided = (): never => {
   throw new Error("the actor is provided by the wiring");
 };
 
+function causeOfDelay(restarts: number, isConfigured: boolean): LatePart["cause"] {
+  if (restarts > 1) return "exiting";
+  return isConfigured ? "portClosed" : "starting";
+}
+
 /** Pods wait for the controllers, so they count only once those are ready. */
 function findLateParts(context: DevClusterContext): LatePart[] {
   if (context.hasConfigFault) return [{ name: "the configuration", cause: "fault" }];
   const late = (name: string, restarts = 0, isConfigured = false): LatePart => ({
     name,
-    cause: restarts > 1 ? "exiting" : isConfigured ? "portClosed" : "starting",
+    cause: causeOfDelay(restarts, isConfigured),
   });
   const controllers = context.controllers.filter((name) => context.phases[name] !== "ready");
   if (controllers.length > 0) return controllers.map((name) => late(`the ${name}`, context.restarts[name]));

@@ -88,6 +88,12 @@ interface Reply {
   readonly body: unknown;
 }
 
+function authenticationHint(status: number, usesTls: boolean): string | undefined {
+  if (status !== 401 && status !== 403) return undefined;
+  if (usesTls) return "check the controller's certificate, its CA and its DNS name";
+  return "controller and agent must have the same username and password";
+}
+
 /**
  * Creates a client; nothing is connected before the first call.
  * @throws AgentTreeError when `tls.dir` cannot be read.
@@ -154,12 +160,7 @@ export function createAgentClient(options: AgentClientOptions): AgentClient {
   };
   const statusError = (what: string, reply: Reply): AgentClientError => {
     const detail = (reply.body as { error?: string } | undefined)?.error ?? JSON.stringify(reply.body);
-    const hint =
-      reply.status === 401 || reply.status === 403
-        ? tls === undefined
-          ? "controller and agent must have the same username and password"
-          : "check the controller's certificate, its CA and its DNS name"
-        : undefined;
+    const hint = authenticationHint(reply.status, tls !== undefined);
     return new AgentClientError(
       `agent ${options.url}: ${what}: ${reply.status} ${detail}`,
       reply.status,

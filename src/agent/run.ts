@@ -100,6 +100,11 @@ async function start(services: AgentServices, lock: LocalLock): Promise<RunningA
   };
 }
 
+function hostInUrl(host: string): string {
+  if (host === "") return "127.0.0.1";
+  return host.includes(":") ? `[${host}]` : host;
+}
+
 async function serveApi(services: AgentServices) {
   const { options, log } = services;
   const { monotonic } = options;
@@ -121,7 +126,7 @@ async function serveApi(services: AgentServices) {
   });
   const bound = server.address() as AddressInfo;
   const scheme = options.basic === undefined ? "https" : "http";
-  const url = `${scheme}://${host === "" ? "127.0.0.1" : host.includes(":") ? `[${host}]` : host}:${bound.port}`;
+  const url = `${scheme}://${hostInUrl(host)}:${bound.port}`;
   return { server, url };
 }
 

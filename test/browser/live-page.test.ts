@@ -21,14 +21,14 @@ type Controller = DevCluster["session"]["controllers"][number];
 const root = resolve(import.meta.dirname, "../..");
 const haproxy = testHaproxy("3.4");
 const executable = findChromium();
-const test = needing(
-  base,
-  haproxy === undefined
-    ? "needs HAProxy 3.4, which could not be installed here"
-    : executable === undefined
-      ? "needs Chromium: apt-get install chromium"
-      : undefined,
-);
+
+function missingRequirement(): string | undefined {
+  if (haproxy === undefined) return "needs HAProxy 3.4, which could not be installed here";
+  if (executable === undefined) return "needs Chromium: apt-get install chromium";
+  return undefined;
+}
+
+const test = needing(base, missingRequirement());
 /** The folder for screenshots, which `npm run generate screenshots` sets for the docs. If unset, none are taken. */
 const pictures = process.env["HAPTIC_PICTURES"];
 const SECRET = "planted-5ecret-value";

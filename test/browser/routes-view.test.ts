@@ -269,10 +269,11 @@ const slowShop = {
   severity: "error",
   message: "412 of 412 recent requests got 504 from HAProxy: the pod took longer than the server timeout.",
 };
-const shopMinutes = Array.from({ length: 15 }, (_, at) => ({
-  requests: at < 2 ? 0 : at < 13 ? 150 + 10 * at : 206,
-  errors: at < 13 ? 0 : 206,
-}));
+const shopMinutes = Array.from({ length: 15 }, (_, at) => {
+  if (at < 2) return { requests: 0, errors: 0 };
+  if (at < 13) return { requests: 150 + 10 * at, errors: 0 };
+  return { requests: 206, errors: 206 };
+});
 const smallSite = () =>
   new Libraries().put(
     ["web", "api", "docs"].flatMap((name) => pods(name, 2)),

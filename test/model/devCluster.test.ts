@@ -293,6 +293,11 @@ const controllerChanged = (phase: string) => ({
   lastExit: "",
 });
 
+function podPhase({ ready, stopped }: { ready: boolean; stopped: boolean }): string {
+  if (ready) return "ready";
+  return stopped ? "stopped" : "starting";
+}
+
 modelTests({
   machine: devClusterMachine,
   input: {
@@ -345,7 +350,7 @@ modelTests({
     controller: ["ready", "stopped"].includes(phases["controller"] ?? "") ? phases["controller"] : "starting",
     others: Object.keys(phases).filter((name) => name !== "controller"),
     pods: Object.entries(states)
-      .map(([name, { ready, stopped }]) => `${name} ${ready ? "ready" : stopped ? "stopped" : "starting"}`)
+      .map(([name, state]) => `${name} ${podPhase(state)}`)
       .sort(),
   }),
   invariants: {

@@ -186,7 +186,10 @@ function mutantsOf(file: string, emits: boolean): Mutant[] {
         const open = from + index + all.length;
         let end = open;
         let depth = 1;
-        for (; end < source.length && depth > 0; end++) depth += source[end] === "(" ? 1 : source[end] === ")" ? -1 : 0;
+        for (; end < source.length && depth > 0; end++) {
+          if (source[end] === "(") depth++;
+          else if (source[end] === ")") depth--;
+        }
         const condition = source.slice(open, end - 1);
         if (/["'`/]/.test(condition.replace(/"\w*"/g, ""))) continue;
         add(open, condition.length, `!(${condition})`, `if (${condition}) negated`);

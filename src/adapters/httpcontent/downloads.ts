@@ -64,6 +64,11 @@ function delayOf(source: Source, request: HttpRequest, isServed: boolean): numbe
   return Math.max(retryAfterMs, exponentialBackoff(baseMs, Math.min(intervalOf(request), MAX_BACKOFF_MS), doublings));
 }
 
+function lastResult(source: Source): "changed" | "unchanged" | "failed" {
+  if (source.failures > 0) return "failed";
+  return source.repeats > 0 ? "unchanged" : "changed";
+}
+
 export class Downloads {
   readonly #sources = new Map<string, Source>();
   readonly #deps: DownloadsDeps;
@@ -159,10 +164,7 @@ export class Downloads {
     source.finishedAt = this.#deps.now();
     source.running = undefined;
     if (signal.aborted) return;
-    this.#deps.onFinished(
-      request.source,
-      source.failures > 0 ? "failed" : source.repeats > 0 ? "unchanged" : "changed",
-    );
+    this.#deps.onFinished(request.source, lastResult(source));
   }
 
   #checkCapacity(source: Source, next: Download): void {

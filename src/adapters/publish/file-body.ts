@@ -14,6 +14,12 @@ export const SECRET_TYPES: Readonly<Record<FileList, string>> = {
   crtListFiles: "crt-list",
 };
 
+function nameField(list: FileList, name: string): object {
+  if (list === "mapFiles") return { mapName: name };
+  if (list === "generalFiles") return { fileName: name };
+  return { listName: name };
+}
+
 async function fileOf(
   { carrier, path, checksum, file }: FileObject,
   metadata: object,
@@ -22,12 +28,7 @@ async function fileOf(
   const { content, compressed } = await storedContent(file, threshold);
   const name = baseName(path);
   const text = carrier.list === "generalFiles" ? { content } : { entries: content };
-  const named =
-    carrier.list === "mapFiles"
-      ? { mapName: name }
-      : carrier.list === "generalFiles"
-        ? { fileName: name }
-        : { listName: name };
+  const named = nameField(carrier.list, name);
   return { metadata, spec: { ...named, path, ...text, checksum, compressed, size: file.size } };
 }
 

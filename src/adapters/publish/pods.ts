@@ -217,8 +217,7 @@ function entryOf(
   checksum: (planId: string) => string | undefined,
 ): DeployedToPod {
   const reportedPlanId = outcome?.appliedPlanID ?? "";
-  const appliedPlanID =
-    plans.applied !== "" ? plans.applied : reportedPlanId !== "" ? reportedPlanId : (former?.appliedPlanID ?? "");
+  const appliedPlanID = plans.applied || reportedPlanId || (former?.appliedPlanID ?? "");
   const runningPlanID = plans.running !== "" ? plans.running : former?.runningPlanID;
   const isFormer = former?.appliedPlanID === appliedPlanID;
   // If the pod already had the plan, keep the published mode, reasons and time of its original deployment.

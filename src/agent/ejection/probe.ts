@@ -36,7 +36,8 @@ export function probe(address: string, isHttp: boolean): Promise<ProbeResult> {
   return new Promise((resolve) => {
     let isConnected = false;
     const finish = (hasReacted: boolean): void => {
-      resolve(isConnected ? (hasReacted ? "alive" : "silent") : "unreachable");
+      if (isConnected) resolve(hasReacted ? "alive" : "silent");
+      else resolve("unreachable");
       socket.destroy();
     };
     socket.on("connect", () => {

@@ -46,7 +46,8 @@ export class RouteCounts {
     const outcomes = new Map<string, { route: string; successes: number; endings?: RouteEnding[] }>();
     const totals = new Map<string, number>();
     for (const [, route = "", text] of (table?.text ?? "").matchAll(SUCCESSES)) {
-      const [total, known = 0] = [Number(text), this.#successes.get(route)];
+      const total = Number(text);
+      const known = this.#successes.get(route) ?? 0;
       totals.set(route, total);
       // An entry that has expired starts from zero.
       if (total !== known) outcomes.set(route, { route, successes: total < known ? total : total - known });

@@ -140,6 +140,11 @@ async function serverDifference(
   return undefined;
 }
 
+function describeMismatch(held: string | undefined, wanted: string | undefined): string {
+  if (held === undefined) return "is absent";
+  return wanted === undefined ? "is still there" : "has another value";
+}
+
 async function mapDifference(
   session: RuntimeSession,
   store: StateStore,
@@ -148,7 +153,7 @@ async function mapDifference(
   for (const { path, key, value } of entries.values()) {
     const held = await getEntry(session, store.nameOf(path), key);
     if (held === value) continue;
-    const how = held === undefined ? "is absent" : value === undefined ? "is still there" : "has another value";
+    const how = describeMismatch(held, value);
     // The key is left out: this text is logged, and the keys of a sensitive map are secrets.
     return { object: "map", text: `map ${path}: an entry ${how}` };
   }

@@ -67,11 +67,16 @@ function describeRendering(rendering: Rendering, model: ClusterModel, files: rea
   };
 }
 
+function testState(passed: boolean, skipped: TestResult["skipped"]): TestReport["state"] {
+  if (skipped !== undefined) return "skipped";
+  return passed ? "passed" : "failed";
+}
+
 function describeTest({ testName, passed, skipped, assertions, events = [] }: TestResult): TestReport {
   const failed = assertions.filter((assertion) => !assertion.passed);
   return {
     name: testName,
-    state: skipped === undefined ? (passed ? "passed" : "failed") : "skipped",
+    state: testState(passed, skipped),
     details: skipped ?? [...failed.map(formatAssertion), ...events.map((event) => `Event: ${event}`)].join("\n"),
     position: failed[0]?.position,
   };

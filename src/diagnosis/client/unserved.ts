@@ -26,9 +26,15 @@ const NO_CAUSE = new Set([
   "BackendNotFound",
 ]);
 
+/** How `KIND NAMESPACE/NAME` ends for a Gateway that is given with or without its namespace. */
+function nameSuffix(gateway: string | undefined): string {
+  if (gateway === undefined) return "";
+  return gateway.includes("/") ? ` ${gateway}` : `/${gateway}`;
+}
+
 /** The Gateways and ListenerSets that declare the request's port. Those that cover its host come first. */
 export function findPortOwners(objects: readonly KubeObject[], { port, hostname, gateway }: Request): KubeObject[] {
-  const suffix = gateway === undefined ? "" : gateway.includes("/") ? ` ${gateway}` : `/${gateway}`;
+  const suffix = nameSuffix(gateway);
   const rank = (object: KubeObject): number => {
     if (namesHost(object, hostname)) return 0;
     return declaredHosts(object).length === 0 ? 1 : 2;

@@ -148,7 +148,8 @@ const SOCKET_OPTIONS: Options = {
 };
 
 function partition(words: readonly string[], options: Options): { listed: string[]; others: string[] } {
-  const [listed, others]: [string[], string[]] = [[], []];
+  const listed: string[] = [];
+  const others: string[] = [];
   for (let i = 0; i < words.length; i++) {
     const word = words[i]!;
     if (!Object.hasOwn(options, word)) others.push(word);
@@ -157,10 +158,19 @@ function partition(words: readonly string[], options: Options): { listed: string
   return { listed, others };
 }
 
+function protocolName(options: string): Protocol["name"] {
+  if (/\bproto fcgi\b/.test(options)) return "FastCGI";
+  return /\b(proto|alpn) h2\b/.test(options) ? "HTTP/2" : "HTTP/1.1";
+}
+
 function protocolOf(options: readonly string[]): Protocol {
-  const text = options.join(" ");
-  const name = /\bproto fcgi\b/.test(text) ? "FastCGI" : /\b(proto|alpn) h2\b/.test(text) ? "HTTP/2" : "HTTP/1.1";
+  const name = protocolName(options.join(" "));
   return { name, isTls: options.includes("ssl") };
+}
+
+function endpointState(options: readonly string[]): Endpoint["state"] {
+  if (options.includes("disabled")) return "disabled";
+  return /\bweight 0\b/.test(options.join(" ")) ? "draining" : "ready";
 }
 
 class Rewriter {
@@ -259,7 +269,7 @@ class Rewriter {
       return `server ${name} ${address} ${partition(options, INTERNAL_SERVER_OPTIONS).listed.join(" ")}`;
     }
     const kept = partition(options, SERVER_OPTIONS).listed;
-    const state = kept.includes("disabled") ? "disabled" : /\bweight 0\b/.test(kept.join(" ")) ? "draining" : "ready";
+    const state = endpointState(kept);
     const time = partition(options, { slowstart: 1 }).listed.at(-1);
     const slowStart = time?.replace(/^\d+$/, (ms) => `${Number(ms) / 1000}s`);
     const section = this.backends.get(this.#name);

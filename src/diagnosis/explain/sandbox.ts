@@ -146,7 +146,8 @@ async function exchange(path: string, bind: Bind, probe: Probe, clientPort: numb
     const sent = request({ createConnection: () => socket, method, path: target, headers, maxHeaderSize: 1 << 17 });
     sent.on("error", () => {}).end(probe.body === undefined ? undefined : Buffer.from(probe.body));
     const [response] = (await once(sent, "response", { signal })) as [IncomingMessage];
-    const [received, host = ""] = [response.headers[STUB_HEADERS.target], response.headers[STUB_HEADERS.host]];
+    const received = response.headers[STUB_HEADERS.target];
+    const host = response.headers[STUB_HEADERS.host] ?? "";
     const forwarded = received === undefined ? undefined : { host: String(host), target: String(received) };
     const { statusCode: status, headersDistinct } = response;
     const body = await readBody(response, signal);

@@ -83,7 +83,8 @@ export class StubPods {
   respond(request: IncomingMessage, response: ServerResponse): void {
     const { [BACKEND_HEADER]: route, [KIND_HEADER]: kind, ...headers } = request.headersDistinct;
     const backend = route === undefined ? [] : namesOf(this.#plan, route[0]!.split(" ")[0]!);
-    const [host = "", target = ""] = [request.headers.host, request.url];
+    const host = request.headers.host ?? "";
+    const target = request.url ?? "";
     response.sendDate = false;
     response.shouldKeepAlive = false;
     if (kind?.[0] === "auth") {

@@ -34,10 +34,15 @@ type Location = Omit<MapRoute, "candidate" | "conditions" | "value">;
 const SHARED_KEY = /^(?<scope>[^/~]*)(?<mark>~?)(?<path>.*)/;
 const GATEWAY_KEY = /^(?<grpc>grpc\|)?(?<mark>[=~]?)(?<scope>[^|/]*)\|(?<listener>[\da-f]{24})(?<path>\/.*)?$/;
 
+function matchType(mark: string | undefined, map: string): Location["match"] {
+  if (mark === "~") return "regex";
+  return mark === "=" || map === "path-exact" ? "exact" : "prefix";
+}
+
 /** A key is HOST/PATH, HOST~ or [grpc|][=~]HOST|LISTENER/PATH. `=` marks an exact path, and `~` an expression. */
 function parseKey(key: string, map: string): Location {
   const { grpc, mark, scope = "", listener, path = "" } = (GATEWAY_KEY.exec(key) ?? SHARED_KEY.exec(key))!.groups!;
-  const match = mark === "~" ? "regex" : mark === "=" || map === "path-exact" ? "exact" : "prefix";
+  const match = matchType(mark, map);
   const isGrpcCopy = grpc !== undefined;
   return { scope, listener, match, path: match === "prefix" ? path.replace(/(?<=.)\/$/, "") : path, isGrpcCopy };
 }

@@ -166,6 +166,12 @@ const pathOf = (value: object): string => {
 const create = (api: Api, value: object): Promise<Answer> =>
   call(api, "POST", `${pathOf(value)}?dryRun=All&fieldValidation=Strict`, value);
 
+function completeExample(fragment: { kind?: string; status?: object }): object {
+  if (fragment.kind !== undefined) return fragment;
+  if (fragment.status === undefined) return object({ ...BASE, ...fragment });
+  return { ...object(BASE), ...fragment };
+}
+
 function contract(test: Test, start: () => Promise<Api>): void {
   let api: Api;
   test.before(async () => {
@@ -202,13 +208,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
   test("CRD validation accepts every example in the configuration reference", async () => {
     for (const name of readdirSync(EXAMPLES)) {
       const fragment = parse(readFileSync(new URL(name, EXAMPLES), "utf8")) as { kind?: string; status?: object };
-      const whole =
-        fragment.kind !== undefined
-          ? fragment
-          : fragment.status === undefined
-            ? object({ ...BASE, ...fragment })
-            : { ...object(BASE), ...fragment };
-      const answer = await create(api, whole);
+      const answer = await create(api, completeExample(fragment));
       assert.is(answer.status, 201, `${name}: ${answer.body.message}`);
     }
   });

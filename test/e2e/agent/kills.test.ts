@@ -100,6 +100,13 @@ function mutate(world: World, random: () => number, turn: number): Op[] {
   return ops;
 }
 
+function killDelayMs(random: () => number, span: number): number {
+  const late = random();
+  if (late < 0.7) return random() ** 2 * span;
+  if (late < 0.85) return random() * 8 * span;
+  return 150 + random() * 150;
+}
+
 check(
   `after each of ${KILLS} random kills, the agent has the old or the new configuration and reports which`,
   async () => {
@@ -222,8 +229,7 @@ check(
         },
         () => undefined,
       );
-      const late = random();
-      await sleep(late < 0.7 ? random() ** 2 * span : late < 0.85 ? random() * 8 * span : 150 + random() * 150);
+      await sleep(killDelayMs(random, span));
       const haproxyToo = random() < 0.2;
       await killAgent();
       if (haproxyToo) {

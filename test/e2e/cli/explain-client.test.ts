@@ -125,7 +125,8 @@ async function start(isFixed: boolean) {
   };
 }
 
-let [broken, fixed] = [];
+let broken: Awaited<ReturnType<typeof start>>;
+let fixed: typeof broken;
 test("`haptic explain` starts its local HAProxy for both misconfigured and corrected manifests", async () =>
   void ([broken, fixed] = [await start(false), await start(true)]));
 

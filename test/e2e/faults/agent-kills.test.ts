@@ -271,7 +271,9 @@ test(`${KILLS} agent kills under load disturb no traffic, and both pods end with
       for (const copy of copies) {
         const { current } = await judge.judge(copy);
         assert.is.not(current, "", `${what}: the tree is a mixture, see ${cluster.tail()}`);
-        tally[current === "0" ? "old" : Number(current) === sets.length - 1 ? "new" : "between"] += 1;
+        if (current === "0") tally.old += 1;
+        else if (Number(current) === sets.length - 1) tally.new += 1;
+        else tally.between += 1;
       }
       for (const index of sets.keys()) judge.forget(String(index));
       if (turn % 50 === 0 && KILLS > 100) process.stderr.write(`${tally.kills} kills\n`);

@@ -12,6 +12,11 @@ const CONTAINERS: readonly ContainerName[] = ["agent", "haproxy"];
 const PROBE_MS = 50;
 const RESTART_MS = 250;
 
+function phaseAfterProbe(phase: ContainerPhase, hasPassed: boolean): ContainerPhase {
+  if (hasPassed) return "ready";
+  return phase === "ready" ? "unready" : phase;
+}
+
 export class PodKeeper {
   readonly pod: DevPod;
   readonly #states = new Map<ContainerName, { phase: ContainerPhase; restarts: number; lastExit: string }>();
@@ -77,7 +82,7 @@ export class PodKeeper {
     while (!this.#stopping) {
       const { restarts } = state;
       const ok = await this.pod.probe(name);
-      const phase: ContainerPhase = ok ? "ready" : state.phase === "ready" ? "unready" : state.phase;
+      const phase = phaseAfterProbe(state.phase, ok);
       if (phase !== state.phase && restarts === state.restarts) {
         state.phase = phase;
         this.#tell();

@@ -8,8 +8,10 @@ import { served } from "../harness/hosts.ts";
 import { HOST, NAME, OTHER_HOST } from "../harness/site.ts";
 import type { Stage } from "./stage.ts";
 
-/** The pod that is always reachable, and the one whose agent is down for a while. */
-const [PROMPT, LATE] = [0, 1] as const;
+/** The pod that is always reachable. */
+const PROMPT = 0;
+/** The pod whose agent is down for a while. */
+const LATE = 1;
 const PODS = { apiVersion: "v1", resource: "pods", namespace: "default" } as const;
 
 export async function differentBaselines(stage: Stage): Promise<string[]> {

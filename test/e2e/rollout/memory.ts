@@ -61,7 +61,8 @@ export async function memoryOfOldWorkers(stage: Stage, plan: MemoryPlan): Promis
   let edits = 0;
   let reloads = 0;
   let workers = 0;
-  let [most, mark]: [PodMemory, string] = [quiet, ""];
+  let most: PodMemory = quiet;
+  let mark = "";
   let peakRss = 0;
   try {
     const report = await underLoad(cluster, { host: HOST, pauseMs: 50 }, async () => {

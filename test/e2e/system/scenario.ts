@@ -48,7 +48,8 @@ class Run {
   async #verify(): Promise<void> {
     const { system } = this;
     const tenants = [...this.#tenants.values()];
-    const [host, color] = [`healthy-${++this.#changes}.test`, this.#changes % 2 === 0 ? "blue" : "green"] as const;
+    const host = `healthy-${++this.#changes}.test`;
+    const color = this.#changes % 2 === 0 ? "blue" : "green";
     system.put(endpoints("healthy", color));
     await submit(system, ingress("healthy", "site", ["/"], {}, { host }), /^admitted$/);
     const expected = Object.assign({ [`${host}/`]: color }, ...tenants.map((each) => each.expected()));

@@ -35,16 +35,18 @@ interface Options {
 /** The names of all started backends, by `address:port`. */
 export const backendNames = new Map<string, string>();
 
+function createBackendServer(h2c: Options["h2c"], tls: Options["tls"]): Server {
+  if (h2c) return createH2cServer();
+  if (tls) return createHttpsServer(tls);
+  return createServer({ maxHeaderSize: 1 << 17 });
+}
+
 export async function startBackend(
   name: string,
   { address = "127.0.0.1", h2c, tls, handle }: Options = {},
 ): Promise<Backend> {
   const requests: Echo[] = [];
-  const server: Server = h2c
-    ? createH2cServer()
-    : tls
-      ? createHttpsServer(tls)
-      : createServer({ maxHeaderSize: 1 << 17 });
+  const server = createBackendServer(h2c, tls);
   server.on("request", (request: IncomingMessage, response: ServerResponse) => {
     const { method = "", url = "", httpVersion, headers } = request;
     const echo = { service: name, method, url, httpVersion, headers, body: "" };

@@ -17,11 +17,13 @@ export function serviceBackend(reference: string) {
   return { service: { name, port: /^\d+$/.test(port) ? { number: Number(port) } : { name: port } } };
 }
 
+const PATH_TYPES: Readonly<Record<string, string>> = { "=": "Exact", "~": "ImplementationSpecific" };
+
 /** `routes` maps `host/path` to a Service reference. A leading `=` makes the path Exact, `~` ImplementationSpecific. */
 export function ingress(id: string, routes: Record<string, string>, spec: object = {}, annotations: object = {}) {
   const rules = Object.entries(routes).map(([route, reference]) => {
     const [, mark, host, path] = /^([=~]?)([^/]*)(.*)$/s.exec(route)!;
-    const pathType = mark === "=" ? "Exact" : mark === "~" ? "ImplementationSpecific" : "Prefix";
+    const pathType = PATH_TYPES[mark!] ?? "Prefix";
     return {
       ...(host && { host }),
       http: { paths: [{ ...(path && { path }), pathType, backend: serviceBackend(reference) }] },

@@ -75,6 +75,10 @@ const HAPROXY_PODS = {
 
 const pluralOf = (kind: string) => `${kind.toLowerCase().replace(/s$/, "se").replace(/cy$/, "cie")}s`;
 
+function schemasWith(crds: readonly KubeObject[] | undefined): typeof schemas {
+  return crds ? loadOfflineApi({}, crds).schemas : schemas;
+}
+
 export class Libraries {
   /** Tells templates which changes wait for policies. */
   tracker: ChangeTracker | undefined;
@@ -137,7 +141,7 @@ export class Libraries {
       spec: assembled.spec,
       sources: toTemplateSources(assembled, bundled.libraries),
       wallClock,
-      schemas: typed ? (crds ? loadOfflineApi({}, crds).schemas : schemas) : undefined,
+      schemas: typed ? schemasWith(crds) : undefined,
       cache,
       dataplane: dataplaneOf(assembled.spec),
     });

@@ -144,7 +144,9 @@ function defineTests(test) {
     const unguarded = new Set();
     const property = fc.asyncProperty(requests, async ({ name, path, host, isAbsolute }) => {
       const { echo, status } = await get(name, { host, path: isAbsolute ? `http://${host}${path}` : path });
-      counts[echo ? "served" : status === 403 ? "guarded" : "ambiguous"]++;
+      if (echo) counts.served++;
+      else if (status === 403) counts.guarded++;
+      else counts.ambiguous++;
       assert.ok([200, 400, 403].includes(status), `status ${status}`);
       // The proxy's answer to the plain spelling says whether a path is guarded.
       for (const reading of echo ? readings(echo.url) : []) {

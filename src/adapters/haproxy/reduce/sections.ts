@@ -67,6 +67,12 @@ export async function indexSections(plan: RenderPlan, pause: () => Promise<void>
   return index;
 }
 
+function declares(plan: RenderPlan, keyword: string, name: string): boolean {
+  if (keyword === "backend") return plan.backends.get(name) !== undefined;
+  if (keyword === "defaults") return plan.profiles.get(name) !== undefined;
+  return false;
+}
+
 function createSpan(key: string, text: string, plan: RenderPlan): Span {
   // HAProxy also accepts an indented header, which is how a raw snippet can start a section.
   const headers = [...text.matchAll(/^[ \t]*([a-z-]+)(?:[ \t]+(\S+)|[ \t]*$)/gm)].filter(
@@ -76,8 +82,7 @@ function createSpan(key: string, text: string, plan: RenderPlan): Span {
   const hasPreamble = headers.length === 0 || meaningfulLines(preamble).length > 0;
   const sections = headers.map(({ 1: keyword = "", 2: name = "", index }, i): Section => {
     const own = text.slice(i === 0 && !hasPreamble ? 0 : index, headers[i + 1]?.index);
-    const declarations = keyword === "backend" ? plan.backends : keyword === "defaults" ? plan.profiles : undefined;
-    const isDeclared = declarations?.get(name) !== undefined && closesConditionals(own);
+    const isDeclared = declares(plan, keyword, name) && closesConditionals(own);
     const isLastDefaults = keyword === "defaults" && headers[i + 1]?.[1] !== "defaults";
     return { keyword, name, text: own, isDeclared, isRequired: !isDeclared || isLastDefaults };
   });
@@ -101,7 +106,8 @@ export function closesConditionals(text: string): boolean {
   let depth = 0;
   for (const [, word] of text.matchAll(/^[ \t]*\.(if|elif|else|endif)\b/gm)) {
     if (word !== "if" && depth === 0) return false;
-    depth += word === "if" ? 1 : word === "endif" ? -1 : 0;
+    if (word === "if") depth++;
+    else if (word === "endif") depth--;
   }
   return depth === 0;
 }

@@ -85,6 +85,11 @@ export async function masterProcesses(path: string, timeoutMs: number): Promise<
   return parseProcesses(await masterCommand(path, "show proc", timeoutMs));
 }
 
+function processType(role: string | undefined, isOld: boolean): MasterProcess["type"] {
+  if (role === "master") return "master";
+  return isOld ? "old-worker" : "worker";
+}
+
 export function parseProcesses(text: string): MasterProcess[] {
   const processes: MasterProcess[] = [];
   let old = false;
@@ -92,7 +97,7 @@ export function parseProcesses(text: string): MasterProcess[] {
     if (line.startsWith("# ")) old = line.startsWith("# old workers");
     const match = /^(\d+)\s+(master|worker)\s+(\d+)(?: \[failed: \d+\])?\s+\S+\s+(\S+)/.exec(line);
     if (match === null) continue;
-    const type = match[2] === "master" ? "master" : old ? "old-worker" : "worker";
+    const type = processType(match[2], old);
     processes.push({ pid: Number(match[1]), type, reloads: Number(match[3]), version: match[4] ?? "" });
   }
   return processes;

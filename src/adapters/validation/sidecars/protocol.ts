@@ -37,6 +37,11 @@ export function encodeRequest(config: PlanFile, data: readonly PlanFile[]): Buff
 
 const malformed = (problem: string): Error => new Error(`decode response: ${problem}`);
 
+function expectedResult({ warnings, errors }: Findings): string {
+  if (errors.length > 0) return "error";
+  return warnings.length > 0 ? "warning" : "valid";
+}
+
 /** Throws if the response is malformed, or reports a sidecar error instead of findings. */
 export function decodeResponse(body: Buffer): Findings {
   let response: unknown;
@@ -48,7 +53,7 @@ export function decodeResponse(body: Buffer): Findings {
   if (!isRecord(response) || response["protocol_version"] !== 1) throw malformed("protocol_version must be 1");
   const warnings = decodeDiagnostics(response["warnings"]);
   const errors = decodeDiagnostics(response["errors"]);
-  const expected = errors.length > 0 ? "error" : warnings.length > 0 ? "warning" : "valid";
+  const expected = expectedResult({ warnings, errors });
   if (response["result"] !== expected) throw malformed(`result must be "${expected}" for these diagnostics`);
   // Errors without a path are about the request or the sidecar, not about the output.
   if (errors.length > 0 && errors.every(({ path }) => path === "")) throw new Error(errors[0]!.message.slice(0, 1_024));

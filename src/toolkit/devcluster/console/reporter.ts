@@ -228,15 +228,14 @@ export class ConsoleReporter implements DevListener {
  */
 const isConfiguration = (object: string): boolean => /^HAProxyTemplate(Config|Library) /.test(object);
 
+function summarizeObjects([first = "", second, ...more]: readonly string[]): string {
+  if (more.length > 0) return `${first}, ${second} and ${more.length} more`;
+  return second === undefined ? first : `${first} and ${second}`;
+}
+
 /** Formats a rollout: `EndpointSlice default/web-dev: deployed on 2 pods after 8 ms, no reload`. */
 export function formatRollout({ objects, pods, tookMs, mode }: CompletedRollout): string {
-  const [first = "", second, ...more] = objects;
-  const what =
-    more.length > 0
-      ? `${first}, ${second} and ${more.length} more`
-      : second === undefined
-        ? first
-        : `${first} and ${second}`;
+  const what = summarizeObjects(objects);
   const where = `on ${pods} ${pods === 1 ? "pod" : "pods"} after ${tookMs < 10 ? tookMs.toFixed(1) : Math.round(tookMs)} ms`;
   return mode === "scheduled"
     ? `${what}: deployed ${where}, except for anything that needs the pending reload`

@@ -111,7 +111,8 @@ async function readExisting(kube: KubeClient, namespace: string | undefined) {
     ...EXISTING_KINDS,
     ...(namespace !== undefined && { Ingress: ["networking.k8s.io/v1", "ingresses"] as const }),
   };
-  const [existing, forbidden]: [KubeObject[], string[]] = [[], []];
+  const existing: KubeObject[] = [];
+  const forbidden: string[] = [];
   const listed = new Set<string>();
   const absent = new Set<string>();
   for (const [kind, [apiVersion, resource]] of Object.entries(kinds)) {

@@ -49,7 +49,8 @@ function patternOf(expression: string): Omit<Answer, "settings"> | undefined {
 function matchOf([modifier, path = ""]: Directive["args"]): Omit<Answer, "settings"> | undefined {
   if (modifier === "~") return patternOf(path);
   if (!PLAIN_PATH.test(path)) return undefined;
-  return { match: modifier === "=" ? "exact" : path === "/" ? "prefix" : "string-prefix", path };
+  if (modifier === "=") return { match: "exact", path };
+  return { match: path === "/" ? "prefix" : "string-prefix", path };
 }
 
 /** The path and the response of a simple `location` or `rewrite`. Undefined for any other directive. */

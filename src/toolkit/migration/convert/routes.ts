@@ -116,6 +116,12 @@ export class SharedPolicies {
   }
 }
 
+function routeSuffix(rules: readonly Rule[]): string {
+  const isRedirect = rules.every(({ backendRefs, policy }) => backendRefs.length + Object.keys(policy).length === 0);
+  if (isRedirect) return "-redirect";
+  return rules.some(hasPods) ? "" : "-response";
+}
+
 export function toObjects(
   ingress: KubeObject,
   drafts: readonly Draft[],
@@ -166,15 +172,8 @@ export function toObjects(
       ...(hosts[0] !== "" && { hostnames: hosts }),
       rules: rules.map(scheme === "tls" ? ({ backendRefs }) => ({ backendRefs }) : toRule),
     };
-    const isRedirect = rules.every(({ backendRefs, policy }) => backendRefs.length + Object.keys(policy).length === 0);
     const all = { ...annotations, ...(configMap && { [`${PREFIX}auth-headers-configmap`]: configMap }) };
-    add(
-      GATEWAY_API,
-      scheme === "tls" ? "TLSRoute" : "HTTPRoute",
-      { spec },
-      isRedirect ? "-redirect" : rules.some(hasPods) ? "" : "-response",
-      all,
-    );
+    add(GATEWAY_API, scheme === "tls" ? "TLSRoute" : "HTTPRoute", { spec }, routeSuffix(rules), all);
   }
   return [...objects.values()];
 }

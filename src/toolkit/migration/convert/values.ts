@@ -29,11 +29,22 @@ function itemText({ type, values }: Setting, value: Json, namespace: string): st
   return type === "headers" ? `${name}: ${/^["']/.test(text) ? `'${text}'` : text}` : `${name} ${text}`;
 }
 
+function jointFor(separator: string): string {
+  if (separator.includes(",")) return ", ";
+  return separator.includes("\\n") ? "\n" : " ";
+}
+
 /** `separator` is the pattern that splits the items of the setting's type. */
 export function toAnnotation(setting: Setting, value: Json, namespace: string, separator = ""): string {
   if (!setting.isList) return itemText(setting, value, namespace);
-  const joint = separator.includes(",") ? ", " : separator.includes("\\n") ? "\n" : " ";
+  const joint = jointFor(separator);
   return (value as readonly Json[]).map((item) => itemText(setting, item, namespace)).join(joint);
+}
+
+function twoPartPattern(type: string | undefined): RegExp {
+  if (type === "pair") return /^(\S+) +(.+)$/;
+  if (type === "claims") return /^(.+):(.+)$/;
+  return /^([^:]+):?(.*)$/;
 }
 
 /** For the types that are objects in a policy. */
@@ -42,9 +53,7 @@ function toMembers(type: string | undefined, value: Json): Json | undefined {
   const [, name = "", given = ""] = /^([^=]+)=?(.*)$/.exec(asText(value)) ?? [];
   if (type === "claim-values") return { claim: name, value: given };
   if (type === "providers") return { name, ...(given !== "" && { audience: given }) };
-  const [, first = "", second = ""] =
-    (type === "pair" ? /^(\S+) +(.+)$/ : type === "claims" ? /^(.+):(.+)$/ : /^([^:]+):?(.*)$/).exec(asText(value)) ??
-    [];
+  const [, first = "", second = ""] = twoPartPattern(type).exec(asText(value)) ?? [];
   if (type === "pair") return { from: first, to: second };
   if (type === "claims") return { claim: first, header: second };
   return type === "service" ? { name: first, ...(second !== "" && { port: Number(second) }) } : undefined;

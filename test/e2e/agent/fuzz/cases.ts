@@ -175,6 +175,12 @@ const FIELDS: Readonly<Record<string, readonly unknown[]>> = {
   files: [null, true, 5, "junk", {}, [null], [[]], [5]],
 };
 
+/** For a list, the error names the invalid element instead of the field. */
+function nameInError(field: string, isList: boolean): string {
+  if (isList) return field === "files" ? "file" : "operation";
+  return field.endsWith("ops") ? "ops" : field;
+}
+
 const badField: Maker = (world) => {
   const { random } = world;
   const field = pick(random, Object.keys(FIELDS));
@@ -183,8 +189,7 @@ const badField: Maker = (world) => {
   if (value === undefined) delete manifest[field];
   else manifest[field] = value;
   const isList = ["ops", "in_place_ops", "files"].includes(field) && Array.isArray(value);
-  // For a list, the error names the invalid element instead of the field.
-  const named = isList ? (field === "files" ? "file" : "operation") : field.endsWith("ops") ? "ops" : field;
+  const named = nameInError(field, isList);
   const what = `${field} = ${JSON.stringify(value)?.slice(0, 60) ?? "nothing"}`;
   return { what, request: withManifest(world, manifest), status: REFUSED, says: [named, "HAPTIC_E_AGENT_REQUEST"] };
 };
@@ -198,6 +203,8 @@ const FILE_FIELDS: Readonly<Record<string, readonly unknown[]>> = {
   patch: [null, 5, "x", {}, [], { base_digest: "x", splices: [] }, { base_digest: "a".repeat(64), splices: [null] }],
 };
 
+const FILE_FIELD_IN_ERROR: Readonly<Record<string, string>> = { blocks: "block", patch: "" };
+
 const badFileField: Maker = (world) => {
   const { random } = world;
   const field = pick(random, Object.keys(FILE_FIELDS));
@@ -206,7 +213,7 @@ const badFileField: Maker = (world) => {
   const file = pick(random, manifest["files"] as Loose[]);
   if (value === undefined) delete file[field];
   else file[field] = value;
-  const named = field === "blocks" ? "block" : field === "patch" ? "" : field;
+  const named = FILE_FIELD_IN_ERROR[field] ?? field;
   const what = `a file's ${field} = ${JSON.stringify(value)?.slice(0, 60) ?? "nothing"}`;
   return { what, request: withManifest(world, manifest), status: REFUSED, says: [String(file["path"]), named] };
 };

@@ -425,12 +425,17 @@ test("a controller that loses leadership stops reporting its unfinished HAProxyC
   assert.equal([it.desk.waiting, it.desk.lagMs, it.desk.objects, it.desk.state], ["", 0, 0, "nothing"]);
 });
 
+function versionOnPod(checksum: string | undefined, published: string | undefined): string {
+  if (checksum === published) return "this";
+  return checksum === undefined ? "unknown" : "another";
+}
+
 const fileStatuses = (it: Scene): string[] =>
   ["haproxymapfiles", "haproxygeneralfiles", "haproxycrtlistfiles"]
     .flatMap((kind) => it.api.all(kind) as HAProxyMapFile[])
     .map(({ spec, status }) => {
       const pods = (status?.deployedToPods ?? []).map(({ podName, checksum, consecutiveErrors }) => {
-        const had = checksum === spec.checksum ? "this" : checksum === undefined ? "unknown" : "another";
+        const had = versionOnPod(checksum, spec.checksum);
         return `${podName} ${had} ${consecutiveErrors}`;
       });
       return [spec.path, ...pods, status?.conditions?.[0]?.reason].join(" ");

@@ -61,7 +61,8 @@ export function eventOf(view: View, change: Change, selection: Selection): Watch
     return undefined;
   }
   if (selection.everything) {
-    return { type: deleted ? "DELETED" : before === undefined ? "ADDED" : "MODIFIED", stored: after };
+    if (deleted) return { type: "DELETED", stored: after };
+    return { type: before === undefined ? "ADDED" : "MODIFIED", stored: after };
   }
   const was = before !== undefined && selects(selection, encodedObject(view, before));
   const is = !deleted && selects(selection, encodedObject(view, after));

@@ -12,6 +12,12 @@ import {
 import type { View } from "../resources/definition.ts";
 import { metadataErrors } from "./metadata.ts";
 
+function goTypeName(value: unknown): string {
+  if (typeof value === "number") return "float64";
+  if (typeof value === "boolean") return "bool";
+  return typeof value;
+}
+
 /** Validates the replica counts that a custom resource's scale subresource points to. */
 function scaleErrors(view: View, object: ApiObject): FieldError[] {
   const { scale } = view.definition;
@@ -21,7 +27,7 @@ function scaleErrors(view: View, object: ApiObject): FieldError[] {
     const text = `.${path.join(".")}`;
     if (value === undefined || value === null) continue;
     if (!Number.isInteger(value)) {
-      const actual = typeof value === "number" ? "float64" : typeof value === "boolean" ? "bool" : typeof value;
+      const actual = goTypeName(value);
       const detail = `${text} accessor error: ${asText(value)} is of the type ${actual}, expected int64`;
       errors.push(fieldInvalid(text, 0, detail));
     } else if ((value as number) < 0) {

@@ -157,12 +157,15 @@ const newest = (versions: readonly string[], own: string, group: string, kind: s
   return best === undefined || best === own ? "" : `; use ${group}/${best} ${kind}`;
 };
 
+/** From the lowest priority to the highest. */
+const STAGES = ["alpha", "beta", "stable"];
+
 /** Sorts versions by Kubernetes priority: v2, v1, v1beta2, v1beta1, v1alpha1, then others by name. */
 export function compareVersions(a: string, b: string): number {
   const parse = (version: string): readonly number[] | undefined => {
     const match = /^v(\d+)(?:(alpha|beta)(\d+))?$/.exec(version);
     if (match === null) return undefined;
-    const stage = match[2] === undefined ? 2 : match[2] === "beta" ? 1 : 0;
+    const stage = STAGES.indexOf(match[2] ?? "stable");
     return [stage, Number(match[1]), Number(match[3] ?? 0)];
   };
   const left = parse(a);

@@ -72,9 +72,14 @@ export const replicaSetColumns: readonly Column[] = [
   ...templateColumns,
 ];
 
-function nodeStatus(object: ApiObject): string {
+function nodeReadiness(object: ApiObject): string {
   const ready = listAt(object, "status", "conditions").find((c) => stringAt(c, "type") === "Ready");
-  const text = ready === undefined ? "Unknown" : stringAt(ready, "status") === "True" ? "Ready" : "NotReady";
+  if (ready === undefined) return "Unknown";
+  return stringAt(ready, "status") === "True" ? "Ready" : "NotReady";
+}
+
+function nodeStatus(object: ApiObject): string {
+  const text = nodeReadiness(object);
   return at(object, "spec", "unschedulable") === true ? `${text},SchedulingDisabled` : text;
 }
 

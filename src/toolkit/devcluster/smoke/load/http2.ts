@@ -32,7 +32,8 @@ function exchange(session: ClientHttp2Session, plan: LanePlan): Promise<Attempt>
     let status = 0;
     const headers: Record<string, string> = {};
     const body: Buffer[] = [];
-    let [error, timedOut]: [NodeJS.ErrnoException | undefined, boolean] = [undefined, false];
+    let error: NodeJS.ErrnoException | undefined;
+    let timedOut = false;
     const timer = setTimeout(() => {
       timedOut = true;
       stream.close(constants.NGHTTP2_CANCEL);

@@ -39,11 +39,16 @@ export const idOf = ({ kind, metadata: { namespace = "", name } }: KubeObject): 
 export const isKind = (object: KubeObject, ...kinds: readonly string[]): boolean =>
   kinds.includes(object.kind) && [GATEWAY_GROUP, "gateway.networking.x-k8s.io"].includes(groupOf(object));
 
+function referencedGroup(fields: Fields, kind: string, defaultGroup: string): string {
+  if (typeof fields["group"] === "string") return fields["group"];
+  return kind === "Service" ? "" : defaultGroup;
+}
+
 /** `defaultType` is the `GROUP/KIND` of a reference without these fields. */
 export function referenceOf(fields: Fields, { metadata }: KubeObject, defaultType: string): Reference {
   const [defaultGroup = "", defaultKind = ""] = defaultType.split("/");
   const kind = textAt(fields, "kind") || defaultKind;
-  const group = typeof fields["group"] === "string" ? fields["group"] : kind === "Service" ? "" : defaultGroup;
+  const group = referencedGroup(fields, kind, defaultGroup);
   return {
     type: `${group === "core" ? "" : group}/${kind}`,
     kind,

@@ -30,6 +30,11 @@ const PARENT_KINDS = ["Gateway", "ListenerSet", "XListenerSet"];
 const isForeign = (object: KubeObject): boolean =>
   !/^[^.]*$|\.k8s\.io$/.test(groupOf(object)) && typeOf(object) !== POLICY_TYPE && !isKind(object, ...PARENT_KINDS);
 
+function parentKindsOf(object: KubeObject): readonly string[] {
+  if (isKind(object, ...ROUTE_KINDS)) return PARENT_KINDS;
+  return object.kind === "Gateway" ? [] : ["Gateway"];
+}
+
 export class GatewayCheck {
   readonly index: ObjectIndex;
   /** The objects of the index as the input has them. */
@@ -93,7 +98,7 @@ export class GatewayCheck {
 
   /** A route of a mesh has Services as parents, and so no class. */
   #parentsOf(object: KubeObject): Reference[] {
-    const kinds = isKind(object, ...ROUTE_KINDS) ? PARENT_KINDS : object.kind === "Gateway" ? [] : ["Gateway"];
+    const kinds = parentKindsOf(object);
     return parentsOf(object).filter(({ kind }) => kinds.includes(kind));
   }
 

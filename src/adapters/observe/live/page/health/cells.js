@@ -71,7 +71,8 @@ export function readiness({ ready, total, up = ready, isUnused, requestFinding }
   if (isUnused === true) return chip(text);
   if (up === 0) return chip(text, "bad");
   if (requestFinding?.severity === "error") return chip(`${text}, failing`, "bad");
-  return chip(text, up < total ? "busy" : ofRoute === "failing" ? "" : "good");
+  if (up < total) return chip(text, "busy");
+  return chip(text, ofRoute === "failing" ? "" : "good");
 }
 
 /** Empty unless the route has several backends. @param {Backend} backend */
@@ -90,9 +91,15 @@ export function endpoints(backend, ofRoute) {
 /** @param {number} code */
 export const fixedAnswer = (code) => chip(`HAProxy answers ${code}`, code >= 500 ? "bad" : "");
 
+/** @param {Certificate["finding"]} finding */
+function findingTone(finding) {
+  if (finding === undefined) return "";
+  return finding.severity === "error" ? "bad" : "busy";
+}
+
 /** @param {Certificate} certificate */
 export function validity({ daysLeft, isFallback, finding }) {
-  const tone = finding === undefined ? "" : finding.severity === "error" ? "bad" : "busy";
+  const tone = findingTone(finding);
   if (isFallback === true) return tone === "" ? muted("default certificate") : chip("default certificate", tone);
   if (daysLeft < 0) return chip("expired", "bad");
   if (tone === "bad") return chip("clients reject it", tone);

@@ -23,6 +23,12 @@ const output = byId("answer");
 /** @param {(string | undefined)[]} parts */
 const join = (...parts) => parts.filter(Boolean).join(", ");
 
+/** @param {number} status */
+function statusTone(status) {
+  if (status < 400) return "";
+  return status < 500 ? "busy" : "bad";
+}
+
 /** @param {Answer} response */
 function result({ outcome, status = 0, cause, certificate }) {
   if (certificate?.finding?.severity === "error") return chip("Clients reject the certificate", "bad");
@@ -30,7 +36,7 @@ function result({ outcome, status = 0, cause, certificate }) {
   if (outcome === "forwarded") return chip("Forwarded to a pod, which was not contacted", "good");
   if (outcome === "passthrough") return chip("Passed through to a pod, which was not contacted", "good");
   if (outcome === "closed") return chip("No response", "bad");
-  return chip(`HAProxy answers ${status}`, status < 400 ? "" : status < 500 ? "busy" : "bad");
+  return chip(`HAProxy answers ${status}`, statusTone(status));
 }
 
 /** @param {Answer} response @param {boolean} hadQuery */

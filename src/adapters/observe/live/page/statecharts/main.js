@@ -144,20 +144,20 @@ function drawEvents() {
   );
 }
 
+/** @param {string} key @param {unknown} value */
+function formatField(key, value) {
+  if (key === "planId") return String(value).slice(0, 8);
+  if (key === "pod") return nameOf(String(value));
+  return Array.isArray(value) ? value.join(", ") : String(value);
+}
+
 /** @param {BusEvent} event */
 function line({ at, type, source, id, fields }) {
   const follower = make("button", { class: "id", text: id, title: "Follow this change through the page" });
   follower.type = "button";
   follower.addEventListener("click", () => follow(id));
   const facts = Object.entries(fields).map(([key, value]) => {
-    const text =
-      key === "planId"
-        ? String(value).slice(0, 8)
-        : key === "pod"
-          ? nameOf(String(value))
-          : Array.isArray(value)
-            ? value.join(", ")
-            : String(value);
+    const text = formatField(key, value);
     return make("span", { class: "fact" }, make("i", { text: key === "planId" ? "plan" : key }), ` ${text}`);
   });
   return make(
@@ -228,6 +228,12 @@ function toggleAll() {
   syncButtons();
 }
 
+/** @param {number} rate */
+function formatRate(rate) {
+  if (rate < 0.05) return "0";
+  return rate < 10 ? rate.toFixed(1) : String(Math.round(rate));
+}
+
 function toggleFit() {
   const fits = byId("fit").getAttribute("aria-pressed") !== "true";
   byId("fit").setAttribute("aria-pressed", String(fits));
@@ -257,8 +263,7 @@ setInterval(() => {
   const rate = ((count - lastCount) * 1000) / (now - lastCountAt);
   lastCount = count;
   lastCountAt = now;
-  byId("rate").textContent =
-    `${count.toLocaleString("en")} events, ${rate < 0.05 ? 0 : rate < 10 ? rate.toFixed(1) : Math.round(rate)} per second`;
+  byId("rate").textContent = `${count.toLocaleString("en")} events, ${formatRate(rate)} per second`;
   document.body.dataset["rate"] = rate.toFixed(1);
 }, 1000);
 // Start at full size on a phone, where a diagram that is shrunk to fit is unreadable.

@@ -92,6 +92,12 @@ export async function showMessages() {
   }
 }
 
+/** @param {boolean} hasFailed @param {boolean} hasNewestPlan */
+function podTone(hasFailed, hasNewestPlan) {
+  if (hasFailed) return "bad";
+  return hasNewestPlan ? "good" : "busy";
+}
+
 /** @param {readonly Pod[]} pods */
 function showPods(pods) {
   const newest = mostCommon(pods.map((pod) => pod.applied));
@@ -106,7 +112,7 @@ function showPods(pods) {
             return make(
               "li",
               { data: { pod: pod.name, applied: pod.applied, mode: last?.mode ?? "" } },
-              make("span", { class: `dot ${last?.ok === false ? "bad" : same ? "good" : "busy"}` }),
+              make("span", { class: `dot ${podTone(last?.ok === false, same)}` }),
               make("b", { text: pod.name }),
               make("span", {
                 class: "muted",

@@ -37,7 +37,8 @@ export function call(
       response.on("error", reject);
     });
     outgoing.on("error", reject);
-    outgoing.end(body === undefined ? undefined : typeof body === "string" ? body : JSON.stringify(body));
+    const isSentAsIs = body === undefined || typeof body === "string";
+    outgoing.end(isSentAsIs ? body : JSON.stringify(body));
   });
 }
 
