@@ -122,12 +122,28 @@ const throwsNeedsMatcher = {
   },
 };
 
+/** `const [a, b] = [x, y]` makes the reader pair names and values by position. Taking apart a spread is allowed. */
+const noTupleDeclaration = {
+  meta: { type: "suggestion", messages: { tuple: "Declare each variable in a statement of its own." } },
+  create(context) {
+    return {
+      VariableDeclarator(node) {
+        const value = node.init?.type === "TSAsExpression" ? node.init.expression : node.init;
+        if (node.id.type !== "ArrayPattern" || value?.type !== "ArrayExpression") return;
+        if (value.elements.some((element) => element?.type === "SpreadElement")) return;
+        context.report({ node, messageId: "tuple" });
+      },
+    };
+  },
+};
+
 export default {
   meta: { name: "haptic" },
   rules: {
     "no-timers": noTimers,
     "no-ambient-time": noAmbientTime,
     "subscribe-handles-errors": subscribeHandlesErrors,
+    "no-tuple-declaration": noTupleDeclaration,
     "no-left-out-tests": noSkippedTests,
     "throws-needs-matcher": throwsNeedsMatcher,
   },
