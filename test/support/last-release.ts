@@ -3,10 +3,11 @@ import { registerHooks } from "node:module";
 import { pathToFileURL } from "node:url";
 import { releaseSource } from "../parts/images.ts";
 
-export const LAST_RELEASE = { version: "0.5.0", commit: "76ca43f4" };
+export const LAST_RELEASE = { version: "0.6.0", commit: "67fac2f6" };
+export const RELEASE_0_5 = { version: "0.5.0", commit: "76ca43f4" };
 /** The first release whose configurations need no edit for an upgrade. */
 export const RELEASE_0_4 = { version: "0.4.0", commit: "3e200a2e" };
-export const COMPATIBLE_RELEASES = [RELEASE_0_4, LAST_RELEASE];
+export const COMPATIBLE_RELEASES = [RELEASE_0_4, RELEASE_0_5, LAST_RELEASE];
 
 const roots = new Set<string>();
 
