@@ -76,6 +76,10 @@ libraries:
     valuesKey: nginxIngress
     enabled: false
     requires: [ingress-annotations-compat]
+  - name: traefik
+    valuesKey: traefik
+    enabled: false
+    requires: [ingress-annotations-compat]
   - name: spoa-hub
     valuesKey: spoaHub
     enabled: false

@@ -1,0 +1,41 @@
+# Serves Traefik's objects and annotations. These settings stand for Traefik's static configuration.
+templatingSettings:
+  extraContext:
+    traefik:
+      # `port` is http or https. `middlewares` run before those of each route, and are NAMESPACE-NAME@kubernetescrd.
+      entryPoints:
+        web: {port: http}
+        websecure: {port: https}
+      # Selects IngressRoutes, as in Traefik.
+      ingressClass: ""
+      # Lets Traefik's kinds refer to objects in other namespaces.
+      allowCrossNamespace: false
+      # Plugins that are skipped. Any other plugin closes its routes.
+      ignoredPlugins: []
+    settingRules:
+      traefik.entryPoints: {open: true}
+      traefik.entryPoints.*: {fields: {port: "", middlewares: []}}
+
+templateSnippets:
+  features-020-check-traefik:
+    template: |
+      {%%
+        invalid := func(name string, value any, expected string) {
+          fail("extraContext.traefik." + name + " is " + toJSON(value) + ". Use " + expected + ".")
+        }
+        settings := extraContext.traefik
+        for name, entryPoint := range settings.entryPoints {
+          if entryPoint.port != "http" and entryPoint.port != "https" {
+            invalid("entryPoints." + name + ".port", entryPoint.port, "http or https")
+          }
+          if _, isList := entryPoint.middlewares.([]any); not isList and not isNil(entryPoint.middlewares) {
+            invalid("entryPoints." + name + ".middlewares", entryPoint.middlewares, "a list")
+          }
+        }
+        if settings.allowCrossNamespace != true and settings.allowCrossNamespace != false {
+          invalid("allowCrossNamespace", settings.allowCrossNamespace, "true or false")
+        }
+        if _, isList := settings.ignoredPlugins.([]any); not isList {
+          invalid("ignoredPlugins", settings.ignoredPlugins, "a list of plugin names")
+        }
+      %%}
