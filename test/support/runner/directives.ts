@@ -25,6 +25,7 @@ export const PARTS = [
   "varnish",
   "keycloak",
   "nginx",
+  "traefik",
   "nvim",
   "oauth2-proxy",
   "actionlint",

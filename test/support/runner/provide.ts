@@ -62,6 +62,7 @@ export async function provideParts(needed: ReadonlySet<Part>, tier: Tier): Promi
     helm3: () => providePrograms(["helm3"]),
     actionlint: () => providePrograms(["actionlint"]),
     nvim: () => providePrograms(["nvim"]),
+    traefik: () => providePrograms(["traefik"]),
     argocd: () => providePrograms(["argocd"]),
     "oauth2-proxy": () => providePrograms(["oauth2-proxy"]),
     node: () => provideNode(),
