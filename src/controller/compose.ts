@@ -8,7 +8,7 @@ import type { ControllerPorts } from "./ports.ts";
 import { type ControllerStatus, readStatus } from "./observe/controller-status.ts";
 import { debugVariables } from "./observe/debug-vars.ts";
 import type { DeployedRender } from "./report/traffic/deployed-render.ts";
-import { followDeployedRender } from "./observe/deployed-render.ts";
+import { followDeployedRender } from "./report/traffic/deployed-plan.ts";
 import { features } from "./features.ts";
 import { createRootActor } from "./root.ts";
 import { createServices } from "./services.ts";

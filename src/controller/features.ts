@@ -1,14 +1,14 @@
 /** The controller's features. To add a component, write a function from services to a `Feature` and list it here. */
 import { admissionFeature } from "./admission/feature.ts";
-import { apiMonitorFeature } from "./watch/api-monitor.ts";
+import { apiMonitorFeature } from "./config/api-monitor.ts";
 import { logLevelFeature } from "./config/log-level.ts";
-import { watchMetricsFeature } from "./watch/watch-metrics.ts";
+import { watchMetricsFeature } from "./observe/watch-metrics.ts";
 import { retainedConfigFeature } from "./deploy/retained-config.ts";
 import { fastLaneFeature } from "./fast-lane/feature.ts";
 import { validatorMonitorFeature } from "./validate/validator-monitor.ts";
 import { httpContentFeature } from "./fetch/feature.ts";
 import { isolatorFeature } from "./isolation/isolator.ts";
-import { quarantineWriterFeature } from "./isolation/quarantine-writer.ts";
+import { quarantineWriterFeature } from "./leader/quarantine-writer.ts";
 import type { Feature } from "./actors/feature.ts";
 import { serverMonitorFeature } from "./report/traffic/feature.ts";
 import type { ControllerServices } from "./services.ts";

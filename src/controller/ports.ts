@@ -5,7 +5,7 @@ import type { AllowList } from "../adapters/httpcontent/index.ts";
 import type { Clock } from "../adapters/kube/index.ts";
 import type { KubeClient } from "../adapters/kube/types.ts";
 import type { LogLevel } from "../adapters/observe/index.ts";
-import type { AgentConnect } from "./deploy/agents/port.ts";
+import type { AgentConnect } from "./agent-port.ts";
 import type { CompileConfig } from "./config/iteration.ts";
 import type { CheckFiles } from "./validate/change-checker.ts";
 import type { FindProblems } from "./report/traffic/problem-reporter.ts";

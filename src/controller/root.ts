@@ -17,7 +17,7 @@ import { wireCoordinator } from "./render/coordinator.ts";
 import { wireDiscovery } from "./deploy/agents/discovery.ts";
 import { haveOnlyServersChanged } from "./validate/server-changes.ts";
 import { wireLeaderElection } from "./leader/election.ts";
-import { planStorePorts } from "./validate/plan-store.ts";
+import { planStorePorts } from "./render/plan-store.ts";
 import { wirePodApply } from "./deploy/pod-apply.ts";
 import { wireWarmer } from "./render/warmer.ts";
 import { supervise } from "./actors/feature.ts";

@@ -19,7 +19,7 @@ import { PODS_ALIAS } from "./config/iteration.ts";
 import { IterationManager } from "./config/iteration-manager.ts";
 import { livePanels } from "./observe/live-panels.ts";
 import { ControllerObserver } from "./observe/observer.ts";
-import { PlanCache } from "./render/plan-cache.ts";
+import { PlanCache } from "./plans/plan-cache.ts";
 import { PodSessions } from "./deploy/pod-sessions.ts";
 import type { ApplyRecord } from "./deploy/pod-sessions.ts";
 import { Preloader } from "./deploy/preloader.ts";
@@ -27,7 +27,7 @@ import { API_VERSION } from "./ports.ts";
 import type { ControllerPorts, Log } from "./ports.ts";
 import { createPublisher } from "./report/status/publication.ts";
 import { isPublished } from "./report/status/published-faults.ts";
-import { FaultReporter } from "./report/status/fault-reporter.ts";
+import { FaultReporter } from "./faults/fault-reporter.ts";
 import { RunningActors } from "./actors/actor-registry.ts";
 import { ServerStates } from "./report/traffic/server-states.ts";
 import { Term } from "./leader/term.ts";
@@ -35,8 +35,8 @@ import { PlanChecker } from "./validate/plan-checker.ts";
 import { WatchPool } from "./watch/watch-pool.ts";
 import { usedVersions } from "./watch/watch-record.ts";
 import type { Publisher } from "../adapters/publish/index.ts";
-import { DeployedStateSource } from "./render/deployed-state.ts";
-import { PreviousMapSource } from "./render/previous-maps.ts";
+import { DeployedStateSource } from "./plans/deployed-state.ts";
+import { PreviousMapSource } from "./plans/previous-maps.ts";
 
 export interface ControllerServices {
   readonly ports: ControllerPorts;

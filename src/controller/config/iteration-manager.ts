@@ -2,7 +2,7 @@
 import type { PodCandidate } from "../../../machines/controller/events.ts";
 import type { TrialReply } from "../../../machines/controller/controller.ts";
 import { ControllerError, KubeError } from "../../common/errors.ts";
-import { candidatesOf } from "../deploy/agents/pod-candidates.ts";
+import { candidatesOf } from "../watch/pod-candidates.ts";
 import { isInconclusive, READ_FAILED } from "../isolation/first-render.ts";
 import type { ConfigSource, LoadedConfig } from "./source.ts";
 import { validateConfig } from "./validate.ts";

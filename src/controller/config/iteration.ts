@@ -16,7 +16,7 @@ import { createCatalog } from "../isolation/policy.ts";
 import type { QuarantineStore } from "../isolation/quarantine-store.ts";
 import type { ApiResolver } from "../watch/api-resolver.ts";
 import type { EffectiveConfig } from "./source.ts";
-import type { PlanCache } from "../render/plan-cache.ts";
+import type { PlanCache } from "../plans/plan-cache.ts";
 import type { ResourceTyping } from "./resource-schemas.ts";
 import type { PlanChecker } from "../validate/plan-checker.ts";
 import type { WatchHealth } from "../../../machines/controller/watcher.ts";
@@ -24,8 +24,8 @@ import type { Clock } from "../../adapters/kube/index.ts";
 import { UnconfirmedChanges } from "../watch/unconfirmed-changes.ts";
 import type { StaleScope } from "../watch/watch-record.ts";
 import type { Acquired, WatchPool, WatchRequest } from "../watch/watch-pool.ts";
-import { type DeployedStateSource, mentionsDeployedState } from "../render/deployed-state.ts";
-import type { PreviousMapSource } from "../render/previous-maps.ts";
+import { type DeployedStateSource, mentionsDeployedState } from "../plans/deployed-state.ts";
+import type { PreviousMapSource } from "../plans/previous-maps.ts";
 
 /** The alias of the watch on the HAProxy pods. Templates cannot read it through `resources`. */
 export const PODS_ALIAS = "haproxy-pods";

@@ -1,7 +1,7 @@
 /** Reports a configuration's warnings, its replaced templates, and watched resources without a schema. */
 import { formatProblem } from "../../engine/config/index.ts";
 import type { Log } from "../ports.ts";
-import type { FaultReporter } from "../report/status/fault-reporter.ts";
+import type { FaultReporter } from "../faults/fault-reporter.ts";
 import type { ResourceTyping } from "./resource-schemas.ts";
 import type { LoadedConfig } from "./source.ts";
 

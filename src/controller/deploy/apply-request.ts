@@ -16,10 +16,10 @@ import { diffPlans, planChecksum, splices, WORKER_BEHIND } from "../../engine/pl
 import type { DiffOptions } from "../../engine/plan/index.ts";
 import type { Op } from "../../engine/plan/ops.ts";
 import type { Block, PlanDiff, PlanFile, RenderPlan } from "../../engine/plan/types.ts";
-import type { ApplyPart } from "./agents/port.ts";
+import type { ApplyPart } from "../agent-port.ts";
 import { definitionsBetween, inPlaceChange, type KnownWorker, MAX_OPS_BYTES, partialId } from "./in-place.ts";
 import { loadedFiles, type PodInventory } from "./inventory.ts";
-import { agentReload, describeReasons } from "./reload-reasons.ts";
+import { agentReload, describeReasons } from "../plans/reload-reasons.ts";
 import { SharedChanges } from "./shared-changes.ts";
 
 /** With more runtime operations than this, reloading a small configuration is faster. */

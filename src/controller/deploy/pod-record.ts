@@ -16,8 +16,8 @@ import {
   type RenderPlan,
   type WorkerView,
 } from "../../engine/plan/index.ts";
-import type { AgentPort } from "./agents/port.ts";
-import type { PlanCache } from "../render/plan-cache.ts";
+import type { AgentPort } from "../agent-port.ts";
+import type { PlanCache } from "../plans/plan-cache.ts";
 import type { Delivery, PodState } from "./apply-request.ts";
 import type { KnownWorker } from "./in-place.ts";
 import { viewAfterRuntimeUpdate, viewWithout, type WorkerChange } from "./partial-update.ts";

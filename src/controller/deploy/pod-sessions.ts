@@ -9,7 +9,7 @@ import { agentVersion, missedOps, REFUSED_PLAN, UNKNOWN_BASELINE, WHOLE_SET } fr
 import { hideSecrets } from "../../adapters/haproxy/index.ts";
 import type { PlanFile, RenderPlan } from "../../engine/plan/types.ts";
 import type { ApplyForm, ApplyReply, BlobReport, KnownState } from "../../../machines/controller/leader/podApply.ts";
-import type { AgentConnect, AgentPort, ApplyPart } from "./agents/port.ts";
+import type { AgentConnect, AgentPort, ApplyPart } from "../agent-port.ts";
 import {
   assertWithinLimits,
   deltaDelivery,
@@ -21,14 +21,14 @@ import {
   reversion,
 } from "./apply-request.ts";
 import type { Delivery, PodState } from "./apply-request.ts";
-import type { PlanCache } from "../render/plan-cache.ts";
+import type { PlanCache } from "../plans/plan-cache.ts";
 import type { KnownWorker } from "./in-place.ts";
 import { storedWorker } from "./older-releases.ts";
 import { viewAfterRuntimeUpdate } from "./partial-update.ts";
 import { PodRecord } from "./pod-record.ts";
 import { applyInventoryDelta, loadedFiles } from "./inventory.ts";
 import { describeRejection } from "./apply-error.ts";
-import { agentReasons, agentReload, describeReasons } from "./reload-reasons.ts";
+import { agentReasons, agentReload, describeReasons } from "../plans/reload-reasons.ts";
 import { SharedSnapshot } from "./shared-changes.ts";
 
 export interface ApplyRecord {

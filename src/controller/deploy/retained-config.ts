@@ -9,7 +9,7 @@ import { dataplaneOf } from "../../engine/config/index.ts";
 import { ControllerError } from "../../common/errors.ts";
 import type { RenderPlan } from "../../engine/plan/types.ts";
 import { readPublished } from "../../adapters/publish/index.ts";
-import { candidatesOf } from "./agents/pod-candidates.ts";
+import { candidatesOf } from "../watch/pod-candidates.ts";
 import { onBus } from "../actors/component.ts";
 import { component } from "../actors/feature.ts";
 import type { Feature } from "../actors/feature.ts";

@@ -10,7 +10,7 @@ import type { RenderPlan } from "../../engine/plan/types.ts";
 import type { RenderContext, TransactionSource } from "../../engine/render/types.ts";
 import type { KubeObject, StoreSnapshot } from "../../engine/stores/types.ts";
 import { entriesOf, exclude, findObject, type Input, type InputCatalog } from "../isolation/inputs.ts";
-import { classifyDifference } from "./structure.ts";
+import { classifyDifference } from "../plans/structure.ts";
 
 export interface LaneOptions {
   readonly catalog: InputCatalog;

@@ -11,7 +11,7 @@ import type { Iteration } from "../config/iteration.ts";
 import { UnclosedQuotes } from "../validate/unclosed-quotes.ts";
 import type { ControllerServices } from "../services.ts";
 import { Lane, type LaneTarget } from "./lane.ts";
-import { classifyDifference } from "./structure.ts";
+import { classifyDifference } from "../plans/structure.ts";
 import { findBase, readDeployedPlan } from "./takeover.ts";
 
 type PlannerDeps = Pick<ControllerServices, "ports" | "iterations" | "plans" | "planState" | "planChecker">;

@@ -6,7 +6,7 @@ import { PodRecord } from "../deploy/pod-record.ts";
 import { entriesOf } from "../isolation/inputs.ts";
 import type { PlanWithInputs } from "../isolation/recent-renders.ts";
 import type { ControllerServices } from "../services.ts";
-import { structuralDistance } from "./structure.ts";
+import { structuralDistance } from "../plans/structure.ts";
 
 /** An agent that does not respond must not delay the other pods' endpoints for long. */
 const STATE_TIMEOUT_MS = 2_000;

@@ -1,7 +1,7 @@
 /** Asks the agents in which key sets HAProxy has missed a token's key, and downloads those again. */
 import { hash } from "node:crypto";
 import type { HttpRequest } from "../../engine/render/index.ts";
-import type { AgentConnect, AgentPort } from "../deploy/agents/port.ts";
+import type { AgentConnect, AgentPort } from "../agent-port.ts";
 import type { HttpSources } from "./sources.ts";
 
 const TIMEOUT_MS = 10_000;

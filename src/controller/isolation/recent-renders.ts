@@ -2,7 +2,7 @@
 import type { RenderPlan } from "../../engine/plan/types.ts";
 import type { RenderContext } from "../../engine/render/types.ts";
 import type { StoreSnapshot } from "../../engine/stores/types.ts";
-import { classifyDifference } from "../fast-lane/structure.ts";
+import { classifyDifference } from "../plans/structure.ts";
 
 export interface PlanWithInputs {
   readonly plan: RenderPlan;

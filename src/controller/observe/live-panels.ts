@@ -4,13 +4,13 @@
 import { gateOf } from "../../../machines/controller/plans/queries.ts";
 import type { PlanState } from "../../../machines/controller/plans/state.ts";
 import type { FaultRegistry, MetricSources } from "../../adapters/observe/index.ts";
-import { verdictOf } from "../report/status/condition.ts";
+import { verdictOf } from "../faults/condition.ts";
 import type { LeaseLock } from "../leader/election.ts";
 import type { IterationManager } from "../config/iteration-manager.ts";
 import type { LastApply } from "./observer.ts";
 import type { Publisher } from "../../adapters/publish/index.ts";
 import type { PodSessions } from "../deploy/pod-sessions.ts";
-import type { FaultReporter } from "../report/status/fault-reporter.ts";
+import type { FaultReporter } from "../faults/fault-reporter.ts";
 import type { RunningActors } from "../actors/actor-registry.ts";
 import type { Term } from "../leader/term.ts";
 

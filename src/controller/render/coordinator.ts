@@ -15,11 +15,11 @@ import { restoreKeySets } from "../fetch/stored-key-sets.ts";
 import { isRetained } from "../isolation/inputs.ts";
 import type { QuarantineStore } from "../isolation/quarantine-store.ts";
 import type { RunningActors } from "../actors/actor-registry.ts";
-import { findAwaited, settleReads } from "./awaited-reads.ts";
-import type { PlanCache } from "./plan-cache.ts";
+import { findAwaited, settleReads } from "../watch/awaited-reads.ts";
+import type { PlanCache } from "../plans/plan-cache.ts";
 import type { ControllerObserver } from "../observe/observer.ts";
 import type { Log } from "../ports.ts";
-import type { FaultReporter } from "../report/status/fault-reporter.ts";
+import type { FaultReporter } from "../faults/fault-reporter.ts";
 import type { Term } from "../leader/term.ts";
 
 /**

@@ -7,7 +7,7 @@ import type { Bus } from "../actors/bus.ts";
 import { onBus } from "../actors/component.ts";
 import type { ActorRegistry } from "../actors/component.ts";
 import type { IterationManager } from "../config/iteration-manager.ts";
-import type { PlanCache } from "./plan-cache.ts";
+import type { PlanCache } from "../plans/plan-cache.ts";
 
 export const wireWarmer = (iterations: IterationManager, plans: PlanCache, bus: Bus, registry: ActorRegistry) =>
   onBus(

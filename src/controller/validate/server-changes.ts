@@ -2,7 +2,7 @@
 import { candidateOf } from "../../../machines/controller/plans/queries.ts";
 import type { PlanState } from "../../../machines/controller/plans/state.ts";
 import type { RenderPlan } from "../../engine/plan/types.ts";
-import { classifyDifference } from "../fast-lane/structure.ts";
+import { classifyDifference } from "../plans/structure.ts";
 
 /** Whether the newest render differs from the validated one only in its servers. */
 export function haveOnlyServersChanged(state: PlanState, getPlan: (id: string) => RenderPlan | undefined): boolean {

@@ -18,7 +18,7 @@ import { type AgentClient, createAgentClient } from "../../../src/agent/client.t
 import { connectAgents } from "../../../src/controller/deploy/agents/connection.ts";
 import { wirePodApply } from "../../../src/controller/deploy/pod-apply.ts";
 import { type ApplyRecord, PodSessions } from "../../../src/controller/deploy/pod-sessions.ts";
-import { PlanCache } from "../../../src/controller/render/plan-cache.ts";
+import { PlanCache } from "../../../src/controller/plans/plan-cache.ts";
 import { joinBlocks, type RenderPlan } from "../../../src/engine/plan/index.ts";
 import { until } from "../../support/poll.ts";
 import { CLIENT_NAME, type Identities, type Pod, SERVER_NAME, startPod } from "../agent/harness.ts";

@@ -8,7 +8,7 @@ import * as assert from "uvu/assert";
 import { agentPaths } from "../../../src/agent/index.ts";
 import { connectAgents } from "../../../src/controller/deploy/agents/connection.ts";
 import { type ApplyRecord, PodSessions } from "../../../src/controller/deploy/pod-sessions.ts";
-import { PlanCache } from "../../../src/controller/render/plan-cache.ts";
+import { PlanCache } from "../../../src/controller/plans/plan-cache.ts";
 import { takeAddresses } from "../../../src/toolkit/devcluster/host/addresses.ts";
 import {
   makeIdentities,

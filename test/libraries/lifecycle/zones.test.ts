@@ -5,7 +5,7 @@ import { explain } from "../../../src/diagnosis/explain/explanation.ts";
 import { formatExplanation } from "../../../src/diagnosis/client/report.ts";
 import { parseRequest } from "../../../src/diagnosis/explain/request.ts";
 import { startSandbox } from "../../../src/diagnosis/explain/sandbox.ts";
-import { classifyDifference } from "../../../src/controller/fast-lane/structure.ts";
+import { classifyDifference } from "../../../src/controller/plans/structure.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { until } from "../../support/poll.ts";
 import { backendRef, gateway, listener, route } from "../gateway/objects.ts";

@@ -1,6 +1,6 @@
 /** Connects to the agents' HTTP API, over mutual TLS unless TLS is turned off. */
 import { type AgentTransport, createAgentClient } from "../../../agent/client.ts";
-import type { AgentConnect } from "./port.ts";
+import type { AgentConnect } from "../../agent-port.ts";
 
 export function connectAgents(transport: AgentTransport): AgentConnect {
   const scheme = transport.tls === undefined ? "http" : "https";

@@ -3,7 +3,7 @@ import { fromPromise } from "xstate";
 import { discoveryMachine, discoveryReads } from "../../../../machines/controller/discovery.ts";
 import { podProbeMachine } from "../../../../machines/controller/podProbe.ts";
 import type { ProbeReply } from "../../../../machines/controller/podProbe.ts";
-import type { AgentConnect } from "./port.ts";
+import type { AgentConnect } from "../../agent-port.ts";
 import type { Bus } from "../../actors/bus.ts";
 import { onBus, registered } from "../../actors/component.ts";
 import type { ActorRegistry } from "../../actors/component.ts";

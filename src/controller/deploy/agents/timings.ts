@@ -4,7 +4,7 @@ import { dataplaneOf, dataplaneTimings } from "../../../engine/config/index.ts";
 import type { HAProxyTemplateConfigSpec } from "../../../engine/config/index.ts";
 import { ControllerError } from "../../../common/errors.ts";
 import type { Clock } from "../../../adapters/kube/index.ts";
-import type { AgentConnect } from "./port.ts";
+import type { AgentConnect } from "../../agent-port.ts";
 
 export function withTimings(
   connect: AgentConnect,

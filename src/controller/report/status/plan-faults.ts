@@ -4,7 +4,7 @@ import { planStoreReads } from "../../../../machines/controller/leader/planStore
 import type { PlanState } from "../../../../machines/controller/plans/state.ts";
 import type { Feature } from "../../actors/feature.ts";
 import type { ControllerServices } from "../../services.ts";
-import type { FaultReporter } from "./fault-reporter.ts";
+import type { FaultReporter } from "../../faults/fault-reporter.ts";
 
 /** The number of failed applies in a row that causes an Event. Fewer are normal while a pod starts or stops. */
 const PERSISTENT_APPLY_FAILURES = 3;

@@ -6,7 +6,7 @@ import { Publisher, type PublishUpdate, type Validation } from "../../../adapter
 import type { Bus } from "../../actors/bus.ts";
 import type { ConfigSource } from "../../config/source.ts";
 import type { IterationManager } from "../../config/iteration-manager.ts";
-import type { PlanCache } from "../../render/plan-cache.ts";
+import type { PlanCache } from "../../plans/plan-cache.ts";
 import type { PodSessions } from "../../deploy/pod-sessions.ts";
 import type { FaultRegistry } from "../../../adapters/observe/index.ts";
 import type { ControllerPorts } from "../../ports.ts";

@@ -6,8 +6,8 @@ import { component } from "../../actors/feature.ts";
 import type { Feature } from "../../actors/feature.ts";
 import type { ControllerServices } from "../../services.ts";
 import { onBus } from "../../actors/component.ts";
-import { conditionDiffers, conditionStatus, type StatusState } from "./condition.ts";
-import { describeRollout } from "./deployed-condition.ts";
+import { conditionDiffers, conditionStatus, type StatusState } from "../../faults/condition.ts";
+import { describeRollout } from "../../faults/deployed-condition.ts";
 import { API_VERSION } from "../../ports.ts";
 
 export function statusWriterFeature({

@@ -5,8 +5,8 @@ import type { KubeObject, StoreSnapshot } from "../../../engine/stores/types.ts"
 import { onBus } from "../../actors/component.ts";
 import { component, type Feature } from "../../actors/feature.ts";
 import type { ControllerServices } from "../../services.ts";
-import type { Warning } from "../status/event-queue.ts";
-import { findDeployedPlan, followDeployedRender } from "../../observe/deployed-render.ts";
+import type { Warning } from "../../faults/event-queue.ts";
+import { findDeployedPlan, followDeployedRender } from "./deployed-plan.ts";
 import { ProblemReporter } from "./problem-reporter.ts";
 
 /** Finds a watched object by `Kind namespace/name`. A route's id has its kind only in lower case. */

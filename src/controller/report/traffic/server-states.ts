@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { FailingServer, OutcomeReport } from "../../../agent/api.ts";
 import type { FailingBackend } from "../../../engine/config/index.ts";
 import type { RenderPlan } from "../../../engine/plan/types.ts";
-import type { AgentConnect, AgentPort } from "../../deploy/agents/port.ts";
+import type { AgentConnect, AgentPort } from "../../agent-port.ts";
 import { findFailingBackends } from "./failing-backends.ts";
 import { RequestOutcomes } from "./request-outcomes.ts";
 import type { FindObject } from "./route-outcomes.ts";

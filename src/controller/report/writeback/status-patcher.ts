@@ -9,7 +9,7 @@ import type { KubeClient, ResourceTarget } from "../../../adapters/kube/types.ts
 import type { EffectTable, StatusPatch, StatusVariant } from "../../../engine/render/types.ts";
 import { sameJson } from "../../../engine/stores/index.ts";
 import type { KubeObject } from "../../../engine/stores/types.ts";
-import type { EventQueue } from "../status/event-queue.ts";
+import type { EventQueue } from "../../faults/event-queue.ts";
 import { appliedBy, asList, getPath, isApplied } from "./fields.ts";
 import { GracePeriods } from "./grace-periods.ts";
 import { instanceExists } from "./instance.ts";

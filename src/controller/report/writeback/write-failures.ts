@@ -5,8 +5,8 @@
 import { ControllerError, KubeError } from "../../../common/errors.ts";
 import type { EventSubject } from "../../../adapters/kube/index.ts";
 import type { KubeObject } from "../../../engine/stores/types.ts";
-import type { FaultReporter } from "../status/fault-reporter.ts";
-import type { FaultScope } from "../status/fault-scope.ts";
+import type { FaultReporter } from "../../faults/fault-reporter.ts";
+import type { FaultScope } from "../../faults/fault-scope.ts";
 import { asList, getPath } from "./fields.ts";
 import { OWNER_CONDITION, type OwnerConditions } from "./owner-conditions.ts";
 

@@ -3,7 +3,7 @@ import { join, resolve } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { AdmissionMetrics } from "../../../../src/adapters/admission/index.ts";
-import { watchMetricsFeature } from "../../../../src/controller/watch/watch-metrics.ts";
+import { watchMetricsFeature } from "../../../../src/controller/observe/watch-metrics.ts";
 import { ProblemReporter } from "../../../../src/controller/report/traffic/problem-reporter.ts";
 import { conditionMetricsFeature } from "../../../../src/controller/report/writeback/condition-metrics.ts";
 import { edges, nodes } from "../../../../src/adapters/observe/live/page/statecharts/map-data.js";

@@ -17,7 +17,7 @@ import { Publisher, readPublished } from "../../../../src/adapters/publish/index
 import type { HAProxyCfg, HAProxyMapFile } from "../../../../src/engine/config/index.ts";
 import type { KubeObject } from "../../../../src/engine/stores/types.ts";
 import { FakeApi, NAMESPACE } from "../../../simulation/world.ts";
-import { DeployedStateSource } from "../../../../src/controller/render/deployed-state.ts";
+import { DeployedStateSource } from "../../../../src/controller/plans/deployed-state.ts";
 import { validationOf } from "../../../../src/controller/report/status/publication.ts";
 import { startPlanStore } from "../../controller/validate/plan-store.ts";
 

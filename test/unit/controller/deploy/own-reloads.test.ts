@@ -2,11 +2,11 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import type { AgentState, ApplyResult, OwnReload } from "../../../../src/agent/api.ts";
-import type { AgentPort } from "../../../../src/controller/deploy/agents/port.ts";
-import { PlanCache } from "../../../../src/controller/render/plan-cache.ts";
+import type { AgentPort } from "../../../../src/controller/agent-port.ts";
+import { PlanCache } from "../../../../src/controller/plans/plan-cache.ts";
 import { type ApplyRecord, PodSessions } from "../../../../src/controller/deploy/pod-sessions.ts";
-import { agentReasons } from "../../../../src/controller/deploy/reload-reasons.ts";
-import { FaultReporter } from "../../../../src/controller/report/status/fault-reporter.ts";
+import { agentReasons } from "../../../../src/controller/plans/reload-reasons.ts";
+import { FaultReporter } from "../../../../src/controller/faults/fault-reporter.ts";
 import { FaultRegistry } from "../../../../src/adapters/observe/index.ts";
 import { FakeAgent } from "../../../simulation/world.ts";
 

@@ -3,7 +3,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { AgentClientError } from "../../../../src/common/errors.ts";
 import { PodSessions } from "../../../../src/controller/deploy/pod-sessions.ts";
-import { PlanCache } from "../../../../src/controller/render/plan-cache.ts";
+import { PlanCache } from "../../../../src/controller/plans/plan-cache.ts";
 import { FakeAgent, planOf } from "../../../simulation/world.ts";
 
 /** Sends a plan to a fake agent, and lets `respond` change the result. */

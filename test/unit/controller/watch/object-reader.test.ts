@@ -5,7 +5,7 @@ import { SimulatedClock } from "xstate";
 import { unlessAborted } from "../../../../src/common/concurrency.ts";
 import { KubeError } from "../../../../src/common/errors.ts";
 import { ObjectReader } from "../../../../src/controller/watch/object-reader.ts";
-import { findAwaited, listUnreadable } from "../../../../src/controller/render/awaited-reads.ts";
+import { findAwaited, listUnreadable } from "../../../../src/controller/watch/awaited-reads.ts";
 import { RunningActors } from "../../../../src/controller/actors/actor-registry.ts";
 import { sleep } from "../../../../src/adapters/kube/index.ts";
 

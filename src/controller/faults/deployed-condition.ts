@@ -1,7 +1,7 @@
 /** Derives the configuration's `Deployed` condition. It names no plan, so routes and endpoints change without a write. */
-import { laggingPods, readyPods } from "../../../../machines/controller/plans/queries.ts";
-import type { PlanState } from "../../../../machines/controller/plans/state.ts";
-import type { Condition } from "../../../engine/config/index.ts";
+import { laggingPods, readyPods } from "../../../machines/controller/plans/queries.ts";
+import type { PlanState } from "../../../machines/controller/plans/state.ts";
+import type { Condition } from "../../engine/config/index.ts";
 
 export type ConditionValue = Pick<Condition, "status" | "reason" | "message">;
 

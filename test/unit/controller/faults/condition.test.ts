@@ -1,6 +1,6 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import type { BusEvent } from "../../../../../machines/controller/events.ts";
+import type { BusEvent } from "../../../../machines/controller/events.ts";
 import {
   conditionDiffers,
   conditionStatus,
@@ -8,10 +8,10 @@ import {
   noteEvent,
   verdictOf,
   withPlans,
-} from "../../../../../src/controller/report/status/condition.ts";
-import type { ConditionState } from "../../../../../src/controller/report/status/condition.ts";
-import type { HAProxyTemplateConfig } from "../../../../../src/engine/config/index.ts";
-import { startPlanStore } from "../../validate/plan-store.ts";
+} from "../../../../src/controller/faults/condition.ts";
+import type { ConditionState } from "../../../../src/controller/faults/condition.ts";
+import type { HAProxyTemplateConfig } from "../../../../src/engine/config/index.ts";
+import { startPlanStore } from "../validate/plan-store.ts";
 
 const NOW = "2026-01-02T03:04:05.000Z";
 const accepted: BusEvent = {

@@ -3,7 +3,7 @@
  * active, and followed by a Normal Event when it is resolved. Warnings with the same object, reason and message are one
  * Event. It does no I/O.
  */
-import type { EventSubject } from "../../../adapters/kube/index.ts";
+import type { EventSubject } from "../../adapters/kube/index.ts";
 import { FairQueue, type QueuePosition } from "./fair-queue.ts";
 
 export interface Warning {

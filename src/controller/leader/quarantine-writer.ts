@@ -8,11 +8,11 @@ import {
   quarantineWriterReads,
 } from "../../../machines/controller/leader/quarantineWriter.ts";
 import { recordedViews, recordWatches } from "../watch/watch-record.ts";
-import { listUnreadable } from "../render/awaited-reads.ts";
+import { listUnreadable } from "../watch/awaited-reads.ts";
 import { onBus } from "../actors/component.ts";
 import { component, type Feature } from "../actors/feature.ts";
 import type { ControllerServices } from "../services.ts";
-import { toRecord } from "./records.ts";
+import { toRecord } from "../isolation/records.ts";
 
 export function quarantineWriterFeature(services: ControllerServices): Feature {
   const { bus, actors, iterations, source, faultReporter, quarantineStore: store, term, backoffMs } = services;

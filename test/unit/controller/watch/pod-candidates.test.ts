@@ -1,7 +1,7 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { candidatesOf } from "../../../../../src/controller/deploy/agents/pod-candidates.ts";
-import type { KubeObject } from "../../../../../src/engine/stores/types.ts";
+import { candidatesOf } from "../../../../src/controller/watch/pod-candidates.ts";
+import type { KubeObject } from "../../../../src/engine/stores/types.ts";
 
 const pod = (name: string, status: object, more: object = {}): KubeObject => ({
   apiVersion: "v1",

@@ -1,7 +1,7 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { ObjectWarnings } from "../../../../../src/controller/report/status/object-warnings.ts";
-import { TreeTable } from "../../../../../src/engine/render/effects/effect-table.ts";
+import { ObjectWarnings } from "../../../../src/controller/faults/object-warnings.ts";
+import { TreeTable } from "../../../../src/engine/render/effects/effect-table.ts";
 
 function warning(name, reason = "CertificateExpiring") {
   const object = { apiVersion: "v1", kind: "Secret", namespace: "shop", name, uid: name };

@@ -3,17 +3,17 @@
  * problem, listed at `/debug/vars/faults`. An apply is a request that updates one HAProxy pod. The faults of pods and
  * checks are in plan-faults.ts.
  */
-import type { BusEvent } from "../../../../machines/controller/events.ts";
+import type { BusEvent } from "../../../machines/controller/events.ts";
 import { INITIAL_CONFIG_STATE, noteEvent, withPlans } from "./condition.ts";
 import type { ConditionState, ConfigState } from "./condition.ts";
-import type { PublishFailure } from "../../../common/errors.ts";
+import type { PublishFailure } from "../../common/errors.ts";
 import { EventQueue } from "./event-queue.ts";
-import type { EventSubject } from "../../../adapters/kube/index.ts";
-import type { KubeObject } from "../../../engine/stores/index.ts";
+import type { EventSubject } from "../../adapters/kube/index.ts";
+import type { KubeObject } from "../../engine/stores/index.ts";
 import type { Warning } from "./event-queue.ts";
-import type { ApplyRecord } from "../../deploy/pod-sessions.ts";
-import { joinedReasons } from "../../deploy/reload-reasons.ts";
-import type { PlanState } from "../../../../machines/controller/plans/state.ts";
+import type { ApplyRecord } from "../deploy/pod-sessions.ts";
+import { joinedReasons } from "../plans/reload-reasons.ts";
+import type { PlanState } from "../../../machines/controller/plans/state.ts";
 import { FaultScope, type FaultScopeDeps } from "./fault-scope.ts";
 import { ObjectWarnings } from "./object-warnings.ts";
 

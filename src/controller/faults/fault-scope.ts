@@ -1,6 +1,6 @@
 /** Reports faults and Warning Events that share one lifetime, such as a leadership term. */
-import type { EventSubject } from "../../../adapters/kube/index.ts";
-import type { FaultRegistry } from "../../../adapters/observe/index.ts";
+import type { EventSubject } from "../../adapters/kube/index.ts";
+import type { FaultRegistry } from "../../adapters/observe/index.ts";
 import type { EventQueue } from "./event-queue.ts";
 
 export interface FaultScopeDeps {

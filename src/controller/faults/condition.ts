@@ -1,10 +1,10 @@
 /**
  * Derives the configuration's conditions from bus events and the plan store, and builds the status to write.
  */
-import type { BusEvent, BusEventOf } from "../../../../machines/controller/events.ts";
-import type { PlanState } from "../../../../machines/controller/plans/state.ts";
-import type { Condition, HAProxyTemplateConfig } from "../../../engine/config/index.ts";
-import { isInconclusive } from "../../isolation/first-render.ts";
+import type { BusEvent, BusEventOf } from "../../../machines/controller/events.ts";
+import type { PlanState } from "../../../machines/controller/plans/state.ts";
+import type { Condition, HAProxyTemplateConfig } from "../../engine/config/index.ts";
+import { isInconclusive } from "../isolation/first-render.ts";
 import { type ConditionValue, keepWhilePending } from "./deployed-condition.ts";
 
 /** The chart names the controllers that it rolls out together with a configuration. */

@@ -1,9 +1,9 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { FaultReporter } from "../../../../../src/controller/report/status/fault-reporter.ts";
-import { PlanFaults } from "../../../../../src/controller/report/status/plan-faults.ts";
-import { FaultRegistry } from "../../../../../src/adapters/observe/index.ts";
-import { startPlanStore } from "../../validate/plan-store.ts";
+import { FaultReporter } from "../../../../src/controller/faults/fault-reporter.ts";
+import { PlanFaults } from "../../../../src/controller/report/status/plan-faults.ts";
+import { FaultRegistry } from "../../../../src/adapters/observe/index.ts";
+import { startPlanStore } from "../validate/plan-store.ts";
 
 function startLeader(...pods: string[]) {
   const store = startPlanStore(pods);

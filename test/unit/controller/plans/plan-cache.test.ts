@@ -1,6 +1,6 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { PlanCache } from "../../../../src/controller/render/plan-cache.ts";
+import { PlanCache } from "../../../../src/controller/plans/plan-cache.ts";
 import {
   assemblePlan,
   ChunkedTree,

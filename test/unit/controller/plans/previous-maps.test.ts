@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { PreviousMapSource } from "../../../../src/controller/render/previous-maps.ts";
+import { PreviousMapSource } from "../../../../src/controller/plans/previous-maps.ts";
 import { cutBytes, planFile, sha256 } from "../../../../src/engine/plan/index.ts";
 import { indexMap } from "../../../../src/engine/render/index.ts";
 import { context, never, route, text as textOf } from "../../engine/render/fixture.ts";

@@ -1,9 +1,9 @@
 /** Finds the plan that the live page's Routes view describes. It keeps only one plan id as state. */
-import { findRender } from "../../../machines/controller/plans/queries.ts";
-import type { RenderPlan } from "../../engine/plan/types.ts";
-import type { DeployedRender } from "../report/traffic/deployed-render.ts";
-import { followPublishedReports } from "../report/traffic/published-reports.ts";
-import type { ControllerServices } from "../services.ts";
+import { findRender } from "../../../../machines/controller/plans/queries.ts";
+import type { RenderPlan } from "../../../engine/plan/types.ts";
+import type { DeployedRender } from "./deployed-render.ts";
+import { followPublishedReports } from "./published-reports.ts";
+import type { ControllerServices } from "../../services.ts";
 
 /** The plan that most pods have. Only the leader knows it. */
 export function findDeployedPlan({ actors, sessions, plans }: ControllerServices): RenderPlan | undefined {

@@ -2,7 +2,7 @@
  * The part of the agent's HTTP API that the controller uses. `connection.ts` implements it, and tests use fakes. An
  * apply is the request that updates a pod to a plan, which is the output of one render.
  */
-import type { AgentState, ApplyResult, Conflict, FailingServer, Manifest, OutcomeReport } from "../../../agent/api.ts";
+import type { AgentState, ApplyResult, Conflict, FailingServer, Manifest, OutcomeReport } from "../agent/api.ts";
 
 export type ApplyAnswer =
   | { readonly kind: "result"; readonly result: ApplyResult }

@@ -1,6 +1,6 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { EventQueue } from "../../../../../src/controller/report/status/event-queue.ts";
+import { EventQueue } from "../../../../src/controller/faults/event-queue.ts";
 
 const object = { apiVersion: "example.com/v1", kind: "Thing", namespace: "shop", name: "a", uid: "u1" };
 const bad = { object, reason: "BadPort", message: "port 0" };

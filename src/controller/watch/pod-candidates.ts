@@ -1,6 +1,6 @@
 /** Selects the HAProxy pods whose agent can be probed. */
-import type { PodCandidate } from "../../../../machines/controller/events.ts";
-import type { KubeObject } from "../../../engine/stores/types.ts";
+import type { PodCandidate } from "../../../machines/controller/events.ts";
+import type { KubeObject } from "../../engine/stores/types.ts";
 
 interface Container {
   readonly name: string;

@@ -7,7 +7,7 @@ import { apiMonitorMachine, type CrdNews } from "../../../machines/controller/ap
 import { onBus } from "../actors/component.ts";
 import { component, type Feature } from "../actors/feature.ts";
 import type { ControllerServices } from "../services.ts";
-import { CRDS } from "./served-versions.ts";
+import { CRDS } from "../watch/served-versions.ts";
 
 export function apiMonitorFeature({
   ports: { kube, log },

@@ -2,8 +2,8 @@
  * Reports the warnings that renders raise on single objects as faults and Events. Only the warnings that changed since
  * the last render are processed.
  */
-import type { EventSubject } from "../../../adapters/kube/index.ts";
-import type { EffectTable, TemplateEvent } from "../../../engine/render/types.ts";
+import type { EventSubject } from "../../adapters/kube/index.ts";
+import type { EffectTable, TemplateEvent } from "../../engine/render/types.ts";
 import type { FaultScope } from "./fault-scope.ts";
 
 const describe = ({ kind, namespace, name }: EventSubject): string => `${kind} ${namespace}/${name}`;

@@ -2,7 +2,7 @@
 import type { PlanStorePorts } from "../../../machines/controller/leader/planStore.ts";
 import type { ListedPod } from "../../../machines/controller/plans/state.ts";
 import type { KubeObject } from "../../engine/stores/types.ts";
-import { UnclosedQuotes } from "./unclosed-quotes.ts";
+import { UnclosedQuotes } from "../validate/unclosed-quotes.ts";
 import type { ControllerServices } from "../services.ts";
 import { getPath } from "../report/writeback/fields.ts";
 import { readinessOf } from "../report/writeback/pod-endpoints.ts";
