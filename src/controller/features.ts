@@ -1,4 +1,7 @@
-/** The controller's features. To add a component, write a function from services to a `Feature` and list it here. */
+/**
+ * The controller's features. To add one, write a function that returns a `Feature`, and list it here. Its parameter
+ * declares the services that it needs, under their names in `ControllerServices`.
+ */
 import { admissionFeature } from "./admission/feature.ts";
 import { apiMonitorFeature } from "./config/api-monitor.ts";
 import { logLevelFeature } from "./config/log-level.ts";

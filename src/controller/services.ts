@@ -15,13 +15,11 @@ import { ConfigSource, type LoadedConfig } from "./config/source.ts";
 import { HttpSources } from "./fetch/sources.ts";
 import { QuarantineStore } from "./isolation/quarantine-store.ts";
 import { LeaseLock } from "./leader/election.ts";
-import { PODS_ALIAS } from "./config/iteration.ts";
 import { IterationManager } from "./config/iteration-manager.ts";
 import { livePanels } from "./observe/live-panels.ts";
 import { ControllerObserver } from "./observe/observer.ts";
 import { PlanCache } from "./plans/plan-cache.ts";
 import { PodSessions } from "./deploy/pod-sessions.ts";
-import type { ApplyRecord } from "./deploy/pod-sessions.ts";
 import { Preloader } from "./deploy/preloader.ts";
 import { API_VERSION } from "./ports.ts";
 import type { ControllerPorts, Log } from "./ports.ts";
@@ -37,6 +35,8 @@ import { usedVersions } from "./watch/watch-record.ts";
 import type { Publisher } from "../adapters/publish/index.ts";
 import { DeployedStateSource } from "./plans/deployed-state.ts";
 import { PreviousMapSource } from "./plans/previous-maps.ts";
+import type { ApplyRecord } from "./plans/apply-record.ts";
+import { PODS_ALIAS } from "./watch/watch-requests.ts";
 
 export interface ControllerServices {
   readonly ports: ControllerPorts;

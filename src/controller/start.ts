@@ -11,7 +11,13 @@ import type { AllowList } from "../adapters/httpcontent/index.ts";
 import { systemClock } from "../adapters/kube/index.ts";
 import type { Clock } from "../adapters/kube/index.ts";
 import type { KubeClient } from "../adapters/kube/types.ts";
-import { connectInspector, LiveServer, startDebugServer, startMetricsServer } from "../adapters/observe/index.ts";
+import {
+  connectInspector,
+  LiveServer,
+  startDebugServer,
+  startMetricsServer,
+  type DebugServer,
+} from "../adapters/observe/index.ts";
 import type { LogLevel, MetricsServer, ActiveFault, RouteSource } from "../adapters/observe/index.ts";
 import { connectAgents } from "./deploy/agents/connection.ts";
 import { followCredentials } from "./deploy/agents/credentials.ts";
@@ -92,14 +98,15 @@ export interface ControllerHandle {
   close(): Promise<void>;
 }
 
+type Closer = () => Promise<void>;
+
 /**
  * Resolves once everything has started, without waiting for an active configuration. Rejects if HAProxy cannot run or a
  * port is taken.
  */
 export async function startController(options: ControllerOptions): Promise<ControllerHandle> {
   const { log } = options;
-  const spawner = createSpawner();
-  const closers: (() => Promise<void>)[] = [() => spawner.close()];
+  const closers: Closer[] = [];
   const closeAll = async (): Promise<void> => {
     for (const close of closers.toReversed()) {
       await close().catch((error: unknown) => {
@@ -108,71 +115,15 @@ export async function startController(options: ControllerOptions): Promise<Contr
     }
   };
   try {
-    const { version, features } = await haproxyVersion(options.haproxyBinary, spawner, AbortSignal.timeout(10_000));
-    const checkerOptions = {
-      binary: options.haproxyBinary,
-      spawner,
-      ...(options.baseDir !== undefined && { baseDir: options.baseDir }),
-    };
-    const checker = createChecker({ ...checkerOptions, name: "full" });
-    const changeChecker = createChecker(checkerOptions);
-    const admissionChecker = createChecker({ ...checkerOptions, prestart: true });
-    closers.push(
-      () => checker.close(),
-      () => changeChecker.close(),
-      () => admissionChecker.close(),
-    );
-    const webhook = createWebhook(options);
-    const connect = connectAgents(transportOf(options, closers));
-    const ports: ControllerPorts = {
-      kube: options.kube,
-      namespace: options.namespace,
-      configName: options.configName,
-      identity: options.identity ?? "haptic",
-      ...(options.leaseTimes !== undefined && { leaseTimes: options.leaseTimes }),
-      policyGraceMs: options.policyGraceMs,
-      clock: options.clock ?? systemClock,
-      random: options.random ?? Math.random,
-      wallClock: options.wallClock ?? Date.now,
-      log,
-      ...(options.logLevel !== undefined && { logLevel: options.logLevel }),
-      connect,
-      compile: createCompiler(options, { path: options.haproxyBinary, version, features }),
-      check: (files, signal, priority) => checker.check(files, signal, priority),
-      checkChange: (files, signal) => changeChecker.check(files, signal),
-      ...(webhook && { webhook: { server: webhook, check: (files, signal) => admissionChecker.check(files, signal) } }),
-      haproxyVersion: version,
-      haproxyFeatures: features,
-      ...(options.version !== undefined && { version: options.version }),
-      revision: options.revision,
-      httpAllowList: options.httpAllowList,
-      findProblems: options.findProblems,
-      ...(options.agentPort !== undefined && { agentPort: options.agentPort }),
-      pause: () =>
-        new Promise((resolve) => {
-          setImmediate(resolve);
-        }),
-    };
+    const ports = await openPorts(options, closers);
+    const webhook = ports.webhook?.server;
     const core = createController(ports);
     closers.push(() => core.close());
     const webhookPort = await webhook?.listen();
     if (webhook !== undefined) closers.push(() => webhook.close());
     const routes = options.routes?.(core.deployedRender, core.status);
     if (routes !== undefined) closers.push(() => routes.close());
-    const server =
-      options.debugPort === undefined
-        ? undefined
-        : await startDebugServer({
-            port: options.debugPort,
-            ...(options.debugHost !== undefined && { host: options.debugHost }),
-            variables: core.variables,
-            health: () => core.health(),
-            ready: () => core.ready(),
-            events: (limit, correlationId) => core.observation.events(limit, correlationId),
-            ...(options.logLevel !== undefined && { logLevel: options.logLevel }),
-            live: new LiveServer(core.observation.feed),
-            routes,
-          });
+    const server = await openDebugServer(core, routes, options);
     if (server !== undefined) closers.push(() => server.close());
     if (options.inspectorUrl !== undefined) {
       const disconnect = connectInspector(options.inspectorUrl, core.observation.feed, log);
@@ -186,7 +137,7 @@ export async function startController(options: ControllerOptions): Promise<Contr
     log.info(
       {
         event: "controller.started",
-        haproxy: version,
+        haproxy: ports.haproxyVersion,
         namespace: options.namespace,
         config: options.configName,
         debugPort: server?.port ?? null,
@@ -212,15 +163,83 @@ export async function startController(options: ControllerOptions): Promise<Contr
   }
 }
 
+/** Creates the real ports, and adds each resource that it opens to `closers`. */
+async function openPorts(options: ControllerOptions, closers: Closer[]): Promise<ControllerPorts> {
+  const { log } = options;
+  const spawner = createSpawner();
+  closers.push(() => spawner.close());
+  const { version, features } = await haproxyVersion(options.haproxyBinary, spawner, AbortSignal.timeout(10_000));
+  const checkerOptions = {
+    binary: options.haproxyBinary,
+    spawner,
+    ...(options.baseDir !== undefined && { baseDir: options.baseDir }),
+  };
+  const checker = createChecker({ ...checkerOptions, name: "full" });
+  const changeChecker = createChecker(checkerOptions);
+  const admissionChecker = createChecker({ ...checkerOptions, prestart: true });
+  closers.push(
+    () => checker.close(),
+    () => changeChecker.close(),
+    () => admissionChecker.close(),
+  );
+  const webhook = createWebhook(options);
+  const connect = connectAgents(transportOf(options, closers));
+  return {
+    kube: options.kube,
+    namespace: options.namespace,
+    configName: options.configName,
+    identity: options.identity ?? "haptic",
+    ...(options.leaseTimes !== undefined && { leaseTimes: options.leaseTimes }),
+    policyGraceMs: options.policyGraceMs,
+    clock: options.clock ?? systemClock,
+    random: options.random ?? Math.random,
+    wallClock: options.wallClock ?? Date.now,
+    log,
+    ...(options.logLevel !== undefined && { logLevel: options.logLevel }),
+    connect,
+    compile: createCompiler(options, { path: options.haproxyBinary, version, features }),
+    check: (files, signal, priority) => checker.check(files, signal, priority),
+    checkChange: (files, signal) => changeChecker.check(files, signal),
+    ...(webhook && { webhook: { server: webhook, check: (files, signal) => admissionChecker.check(files, signal) } }),
+    haproxyVersion: version,
+    haproxyFeatures: features,
+    ...(options.version !== undefined && { version: options.version }),
+    revision: options.revision,
+    httpAllowList: options.httpAllowList,
+    findProblems: options.findProblems,
+    ...(options.agentPort !== undefined && { agentPort: options.agentPort }),
+    pause: () =>
+      new Promise((resolve) => {
+        setImmediate(resolve);
+      }),
+  };
+}
+
+async function openDebugServer(
+  core: ControllerCore,
+  routes: RouteSource | undefined,
+  options: ControllerOptions,
+): Promise<DebugServer | undefined> {
+  if (options.debugPort === undefined) return undefined;
+  return startDebugServer({
+    port: options.debugPort,
+    ...(options.debugHost !== undefined && { host: options.debugHost }),
+    variables: core.variables,
+    health: () => core.health(),
+    ready: () => core.ready(),
+    events: (limit, correlationId) => core.observation.events(limit, correlationId),
+    ...(options.logLevel !== undefined && { logLevel: options.logLevel }),
+    live: new LiveServer(core.observation.feed),
+    routes,
+  });
+}
+
 function createWebhook({ webhook, log, wallClock = Date.now }: ControllerOptions): WebhookServer | undefined {
   const onError = (err: unknown): void => log.warn({ event: "webhook.error", err }, "Webhook server error");
   return webhook && new WebhookServer(webhook, { wallClock, onError });
 }
 
-function transportOf(
-  { agents, kube, namespace, log }: ControllerOptions,
-  closers: (() => Promise<void>)[],
-): AgentTransport {
+function transportOf({ agents, kube, namespace, log }: ControllerOptions, closers: Closer[]): AgentTransport {
   if ("tls" in agents) {
     let lastLogged = "";
     // Log each problem once, although the client of every pod runs into it.

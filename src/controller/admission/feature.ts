@@ -11,8 +11,16 @@ import {
 import { objectId } from "../../engine/stores/index.ts";
 import { onBus } from "../actors/component.ts";
 import { component, type Feature } from "../actors/feature.ts";
-import type { ControllerServices } from "../services.ts";
-import { followReviewScope } from "./scope.ts";
+import { followReviewScope, type ReviewScopeDeps } from "./scope.ts";
+import type { ControllerPorts } from "../ports.ts";
+import type { RunningActors } from "../actors/actor-registry.ts";
+import type { ControllerMetrics } from "../../adapters/observe/index.ts";
+
+interface AdmissionDeps extends ReviewScopeDeps {
+  readonly ports: ControllerPorts;
+  readonly actors: RunningActors;
+  readonly observation: { readonly metrics: ControllerMetrics };
+}
 
 const LIMITS = { maxQueued: 1_024, maxBatch: 256 };
 const OVERLOADED: Decision = {
@@ -24,8 +32,8 @@ const NOT_READY: Decision = {
   message: "The controller has no active configuration yet. Try again.",
 };
 
-export function admissionFeature(services: ControllerServices): Feature {
-  const { webhook, clock, log } = services.ports;
+export function admissionFeature(deps: AdmissionDeps): Feature {
+  const { webhook, clock, log } = deps.ports;
   if (webhook === undefined) return {};
   const { server } = webhook;
   const pending = new Map<number, PendingReview>();
@@ -36,11 +44,11 @@ export function admissionFeature(services: ControllerServices): Feature {
    */
   let awaitIsolation = (): Promise<void> => Promise.resolve();
   const waitingReviews: (() => void)[] = [];
-  const metrics = new AdmissionMetrics(services.observation.metrics.registry, {
+  const metrics = new AdmissionMetrics(deps.observation.metrics.registry, {
     pending: () => pending.size,
     certificate: () => server.refreshCertificate(),
   });
-  const currentScope = followReviewScope(services, (files, signal) => {
+  const currentScope = followReviewScope(deps, (files, signal) => {
     metrics.checks.inc();
     return webhook.check(files, signal);
   });
@@ -107,5 +115,5 @@ export function admissionFeature(services: ControllerServices): Feature {
         decide(ids, { result: "error", message: "Internal error.", detail: String(error) }),
     },
   });
-  return { components: [component("process", onBus(machine, [], services.bus, services.actors), () => LIMITS)] };
+  return { components: [component("process", onBus(machine, [], deps.bus, deps.actors), () => LIMITS)] };
 }

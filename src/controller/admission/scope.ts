@@ -3,14 +3,22 @@ import type { ReviewScope } from "../../adapters/admission/index.ts";
 import { toTemplateSources, watchSpecs } from "../../engine/config/index.ts";
 import type { Iteration } from "../config/iteration.ts";
 import type { CheckFiles } from "../validate/change-checker.ts";
-import type { ControllerServices } from "../services.ts";
+import type { Bus } from "../actors/bus.ts";
+import type { IterationManager } from "../config/iteration-manager.ts";
+import type { PlanChecker } from "../validate/plan-checker.ts";
+
+export interface ReviewScopeDeps {
+  readonly bus: Bus;
+  readonly iterations: IterationManager;
+  readonly planChecker: PlanChecker;
+}
 
 /**
  * Returns a getter for the active configuration's `ReviewScope`. `checkFiles` runs `haproxy -c` for admission alone, so
  * that admission and the validation of deployments never wait for each other.
  */
 export function followReviewScope(
-  { iterations, planChecker, bus }: ControllerServices,
+  { iterations, planChecker, bus }: ReviewScopeDeps,
   checkFiles: CheckFiles,
 ): () => ReviewScope | undefined {
   const create = ({ config: { assembled }, service, inputs, validators }: Iteration): ReviewScope => ({

@@ -6,8 +6,24 @@ import { fromCallback, fromPromise } from "xstate";
 import { apiMonitorMachine, type CrdNews } from "../../../machines/controller/apiMonitor.ts";
 import { onBus } from "../actors/component.ts";
 import { component, type Feature } from "../actors/feature.ts";
-import type { ControllerServices } from "../services.ts";
 import { CRDS } from "../watch/served-versions.ts";
+import type { ControllerPorts } from "../ports.ts";
+import type { Bus } from "../actors/bus.ts";
+import type { RunningActors } from "../actors/actor-registry.ts";
+import type { FaultRegistry } from "../../adapters/observe/index.ts";
+import type { ConfigSource } from "./source.ts";
+import type { ApiResolver } from "../watch/api-resolver.ts";
+import type { IterationManager } from "./iteration-manager.ts";
+
+interface ApiMonitorDeps {
+  readonly ports: ControllerPorts;
+  readonly bus: Bus;
+  readonly actors: RunningActors;
+  readonly faults: FaultRegistry;
+  readonly source: ConfigSource;
+  readonly resolver: ApiResolver;
+  readonly iterations: IterationManager;
+}
 
 export function apiMonitorFeature({
   ports: { kube, log },
@@ -17,7 +33,7 @@ export function apiMonitorFeature({
   faults,
   bus,
   actors,
-}: ControllerServices): Feature {
+}: ApiMonitorDeps): Feature {
   const crds = fromCallback(({ sendBack }) => {
     let hasLogged = false;
     const report = (error: unknown): void => {

@@ -3,11 +3,11 @@ import type { PodCandidate } from "../../../machines/controller/events.ts";
 import type { TrialReply } from "../../../machines/controller/controller.ts";
 import { ControllerError, KubeError } from "../../common/errors.ts";
 import { candidatesOf } from "../watch/pod-candidates.ts";
-import { isInconclusive, READ_FAILED } from "../isolation/first-render.ts";
 import type { ConfigSource, LoadedConfig } from "./source.ts";
 import { validateConfig } from "./validate.ts";
 import type { Iteration, IterationDeps } from "./iteration.ts";
 import { isAboutAccess } from "../watch/watch-requests.ts";
+import { READ_FAILED, isInconclusive } from "../faults/inconclusive.ts";
 
 function explainFailedRead(error: unknown): never {
   throw error instanceof KubeError ? new ControllerError(`${READ_FAILED}: ${error.message}`, { cause: error }) : error;

@@ -26,9 +26,7 @@ import type { StaleScope } from "../watch/watch-record.ts";
 import type { Acquired, WatchPool, WatchRequest } from "../watch/watch-pool.ts";
 import { type DeployedStateSource, mentionsDeployedState } from "../plans/deployed-state.ts";
 import type { PreviousMapSource } from "../plans/previous-maps.ts";
-
-/** The alias of the watch on the HAProxy pods. Templates cannot read it through `resources`. */
-export const PODS_ALIAS = "haproxy-pods";
+import { PODS_ALIAS } from "../watch/watch-requests.ts";
 
 export interface CompiledConfig {
   /** Absent when there are problems. */

@@ -2,9 +2,17 @@
 import { logLevelOf } from "../../engine/config/index.ts";
 import { isLogLevel } from "../../adapters/observe/index.ts";
 import type { Feature } from "../actors/feature.ts";
-import type { ControllerServices } from "../services.ts";
+import type { ControllerPorts } from "../ports.ts";
+import type { Bus } from "../actors/bus.ts";
+import type { IterationManager } from "./iteration-manager.ts";
 
-export function logLevelFeature({ ports: { logLevel }, iterations, bus }: ControllerServices): Feature {
+interface LogLevelDeps {
+  readonly ports: ControllerPorts;
+  readonly bus: Bus;
+  readonly iterations: IterationManager;
+}
+
+export function logLevelFeature({ ports: { logLevel }, iterations, bus }: LogLevelDeps): Feature {
   if (logLevel === undefined) return {};
   const initial = logLevel.get();
   let configured = initial;

@@ -3,7 +3,7 @@
  * apply is the request that brings a pod to a plan. Agents reject requests with the epoch of an earlier leader.
  */
 import type { PodRef } from "../../../machines/controller/events.ts";
-import type { AppliedMode, ApplyResult, Manifest, OwnReload, Token } from "../../agent/api.ts";
+import type { ApplyResult, Manifest, OwnReload, Token } from "../../agent/api.ts";
 import { AgentClientError, ControllerError } from "../../common/errors.ts";
 import { agentVersion, missedOps, REFUSED_PLAN, UNKNOWN_BASELINE, WHOLE_SET } from "../../engine/plan/index.ts";
 import { hideSecrets } from "../../adapters/haproxy/index.ts";
@@ -30,21 +30,7 @@ import { applyInventoryDelta, loadedFiles } from "./inventory.ts";
 import { describeRejection } from "./apply-error.ts";
 import { agentReasons, agentReload, describeReasons } from "../plans/reload-reasons.ts";
 import { SharedSnapshot } from "./shared-changes.ts";
-
-export interface ApplyRecord {
-  readonly pod: string;
-  readonly planId: string;
-  readonly mode: AppliedMode;
-  readonly ok: boolean;
-  /** Why a reload was needed. */
-  readonly reasons: readonly string[];
-  readonly tookMs: number;
-  readonly message: string;
-  /** True for a reload that the agent started and reported afterwards. */
-  readonly isOwn?: boolean;
-  /** When the deferred reload is due, in RFC 3339. Absent if none was deferred. */
-  readonly reloadDue?: string;
-}
+import type { ApplyRecord } from "../plans/apply-record.ts";
 
 export interface PodSessionsDeps {
   readonly connect: AgentConnect;

@@ -13,15 +13,41 @@ import { candidatesOf } from "../watch/pod-candidates.ts";
 import { onBus } from "../actors/component.ts";
 import { component } from "../actors/feature.ts";
 import type { Feature } from "../actors/feature.ts";
-import type { ControllerServices } from "../services.ts";
 import { describeRejection } from "./apply-error.ts";
 import { fullDelivery, isConfigured, podStateOf } from "./apply-request.ts";
+import type { ControllerPorts } from "../ports.ts";
+import type { Bus } from "../actors/bus.ts";
+import type { RunningActors } from "../actors/actor-registry.ts";
+import type { FaultRegistry } from "../../adapters/observe/index.ts";
+import type { FaultReporter } from "../faults/fault-reporter.ts";
+import type { ConfigSource } from "../config/source.ts";
+import type { IterationManager } from "../config/iteration-manager.ts";
+import type { PlanCache } from "../plans/plan-cache.ts";
+import type { PlanState } from "../../../machines/controller/plans/state.ts";
+import type { PlanChecker } from "../validate/plan-checker.ts";
+import type { Term } from "../leader/term.ts";
+import type { PodSessions } from "./pod-sessions.ts";
+
+interface RetainedConfigDeps {
+  readonly ports: ControllerPorts;
+  readonly bus: Bus;
+  readonly actors: RunningActors;
+  readonly faults: FaultRegistry;
+  readonly faultReporter: FaultReporter;
+  readonly source: ConfigSource;
+  readonly iterations: IterationManager;
+  readonly plans: PlanCache;
+  readonly planState: () => PlanState;
+  readonly planChecker: PlanChecker;
+  readonly term: Term;
+  readonly sessions: PodSessions;
+}
 
 /**
  * Builds a plan from the files of the published HAProxyCfg. It has no description of its backends, so the first regular
  * deployment after it reloads HAProxy.
  */
-async function loadPublished({ ports, planChecker }: ControllerServices, signal: AbortSignal): Promise<RenderPlan> {
+async function loadPublished({ ports, planChecker }: RetainedConfigDeps, signal: AbortSignal): Promise<RenderPlan> {
   const plan = await readPublished(ports.kube, ports.namespace, ports.configName, signal);
   if (plan === undefined) throw new ControllerError("no configuration has been accepted and published yet");
   const { passed, message } = await planChecker.checkPlan(plan, signal);
@@ -29,7 +55,7 @@ async function loadPublished({ ports, planChecker }: ControllerServices, signal:
   return plan;
 }
 
-async function listAgents({ ports, source, iterations }: ControllerServices): Promise<readonly string[]> {
+async function listAgents({ ports, source, iterations }: RetainedConfigDeps): Promise<readonly string[]> {
   const spec = source.config?.spec;
   const labels = Object.entries(spec?.podSelector?.matchLabels ?? {}).map(([key, value]) => `${key}=${value}`);
   let candidates = iterations.candidates();
@@ -46,7 +72,7 @@ async function listAgents({ ports, source, iterations }: ControllerServices): Pr
  * agent rejects the request if a regular deployment comes first.
  */
 async function restorePod(
-  { ports, term, sessions }: ControllerServices,
+  { ports, term, sessions }: RetainedConfigDeps,
   address: string,
   load: () => Promise<RenderPlan>,
   signal: AbortSignal,
@@ -68,7 +94,7 @@ async function restorePod(
   }
 }
 
-function report({ faultReporter }: ControllerServices, { state, message }: Omit<RetainedConfigEmitted, "type">): void {
+function report({ faultReporter }: RetainedConfigDeps, { state, message }: Omit<RetainedConfigEmitted, "type">): void {
   const active =
     "new pods get the last accepted configuration until the failing watch or the error in the Validated condition is fixed";
   faultReporter.term.warnOnConfig("retained", "RetainedConfigActive", state === "active" ? active : undefined);
@@ -79,10 +105,10 @@ function report({ faultReporter }: ControllerServices, { state, message }: Omit<
   );
 }
 
-export function retainedConfigFeature(services: ControllerServices): Feature {
-  const { bus, actors, faultReporter, iterations, plans, planState } = services;
+export function retainedConfigFeature(deps: RetainedConfigDeps): Feature {
+  const { bus, actors, faultReporter, iterations, plans, planState } = deps;
   let published: RenderPlan | undefined;
-  bus.subscribe("retained", ["RETAINED.CHANGED"], (event) => report(services, event));
+  bus.subscribe("retained", ["RETAINED.CHANGED"], (event) => report(deps, event));
   bus.subscribe("retained", ["TERM.ENDED"], () => {
     // The next leader may publish newer plans.
     published = undefined;
@@ -90,17 +116,16 @@ export function retainedConfigFeature(services: ControllerServices): Feature {
   const restore = async (signal: AbortSignal): Promise<number> => {
     let loading: Promise<RenderPlan> | undefined;
     const load = async (): Promise<RenderPlan> =>
-      plans.get(planState().validated?.planId ?? "") ??
-      (published ??= await (loading ??= loadPublished(services, signal)));
-    const addresses = await listAgents(services);
-    const results = await Promise.allSettled(addresses.map((address) => restorePod(services, address, load, signal)));
+      plans.get(planState().validated?.planId ?? "") ?? (published ??= await (loading ??= loadPublished(deps, signal)));
+    const addresses = await listAgents(deps);
+    const results = await Promise.allSettled(addresses.map((address) => restorePod(deps, address, load, signal)));
     for (const result of results) if (result.status === "rejected") throw result.reason;
     return results.filter((result) => result.status === "fulfilled" && result.value).length;
   };
   const isNeeded = (): boolean => {
     const { config, render, rejection } = faultReporter.conditionState;
     if (iterations.serving === undefined) return config?.status === "False" || faultReporter.hasFailingWatch;
-    return render !== "" || rejection !== "" || services.faults.count("deferred") > 0;
+    return render !== "" || rejection !== "" || deps.faults.count("deferred") > 0;
   };
   const machine = retainedConfigMachine.provide({ actors: { restore: fromPromise(({ signal }) => restore(signal)) } });
   return { components: [component("term", onBus(machine, retainedConfigReads, bus, actors), () => ({ isNeeded }))] };

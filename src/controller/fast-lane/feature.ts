@@ -5,12 +5,18 @@ import { fromPromise } from "xstate";
 import { fastLaneMachine, fastLaneReads } from "../../../machines/controller/leader/fastLane.ts";
 import { onBus } from "../actors/component.ts";
 import { component, type Feature } from "../actors/feature.ts";
-import type { ControllerServices } from "../services.ts";
-import { FastLanePlanner } from "./planner.ts";
+import { FastLanePlanner, type PlannerDeps } from "./planner.ts";
+import type { Bus } from "../actors/bus.ts";
+import type { RunningActors } from "../actors/actor-registry.ts";
 
-export function fastLaneFeature(services: ControllerServices): Feature {
-  const { ports, bus, actors, planState } = services;
-  const planner = new FastLanePlanner(services);
+interface FastLaneDeps extends PlannerDeps {
+  readonly bus: Bus;
+  readonly actors: RunningActors;
+}
+
+export function fastLaneFeature(deps: FastLaneDeps): Feature {
+  const { ports, bus, actors, planState } = deps;
+  const planner = new FastLanePlanner(deps);
   bus.subscribe("fastLanePlanner", ["PLAN.RELEASED", "TERM.ENDED"], () => planner.discardLane());
   bus.subscribe("fastLanePlanner", ["PLAN.RENDERED", "RENDER.FAILED", "POD.FAILED"], () => planner.interruptCheck());
   const machine = fastLaneMachine.provide({

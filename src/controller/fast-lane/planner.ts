@@ -9,12 +9,22 @@ import type { RenderPlan } from "../../engine/plan/types.ts";
 import type { StoreSnapshot } from "../../engine/stores/types.ts";
 import type { Iteration } from "../config/iteration.ts";
 import { UnclosedQuotes } from "../validate/unclosed-quotes.ts";
-import type { ControllerServices } from "../services.ts";
 import { Lane, type LaneTarget } from "./lane.ts";
 import { classifyDifference } from "../plans/structure.ts";
 import { findBase, readDeployedPlan } from "./takeover.ts";
+import type { ControllerPorts } from "../ports.ts";
+import type { IterationManager } from "../config/iteration-manager.ts";
+import type { PlanCache } from "../plans/plan-cache.ts";
+import type { PlanState } from "../../../machines/controller/plans/state.ts";
+import type { PlanChecker } from "../validate/plan-checker.ts";
 
-type PlannerDeps = Pick<ControllerServices, "ports" | "iterations" | "plans" | "planState" | "planChecker">;
+export interface PlannerDeps {
+  readonly ports: ControllerPorts;
+  readonly iterations: IterationManager;
+  readonly plans: PlanCache;
+  readonly planState: () => PlanState;
+  readonly planChecker: PlanChecker;
+}
 
 const NOTHING: FastLaneResult = { planId: "", seq: 0, isWhole: false, hasMore: false };
 

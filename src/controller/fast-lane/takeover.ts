@@ -5,8 +5,16 @@ import { podStateOf } from "../deploy/apply-request.ts";
 import { PodRecord } from "../deploy/pod-record.ts";
 import { entriesOf } from "../isolation/inputs.ts";
 import type { PlanWithInputs } from "../isolation/recent-renders.ts";
-import type { ControllerServices } from "../services.ts";
 import { structuralDistance } from "../plans/structure.ts";
+import type { ControllerPorts } from "../ports.ts";
+import type { IterationManager } from "../config/iteration-manager.ts";
+import type { PlanCache } from "../plans/plan-cache.ts";
+
+interface TakeoverDeps {
+  readonly ports: ControllerPorts;
+  readonly iterations: IterationManager;
+  readonly plans: PlanCache;
+}
 
 /** An agent that does not respond must not delay the other pods' endpoints for long. */
 const STATE_TIMEOUT_MS = 2_000;
@@ -14,7 +22,7 @@ const MAX_TRIALS = 64;
 
 /** The plan of the pod that was updated last. Undefined if no agent can describe it. */
 export async function readDeployedPlan(
-  { ports, iterations, plans }: Pick<ControllerServices, "ports" | "iterations" | "plans">,
+  { ports, iterations, plans }: TakeoverDeps,
   signal: AbortSignal,
 ): Promise<RenderPlan | undefined> {
   const agents = (iterations.candidates() ?? []).map(({ address }) => ports.connect(address));

@@ -4,8 +4,8 @@
 import type { BusEvent, BusEventOf } from "../../../machines/controller/events.ts";
 import type { PlanState } from "../../../machines/controller/plans/state.ts";
 import type { Condition, HAProxyTemplateConfig } from "../../engine/config/index.ts";
-import { isInconclusive } from "../isolation/first-render.ts";
 import { type ConditionValue, keepWhilePending } from "./deployed-condition.ts";
+import { isInconclusive } from "./inconclusive.ts";
 
 /** The chart names the controllers that it rolls out together with a configuration. */
 const CONTROLLER_REVISION = "haproxy-haptic.org/controller-revision";

@@ -1,7 +1,7 @@
 /**
  * Derives faults, the Validated condition, Events and counters from the events on the bus. A fault is an unresolved
  * problem, listed at `/debug/vars/faults`. An apply is a request that updates one HAProxy pod. The faults of pods and
- * checks are in plan-faults.ts.
+ * checks are in report/status/plan-faults.ts.
  */
 import type { BusEvent } from "../../../machines/controller/events.ts";
 import { INITIAL_CONFIG_STATE, noteEvent, withPlans } from "./condition.ts";
@@ -11,11 +11,13 @@ import { EventQueue } from "./event-queue.ts";
 import type { EventSubject } from "../../adapters/kube/index.ts";
 import type { KubeObject } from "../../engine/stores/index.ts";
 import type { Warning } from "./event-queue.ts";
-import type { ApplyRecord } from "../deploy/pod-sessions.ts";
 import { joinedReasons } from "../plans/reload-reasons.ts";
 import type { PlanState } from "../../../machines/controller/plans/state.ts";
 import { FaultScope, type FaultScopeDeps } from "./fault-scope.ts";
 import { ObjectWarnings } from "./object-warnings.ts";
+import type { ApplyRecord } from "../plans/apply-record.ts";
+
+type EventOf<Type extends BusEvent["type"]> = Extract<BusEvent, { readonly type: Type }>;
 
 export interface FaultReporterDeps extends FaultScopeDeps {
   readonly planState: () => PlanState;
@@ -114,7 +116,7 @@ export class FaultReporter {
     );
   }
 
-  #watchIsWell(watch: string): void {
+  #resolveWatch(watch: string): void {
     this.#faultedWatches.delete(watch);
     this.#deps.faults.state(`watch:${watch}`, []);
     this.eventQueue.state(`watch:${watch}`, []);
@@ -134,21 +136,8 @@ export class FaultReporter {
         return faults.state("config", [{ object: config, reason: "ConfigMissing", message: MISSING }]);
       case "ITERATION.REJECTED":
         return this.#config(event.reason, "ValidationFailed", event.message);
-      case "ITERATION.ACCEPTED": {
-        for (const watch of this.#faultedWatches) if (!this.#deps.isWatched(watch)) this.#watchIsWell(watch);
-        if (event.isRebuild) return;
-        faults.state("config", []);
-        if (this.eventQueue.hasActiveWarning("config")) {
-          this.eventQueue.state("config", [], "Validated");
-        } else if (this.#deps.observedGeneration() !== event.generation) {
-          this.eventQueue.note({
-            object: this.#deps.subject(),
-            reason: "Validated",
-            message: `generation ${event.generation} is valid`,
-          });
-        }
-        return this.#term.warnOnConfig("render", "RenderFailed", undefined);
-      }
+      case "ITERATION.ACCEPTED":
+        return this.#noteAccepted(event);
       case "RENDER.FAILED":
         this.counters.renderFailures += 1;
         return this.#reportRenderFailure();
@@ -158,16 +147,9 @@ export class FaultReporter {
         this.counters.renders += 1;
         return this.#term.warnOnConfig("render", "RenderFailed", undefined);
       case "WATCH.FAULTED":
-        this.#faultedWatches.add(event.watch);
-        if (event.isRejected) {
-          const message = `watchedResources.${event.alias}: ${event.message}`;
-          this.eventQueue.state(`watch:${event.watch}`, [this.#warning("WatchFailed", message)]);
-        }
-        return faults.state(`watch:${event.watch}`, [
-          { object: `watchedResources.${event.alias}`, reason: "WatchFailed", message: event.message },
-        ]);
+        return this.#reportWatch(event);
       case "WATCH.RECOVERED":
-        return this.#watchIsWell(event.watch);
+        return this.#resolveWatch(event.watch);
       case "LEASE.UNREACHABLE":
         return faults.state("lease", [
           { object: "leaderElection", reason: "LeaseUnreachable", message: event.message },
@@ -180,26 +162,14 @@ export class FaultReporter {
         faults.state("contested", []);
         return this.eventQueue.state("contested", [], "LeadershipUndisputed");
       case "TERM.BEGAN":
-        this.#term.close();
-        this.#term = new FaultScope(this.#deps, this.eventQueue);
-        this.#objects = new ObjectWarnings(this.#term.faults, this.#term.events);
-        // Only a standby replica runs the warmer, so no restart would resolve its crash.
-        faults.state("component:warmer", []);
-        return this.eventQueue.beginTerm(this.#deps.observedGeneration() !== this.#configState.generation);
+        return this.#beginTerm();
       case "TERM.ENDED":
         this.#objects = undefined;
         return this.#term.close();
-      case "PODS.CHANGED": {
-        const ids = new Set(event.pods.map((pod) => pod.id));
-        for (const id of this.#putOff.keys()) if (!ids.has(id)) this.#putOff.delete(id);
-        for (const id of ids) this.#resolveProbe(id);
-        return;
-      }
-      case "PODS.LISTED": {
-        const known = new Set(event.candidates.map((pod) => pod.id));
-        for (const id of this.#probed) if (!known.has(id)) this.#resolveProbe(id);
-        return;
-      }
+      case "PODS.CHANGED":
+        return this.#noteReachablePods(event);
+      case "PODS.LISTED":
+        return this.#forgetUnlistedPods(event);
       case "POD.UNREACHABLE":
         this.#probed.add(event.pod);
         return faults.state(`probe:${event.pod}`, [
@@ -211,6 +181,53 @@ export class FaultReporter {
       default:
         return this.#noteWrite(event);
     }
+  }
+
+  #noteAccepted(event: EventOf<"ITERATION.ACCEPTED">): void {
+    for (const watch of this.#faultedWatches) if (!this.#deps.isWatched(watch)) this.#resolveWatch(watch);
+    if (event.isRebuild) return;
+    this.#deps.faults.state("config", []);
+    if (this.eventQueue.hasActiveWarning("config")) {
+      this.eventQueue.state("config", [], "Validated");
+    } else if (this.#deps.observedGeneration() !== event.generation) {
+      this.eventQueue.note({
+        object: this.#deps.subject(),
+        reason: "Validated",
+        message: `generation ${event.generation} is valid`,
+      });
+    }
+    this.#term.warnOnConfig("render", "RenderFailed", undefined);
+  }
+
+  #reportWatch(event: EventOf<"WATCH.FAULTED">): void {
+    this.#faultedWatches.add(event.watch);
+    if (event.isRejected) {
+      const message = `watchedResources.${event.alias}: ${event.message}`;
+      this.eventQueue.state(`watch:${event.watch}`, [this.#warning("WatchFailed", message)]);
+    }
+    this.#deps.faults.state(`watch:${event.watch}`, [
+      { object: `watchedResources.${event.alias}`, reason: "WatchFailed", message: event.message },
+    ]);
+  }
+
+  #beginTerm(): void {
+    this.#term.close();
+    this.#term = new FaultScope(this.#deps, this.eventQueue);
+    this.#objects = new ObjectWarnings(this.#term.faults, this.#term.events);
+    // Only a standby replica runs the warmer, so no restart would resolve its crash.
+    this.#deps.faults.state("component:warmer", []);
+    this.eventQueue.beginTerm(this.#deps.observedGeneration() !== this.#configState.generation);
+  }
+
+  #noteReachablePods(event: EventOf<"PODS.CHANGED">): void {
+    const ids = new Set(event.pods.map((pod) => pod.id));
+    for (const id of this.#deferredReloads.keys()) if (!ids.has(id)) this.#deferredReloads.delete(id);
+    for (const id of ids) this.#resolveProbe(id);
+  }
+
+  #forgetUnlistedPods(event: EventOf<"PODS.LISTED">): void {
+    const known = new Set(event.candidates.map((pod) => pod.id));
+    for (const id of this.#probed) if (!known.has(id)) this.#resolveProbe(id);
   }
 
   /** Reports the results of the leader's writes to the API server. */
@@ -258,7 +275,7 @@ export class FaultReporter {
 
   readonly #probed = new Set<string>();
   /** When each pod's deferred reload is due. Applies that wait for the same reload count as one. */
-  readonly #putOff = new Map<string, string>();
+  readonly #deferredReloads = new Map<string, string>();
 
   noteApply(record: ApplyRecord): void {
     const { counters } = this;
@@ -274,9 +291,9 @@ export class FaultReporter {
     if (record.ok && record.reasons.length > 0 && (record.mode === "reload" || record.mode === "scheduled")) {
       this.#reportReload(record);
     }
-    if (record.mode !== "scheduled" || this.#putOff.get(record.pod) === (record.reloadDue ?? "")) return;
+    if (record.mode !== "scheduled" || this.#deferredReloads.get(record.pod) === (record.reloadDue ?? "")) return;
     counters.reloads += 1;
-    this.#putOff.set(record.pod, record.reloadDue ?? "");
+    this.#deferredReloads.set(record.pod, record.reloadDue ?? "");
   }
 
   /** Queues one reload Event for a plan, however many pods reload, unless their reasons differ. */

@@ -11,8 +11,9 @@ import type { StoreSnapshot } from "../../engine/stores/types.ts";
 import type { FirstRender } from "../isolation/first-render.ts";
 import { findObject } from "../isolation/inputs.ts";
 import type { HttpSources } from "./sources.ts";
-import { keySetsOf, type StoredKeySet } from "./stored-key-sets.ts";
+import { keySetsOf } from "./stored-key-sets.ts";
 import { ContentTrials, requestsOf, type TrialDeps } from "./trials.ts";
+import type { StoredKeySet } from "../isolation/quarantine-store.ts";
 
 export interface AcceptedContentDeps extends TrialDeps {
   readonly sources: HttpSources;

@@ -4,8 +4,27 @@ import { httpContentMachine, httpContentReads } from "../../../machines/controll
 import { type HttpRequest, redactUrl } from "../../engine/render/index.ts";
 import { onBus } from "../actors/component.ts";
 import { component, type Feature } from "../actors/feature.ts";
-import type { ControllerServices } from "../services.ts";
 import { RefreshRequests } from "./refresh-requests.ts";
+import type { ControllerPorts } from "../ports.ts";
+import type { Bus } from "../actors/bus.ts";
+import type { RunningActors } from "../actors/actor-registry.ts";
+import type { FaultReporter } from "../faults/fault-reporter.ts";
+import type { HttpSources } from "./sources.ts";
+import type { AcceptedContent } from "./accepted-content.ts";
+import type { PlanCache } from "../plans/plan-cache.ts";
+import type { PlanChecker } from "../validate/plan-checker.ts";
+
+interface HttpContentDeps {
+  readonly ports: ControllerPorts;
+  readonly bus: Bus;
+  readonly actors: RunningActors;
+  readonly faultReporter: FaultReporter;
+  readonly http: HttpSources;
+  readonly iterations: { readonly serving: { readonly http: AcceptedContent } | undefined };
+  readonly plans: PlanCache;
+  readonly planChecker: PlanChecker;
+  readonly sessions: { view(): readonly { readonly address: string }[] };
+}
 
 const REASONS = ["HTTPFetchFailed", "HTTPContentRejected", "HTTPContentRevoked"];
 /** Maximum number of sources that one Event names. */
@@ -19,7 +38,7 @@ interface SourceStatus {
   readonly message?: string;
 }
 
-function listSources({ http, iterations }: ControllerServices): SourceStatus[] {
+function listSources({ http, iterations }: HttpContentDeps): SourceStatus[] {
   const content = iterations.serving?.http;
   const urls = new Map(
     [...http.stores].flatMap(({ requests }) => [...requests.values()].map(({ source, url }) => [source, url])),
@@ -36,23 +55,23 @@ function listSources({ http, iterations }: ControllerServices): SourceStatus[] {
   });
 }
 
-function report(services: ControllerServices): void {
-  const byReason = Map.groupBy(listSources(services), ({ reason }) => reason);
+function report(deps: HttpContentDeps): void {
+  const byReason = Map.groupBy(listSources(deps), ({ reason }) => reason);
   for (const reason of REASONS) {
     const lines = (byReason.get(reason) ?? []).map(({ url, message }) => `${url}: ${message}`);
     if (lines.length > LISTED) lines.splice(LISTED, Infinity, "See /debug/vars/httpSources for more.");
-    services.faultReporter.warnOnConfig(reason, reason, lines.length === 0 ? undefined : lines.join("\n"));
+    deps.faultReporter.warnOnConfig(reason, reason, lines.length === 0 ? undefined : lines.join("\n"));
   }
 }
 
-function connectToBus(services: ControllerServices): void {
-  const { bus, http, iterations, plans, planChecker } = services;
+function connectToBus(deps: HttpContentDeps): void {
+  const { bus, http, iterations, plans, planChecker } = deps;
   bus.subscribe("httpConfirmation", ["PLAN.PASSED", "GRAPH.WARMED"], (event) => {
     const plan = planChecker.of(event.planId)?.passed === true ? plans.get(event.planId) : undefined;
     if (plan !== undefined) iterations.serving?.http.notePassed(plan);
   });
   http.on("fetched", (source, result) => {
-    report(services);
+    report(deps);
     bus.publish({ type: "HTTP.FETCHED", result }, "httpContent");
     const isAwaited = [...http.stores].some(
       (store) =>
@@ -63,14 +82,14 @@ function connectToBus(services: ControllerServices): void {
     if (isAwaited && result !== "failed") bus.publish({ type: "HTTP.OFFERED" }, "httpContent");
   });
   http.on("revoked", (revoked) => {
-    report(services);
+    report(deps);
     bus.publish({ type: "HTTP.CHANGED", revoked }, "httpContent");
     http.notify();
   });
 }
 
-async function promote(services: ControllerServices, signal: AbortSignal): Promise<number> {
-  const { bus, http, iterations } = services;
+async function promote(deps: HttpContentDeps, signal: AbortSignal): Promise<number> {
+  const { bus, http, iterations } = deps;
   const content = iterations.serving?.http;
   const started = http.now();
   const before = content?.store.accepted;
@@ -78,16 +97,16 @@ async function promote(services: ControllerServices, signal: AbortSignal): Promi
     await content?.promote(signal);
     return http.now() - started;
   } finally {
-    report(services);
+    report(deps);
     bus.publish({ type: "HTTP.VALIDATED" }, "httpContent");
     if (content?.store.accepted !== before) bus.publish({ type: "HTTP.CHANGED", revoked: 0 }, "httpContent");
     http.notify();
   }
 }
 
-export function httpContentFeature(services: ControllerServices): Feature {
-  const { ports, bus, actors, http, iterations, sessions } = services;
-  connectToBus(services);
+export function httpContentFeature(deps: HttpContentDeps): Feature {
+  const { ports, bus, actors, http, iterations, sessions } = deps;
+  connectToBus(deps);
   const refreshRequests = new RefreshRequests(ports.connect, http);
   const keySets = (): HttpRequest[] =>
     [...(iterations.serving?.http.store.used.values() ?? [])].filter(({ call }) => call === "http.KeySet");
@@ -100,11 +119,11 @@ export function httpContentFeature(services: ControllerServices): Feature {
       }),
       schedule: fromPromise(() =>
         Promise.resolve().then(() => {
-          report(services);
+          report(deps);
           return http.schedule(iterations.serving?.http.store);
         }),
       ),
-      promote: fromPromise(({ signal }) => promote(services, signal)),
+      promote: fromPromise(({ signal }) => promote(deps, signal)),
     },
     actions: {
       pollRefreshRequests: () =>
@@ -121,7 +140,7 @@ export function httpContentFeature(services: ControllerServices): Feature {
   const wired = onBus(machine, httpContentReads, bus, actors, { deferred: httpContentReads });
   return {
     components: [component("process", wired, () => ({ isPromotionDue, usesKeySets: () => keySets().length > 0 }))],
-    variables: { httpSources: () => listSources(services) },
+    variables: { httpSources: () => listSources(deps) },
     close: () => {
       refreshRequests.disconnect();
       http.downloads.schedule([], () => false);

@@ -2,12 +2,7 @@
 import type { ContentStore } from "../../adapters/httpcontent/index.ts";
 import type { HttpBody } from "../../engine/render/index.ts";
 import type { HttpSources } from "./sources.ts";
-
-export interface StoredKeySet {
-  readonly source: string;
-  readonly url: string;
-  readonly body: HttpBody;
-}
+import type { StoredKeySet } from "../isolation/quarantine-store.ts";
 
 /** Until a render has succeeded, it is unknown which key sets are in use, so all count. */
 export function keySetsOf(store: ContentStore, hasRendered: boolean): StoredKeySet[] {

@@ -11,6 +11,7 @@ import type { AcceptedInputs } from "./accepted-inputs.ts";
 import type { Rejection } from "./attribution.ts";
 import { findObject } from "./inputs.ts";
 import type { QuarantineRecord } from "./records.ts";
+import { INCONCLUSIVE } from "../faults/inconclusive.ts";
 
 export type FirstRender =
   | { readonly plan: RenderPlan }
@@ -35,15 +36,6 @@ const MIN_EXCESSIVE = 3;
 const MAX_SEARCHES = 3;
 
 const MAX_NAMED = 10;
-const INCONCLUSIVE = "either the configuration or these objects are invalid";
-export const READ_FAILED = "the configuration is validated again, because a read from the API server failed";
-
-/**
- * Whether the configuration was rejected only for the number of failing objects, or for a failed read. That must not
- * count as `wasRejected`, whose lower threshold would keep the controller from starting after the cause is gone.
- */
-export const isInconclusive = (message: string): boolean =>
-  message.includes(INCONCLUSIVE) || message.includes(READ_FAILED);
 
 const nameOf = ({ input: { object } }: Rejection): string =>
   `${object.kind} ${object.metadata.namespace ?? ""}/${object.metadata.name}`;

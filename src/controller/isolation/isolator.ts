@@ -9,12 +9,27 @@ import { plansToRevert } from "../../../machines/controller/plans/queries.ts";
 import { onBus } from "../actors/component.ts";
 import { component } from "../actors/feature.ts";
 import type { Feature } from "../actors/feature.ts";
-import type { ControllerServices } from "../services.ts";
 import type { AcceptedInputs } from "./accepted-inputs.ts";
 import type { Rejection } from "./attribution.ts";
 import { type Input, isClosed, isRetained } from "./inputs.ts";
 import type { Quarantine } from "./quarantine.ts";
 import type { Failure } from "./trials.ts";
+import type { ControllerPorts } from "../ports.ts";
+import type { Bus } from "../actors/bus.ts";
+import type { RunningActors } from "../actors/actor-registry.ts";
+import type { FaultRegistry } from "../../adapters/observe/index.ts";
+import type { FaultReporter } from "../faults/fault-reporter.ts";
+import type { PlanState } from "../../../machines/controller/plans/state.ts";
+
+interface IsolatorDeps {
+  readonly ports: ControllerPorts;
+  readonly bus: Bus;
+  readonly actors: RunningActors;
+  readonly faults: FaultRegistry;
+  readonly faultReporter: FaultReporter;
+  readonly iterations: { readonly count: number; readonly serving: { readonly inputs: AcceptedInputs } | undefined };
+  readonly planState: () => PlanState;
+}
 
 const CONSEQUENCES = {
   "last accepted revision": "The last accepted revision stays in use",
@@ -44,7 +59,7 @@ function describe({ input, reason, message }: Rejection) {
   return { object, reason, message, serving: servingOf(input) };
 }
 
-function report({ faults, faultReporter }: ControllerServices, quarantine: Quarantine): void {
+function report({ faults, faultReporter }: IsolatorDeps, quarantine: Quarantine): void {
   const warnings = quarantine.list().map((rejection) => ({
     object: describe(rejection).object,
     reason: rejection.reason,
@@ -60,8 +75,8 @@ function report({ faults, faultReporter }: ControllerServices, quarantine: Quara
   faultReporter.eventQueue.state("quarantine", warnings);
 }
 
-export function isolatorFeature(services: ControllerServices): Feature {
-  const { ports, bus, actors, iterations, planState } = services;
+export function isolatorFeature(deps: IsolatorDeps): Feature {
+  const { ports, bus, actors, iterations, planState } = deps;
   let reported: { readonly quarantine: Quarantine; readonly revision: number } | undefined;
   bus.subscribe("validatedInputs", ["PLAN.PASSED"], () => {
     const { iteration, inputs } = planState().validated ?? {};
@@ -72,7 +87,7 @@ export function isolatorFeature(services: ControllerServices): Feature {
     if (quarantine === undefined) return;
     if (reported?.quarantine === quarantine && reported.revision === quarantine.revision) return;
     reported = { quarantine, revision: quarantine.revision };
-    report(services, quarantine);
+    report(deps, quarantine);
   });
 
   const run = async (work: (inputs: AcceptedInputs) => Promise<Failure | void>): Promise<IsolationReport> => {

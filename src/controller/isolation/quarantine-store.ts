@@ -12,8 +12,15 @@ import { summarizeRejection, usesAwsLc } from "../../adapters/haproxy/index.ts";
 import type { KubeClient, ResourceTarget } from "../../adapters/kube/types.ts";
 import { sha256 } from "../../engine/plan/index.ts";
 import type { WatchRecord } from "../watch/watch-record.ts";
-import type { StoredKeySet } from "../fetch/stored-key-sets.ts";
 import type { QuarantineRecord } from "./records.ts";
+import type { HttpBody } from "../../engine/render/index.ts";
+
+/** The last good result of an `http.KeySet` call. */
+export interface StoredKeySet {
+  readonly source: string;
+  readonly url: string;
+  readonly body: HttpBody;
+}
 
 export interface StoredQuarantine {
   /** Identifies the configuration that was validated (see `QuarantineStore.markOf`); "" when nothing is stored. */

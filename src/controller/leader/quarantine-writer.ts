@@ -11,11 +11,30 @@ import { recordedViews, recordWatches } from "../watch/watch-record.ts";
 import { listUnreadable } from "../watch/awaited-reads.ts";
 import { onBus } from "../actors/component.ts";
 import { component, type Feature } from "../actors/feature.ts";
-import type { ControllerServices } from "../services.ts";
 import { toRecord } from "../isolation/records.ts";
+import type { ControllerPorts } from "../ports.ts";
+import type { Bus } from "../actors/bus.ts";
+import type { RunningActors } from "../actors/actor-registry.ts";
+import type { FaultReporter } from "../faults/fault-reporter.ts";
+import type { ConfigSource } from "../config/source.ts";
+import type { IterationManager } from "../config/iteration-manager.ts";
+import type { QuarantineStore } from "../isolation/quarantine-store.ts";
+import type { Term } from "./term.ts";
 
-export function quarantineWriterFeature(services: ControllerServices): Feature {
-  const { bus, actors, iterations, source, faultReporter, quarantineStore: store, term, backoffMs } = services;
+interface QuarantineWriterDeps {
+  readonly ports: ControllerPorts;
+  readonly bus: Bus;
+  readonly actors: RunningActors;
+  readonly faultReporter: FaultReporter;
+  readonly source: ConfigSource;
+  readonly iterations: IterationManager;
+  readonly quarantineStore: QuarantineStore;
+  readonly term: Term;
+  readonly backoffMs: (attempt: number) => number;
+}
+
+export function quarantineWriterFeature(deps: QuarantineWriterDeps): Feature {
+  const { bus, actors, iterations, source, faultReporter, quarantineStore: store, term, backoffMs } = deps;
   const warn = (message?: string): void =>
     faultReporter.term.warnOnConfig("quarantineStore", "QuarantineNotStored", message);
   // Before its first plan, this leader has closed no route.
@@ -39,7 +58,7 @@ export function quarantineWriterFeature(services: ControllerServices): Feature {
     if (serving !== undefined && uid !== undefined) {
       const validated = store.markOf(serving.config.version);
       const records = serving.inputs.quarantine.attempts().map(toRecord);
-      const watches = await recordWatches(serving, services.ports.pause);
+      const watches = await recordWatches(serving, deps.ports.pause);
       const stored = { validated, records, watches, keySets: serving.http.keySets, unreadable: unreadable() };
       const omitted = await store.write(stored, uid, signal);
       const message = `${omitted} quarantined objects or key sets do not fit into a Secret and lose their earlier revisions at a restart`;

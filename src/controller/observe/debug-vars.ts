@@ -1,9 +1,39 @@
 /** The values behind `/debug/vars`: ids, counts, names and messages, no content of objects or files. */
 import { candidateOf } from "../../../machines/controller/plans/queries.ts";
 import { summarize } from "../../engine/plan/index.ts";
-import type { ControllerServices } from "../services.ts";
+import type { ControllerPorts } from "../ports.ts";
+import type { Bus } from "../actors/bus.ts";
+import type { RunningActors } from "../actors/actor-registry.ts";
+import type { FaultRegistry } from "../../adapters/observe/index.ts";
+import type { FaultReporter } from "../faults/fault-reporter.ts";
+import type { ConfigWarnings } from "../config/warnings.ts";
+import type { ConfigSource } from "../config/source.ts";
+import type { IterationManager } from "../config/iteration-manager.ts";
+import type { PlanCache } from "../plans/plan-cache.ts";
+import type { PlanState } from "../../../machines/controller/plans/state.ts";
+import type { Term } from "../leader/term.ts";
+import type { LeaseLock } from "../leader/election.ts";
+import type { PodSessions } from "../deploy/pod-sessions.ts";
+import type { ControllerObserver } from "./observer.ts";
 
-export function debugVariables(services: ControllerServices): Readonly<Record<string, () => unknown>> {
+interface DebugVarsDeps {
+  readonly ports: ControllerPorts;
+  readonly bus: Bus;
+  readonly actors: RunningActors;
+  readonly faults: FaultRegistry;
+  readonly faultReporter: FaultReporter;
+  readonly configWarnings: ConfigWarnings;
+  readonly source: ConfigSource;
+  readonly iterations: IterationManager;
+  readonly plans: PlanCache;
+  readonly planState: () => PlanState;
+  readonly term: Term;
+  readonly lease: LeaseLock;
+  readonly sessions: PodSessions;
+  readonly observation: ControllerObserver;
+}
+
+export function debugVariables(deps: DebugVarsDeps): Readonly<Record<string, () => unknown>> {
   const {
     ports,
     bus,
@@ -17,8 +47,8 @@ export function debugVariables(services: ControllerServices): Readonly<Record<st
     plans,
     term,
     lease,
-  } = services;
-  const { history, traces } = services.observation;
+  } = deps;
+  const { history, traces } = deps.observation;
   const startedAt = ports.wallClock();
   return {
     counters: () => ({
@@ -47,7 +77,7 @@ export function debugVariables(services: ControllerServices): Readonly<Record<st
     },
     pods: () => sessions.view(),
     rendered: () => {
-      const plan = plans.get(candidateOf(services.planState())?.planId ?? "");
+      const plan = plans.get(candidateOf(deps.planState())?.planId ?? "");
       return plan === undefined ? null : summarize(plan);
     },
     templates: () => iterations.serving?.profile() ?? null,

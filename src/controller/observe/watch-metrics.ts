@@ -1,11 +1,20 @@
 /** Exports the state of the watches and the configuration as gauges. */
 import { Gauge } from "@prometheus-io/client";
 import type { Feature } from "../actors/feature.ts";
-import type { ControllerServices } from "../services.ts";
+import type { RunningActors } from "../actors/actor-registry.ts";
+import type { FaultRegistry, ControllerMetrics } from "../../adapters/observe/index.ts";
+import type { IterationManager } from "../config/iteration-manager.ts";
+
+interface WatchMetricsDeps {
+  readonly actors: RunningActors;
+  readonly faults: FaultRegistry;
+  readonly iterations: IterationManager;
+  readonly observation: { readonly metrics: ControllerMetrics };
+}
 
 const CONFIG_RESOURCES = ["haproxytemplateconfigs", "haproxytemplatelibraries"];
 
-export function watchMetricsFeature({ observation, iterations, faults, actors }: ControllerServices): Feature {
+export function watchMetricsFeature({ observation, iterations, faults, actors }: WatchMetricsDeps): Feature {
   const { registry } = observation.metrics;
   const exportFlags = (name: string, help: string, read: () => readonly (readonly [string, boolean])[]): void =>
     registry.registerMetric(

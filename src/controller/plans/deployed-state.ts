@@ -9,7 +9,6 @@ import { readPublished } from "../../adapters/publish/index.ts";
 import { type DeployedState, deployedStateFromPlan } from "../../engine/render/index.ts";
 import type { RenderPlan } from "../../engine/plan/types.ts";
 import type { KubeClient } from "../../adapters/kube/types.ts";
-import type { Term } from "../leader/term.ts";
 import type { PlanCache } from "./plan-cache.ts";
 
 export interface PublicationPorts {
@@ -30,7 +29,7 @@ export class DeployedStateSource {
   readonly #ports: PublicationPorts;
   readonly #plans: Pick<PlanCache, "get">;
   readonly #planState: () => PlanState;
-  readonly #term: Pick<Term, "epoch">;
+  readonly #term: { readonly epoch: number };
   /** One object for each plan, so that an unchanged plan invalidates no cached output. */
   readonly #states = new WeakMap<RenderPlan, DeployedState>();
   /** The state of the last validated plan or of the published files, and the epoch in which it was current. */
@@ -40,7 +39,7 @@ export class DeployedStateSource {
     ports: PublicationPorts,
     plans: Pick<PlanCache, "get">,
     planState: () => PlanState,
-    term: Pick<Term, "epoch">,
+    term: { readonly epoch: number },
   ) {
     this.#ports = ports;
     this.#plans = plans;

@@ -17,10 +17,10 @@ import type { QuarantineStore } from "../isolation/quarantine-store.ts";
 import type { RunningActors } from "../actors/actor-registry.ts";
 import { findAwaited, settleReads } from "../watch/awaited-reads.ts";
 import type { PlanCache } from "../plans/plan-cache.ts";
-import type { ControllerObserver } from "../observe/observer.ts";
 import type { Log } from "../ports.ts";
 import type { FaultReporter } from "../faults/fault-reporter.ts";
 import type { Term } from "../leader/term.ts";
+import type { RenderMetrics } from "../../adapters/observe/index.ts";
 
 /**
  * The timeout for reading the previous leader's rejected objects. It is short, because the first render and all
@@ -48,7 +48,7 @@ export interface CoordinatorDeps {
   readonly http: HttpSources;
   readonly plans: PlanCache;
   readonly faultReporter: FaultReporter;
-  readonly observation: Pick<ControllerObserver, "renderStarted" | "renderMeasured">;
+  readonly observation: { renderStarted(): void; renderMeasured(figures: RenderMetrics): void };
   readonly log: Log;
 }
 

@@ -3,9 +3,21 @@ import type { PlanStorePorts } from "../../../machines/controller/leader/planSto
 import type { ListedPod } from "../../../machines/controller/plans/state.ts";
 import type { KubeObject } from "../../engine/stores/types.ts";
 import { UnclosedQuotes } from "../validate/unclosed-quotes.ts";
-import type { ControllerServices } from "../services.ts";
-import { getPath } from "../report/writeback/fields.ts";
-import { readinessOf } from "../report/writeback/pod-endpoints.ts";
+import { getPath } from "../../common/json.ts";
+import { readinessOf } from "../watch/pod-readiness.ts";
+import type { ControllerPorts } from "../ports.ts";
+import type { IterationManager } from "../config/iteration-manager.ts";
+import type { PlanCache } from "../plans/plan-cache.ts";
+import type { PlanChecker } from "../validate/plan-checker.ts";
+import type { Term } from "../leader/term.ts";
+
+interface PlanStoreDeps {
+  readonly ports: ControllerPorts;
+  readonly iterations: IterationManager;
+  readonly plans: PlanCache;
+  readonly planChecker: PlanChecker;
+  readonly term: Term;
+}
 
 const toListedPod = (pod: KubeObject): ListedPod => ({
   name: `${pod.metadata.namespace ?? ""}/${pod.metadata.name}`,
@@ -13,7 +25,7 @@ const toListedPod = (pod: KubeObject): ListedPod => ({
   isTerminating: readinessOf(pod).terminating,
 });
 
-export function planStorePorts({ ports, iterations, term, plans, planChecker }: ControllerServices): PlanStorePorts {
+export function planStorePorts({ ports, iterations, term, plans, planChecker }: PlanStoreDeps): PlanStorePorts {
   const quotes = new UnclosedQuotes();
   return {
     describeRender: (planId) => {

@@ -7,9 +7,19 @@ import {
 } from "../../../machines/controller/validatorMonitor.ts";
 import { onBus } from "../actors/component.ts";
 import { component, type Feature } from "../actors/feature.ts";
-import type { ControllerServices } from "../services.ts";
+import type { Bus } from "../actors/bus.ts";
+import type { RunningActors } from "../actors/actor-registry.ts";
+import type { FaultReporter } from "../faults/fault-reporter.ts";
+import type { ValidatorSet } from "../../adapters/validation/index.ts";
 
-export function validatorMonitorFeature({ bus, actors, iterations, faultReporter }: ControllerServices): Feature {
+interface ValidatorMonitorDeps {
+  readonly bus: Bus;
+  readonly actors: RunningActors;
+  readonly faultReporter: FaultReporter;
+  readonly iterations: { readonly serving: { readonly validators: ValidatorSet } | undefined };
+}
+
+export function validatorMonitorFeature({ bus, actors, iterations, faultReporter }: ValidatorMonitorDeps): Feature {
   let problem: string | undefined;
   const probe = fromPromise<ValidatorHealth>(async ({ signal }) => {
     const validators = iterations.serving?.validators;

@@ -2,8 +2,10 @@
 import { watchSpecs } from "../../engine/config/index.ts";
 import type { HAProxyTemplateConfigSpec } from "../../engine/config/index.ts";
 import { ControllerError } from "../../common/errors.ts";
-import { PODS_ALIAS } from "../config/iteration.ts";
 import { type Acquired, isUpToDate, type WatchRequest } from "./watch-pool.ts";
+
+/** The alias of the watch on the HAProxy pods. Templates cannot read it through `resources`. */
+export const PODS_ALIAS = "haproxy-pods";
 
 export function buildWatchRequests(spec: HAProxyTemplateConfigSpec, namespace: string): readonly WatchRequest[] {
   const labels = Object.entries(spec.podSelector?.matchLabels ?? {})

@@ -17,7 +17,7 @@ import type { AgentState } from "../../../src/agent/api.ts";
 import { type AgentClient, createAgentClient } from "../../../src/agent/client.ts";
 import { connectAgents } from "../../../src/controller/deploy/agents/connection.ts";
 import { wirePodApply } from "../../../src/controller/deploy/pod-apply.ts";
-import { type ApplyRecord, PodSessions } from "../../../src/controller/deploy/pod-sessions.ts";
+import { PodSessions } from "../../../src/controller/deploy/pod-sessions.ts";
 import { PlanCache } from "../../../src/controller/plans/plan-cache.ts";
 import { joinBlocks, type RenderPlan } from "../../../src/engine/plan/index.ts";
 import { until } from "../../support/poll.ts";
@@ -26,6 +26,7 @@ import { startFresh } from "./fresh.ts";
 import { type Model, objectsOf } from "./model.ts";
 import { createService, createStores, isOrdered, type Alias } from "./templates.ts";
 import { compareWorkers, readWorker, type WorkerState, ask } from "./worker-state.ts";
+import type { ApplyRecord } from "../../../src/controller/plans/apply-record.ts";
 
 const MAIN = resolve(import.meta.dirname, "../../../src/main.ts");
 const NODE_FLAGS = ["--disallow-code-generation-from-strings", "--disable-proto=throw", "--max-semi-space-size=4"];

@@ -7,7 +7,7 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { agentPaths } from "../../../src/agent/index.ts";
 import { connectAgents } from "../../../src/controller/deploy/agents/connection.ts";
-import { type ApplyRecord, PodSessions } from "../../../src/controller/deploy/pod-sessions.ts";
+import { PodSessions } from "../../../src/controller/deploy/pod-sessions.ts";
 import { PlanCache } from "../../../src/controller/plans/plan-cache.ts";
 import { takeAddresses } from "../../../src/toolkit/devcluster/host/addresses.ts";
 import {
@@ -23,6 +23,7 @@ import { needing } from "../../support/skip.ts";
 import { haproxyVersions } from "../../support/tier.ts";
 import { backendRef, gateway, listener, podPort, route, withGatewayClass } from "../gateway/objects.ts";
 import { type Libraries, type Rendered, send } from "../harness/index.ts";
+import type { ApplyRecord } from "../../../src/controller/plans/apply-record.ts";
 
 type Options = ConstructorParameters<typeof Libraries>[0] & { readonly agent?: Partial<PodOptions> };
 export type LivePod = Awaited<ReturnType<typeof startLivePod>>;

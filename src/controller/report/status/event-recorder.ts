@@ -4,7 +4,18 @@ import { type Batch, eventRecorderMachine } from "../../../../machines/controlle
 import { EventWriter } from "../../../adapters/kube/index.ts";
 import { onBus } from "../../actors/component.ts";
 import { component, type Feature } from "../../actors/feature.ts";
-import type { ControllerServices } from "../../services.ts";
+import type { ControllerPorts } from "../../ports.ts";
+import type { Bus } from "../../actors/bus.ts";
+import type { RunningActors } from "../../actors/actor-registry.ts";
+import type { FaultReporter } from "../../faults/fault-reporter.ts";
+
+interface EventRecorderDeps {
+  readonly ports: ControllerPorts;
+  readonly bus: Bus;
+  readonly actors: RunningActors;
+  readonly faultReporter: FaultReporter;
+  readonly backoffMs: (attempt: number) => number;
+}
 
 /** HTTP statuses that are not retried: the permission is missing, the namespace is gone or the Event is invalid. */
 const FINAL: ReadonlySet<number> = new Set([403, 404, 422]);
@@ -17,7 +28,7 @@ const statusOf = (error: unknown): number => (error as { status?: number }).stat
 const BATCH = 100;
 const REPEATS_PER_BATCH = 5;
 
-export function eventRecorderFeature({ ports, faultReporter, bus, actors, backoffMs }: ControllerServices): Feature {
+export function eventRecorderFeature({ ports, faultReporter, bus, actors, backoffMs }: EventRecorderDeps): Feature {
   const queue = faultReporter.eventQueue;
   const writer = new EventWriter({
     client: ports.kube,

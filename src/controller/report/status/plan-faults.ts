@@ -3,8 +3,14 @@ import { fromCallback } from "xstate";
 import { planStoreReads } from "../../../../machines/controller/leader/planStore.ts";
 import type { PlanState } from "../../../../machines/controller/plans/state.ts";
 import type { Feature } from "../../actors/feature.ts";
-import type { ControllerServices } from "../../services.ts";
 import type { FaultReporter } from "../../faults/fault-reporter.ts";
+import type { Bus } from "../../actors/bus.ts";
+
+interface PlanFaultsDeps {
+  readonly bus: Bus;
+  readonly faultReporter: FaultReporter;
+  readonly planState: () => PlanState;
+}
 
 /** The number of failed applies in a row that causes an Event. Fewer are normal while a pod starts or stops. */
 const PERSISTENT_APPLY_FAILURES = 3;
@@ -61,7 +67,7 @@ export class PlanFaults {
   }
 }
 
-export function planFaultsFeature({ bus, faultReporter, planState }: ControllerServices): Feature {
+export function planFaultsFeature({ bus, faultReporter, planState }: PlanFaultsDeps): Feature {
   const faults = new PlanFaults(faultReporter);
   const update = (): void => faults.update(planState());
   // As a component of the term, this subscribes after the store, and so finds each event in its state.

@@ -4,13 +4,24 @@ import { jitteredBackoff } from "../../../common/backoff.ts";
 import { publisherMachine, publisherReads } from "../../../../machines/controller/leader/publisher.ts";
 import type { PublicationReport, PublisherInput } from "../../../../machines/controller/leader/publisher.ts";
 import { dataplaneTimings } from "../../../engine/config/index.ts";
-import { toPublishProblem } from "../../../adapters/publish/index.ts";
+import { toPublishProblem, type Publisher } from "../../../adapters/publish/index.ts";
 import { component } from "../../actors/feature.ts";
 import type { Feature } from "../../actors/feature.ts";
-import type { ControllerServices } from "../../services.ts";
 import { onBus } from "../../actors/component.ts";
+import type { ControllerPorts } from "../../ports.ts";
+import type { Bus } from "../../actors/bus.ts";
+import type { RunningActors } from "../../actors/actor-registry.ts";
+import type { IterationManager } from "../../config/iteration-manager.ts";
 
-export function publisherFeature({ ports, publishing, iterations, bus, actors }: ControllerServices): Feature {
+interface PublisherDeps {
+  readonly ports: ControllerPorts;
+  readonly bus: Bus;
+  readonly actors: RunningActors;
+  readonly iterations: IterationManager;
+  readonly publishing: Publisher;
+}
+
+export function publisherFeature({ ports, publishing, iterations, bus, actors }: PublisherDeps): Feature {
   const machine = onBus(
     publisherMachine.provide({
       actors: {

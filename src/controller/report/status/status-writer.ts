@@ -4,11 +4,25 @@ import { statusWriterMachine, statusWriterReads } from "../../../../machines/con
 import { applyStatus } from "../../../adapters/kube/index.ts";
 import { component } from "../../actors/feature.ts";
 import type { Feature } from "../../actors/feature.ts";
-import type { ControllerServices } from "../../services.ts";
 import { onBus } from "../../actors/component.ts";
 import { conditionDiffers, conditionStatus, type StatusState } from "../../faults/condition.ts";
 import { describeRollout } from "../../faults/deployed-condition.ts";
-import { API_VERSION } from "../../ports.ts";
+import { API_VERSION, type ControllerPorts } from "../../ports.ts";
+import type { Bus } from "../../actors/bus.ts";
+import type { RunningActors } from "../../actors/actor-registry.ts";
+import type { FaultReporter } from "../../faults/fault-reporter.ts";
+import type { ConfigSource } from "../../config/source.ts";
+import type { PlanState } from "../../../../machines/controller/plans/state.ts";
+
+interface StatusWriterDeps {
+  readonly ports: ControllerPorts;
+  readonly bus: Bus;
+  readonly actors: RunningActors;
+  readonly faultReporter: FaultReporter;
+  readonly source: ConfigSource;
+  readonly planState: () => PlanState;
+  readonly backoffMs: (attempt: number) => number;
+}
 
 export function statusWriterFeature({
   ports,
@@ -18,7 +32,7 @@ export function statusWriterFeature({
   bus,
   actors,
   backoffMs,
-}: ControllerServices): Feature {
+}: StatusWriterDeps): Feature {
   const { kube, namespace, configName } = ports;
   const target = {
     apiVersion: API_VERSION,

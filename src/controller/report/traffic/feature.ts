@@ -4,10 +4,16 @@ import { serverMonitorMachine } from "../../../../machines/controller/leader/ser
 import type { KubeObject, StoreSnapshot } from "../../../engine/stores/types.ts";
 import { onBus } from "../../actors/component.ts";
 import { component, type Feature } from "../../actors/feature.ts";
-import type { ControllerServices } from "../../services.ts";
 import type { Warning } from "../../faults/event-queue.ts";
-import { findDeployedPlan, followDeployedRender } from "./deployed-plan.ts";
+import { findDeployedPlan, followDeployedRender, type DeployedPlanDeps } from "./deployed-plan.ts";
 import { ProblemReporter } from "./problem-reporter.ts";
+import type { FaultReporter } from "../../faults/fault-reporter.ts";
+import type { ControllerMetrics } from "../../../adapters/observe/index.ts";
+
+interface ServerMonitorDeps extends DeployedPlanDeps {
+  readonly faultReporter: FaultReporter;
+  readonly observation: { readonly metrics: ControllerMetrics };
+}
 
 /** Finds a watched object by `Kind namespace/name`. A route's id has its kind only in lower case. */
 function findObject(snapshot: StoreSnapshot | undefined, object: string): KubeObject | undefined {
@@ -27,9 +33,9 @@ function toWarnings(snapshot: StoreSnapshot | undefined, object: string, reason:
   return [{ object: { apiVersion: found.apiVersion, kind: found.kind, namespace, name, uid }, reason, message }];
 }
 
-export function serverMonitorFeature(services: ControllerServices): Feature {
-  const { ports, bus, actors, sessions, iterations, serverStates, faultReporter, observation } = services;
-  const deployedRender = followDeployedRender(services);
+export function serverMonitorFeature(deps: ServerMonitorDeps): Feature {
+  const { ports, bus, actors, sessions, iterations, serverStates, faultReporter, observation } = deps;
+  const deployedRender = followDeployedRender(deps);
   const problems = new ProblemReporter({
     findProblems: ports.findProblems,
     registry: observation.metrics.registry,
@@ -54,7 +60,7 @@ export function serverMonitorFeature(services: ControllerServices): Feature {
         const snapshot = iterations.serving?.snapshot();
         return serverStates.poll(
           addresses,
-          () => findDeployedPlan(services),
+          () => findDeployedPlan(deps),
           signal,
           (name) => findObject(snapshot, name),
         );

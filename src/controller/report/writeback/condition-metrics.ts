@@ -2,8 +2,14 @@
 import { Gauge } from "@prometheus-io/client";
 import type { EffectTable, StatusPatch } from "../../../engine/render/types.ts";
 import type { Feature } from "../../actors/feature.ts";
-import type { ControllerServices } from "../../services.ts";
 import { finalPhase, selectStatus } from "./status-content.ts";
+import type { PlanState } from "../../../../machines/controller/plans/state.ts";
+import type { ControllerMetrics } from "../../../adapters/observe/index.ts";
+
+interface ConditionMetricsDeps {
+  readonly planState: () => PlanState;
+  readonly observation: { readonly metrics: ControllerMetrics };
+}
 
 type Labels = Record<"kind" | "type" | "reason", string>;
 
@@ -17,7 +23,7 @@ function findFalseConditions(kind: string, value: unknown): Labels[] {
 const labelsOf = ({ object, variants }: StatusPatch): Labels[] =>
   findFalseConditions(object.kind, selectStatus(variants, finalPhase(variants), undefined));
 
-export function conditionMetricsFeature({ observation, planState }: ControllerServices): Feature {
+export function conditionMetricsFeature({ observation, planState }: ConditionMetricsDeps): Feature {
   const byObject = new Map<string, Labels[]>();
   let counted: EffectTable<StatusPatch> | undefined;
   observation.metrics.registry.registerMetric(

@@ -6,11 +6,11 @@ import { ignoreNotFound } from "../../../adapters/kube/index.ts";
 import type { KubeClient } from "../../../adapters/kube/types.ts";
 import { objectId, sameJson } from "../../../engine/stores/index.ts";
 import type { KubeObject } from "../../../engine/stores/types.ts";
-import { asList } from "./fields.ts";
 import { LiveCache } from "./live-cache.ts";
 import { ENDPOINTS_LABEL, endpointsOf, HAPROXY_PODS } from "./pod-endpoints.ts";
 import type { Scope } from "./types.ts";
 import type { WorkQueue } from "./work-queue.ts";
+import { asList } from "../../../common/json.ts";
 
 const SLICES = { apiVersion: "discovery.k8s.io/v1", resource: "endpointslices" };
 const FIELD_MANAGER = "haptic-endpoints";

@@ -6,18 +6,33 @@ import { FIELD_MANAGER } from "../../../adapters/kube/index.ts";
 import type { KubeObject } from "../../../engine/stores/types.ts";
 import { onBus } from "../../actors/component.ts";
 import { type Component, component, type Feature } from "../../actors/feature.ts";
-import type { ControllerServices } from "../../services.ts";
 import { EndpointUpdater } from "./endpoint-updater.ts";
 import { instanceName, MANAGED_BY } from "./instance.ts";
 import { Inventory } from "./inventory.ts";
 import { OwnerConditions } from "./owner-conditions.ts";
 import { ResourceApplier } from "./resource-applier.ts";
-import { createScopedWatchers } from "./scoped-watcher.ts";
+import { createScopedWatchers, type ScopedWatcherDeps } from "./scoped-watcher.ts";
 import { StatusPatcher } from "./status-patcher.ts";
 import { Synchronizer, type SynchronizerDeps } from "./synchronizer.ts";
 import type { WriteStrategy } from "./types.ts";
 import { WorkQueue } from "./work-queue.ts";
 import { WriteFailures } from "./write-failures.ts";
+import type { RunningActors } from "../../actors/actor-registry.ts";
+import type { BackgroundGate } from "../../actors/background-gate.ts";
+import type { FaultReporter } from "../../faults/fault-reporter.ts";
+import type { ConfigSource } from "../../config/source.ts";
+import type { WatchPool } from "../../watch/watch-pool.ts";
+import type { PlanState } from "../../../../machines/controller/plans/state.ts";
+
+interface WriteBackDeps extends ScopedWatcherDeps {
+  readonly actors: RunningActors;
+  readonly background: BackgroundGate;
+  readonly faultReporter: FaultReporter;
+  readonly source: ConfigSource;
+  readonly pool: WatchPool;
+  readonly planState: () => PlanState;
+  readonly backoffMs: (attempt: number) => number;
+}
 
 const CONCURRENCY = 8;
 
@@ -45,13 +60,13 @@ interface WriterDefinition {
   readonly create: (context: WriterContext) => Writer;
 }
 
-export function writeBackFeature(services: ControllerServices): Feature {
-  const { ports, bus, actors, source, iterations, pool, planState, faultReporter, backoffMs } = services;
+export function writeBackFeature(deps: WriteBackDeps): Feature {
+  const { ports, bus, actors, source, iterations, pool, planState, faultReporter, backoffMs } = deps;
   const { kube, namespace, log, wallClock } = ports;
   const instance = instanceName(namespace, ports.configName);
   const now = (): number => ports.clock.now();
   const statistics = new Map<string, () => object>();
-  const watchers = createScopedWatchers(services);
+  const watchers = createScopedWatchers(deps);
   const ownerConditions = new OwnerConditions();
   let resourceKinds = new Inventory(kube, source, "resources");
   let endpoints: EndpointUpdater | undefined;
@@ -158,7 +173,7 @@ export function writeBackFeature(services: ControllerServices): Feature {
     const counts = { applied: 0, removed: 0 };
     const onError: WriterContext["onError"] = (key, error) => failures.set(key, error, writer.objectOf?.(key));
     // Resources and endpoints carry traffic, so only statuses wait for changes.
-    const { pause } = topic === "statuses" ? services.background : ports;
+    const { pause } = topic === "statuses" ? deps.background : ports;
     const queue = new WorkQueue({ concurrency: CONCURRENCY, now, backoffMs, pause, onError });
     const writer = create({
       queue,

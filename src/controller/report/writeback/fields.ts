@@ -1,5 +1,5 @@
 /** Reads and compares the fields of objects that are written with server-side apply. */
-import { isRecord } from "../../../common/json.ts";
+import { isRecord, asList, getPath } from "../../../common/json.ts";
 import { sameJson } from "../../../engine/stores/index.ts";
 import type { KubeObject } from "../../../engine/stores/types.ts";
 import type { JsonObject } from "./types.ts";
@@ -8,16 +8,6 @@ interface ManagedFieldsEntry {
   readonly manager?: string;
   readonly operation?: string;
   readonly fieldsV1?: JsonObject;
-}
-
-export const asList = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
-
-export function getPath(value: unknown, ...path: readonly string[]): unknown {
-  return path.reduce(
-    (at, key) =>
-      typeof at === "object" && at !== null && Object.hasOwn(at, key) ? (at as JsonObject)[key] : undefined,
-    value,
-  );
 }
 
 /** A copy with the value at `path` replaced. */

@@ -2,8 +2,9 @@
  * Keeps the entries of a status list for a grace period after the template has emptied the list. The periods start
  * again with each leader.
  */
-import { asList, getPath, withPath } from "./fields.ts";
+import { withPath } from "./fields.ts";
 import type { JsonObject } from "./types.ts";
+import { asList, getPath } from "../../../common/json.ts";
 
 interface LiveStatus {
   readonly status: unknown;

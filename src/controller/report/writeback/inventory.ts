@@ -7,8 +7,8 @@ import type { KubeClient } from "../../../adapters/kube/types.ts";
 import { sameJson } from "../../../engine/stores/index.ts";
 import type { ConfigSource } from "../../config/source.ts";
 import { API_VERSION } from "../../ports.ts";
-import { asList, getPath } from "./fields.ts";
 import type { Scope } from "./types.ts";
+import { asList, getPath } from "../../../common/json.ts";
 
 export class Inventory {
   readonly #kube: KubeClient;

@@ -3,8 +3,8 @@
  * the condition in an annotation.
  */
 import type { EventSubject } from "../../../adapters/kube/index.ts";
-import { asList, getPath } from "./fields.ts";
 import type { JsonObject } from "./types.ts";
+import { asList, getPath } from "../../../common/json.ts";
 
 export const OWNER_CONDITION = "haproxy-haptic.org/owner-condition";
 const MAX_MESSAGE = 1_024;

@@ -1,7 +1,8 @@
 /** The HAProxy pods in the form of EndpointSlice endpoints. Pure functions. */
 import type { KubeObject } from "../../../engine/stores/types.ts";
-import { asList, getPath } from "./fields.ts";
 import type { JsonObject } from "./types.ts";
+import { asList, getPath } from "../../../common/json.ts";
+import { readinessOf } from "../../watch/pod-readiness.ts";
 
 /**
  * A rendered EndpointSlice with this label gets its `endpoints` from the controller, which lists the HAProxy pods
@@ -9,14 +10,6 @@ import type { JsonObject } from "./types.ts";
  */
 export const ENDPOINTS_LABEL = "haproxy-haptic.org/endpoints";
 export const HAPROXY_PODS = "haproxy-pods";
-
-export function readinessOf(pod: KubeObject): { ready: boolean; serving: boolean; terminating: boolean } {
-  const serving = asList(getPath(pod, "status", "conditions")).some(
-    (condition) => getPath(condition, "type") === "Ready" && getPath(condition, "status") === "True",
-  );
-  const terminating = pod.metadata["deletionTimestamp"] !== undefined;
-  return { ready: serving && !terminating, serving, terminating };
-}
 
 function addressesOf(pod: KubeObject): string[] {
   const listed = asList(getPath(pod, "status", "podIPs")).map((entry) => getPath(entry, "ip"));

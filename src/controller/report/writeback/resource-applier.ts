@@ -7,11 +7,12 @@ import type { EffectTable, RenderedResource } from "../../../engine/render/types
 import { parseJsonPath } from "../../../engine/stores/index.ts";
 import type { KubeObject } from "../../../engine/stores/types.ts";
 import { API_VERSION } from "../../ports.ts";
-import { appliedBy, asList, getPath, isApplied, withPath } from "./fields.ts";
+import { appliedBy, isApplied, withPath } from "./fields.ts";
 import { instanceExists, MANAGED_BY } from "./instance.ts";
 import { ENDPOINTS_LABEL, HAPROXY_PODS } from "./pod-endpoints.ts";
 import type { Synchronizer } from "./synchronizer.ts";
 import type { ObjectAddress, Scope, WriteStrategy } from "./types.ts";
+import { asList, getPath } from "../../../common/json.ts";
 
 const OWNERSHIP = "haproxy-haptic.org/ownership";
 /** Marks an object that was rendered from its live state. Once it is deleted, only a newer render may create it. */

@@ -2,10 +2,21 @@
 import { fromPromise } from "xstate";
 import { rolloutMonitorMachine, rolloutMonitorReads } from "../../../../machines/controller/leader/rolloutMonitor.ts";
 import { findPod, laggingPods, podsAwaitingReload } from "../../../../machines/controller/plans/queries.ts";
-import type { PodPlans } from "../../../../machines/controller/plans/state.ts";
+import type { PodPlans, PlanState } from "../../../../machines/controller/plans/state.ts";
 import { onBus } from "../../actors/component.ts";
 import { component, type Feature } from "../../actors/feature.ts";
-import type { ControllerServices } from "../../services.ts";
+import type { ControllerPorts } from "../../ports.ts";
+import type { Bus } from "../../actors/bus.ts";
+import type { RunningActors } from "../../actors/actor-registry.ts";
+import type { FaultReporter } from "../../faults/fault-reporter.ts";
+
+interface RolloutMonitorDeps {
+  readonly ports: ControllerPorts;
+  readonly bus: Bus;
+  readonly actors: RunningActors;
+  readonly faultReporter: FaultReporter;
+  readonly planState: () => PlanState;
+}
 
 /** The delay before an agent that did not respond is probed again. */
 const RETRY_MS = 1_000;
@@ -17,7 +28,7 @@ function causeOfLag(pod: PodPlans | undefined): string {
   return pod.error?.message ?? (pod.applied === pod.serving ? "its agent has not responded" : "its reload is pending");
 }
 
-export function rolloutMonitorFeature({ ports, bus, actors, planState, faultReporter }: ControllerServices): Feature {
+export function rolloutMonitorFeature({ ports, bus, actors, planState, faultReporter }: RolloutMonitorDeps): Feature {
   const { clock } = ports;
   /** The earliest time of the next probe, for the pods that have to wait for it. */
   const probeAt = new Map<string, number>();

@@ -6,7 +6,15 @@ import { distinctUntilChanged, map, startWith, Subject, switchMap } from "rxjs";
 import { type HAProxyTemplateConfigSpec, watchedNamespaces, watchSpecs } from "../../../engine/config/index.ts";
 import type { KubeClient, ResourceTarget } from "../../../adapters/kube/types.ts";
 import { sameJson } from "../../../engine/stores/index.ts";
-import type { ControllerServices } from "../../services.ts";
+import type { ControllerPorts } from "../../ports.ts";
+import type { Bus } from "../../actors/bus.ts";
+import type { IterationManager } from "../../config/iteration-manager.ts";
+
+export interface ScopedWatcherDeps {
+  readonly ports: ControllerPorts;
+  readonly bus: Bus;
+  readonly iterations: IterationManager;
+}
 
 type Watcher = Pick<KubeClient, "listWatch">;
 /** Undefined stands for all namespaces. */
@@ -24,8 +32,8 @@ const patchedNamespaces: NamespacesOf = (spec, target) => {
   return [...new Set(limits.flatMap((namespaces) => namespaces!))].sort();
 };
 
-export function createScopedWatchers(services: ControllerServices): { objects: Watcher; statuses: Watcher } {
-  const { ports, bus, iterations } = services;
+export function createScopedWatchers(deps: ScopedWatcherDeps): { objects: Watcher; statuses: Watcher } {
+  const { ports, bus, iterations } = deps;
   const activated = new Subject<void>();
   let serving = iterations.serving;
   bus.observe("writeBackScope", () => {

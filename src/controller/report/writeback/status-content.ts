@@ -4,9 +4,9 @@
  * functions.
  */
 import { ControllerError } from "../../../common/errors.ts";
-import { isRecord } from "../../../common/json.ts";
+import { isRecord, asList, getPath } from "../../../common/json.ts";
 import type { StatusPatch, StatusVariant } from "../../../engine/render/types.ts";
-import { asList, contains, getPath, withPath } from "./fields.ts";
+import { contains, withPath } from "./fields.ts";
 import type { JsonObject } from "./types.ts";
 
 /** Later layers replace top-level fields, and top-level conditions by type. */

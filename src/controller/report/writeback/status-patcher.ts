@@ -10,7 +10,7 @@ import type { EffectTable, StatusPatch, StatusVariant } from "../../../engine/re
 import { sameJson } from "../../../engine/stores/index.ts";
 import type { KubeObject } from "../../../engine/stores/types.ts";
 import type { EventQueue } from "../../faults/event-queue.ts";
-import { appliedBy, asList, getPath, isApplied } from "./fields.ts";
+import { appliedBy, isApplied } from "./fields.ts";
 import { GracePeriods } from "./grace-periods.ts";
 import { instanceExists } from "./instance.ts";
 import type { OwnerConditions } from "./owner-conditions.ts";
@@ -25,6 +25,7 @@ import {
 } from "./status-content.ts";
 import type { Synchronizer } from "./synchronizer.ts";
 import type { JsonObject, ObjectAddress, Scope, WriteStrategy } from "./types.ts";
+import { asList, getPath } from "../../../common/json.ts";
 
 /** The most lagging pods that a message names, so that it stays short in a large fleet. */
 const MAX_NAMED_PODS = 5;

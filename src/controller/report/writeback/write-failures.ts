@@ -7,8 +7,8 @@ import type { EventSubject } from "../../../adapters/kube/index.ts";
 import type { KubeObject } from "../../../engine/stores/types.ts";
 import type { FaultReporter } from "../../faults/fault-reporter.ts";
 import type { FaultScope } from "../../faults/fault-scope.ts";
-import { asList, getPath } from "./fields.ts";
 import { OWNER_CONDITION, type OwnerConditions } from "./owner-conditions.ts";
+import { asList, getPath } from "../../../common/json.ts";
 
 /** One missing RBAC rule fails every object of a kind; a few examples are enough. */
 const MAX_EXAMPLES = 20;

@@ -4,11 +4,12 @@ import * as assert from "uvu/assert";
 import type { AgentState, ApplyResult, OwnReload } from "../../../../src/agent/api.ts";
 import type { AgentPort } from "../../../../src/controller/agent-port.ts";
 import { PlanCache } from "../../../../src/controller/plans/plan-cache.ts";
-import { type ApplyRecord, PodSessions } from "../../../../src/controller/deploy/pod-sessions.ts";
+import { PodSessions } from "../../../../src/controller/deploy/pod-sessions.ts";
 import { agentReasons } from "../../../../src/controller/plans/reload-reasons.ts";
 import { FaultReporter } from "../../../../src/controller/faults/fault-reporter.ts";
 import { FaultRegistry } from "../../../../src/adapters/observe/index.ts";
 import { FakeAgent } from "../../../simulation/world.ts";
+import type { ApplyRecord } from "../../../../src/controller/plans/apply-record.ts";
 
 const POD = { id: "p", namespace: "n", name: "pod", address: "127.0.0.1:1", version: "" };
 const reload = (at: string, ok = true): OwnReload => ({

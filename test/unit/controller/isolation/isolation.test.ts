@@ -6,7 +6,7 @@ import * as assert from "uvu/assert";
 import { dataplaneOf, assembleAndCheck, toTemplateSources, watchSpecs } from "../../../../src/engine/config/index.ts";
 import { findBase } from "../../../../src/controller/fast-lane/takeover.ts";
 import { AcceptedInputs } from "../../../../src/controller/isolation/accepted-inputs.ts";
-import { isInconclusive, renderFirst } from "../../../../src/controller/isolation/first-render.ts";
+import { renderFirst } from "../../../../src/controller/isolation/first-render.ts";
 import { InputCatalog } from "../../../../src/controller/isolation/inputs.ts";
 import { toRecord } from "../../../../src/controller/isolation/records.ts";
 import { createChecker, createSpawner } from "../../../../src/adapters/haproxy/index.ts";
@@ -15,6 +15,7 @@ import { createStoreSet, ObjectStore } from "../../../../src/engine/stores/index
 import { missingHaproxy, testHaproxy } from "../../../support/parts.ts";
 import { needing } from "../../../support/skip.ts";
 import { route, spec } from "./config.ts";
+import { isInconclusive } from "../../../../src/controller/faults/inconclusive.ts";
 
 const test = needing(base, missingHaproxy("3.4"));
 const { signal } = new AbortController();

@@ -1,8 +1,8 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import type { ApplyRecord } from "../../../../../src/controller/deploy/pod-sessions.ts";
 import { FaultReporter } from "../../../../../src/controller/faults/fault-reporter.ts";
 import { FaultRegistry } from "../../../../../src/adapters/observe/index.ts";
+import type { ApplyRecord } from "../../../../../src/controller/plans/apply-record.ts";
 
 const subject = { apiVersion: "v1", kind: "Config", namespace: "n", name: "c", uid: "u" };
 const records = (): FaultReporter =>
