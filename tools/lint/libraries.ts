@@ -1,5 +1,11 @@
-/** Checks the bundled libraries: line width, unknown names, and luacheck for their Lua. `npm run check libraries`. */
+/**
+ * Checks the bundled libraries: line width, unknown names, the hooks' comments, and luacheck for their Lua.
+ * `npm run check libraries`. With --fix, it rewrites those comments.
+ */
 import { spawnSync } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { correctHookComments } from "./libraries/inherited-variables.ts";
 import { checkNames } from "./libraries/names.ts";
 import { isLua, readLibraryFiles, ROOT } from "./libraries/sources.ts";
 
@@ -15,6 +21,13 @@ const wideLines: string[] = files.flatMap(({ path, text }) =>
 );
 
 const problems = [...wideLines, ...checkNames(files)];
+for (const { path, line, text } of correctHookComments(files)) {
+  if (process.argv.includes("--fix")) {
+    writeFileSync(join(ROOT, path), text);
+  } else {
+    problems.push(`${path}:${line}: "# Inherits:" is missing or out of date; run node tools/lint/libraries.ts --fix`);
+  }
+}
 for (const problem of problems) console.error(problem);
 
 const scripts = files.filter(isLua).map(({ path }) => path);

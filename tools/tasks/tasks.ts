@@ -78,7 +78,11 @@ export const CHECKS: readonly Task[] = [
     commands: commands.map((command) => `${command} --check`),
   })),
   { name: "format", summary: "oxfmt", commands: ["oxfmt --check"] },
-  { name: "libraries", summary: "line width, unknown names and Lua", commands: ["node tools/lint/libraries.ts"] },
+  {
+    name: "libraries",
+    summary: "line width, unknown names, hooks and Lua",
+    commands: ["node tools/lint/libraries.ts"],
+  },
   { name: "names", summary: "released and public names still exist", commands: ["node tools/release/names/run.ts"] },
   { name: "machines", summary: "the rules for state machines", commands: ["node tools/lint/machine-lint.ts"] },
   { name: "docs", summary: "links, commands and error codes", commands: ["node tools/lint/docs.ts"] },

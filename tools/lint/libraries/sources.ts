@@ -12,6 +12,7 @@ export interface Template {
 }
 
 interface LibrarySpec {
+  readonly templateSnippets?: Record<string, { readonly template?: string }>;
   readonly watchedResources?: Record<string, { readonly resources?: string }>;
   readonly templatingSettings?: { readonly extraContext?: Record<string, unknown> };
 }

@@ -6,6 +6,7 @@ templatingSettings:
 
 templateSnippets:
   # /admin also matches /admin.php and /Admin.
+  # Inherits: ingress, options, path, route
   ingress-claim-550-haproxy-ingress:
     template: |
       {%%-
@@ -15,6 +16,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: ingress, route
   haproxy-ingress-begin:
     template: |
       {%- import "util-annotation-class" for ClassName -%}

@@ -39,6 +39,7 @@ templateSnippets:
         }
       %%}
 
+  # Inherits: a
   annotation-policy-565-haproxy-ingress-pages:
     template: |
       {%- import "util-haproxy-ingress-pages" for ReadPages -%}
@@ -49,6 +50,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: a, add, s, serverOpts
   annotation-backend-650-haproxy-ingress-pages:
     template: |
       {%- import "util-haproxy-ingress-pages" for ReadPages -%}

@@ -5,6 +5,7 @@ templatingSettings:
       classes: []
 
 templateSnippets:
+  # Inherits: a, s
   annotation-dialect-500-haproxytech:
     template: |
       {%- import "util-annotation-values" for IsRegex -%}
@@ -34,6 +35,7 @@ templateSnippets:
 
   # That controller takes an ImplementationSpecific path for a plain string prefix. This applies to Ingresses with its
   # annotations or classes, and to all Ingresses while it is the only other controller whose library is enabled.
+  # Inherits: ingress, options, path, route
   ingress-claim-600-haproxytech:
     template: |
       {%- import "util-annotation-class" for ClassName -%}

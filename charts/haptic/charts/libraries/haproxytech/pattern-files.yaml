@@ -19,6 +19,7 @@ templateSnippets:
 
   # Replaces patterns/NAME in an address list with the lines of that file. A file may serve another purpose, so its
   # lines are checked only here.
+  # Inherits: entry
   annotation-expand-500-haproxytech-pattern-files:
     template: |
       {%- import "util-names" for IsCIDR -%}

@@ -1,5 +1,6 @@
 # An Ingress may list a path twice. If one of the two Services has a route-acl, it becomes the canary of the other.
 templateSnippets:
+  # Inherits: a, s
   annotation-dialect-510-haproxytech-route-acl:
     template: |
       {%%-
@@ -9,6 +10,7 @@ templateSnippets:
       -%%}
 
   # Sets a.routeShare to the settings of a canary.
+  # Inherits: a, s
   haproxytech-read-route-acl:
     template: |
       {%- import "util-annotations" for Report -%}
@@ -31,6 +33,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: ingress, options
   ingress-options-600-haproxytech-route-acl:
     template: |
       {%- import "util-service-summaries" for ServiceOfPath -%}
@@ -47,6 +50,7 @@ templateSnippets:
       -%%}
 
   # Sets options.routeACLs. For each path with such a Service, it has the names of these Services and the canary.
+  # Inherits: ingress, options
   haproxytech-route-acls:
     template: |
       {%- import "util-read-annotations" for ReadService -%}
@@ -92,6 +96,7 @@ templateSnippets:
         options["routeACLs"] = acls
       -%%}
 
+  # Inherits: options, path, route
   ingress-claim-650-haproxytech-route-acl:
     template: |
       {%%-

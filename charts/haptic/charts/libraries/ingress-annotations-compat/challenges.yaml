@@ -27,6 +27,7 @@ templateSnippets:
         }
       %%}
 
+  # Inherits: ingress, options
   ingress-challenge-500-annotations:
     template: |
       {%- import "util-acme" for IsSolverIngress -%}

@@ -52,6 +52,7 @@ templateSnippets:
         }
       %%}
 
+  # Inherits: a, options, s
   annotation-detour-settings:
     template: |
       {%- import "util-backend-guards" for Guards -%}
@@ -68,6 +69,7 @@ templateSnippets:
       -%%}
 
   # The backend that a hook has chosen may be a guard, such as an authenticating proxy.
+  # Inherits: ingress, route
   ingress-finish-100-detours:
     template: |
       {%%-
@@ -76,6 +78,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: ingress, route
   annotation-cancel-detour:
     template: |
       {%- import "util-route-filters" for Filter -%}

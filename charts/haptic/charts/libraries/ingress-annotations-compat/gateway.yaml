@@ -25,6 +25,7 @@ templateSnippets:
         shared.Return(map[string]any{"metadata": merge(props, map[string]any{"annotations": annotations})})
       -%%}
 
+  # Inherits: attachment, object, options, route, rule
   gateway-route-500-annotations:
     template: |
       {%- import "util-gateway-records" -%}
@@ -121,6 +122,7 @@ templateSnippets:
       %%}
 
   # Gives the annotation-policy-* snippets the variables that they have for an Ingress.
+  # Inherits: attachment, gateway, hasPolicies, object, options, route, rule
   annotation-gateway-route:
     template: |
       {%- import "util-acme" for IsSolverRoute -%}
@@ -176,6 +178,7 @@ templateSnippets:
       -%%}
 
   # TLS and TCP routes can check only addresses. It comes last, so that it sees the steps of all hooks.
+  # Inherits: object, route
   gateway-route-zzz-streams:
     template: |
       {%- import "util-gateway-backends" for IsStreamRoute -%}
@@ -194,6 +197,7 @@ templateSnippets:
 
   # Runs the annotation-backend-* snippets for a user's own annotations, with the variables that they have for an
   # Ingress. The bundled settings reach a backend through policies instead.
+  # Inherits: hop, object, rule, serverOpts, settings, svcName
   gateway-backend-600-annotations:
     template: |
       {%%-
@@ -203,6 +207,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: context, object, rule, serverOpts, svcName
   annotation-gateway-backend:
     template: |
       {%- import "util-route-features" for UserSettings -%}

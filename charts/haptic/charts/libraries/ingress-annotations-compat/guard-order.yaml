@@ -3,6 +3,7 @@
 # `path`. The bundled ones also use `routeGuard` and `rulePolicies`, whose types are in guards.yaml.
 templateSnippets:
   # An option such as auth-realm suggests that the route is protected. A default is meant for the routes that are.
+  # Inherits: a, rulePolicies, s
   annotation-policy-010-guard-options:
     template: |
       {%- import "util-annotations" for Report -%}
@@ -28,11 +29,13 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: routeGuard
   annotation-policy-200-access:
     template: |
       {%- import "util-route-guards" for RequestGuards -%}
       {{- RequestGuards(routeGuard) -}}
 
+  # Inherits: routeGuard
   annotation-policy-300-rate-limits:
     template: |
       {%- import "util-route-guards" for CountsConsumers, LimitGuards -%}
@@ -43,6 +46,7 @@ templateSnippets:
       -%%}
 
   # The annotation-auth-* snippets are the ways to authenticate that only annotations have.
+  # Inherits: a, path, route, routeGuard, s
   annotation-policy-400-authorize:
     template: |
       {%- import "util-annotation-challenges" for ServesOnlyChallenges -%}
@@ -59,6 +63,7 @@ templateSnippets:
       -%%}
 
   # The consumer is known only after authentication.
+  # Inherits: routeGuard, rulePolicies
   annotation-policy-420-consumer-limits:
     template: |
       {%- import "util-route-guards" for CountsConsumers, LimitGuards -%}
@@ -70,6 +75,7 @@ templateSnippets:
       -%%}
 
   # A rule's ExternalAuth filter, before a redirect or a fixed response can answer.
+  # Inherits: route, s
   annotation-policy-430-filter-guards:
     template: |
       {%- import "util-auth-paths" for WithPathAsSent -%}
@@ -82,6 +88,7 @@ templateSnippets:
       -%%}
 
   # A default is meant for the routes that have the main annotation. A closed route has a more urgent Event.
+  # Inherits: a, ingress, path, s
   annotation-policy-990-unused-options:
     template: |
       {%- import "util-route-features" for MissingSettings -%}
@@ -96,6 +103,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: a, ingress, name, path
   annotation-unused-option:
     template: |
       {%- import "util-read-annotations" for ReadService -%}
@@ -113,6 +121,7 @@ templateSnippets:
         recordEvent(a.object, "AnnotationUnused", tostring(a.sources[name].key) + problem)
       -%%}
 
+  # Inherits: a, route
   route-authorization-conflict:
     template: |
       {%- import "util-route-filters" for ReadSteps, StepDefinition -%}

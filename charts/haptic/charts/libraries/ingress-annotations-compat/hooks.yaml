@@ -47,6 +47,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: ingress, options
   ingress-options-500-annotations:
     template: |
       {%%-
@@ -57,6 +58,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: host, ingress, options
   ingress-host-500-annotations:
     template: |
       {%%-
@@ -67,6 +69,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: host, ingress, options, usesHost
   annotation-options:
     template: |
       {%- import "util-read-annotations" for ReadLayers -%}
@@ -86,6 +89,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: ingress, options, path, serverOpts, svcName
   backend-directives-500-annotations:
     template: |
       {%- import "util-service-summaries" for ServiceOfPath -%}
@@ -99,6 +103,7 @@ templateSnippets:
 
   # Each annotation-backend-* snippet reads the settings `s` and changes the backend options `serverOpts`, directly or
   # with add(OPTION, LINE). The annotations of a Service override those of the Ingress.
+  # Inherits: ingress, options, path, serverOpts, service, svcName
   annotation-backend:
     template: |
       {%- import "util-read-annotations" for ReadService -%}
@@ -124,6 +129,7 @@ templateSnippets:
       -%%}
 
   # Each annotation-path-* snippet may change how the path matches.
+  # Inherits: ingress, options, path, route
   ingress-claim-500-annotations:
     template: |
       {%%-
@@ -138,6 +144,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: ingress, options, rank, route
   ingress-claim-900-rejected-aliases:
     template: |
       {%%-
@@ -146,6 +153,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: ingress, options, path, rank, route
   ingress-route-500-annotations:
     template: |
       {%%-
@@ -172,6 +180,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: canary, canaryKey, ingress, options, path, rank, route
   annotation-route:
     template: |
       {%- import "util-route-backends" for RespondStep, Response -%}
@@ -203,6 +212,7 @@ templateSnippets:
       -%%}
 
   # An alias copies the route, so it waits for the steps of all hooks.
+  # Inherits: ingress, options, rank, route
   ingress-finish-900-hosts:
     template: |
       {%%-

@@ -1,6 +1,7 @@
 # The other controllers ignore the options of an auth service that has been removed. These options demand no sign-in,
 # so they close no route. The pod may still trust the service's headers, so clients cannot send them.
 templateSnippets:
+  # Inherits: a, s
   annotation-policy-009-leftovers:
     template: |
       {%%-
@@ -12,6 +13,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: a, name, s
   annotation-leftover:
     template: |
       {%- import "util-annotation-entries" for AnnotationEntry -%}

@@ -1,6 +1,7 @@
 # The HAProxy controllers read header values as log formats. An entry's `expressions` matches such a value, whose
 # fetches become variables. Its header then has a third member, true.
 templateSnippets:
+  # Inherits: a, s
   annotation-dialect-400-log-format:
     template: |
       {%%-
@@ -12,6 +13,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: a, s, setting
   annotation-log-format:
     template: |
       {%- import "util-annotations" for Invalid -%}

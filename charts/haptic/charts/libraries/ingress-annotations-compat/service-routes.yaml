@@ -1,6 +1,7 @@
 # A Service's annotations that match a dialect's serviceRoutes apply to the Ingress paths that lead to it.
 templateSnippets:
   # Sets them aside in a.routeValues. Governance rules do not see Services, so with those they stay unsupported.
+  # Inherits: a, layer, readAs
   annotation-keys-800-service-routes:
     template: |
       {%- import "util-annotation-booleans" for StandardBoolean -%}
@@ -22,6 +23,7 @@ templateSnippets:
         a["routeValues"] = values
       -%%}
 
+  # Inherits: host, ingress, options, overrides, path
   ingress-path-options-500-service-routes:
     template: |
       {%- import "util-service-summaries" for ServiceOfPath -%}
@@ -35,6 +37,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: host, ingress, name, options, overrides, path
   annotation-service-route:
     template: |
       {%- import "util-annotation-entries" for AnnotationEntry -%}
@@ -75,6 +78,7 @@ templateSnippets:
       -%%}
 
   # A canary, a fallback or a passthrough host reaches the Service without a route of its own.
+  # Inherits: ingress, options, path, svcName
   backend-directives-501-service-routes:
     template: |
       {%- import "util-service-summaries" for ServiceOfPath -%}
@@ -85,6 +89,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: ingress, options, svcName
   annotation-service-without-route:
     template: |
       {%- import "util-annotation-entries" for AnnotationEntry -%}

@@ -1,6 +1,7 @@
 # Of two expressions with one length, the older is tried first. A dialect can set route.tieBreak, and then the greater
 # text is, within a namespace. But no route passes an older one that has a guard which it lacks.
 templateSnippets:
+  # Inherits: details, ingress, precedence, route, start, view
   ingress-describe-tie:
     template: |
       {%- import "util-route-filters" for ReadSteps, StepDefinition -%}

@@ -1,7 +1,8 @@
 # Paths and hosts that are regular expressions become candidates under the key HOST~. route-match.lua has the
 # precedence.
 templateSnippets:
-  # Inherits ingress, route, view, rank, hostKey, path and value from PublishRoute.
+  # Runs in PublishRoute.
+  # Inherits: hostKey, ingress, path, rank, route, value, view
   ingress-publish-expression:
     template: |
       {%- import "util-expressions" for LiteralStart -%}
@@ -69,6 +70,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: owner
   ingress-lists:
     template: |
       {%- import "util-expression-ties" for BreakTies -%}

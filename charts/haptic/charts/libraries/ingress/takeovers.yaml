@@ -1,6 +1,7 @@
 # Connects Ingresses to base/route/claims.yaml.
 templateSnippets:
-  # Inherits ingress, route, view, rank and path from PublishRoute.
+  # Runs in PublishRoute.
+  # Inherits: ingress, path, rank, route, view
   ingress-published-100-claims:
     template: |
       {%- import "util-expressions" for LiteralStart -%}
@@ -21,6 +22,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: claim, obstacle
   claim-obstacle-500-passthrough:
     template: |
       {%- import "util-host-tls" -%}

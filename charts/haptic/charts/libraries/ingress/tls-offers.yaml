@@ -15,6 +15,7 @@ templateSnippets:
       runsWhenRejected: true
     template: '{%- _ = render "ingress-publish-wildcards" inherit_context -%}'
 
+  # Inherits: nothing
   ingress-publish-wildcards:
     template: |
       {%- import "util-certificates" for Covers -%}

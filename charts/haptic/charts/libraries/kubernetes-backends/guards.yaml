@@ -70,6 +70,7 @@ templateSnippets:
       %%}
 
   # Sees the backend options `used`.
+  # Inherits: used
   publish-guard-variables:
     template: |
       {%- import "util-backend-guards" for BackendRules, GuardVariables -%}
@@ -89,6 +90,7 @@ templateSnippets:
       -%%}
 
   # Sees the Service as `item`, and changes the `options` that all hooks have left.
+  # Inherits: options
   enforce-backend-guards:
     template: |
       {%- import "util-backend-guards" for BackendRules, HTTPGuards, WithoutCaching -%}

@@ -21,6 +21,7 @@ templateSnippets:
 
   # Sets `sliced.servers` and `sliced.lines` for `port`. It leaves to BackendServers what takes a view of all slices: a
   # pod that is in two of them, and a Service without a ready endpoint in its first address family.
+  # Inherits: name, namespace, options, port, sliced
   backend-servers-by-slice:
     template: |
       {%- import "util-backend-servers" for ServerFlags -%}

@@ -64,6 +64,7 @@ templateSnippets:
         }
       %%}
 
+  # Inherits: a, layer, readAs
   annotation-keys-700-nginx:
     template: |
       {%- import "util-annotation-entries" for AnnotationEntry -%}

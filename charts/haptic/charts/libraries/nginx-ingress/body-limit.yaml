@@ -1,6 +1,7 @@
 # NGINX counts the bytes of a body that has no Content-Length. In HAProxy only a filter can, and it would slow down
 # every request of its proxy. So these requests alone take an internal hop, whose frontend has the filter.
 templateSnippets:
+  # Inherits: a, route, s
   annotation-policy-205-nginx-body-limit:
     template: |
       {%- import "util-route-filters" for Filter -%}

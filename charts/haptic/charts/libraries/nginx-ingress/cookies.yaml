@@ -7,6 +7,7 @@ templatingSettings:
         expected: "the old text or ~expression and the new text, separated by a space"
 
 templateSnippets:
+  # Inherits: a, s
   annotation-dialect-740-nginx-cookies:
     template: |
       {%%-
@@ -18,6 +19,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: a, attribute, s, setting
   nginx-cookie-setting:
     template: |
       {%- import "util-annotation-values" for IsTemplate, Unquote -%}
@@ -44,6 +46,7 @@ templateSnippets:
         delete(s, setting)
       -%%}
 
+  # Inherits: s
   annotation-policy-155-nginx-cookies:
     template: |
       {%- import "util-route-filters" for Filter -%}

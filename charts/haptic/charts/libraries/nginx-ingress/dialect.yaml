@@ -6,6 +6,7 @@ templatingSettings:
       stickyCanaries: false
 
 templateSnippets:
+  # Inherits: a, s
   annotation-dialect-700-nginx:
     template: |
       {%- import "util-annotations" for Derive -%}
@@ -40,6 +41,7 @@ templateSnippets:
 
   # ingress-nginx skips a host name without a scheme, but takes the default for a value such as $http_origin. A list
   # with a valid origin is never widened.
+  # Inherits: a, s
   annotation-dialect-705-nginx-cors-origin:
     template: |
       {%%-
@@ -52,6 +54,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: a, s
   annotation-dialect-710-nginx-retries:
     template: |
       {%- import "util-annotations" for Derive, Invalid -%}
@@ -80,6 +83,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: a, s
   annotation-dialect-720-nginx-backend-tls:
     template: |
       {%- import "util-annotation-references" for SecretData -%}
@@ -100,6 +104,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: a, s
   annotation-dialect-730-nginx-buffers:
     template: |
       {%- import "util-annotations" for Report -%}
@@ -112,6 +117,7 @@ templateSnippets:
       -%%}
 
   # ingress-nginx marks the affinity cookie as Secure whenever it sends it over HTTPS.
+  # Inherits: a, add, s, serverOpts
   annotation-backend-510-nginx-secure-cookie:
     template: |
       {%- import "util-escape" for Quote -%}

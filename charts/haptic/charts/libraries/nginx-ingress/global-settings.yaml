@@ -99,6 +99,7 @@ templateSnippets:
       {% end %}
 
   # An Ingress with its own auth-url, or with enable-global-auth: "false", inherits none of the default auth request.
+  # Inherits: a, s
   annotation-dialect-730-nginx-global-auth:
     template: |
       {%- import "util-annotations" for Unresolved -%}

@@ -13,6 +13,7 @@ templatingSettings:
           nginx-compatible: {status: supported, note: ""}
 
 templateSnippets:
+  # Inherits: options, route, s
   annotation-policy-020-nginx-compatible:
     template: |
       {%%-
@@ -21,6 +22,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: options, route
   ingress-route-400-nginx-headers:
     template: |
       {%%-
@@ -54,6 +56,7 @@ templateSnippets:
           http-response del-header x-accel- -m beg if nginx_route
 
   # The pod does not get the password, unless the auth service or a snippet provides this header.
+  # Inherits: a, s
   annotation-policy-410-nginx-authorization:
     template: |
       {%- import "util-route-headers" for Header, HeaderStep -%}

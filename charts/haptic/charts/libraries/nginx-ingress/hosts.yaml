@@ -100,6 +100,7 @@ templateSnippets:
 
   # Sets the options isNginx, usesExpressions and hostHasTLS, and adds what the host's other Ingresses provide to
   # options.annotations.
+  # Inherits: host, ingress, options
   ingress-host-600-nginx:
     template: |
       {%- import "util-nginx-ingress" for IsNginxIngress -%}
@@ -125,6 +126,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: host, ingress, inherited, options
   nginx-host-layers:
     template: |
       {%- import "util-annotation-values" for ParseValue -%}
@@ -160,6 +162,7 @@ templateSnippets:
       -%%}
 
   # The Ingress that provides the certificate also applies the ciphers that another has set for the host.
+  # Inherits: ingress, options, tls
   ingress-tls-400-nginx-ciphers:
     template: |
       {%- import "util-nginx-ingress" for IsNginxIngress, NginxPrefix -%}

@@ -27,6 +27,7 @@ templateSnippets:
 
   # Every rule, default backend and redirect wins over an implicit root. Among namespaces, one with a setting for the
   # whole host wins, and then the oldest.
+  # Inherits: host, ingress, options
   ingress-host-620-nginx-implicit-root:
     template: |
       {%%-
@@ -42,6 +43,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: path, route
   ingress-route-410-nginx-implicit-root:
     template: |
       {%%-
@@ -51,6 +53,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: route
   nginx-default-backend:
     template: |
       {%- import "util-error-page-steps" for UseServicePort -%}

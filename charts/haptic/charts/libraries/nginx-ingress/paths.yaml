@@ -32,6 +32,7 @@ templateSnippets:
       %%}
 
   # One rewrite-target or use-regex makes all paths of the host expressions that ignore case, except Exact ones.
+  # Inherits: options, path, route, s
   annotation-path-100-nginx:
     template: |
       {%- import "util-nginx-groups" for NumberGroups -%}
@@ -56,6 +57,7 @@ templateSnippets:
       -%%}
 
   # An ImplementationSpecific path is a string prefix: /admin also matches /admin.php.
+  # Inherits: options, path, route
   ingress-claim-600-nginx-string-prefix:
     template: |
       {%%-
@@ -66,6 +68,7 @@ templateSnippets:
       -%%}
 
   # ingress-nginx sorts paths of one length in descending byte order.
+  # Inherits: options, path, route
   ingress-claim-610-nginx-ties:
     template: |
       {%%-
@@ -85,6 +88,7 @@ templateSnippets:
           {% isEncoded := "{ var(txn.ambiguous_path) -m found } { var(txn.path) -m reg '%(?!20)[2-7]' }" %}
           http-request lua.nginx_route_decoded if {{ isEncoded }} !{ var(txn.matcher) -m found }
 
+  # Inherits: a, path, route, s
   annotation-policy-710-nginx-rewrite:
     template: |
       {%- import "util-annotation-values" for IsTemplate -%}

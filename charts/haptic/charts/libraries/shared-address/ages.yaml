@@ -3,7 +3,8 @@
 #   SCOPE|HOST|NAMESPACE  the age
 #   KIND/NAMESPACE/NAME   a route's keys, which it keeps while it has no listener
 templateSnippets:
-  # Inherits `item` and its `claims`, which have a `scope` and a `host`. May lower their `age`.
+  # May lower the `age` of the `claims` of `item`, which have a `scope` and a `host`.
+  # Inherits: claims
   host-reservation-ages-500-shared-address:
     template: |
       {%- import "util-publish" for MapEntry -%}

@@ -1,7 +1,7 @@
 # An Ingress keeps the hosts of its host-alias-regex against younger wildcard routes without a guard.
 #   shared-aliases.map  .DOMAIN|NUMBER  NAMESPACE:CONDITION, numbered from 0 for each key of shared-wildcards.map
 templateSnippets:
-  # Inherits `ingress` and `route`.
+  # Inherits: ingress, route
   ingress-published-520-shared-aliases:
     template: |
       {%- import "util-stored-text" for StoreText -%}

@@ -1,6 +1,7 @@
 # HAProxy would prefer the ECDSA certificate of a wildcard to the RSA certificate of an Ingress's or a listener's host.
 templateSnippets:
-  # Inherits the `route` that an Ingress has published.
+  # Runs for each `route` that an Ingress has published.
+  # Inherits: route
   ingress-published-530-shared-certificates:
     template: |
       {%- import "util-shared-record" for WildcardOf -%}

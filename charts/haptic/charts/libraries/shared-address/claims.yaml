@@ -36,7 +36,8 @@ templateSnippets:
         }
       %%}
 
-  # Inherits `ingress`, and the `route` that it has published.
+  # Runs for each `route` that an Ingress has published.
+  # Inherits: ingress, route
   ingress-published-500-shared-address:
     template: |
       {%- import "ingress-certificates" for HasTLS -%}
@@ -106,7 +107,8 @@ templateSnippets:
         }
       %%}
 
-  # Inherits `route`, its `attachments` and `isFaulty`. An invalid listener's routes keep their hosts.
+  # An invalid listener's routes keep their hosts.
+  # Inherits: attachments, isFaulty, route
   gateway-published-500-shared-address:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
@@ -143,7 +145,8 @@ templateSnippets:
         }
       -%%}
 
-  # Inherits `route` and its `attachments`. Passes on the claims of detached.yaml.
+  # Passes on the claims of detached.yaml.
+  # Inherits: attachments, route
   gateway-published-510-shared-detached:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |

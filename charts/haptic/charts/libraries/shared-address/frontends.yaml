@@ -18,6 +18,7 @@ templateSnippets:
       -%%}
 
   # Adds to `crtList.lines`.
+  # Inherits: crtList
   ssl-certificates-500-shared-address:
     requires: []
     template: |

@@ -50,6 +50,7 @@ templateSnippets:
     template: *listeners
 
   # Sets `found.addresses` for the status of a Gateway.
+  # Inherits: found
   gateway-shared-addresses-500-ingress:
     requires: []
     template: |

@@ -1,7 +1,8 @@
 # Where the record overrides the age of objects in the ingress and gateway libraries.
 templateSnippets:
-  # Inherits `ingress` and `host`, and may set `verdict.isReserved`. An evicted Ingress publishes no paths or
+  # May set `verdict.isReserved`. An evicted Ingress publishes no paths or
   # certificates, so that another namespace's Ingress can serve the host alone.
+  # Inherits: host, ingress, verdict
   ingress-reserved-500-shared-address:
     template: |
       {%- import "util-acme" for IsSolverIngress -%}
@@ -25,8 +26,9 @@ templateSnippets:
         }
       -%%}
 
-  # Inherits `attachment` and `hostname`. Sets `owner.namespace`, against which no other namespace's Ingress reserves
+  # Sets `owner.namespace`, against which no other namespace's Ingress reserves
   # the host, and `owner.reservation` if a broken route keeps the host from this one.
+  # Inherits: attachment, hostname, owner
   gateway-host-owner-500-shared-address:
     template: |
       {%- import "util-shared-record" for ReadRecord -%}
@@ -55,8 +57,9 @@ templateSnippets:
         }
       -%%}
 
-  # Inherits `ingress`, `route`, its encoded `value` and its `rank`. A permitted challenge sends its path to the
+  # `value` is the encoded route. A permitted challenge sends its path to the
   # Ingresses, where an older one of another namespace must not answer it.
+  # Inherits: ingress, rank, route, value
   ingress-published-510-shared-challenges:
     template: |
       {%- import "util-acme" for IsChallengePath -%}

@@ -1,6 +1,7 @@
 # Admission warns of an edit that takes requests from routes. base/route/takeovers.yaml covers other namespaces.
 templateSnippets:
   # The other API or another Gateway may have the host. The hand-over has its own consent, and its own Events.
+  # Inherits: claim, obstacle
   claim-obstacle-100-shared-address:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
@@ -25,6 +26,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: claim
   gateway-served-claim-500-shared-address:
     template: |
       {%- import "util-handshake-sources" for PublishHandshakeSources -%}
@@ -35,6 +37,7 @@ templateSnippets:
       -%%}
 
   # Publishes the names of a route's guards. It comes last, so that it sees the steps of all hooks.
+  # Inherits: attachment, object, route
   gateway-route-zzz-shared-guards:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |

@@ -48,6 +48,7 @@ templatingSettings:
 templateSnippets:
   # The policy is part of the route's map entry, so both change in one operation. A request is inspected once: by the
   # first policy that is enforced, of those in `rulePolicies` and then the annotations'.
+  # Inherits: a, ingress, route, rulePolicies, s
   annotation-policy-015-waf:
     template: |
       {%- import "util-annotations" for Flag, Invalid -%}

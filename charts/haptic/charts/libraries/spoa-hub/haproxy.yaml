@@ -56,6 +56,7 @@ templateSnippets:
           http-request set-var(txn.waf_no_body) bool(true) if waf_streams !waf_selected
           http-request set-var(txn.waf_policy,ifnotset) var(txn.route_flags),field(2,=) if waf_requested
 
+  # Inherits: route
   passthrough-check-500-spoa:
     template: |
       {%%-

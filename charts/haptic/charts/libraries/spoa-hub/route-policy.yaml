@@ -1,6 +1,7 @@
 # The waf section of an HAProxyRoutePolicy. A catalog's file is named after its content, and a route names the file,
 # so rules and routes change together.
 templateSnippets:
+  # Inherits: object, policy
   route-policy-read-500-waf:
     requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
     template: |

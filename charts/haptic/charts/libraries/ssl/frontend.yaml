@@ -115,6 +115,7 @@ templateSnippets:
     template: '{{ min(1, incremental_value_count("routes", "ssl-passthrough.map")) }}'
 
   # While any host uses passthrough, a TCP frontend owns the port and hands other connections to the HTTPS frontend.
+  # Inherits: bind, socket
   ssl-passthrough:
     template: |
       {% hosts := pathResolver.GetPath("ssl-passthrough.map", "map") %}

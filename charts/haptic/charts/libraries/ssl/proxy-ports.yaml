@@ -1,6 +1,7 @@
 # The additional PROXY protocol port belongs to the frontend that owns the HTTPS port.
 templateSnippets:
-  # Inherits the bind options `ssl` from frontends-300-https.
+  # `ssl` has the bind options of frontends-300-https.
+  # Inherits: ssl
   ssl-proxy-port:
     template: |
       {% import "util-proxy-ports" for ProxyBind %}

@@ -1,6 +1,7 @@
 templateSnippets:
   # Sees the `resolved` Service port, and changes the backend options `used`. The option gives the backend another
   # name, so HAProxy 3.4 needs no reload for the server keywords that come with it.
+  # Inherits: resolved, used
   service-options-500-topology:
     template: |
       {%%-
@@ -15,6 +16,7 @@ templateSnippets:
       -%%}
 
   # Sees the Service as `item`, its `port` and the backend's `request`, and changes `options`.
+  # Inherits: options, port, request
   service-backend-500-topology:
     template: |
       {%%-
@@ -24,6 +26,7 @@ templateSnippets:
       -%%}
 
   # A separate snippet, so that other backends do not pay for its imports.
+  # Inherits: options, port, request
   topology-backend:
     template: |
       {%- import "util-backend-servers" for ServerFlags -%}

@@ -78,6 +78,7 @@ templateSnippets:
       %%}
 
   # A separate snippet, so that routes without steps do not pay for its imports.
+  # Inherits: sharesWork, steps
   route-encode-steps:
     template: |
       {%- import "util-route-filters" for NamesIdentity, ReadSteps, StepDefinition -%}
@@ -115,6 +116,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: phases, steps
   route-native-form:
     template: |
       {%- import "util-route-native" for NativeForm -%}

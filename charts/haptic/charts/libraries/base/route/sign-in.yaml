@@ -111,7 +111,8 @@ templateSnippets:
         }
       %%}
 
-  # Tells sign-out which clients a host's routes use. Inherits hosts, steps and rank.
+  # Tells sign-out which clients a host's routes use.
+  # Inherits: hosts, rank, steps
   sign-in-publish-hosts:
     template: |
       {%- import "util-publish" for MapEntry -%}

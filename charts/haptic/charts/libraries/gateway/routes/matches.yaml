@@ -190,6 +190,7 @@ templateSnippets:
       runsWhenRejected: true
     template: *lists
 
+  # Inherits: owner, route
   gateway-lists:
     requires: []
     template: |

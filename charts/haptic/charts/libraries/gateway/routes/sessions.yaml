@@ -59,6 +59,7 @@ templateSnippets:
 
   # Sees `route`, `position` and `rule`, and sets rule["session"] if the settings are valid. A separate snippet, so
   # that other rules do not pay for its imports.
+  # Inherits: position, route, rule
   gateway-rule-session:
     template: |
       {%- import "util-gateway-sessions" for ReadSession, SessionError -%}

@@ -88,6 +88,7 @@ templateSnippets:
         }
       %%}
 
+  # Inherits: claim, obstacle
   claim-obstacle-400-listeners:
     template: |
       {%- import "util-gateway-hidden-claims" for HidingListener -%}

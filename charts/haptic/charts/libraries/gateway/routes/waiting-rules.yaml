@@ -109,6 +109,7 @@ templateSnippets:
 
   # Sees the rule's `attachment`, `position`, `matches`, `draft` and `wait`. A separate snippet, so that other rules do
   # not pay for its imports.
+  # Inherits: attachment, draft, matches, position, wait
   gateway-waiting-rule:
     template: |
       {%- import "util-gateway-added-guards" for GuardSteps, WAFFlags, WithAddedGuards -%}

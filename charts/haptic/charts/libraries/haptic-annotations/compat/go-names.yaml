@@ -25,6 +25,7 @@ templatingSettings:
             note: Serve the pages from a Service, and use default-backend and custom-errors.
 
 templateSnippets:
+  # Inherits: entry
   annotation-expand-500-go-values:
     template: |
       {%%-

@@ -1,19 +1,26 @@
 # Snippets of earlier releases whose work has moved. If a configuration replaces one, its successor steps aside.
 templateSnippets:
   # Successor: Authorize in guards.yaml.
+  # Inherits: nothing
   route-guard-request-900-allow-list: &empty {template: '{{- "" -}}'}
 
   # Successors: route-guard-auth-*.
+  # Inherits: nothing
   annotation-auth-100-basic: *empty
+  # Inherits: nothing
   annotation-auth-200-api-key: *empty
+  # Inherits: nothing
   annotation-auth-300-jwt: *empty
 
   # Successor: ingress-finish-500-passthrough.
+  # Inherits: nothing
   ingress-route-zzz-passthrough: *empty
 
   # Successor: annotation-policy-211-common-name. It still runs, so that auth services never get the client's header.
+  # Inherits: nothing
   annotation-policy-580-common-name: *empty
 
+  # Inherits: s
   annotation-policy-579-reset-common-name:
     template: |
       {%- import "util-former-names" for UsesFormerName -%}
@@ -25,6 +32,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: routeGuard, s
   annotation-rate-limits:
     template: |
       {%%-
@@ -51,6 +59,7 @@ templateSnippets:
       %%}
 
   # Guards do not see the route, but a replacement of annotation-rate-limits does.
+  # Inherits: a, options, path, route
   annotation-policy-000-former-variables:
     template: |
       {%%-
@@ -59,6 +68,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: guard, s
   route-guard-limit-501-former:
     template: |
       {%- import "util-former-names" for UsesFormerName -%}
@@ -70,6 +80,7 @@ templateSnippets:
       -%%}
 
   # For policies. annotation-policy-400-authorize renders annotation-auth-* for annotations.
+  # Inherits: guard, s
   route-guard-auth-301-former:
     template: |
       {%%-
@@ -80,6 +91,7 @@ templateSnippets:
       -%%}
 
   # With a newer JWT setting, both checks run. The replacement must not become an alternative to the stricter one.
+  # Inherits: a, s
   annotation-auth-301-former-jwt:
     template: |
       {%- import "util-annotations" for Invalid -%}
@@ -95,6 +107,7 @@ templateSnippets:
       -%%}
 
   # Renders the replacements of a `stage` with the variables of an annotation-policy-* snippet.
+  # Inherits: guard, s, stage
   route-former-guards:
     template: |
       {%- import "util-former-names" for LeavesJWTToReplacement, UsesFormerName -%}
@@ -122,6 +135,7 @@ templateSnippets:
       -%%}
 
   # A replacement of annotation-policy-400-authorize may rely on annotation-auth-* for all checks, as in 0.2.0.
+  # Inherits: a, route, routeGuard, s
   annotation-auth-000-guards:
     template: |
       {%- import "util-annotations" for Networks -%}

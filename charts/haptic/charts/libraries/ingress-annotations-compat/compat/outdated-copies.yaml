@@ -14,6 +14,7 @@ templateSnippets:
         }
       %%}
 
+  # Inherits: a, s
   annotation-policy-001-outdated-copies:
     template: |
       {%%-
@@ -23,6 +24,7 @@ templateSnippets:
       -%%}
 
   # Admission tolerates such a route, because only the operator can update the copy.
+  # Inherits: a, s
   annotation-outdated-copies:
     template: |
       {%- import "util-annotations" for Report -%}
@@ -37,6 +39,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: policy
   route-policy-read-001-outdated-copies:
     requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
     template: |

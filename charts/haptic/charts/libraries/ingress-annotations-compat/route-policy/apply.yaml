@@ -1,5 +1,6 @@
 templateSnippets:
   # Applies the policies of a rule to `draft` and `rulePolicies`. `annotations` has the rule's settings from those.
+  # Inherits: a, annotations, attachment, draft, object, options, rule, rulePolicies
   route-policy-rule-500-apply:
     requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
     template: |

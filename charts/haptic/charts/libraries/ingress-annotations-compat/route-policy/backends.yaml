@@ -1,5 +1,6 @@
 templateSnippets:
   # With a relay, `hop` tells which backend this is. gateway/routes/backends.yaml describes the hops.
+  # Inherits: hop, object, serverOpts, settings, svcName
   gateway-backend-500-settings:
     template: |
       {%%-

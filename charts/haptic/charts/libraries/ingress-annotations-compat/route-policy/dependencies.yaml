@@ -29,6 +29,7 @@ templateSnippets:
 
   # Each route-policy-read-* snippet sees the policy's `object`, and adds to `policy`, which all its routes get.
   # It sets `policy.unresolved` for an unusable dependency, and `policy.problem` for any other error.
+  # Inherits: object, policy
   route-policy-read-100-addresses:
     template: |
       {%- import "util-names" for IsCIDR -%}
@@ -60,6 +61,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: object, policy
   route-policy-read-200-resource-metadata:
     template: |
       {%- import "util-gateway" for Problem -%}
@@ -86,6 +88,7 @@ templateSnippets:
         policy["document"] = map[string]any{"path": path, "body": toJSON(document)}
       -%%}
 
+  # Inherits: object, policy
   route-policy-read-300-credentials:
     template: |
       {%- import "util-gateway" for Problem -%}

@@ -147,6 +147,7 @@ templateSnippets:
         }
       %%}
 
+  # Inherits: report, s, spec
   route-policy-check-200-authentication:
     template: |
       {%- import "util-route-features" for HasGuardThat -%}

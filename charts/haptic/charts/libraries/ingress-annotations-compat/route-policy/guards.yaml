@@ -107,6 +107,7 @@ templateSnippets:
       %%}
 
   # After CORS, and before the first annotation that could answer another request.
+  # Inherits: a, rulePolicies, s
   annotation-policy-190-route-policies:
     template: |
       {%%-
@@ -117,6 +118,7 @@ templateSnippets:
       -%%}
 
   # A route could bypass the guards of a policy with these annotations.
+  # Inherits: a, rulePolicies, s
   route-policy-reject-annotations:
     template: |
       {%- import "util-annotations" for Invalid -%}

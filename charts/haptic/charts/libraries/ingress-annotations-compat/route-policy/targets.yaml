@@ -47,6 +47,7 @@ templateSnippets:
 
   # Runs once for a `route` that has the policies `targets`, even if it is quarantined or has no `attachments`.
   # A guard for a missing rule closes the route, because any of its rules could be the renamed one.
+  # Inherits: attachments, options, route, targets
   gateway-targeted-route-500-policies:
     requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
     template: |

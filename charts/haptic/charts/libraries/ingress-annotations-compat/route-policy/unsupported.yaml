@@ -6,6 +6,7 @@ _policySchema:
     x-kubernetes-preserve-unknown-fields: true
 
 templateSnippets:
+  # Inherits: report, spec
   route-policy-check-900-unsupported:
     template: |
       {%%-

@@ -17,6 +17,7 @@ templateSnippets:
           .endif
 
   # Varnish fails on interim responses, which HTTP rules cannot remove. So a TCP proxy comes first.
+  # Inherits: forwardToBackend
   cache-origin:
     template: |
       {% import "util-bind" for Bind %}

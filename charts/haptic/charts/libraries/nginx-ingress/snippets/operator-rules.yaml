@@ -1,11 +1,13 @@
 # Keeps a tenant's settings from skipping what the operator's hooks and global snippets enforce.
 templateSnippets:
+  # Inherits: route
   passthrough-check-600-nginx-snippets:
     template: |
       {%- if route.hasGlobalReturn -%}
       return or limit_except in a snippet of extraContext.nginxIngress
       {% end -%}
 
+  # Inherits: ingress, options, path, rank, route
   ingress-finish-050-nginx-locations:
     template: |
       {%%-
@@ -15,6 +17,7 @@ templateSnippets:
       -%%}
 
   # A location of the server-snippet runs none of the route's guards. Its author may skip only those of annotations.
+  # Inherits: ingress, options, path, rank, route
   nginx-close-locations:
     template: |
       {%- import "util-route-features" for UserSettings -%}

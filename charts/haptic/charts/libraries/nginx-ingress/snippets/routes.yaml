@@ -12,6 +12,7 @@ templatingSettings:
 
 templateSnippets:
   # The oldest server-snippet of a host applies to all of this dialect's Ingresses there. hosts.yaml publishes it.
+  # Inherits: host, ingress, options
   ingress-host-610-nginx-server-snippet:
     template: |
       {%%-
@@ -31,6 +32,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: a, s
   annotation-dialect-690-nginx-snippets:
     template: |
       {%%-
@@ -40,6 +42,7 @@ templateSnippets:
       -%%}
 
   # An Ingress without a send_timeout of its own inherits that of its host's server-snippet or the global snippets.
+  # Inherits: options, s, serverOpts
   annotation-backend-110-nginx-send-timeout:
     template: |
       {%%-
@@ -48,6 +51,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: options, serverOpts
   nginx-inherited-send-timeout:
     template: |
       {%- import "util-nginx-directives" for Equivalent -%}
@@ -65,6 +69,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: a, s
   nginx-snippet-settings:
     template: |
       {%- import "util-annotations" for Derive -%}
@@ -85,6 +90,7 @@ templateSnippets:
       -%%}
 
   # After the client certificate, which NGINX checks first, and before the other access checks.
+  # Inherits: a, ingress, options, path, route, s
   annotation-policy-215-nginx-snippets:
     template: |
       {%%-
@@ -93,6 +99,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: a, ingress, options, path, route, s
   nginx-snippet-steps:
     template: |
       {%- import "util-annotations" for Flag, Once, Report -%}
@@ -212,6 +219,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: route
   annotation-policy-715-nginx-snippets:
     template: '{% if route.hasNginxSnippet %}nginx_proxy!{% end %}'
 

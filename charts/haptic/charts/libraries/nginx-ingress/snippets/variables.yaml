@@ -76,6 +76,7 @@ templateSnippets:
         }
       %%}
 
+  # Inherits: a, entry
   annotation-expand-600-nginx-variables:
     template: |
       {%- import "util-annotation-values" for IsTemplate -%}
@@ -85,6 +86,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: options
   ingress-host-630-nginx-variables:
     template: |
       {%%-
@@ -109,6 +111,7 @@ templateSnippets:
 
   # Stores a copy of `own` for the hosts with this server-snippet. It has its own cache, because computing a cached
   # value can close only one copy.
+  # Inherits: cacheKey, options, own
   nginx-bind-variables:
     template: |
       {%- import "util-annotation-values" for IsTemplate -%}
@@ -156,6 +159,7 @@ templateSnippets:
       -%%}
 
   # Removes `setting` and what it implies. As for any invalid value, the operator's default takes its place.
+  # Inherits: s, setting, sources
   nginx-ignore-annotation:
     template: |
       {%- import "util-annotation-entries" for DefaultEntry -%}
@@ -174,6 +178,7 @@ templateSnippets:
       -%%}
 
   # Divides the auth-snippet into a.authRequestHeaders, a.authProgram and a.emptyVariables.
+  # Inherits: a, all, s
   nginx-auth-request:
     template: |
       {%- import "util-annotation-references" for ConfigMapHeaders -%}
@@ -227,6 +232,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: a, options
   annotation-policy-216-nginx-auth-snippet:
     template: |
       {%- import "util-route-filters" for Filter -%}

@@ -1,6 +1,7 @@
 # Keeps users' copies of the snippets of 0.4.0 working.
 templateSnippets:
   # A user's copy of util-shared-ownership from 0.4.0 reads the hand-overs from this cell.
+  # Inherits: attachments
   gateway-published-520-shared-hand-overs:
     template: |
       {%- import "util-shared-record" for HasHandOver -%}

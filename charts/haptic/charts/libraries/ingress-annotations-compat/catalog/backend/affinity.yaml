@@ -77,6 +77,7 @@ _policySchema:
   backend.affinity.keywords: {description: "Replaces HAProxy's cookie keywords indirect, nocache and httponly."}
 
 templateSnippets:
+  # Inherits: path, s, serverOpts
   annotation-backend-500-affinity:
     template: |
       {%%-
@@ -86,6 +87,7 @@ templateSnippets:
       -%%}
 
   # A separate snippet, so that other backends do not pay for its import.
+  # Inherits: path, s, serverOpts
   annotation-affinity:
     template: |
       {%- import "util-route-sessions" for Affinity, WithAffinity -%}

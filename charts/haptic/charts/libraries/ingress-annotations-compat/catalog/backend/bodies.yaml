@@ -53,6 +53,7 @@ _policySchema:
   backend.bandwidth.download: {description: "Bytes per second for a response, such as 1m."}
 
 templateSnippets:
+  # Inherits: add, s, serverOpts
   annotation-backend-600-bodies:
     template: |
       {%%-

@@ -84,6 +84,7 @@ _policySchema:
   backend.agentCheck.address: {description: IPv4 address of the agent. The default is the pod's.}
 
 templateSnippets:
+  # Inherits: add, s, serverOpts, svcName
   annotation-backend-400-health-checks:
     template: |
       {%- import "util-escape" for Quote -%}

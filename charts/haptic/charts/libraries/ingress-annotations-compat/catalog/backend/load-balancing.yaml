@@ -74,6 +74,7 @@ _policySchema:
   backend.standalone: {description: "Gives each rule a backend of its own, so that rules share no connection limit."}
 
 templateSnippets:
+  # Inherits: report, spec
   route-policy-check-600-load-balancing:
     template: |
       {%%-
@@ -85,6 +86,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: add, s, serverOpts
   annotation-backend-300-balancing:
     template: |
       {%%-

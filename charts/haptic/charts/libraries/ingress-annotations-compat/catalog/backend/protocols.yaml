@@ -96,6 +96,7 @@ _policySchema:
   backend.tls.versions: {description: "The lowest and highest version, such as TLSv1.2.", maxItems: 4}
 
 templateSnippets:
+  # Inherits: a, add, s, serverOpts
   annotation-backend-050-protocol:
     template: |
       {%- import "util-annotation-references" for CAOptions -%}
@@ -162,6 +163,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: add, s
   annotation-tls-parameters:
     template: |
       {%%-

@@ -32,6 +32,7 @@ _policySchema:
   backend.retry.conditions: {description: "HAProxy's retry-on conditions, such as conn-failure or \"503\"."}
 
 templateSnippets:
+  # Inherits: add, s, serverOpts
   annotation-backend-200-retries:
     template: |
       {%%-

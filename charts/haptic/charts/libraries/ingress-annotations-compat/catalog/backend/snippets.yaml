@@ -29,6 +29,7 @@ templatingSettings:
 
 templateSnippets:
   # These settings exist only with extraContext.annotations.allowSnippets. HAProxy's own check validates them.
+  # Inherits: add, s
   annotation-backend-900-snippets:
     template: |
       {%- import "util-annotations" for Rule -%}

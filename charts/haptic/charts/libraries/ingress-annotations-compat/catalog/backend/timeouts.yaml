@@ -60,6 +60,7 @@ _policySchema:
   backend.timeouts: {description: The rule's own timeouts take precedence., minProperties: 1}
 
 templateSnippets:
+  # Inherits: ingress, s, serverOpts
   annotation-backend-100-timeouts:
     template: |
       {%%-

@@ -54,6 +54,7 @@ _policySchema:
     description: "Whether this policy's allow list and methods must all pass, which is the default, or just one."
 
 templateSnippets:
+  # Inherits: guard, s
   route-guard-request-100-deny-list:
     template: |
       {%- import "util-annotations" for Networks -%}
@@ -67,6 +68,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: report, spec
   route-policy-check-100-address-lists:
     template: |
       {%%-

@@ -100,6 +100,7 @@ templateSnippets:
         })
       -%%}
 
+  # Inherits: guard, s
   route-guard-auth-200-api-key:
     template: |
       {%- import "util-annotation-references" for UnusableSecret -%}

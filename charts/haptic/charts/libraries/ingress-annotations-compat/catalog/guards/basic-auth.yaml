@@ -97,6 +97,7 @@ templateSnippets:
         shared.Return("Refused lines: " + text + ".")
       -%%}
 
+  # Inherits: guard, s
   route-guard-auth-100-basic:
     template: |
       {%- import "util-annotation-references" for UnusableSecret -%}

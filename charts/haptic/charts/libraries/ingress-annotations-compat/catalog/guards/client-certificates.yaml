@@ -40,6 +40,7 @@ templatingSettings:
 
 templateSnippets:
   # Right after the certificate check, so that auth services get the name.
+  # Inherits: s
   annotation-policy-211-common-name:
     template: |
       {%- import "util-route-filters" for Filter -%}
@@ -111,6 +112,7 @@ templateSnippets:
       {%- import "util-read-secret" for ReadSecret -%}
       {%- shared.Return(Revocations(props.secret, ReadSecret(props.secret)["ca.crl"])) -%}
 
+  # Inherits: a, rank, s
   annotation-input-200-client-ca:
     template: |
       {%- import "util-annotation-references" for CAOptions, ReadCA -%}
@@ -139,6 +141,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: certificates, ingress, options, rank, tls
   ingress-tls-500-annotations:
     template: |
       {%- import "util-tls-wildcards" for HandshakeOptions -%}
@@ -156,6 +159,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: ca, certificates, ingress, options, rank, tls
   annotation-tls:
     template: |
       {%- import "ingress-reservations" for IsReserved -%}
@@ -245,6 +249,7 @@ templateSnippets:
           tune.ssl.cachesize 0
       {% end %}
 
+  # Inherits: a, ingress, options, path, route, s
   annotation-policy-210-client-certificates:
     template: |
       {%- import "util-annotation-challenges" for ServesOnlyChallenges -%}
@@ -293,6 +298,7 @@ templateSnippets:
       -%%}
 
   # Asks for client certificates on a host that has only the default certificate. Any other certificate wins.
+  # Inherits: a, ingress, options, route
   annotation-default-certificate:
     template: |
       {%- import "util-annotations" for Unresolved -%}

@@ -130,6 +130,7 @@ templateSnippets:
         }
       %%}
 
+  # Inherits: a, path, route, s
   annotation-auth-400-external:
     template: |
       {%- import "util-annotation-references" for ConfigMapHeaders -%}

@@ -168,6 +168,7 @@ templateSnippets:
         }
       %%}
 
+  # Inherits: object, policy
   route-policy-read-240-jwt-providers:
     requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
     template: |

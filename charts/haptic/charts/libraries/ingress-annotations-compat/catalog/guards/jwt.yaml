@@ -227,6 +227,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: guard, s
   route-guard-auth-300-jwt:
     template: |
       {%- import "util-former-names" for LeavesJWTToReplacement -%}
@@ -236,6 +237,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: guard, s
   route-jwt-check:
     template: |
       {%- import "util-annotation-references" for UnusableSecret -%}
@@ -314,6 +316,7 @@ templateSnippets:
         })
       -%%}
 
+  # Inherits: report, spec
   route-policy-check-300-jwt:
     template: |
       {%- import "util-jwt-keys" for IsAllowedURL, URLNotAllowed -%}

@@ -102,6 +102,7 @@ _policySchema:
     maximum: 1048576
 
 templateSnippets:
+  # Inherits: guard, s
   route-guard-limit-500-rates:
     template: |
       {%- import "util-annotations" for Invalid, Networks -%}
@@ -141,6 +142,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: report, s, spec
   route-policy-check-400-rate-limits:
     template: |
       {%%-

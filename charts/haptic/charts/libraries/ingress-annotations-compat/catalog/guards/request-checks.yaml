@@ -41,6 +41,7 @@ _policySchema:
   request.maxBodySize: {description: Such as 10m. A larger Content-Length gets 413.}
 
 templateSnippets:
+  # Inherits: s
   route-guard-request-500-checks:
     template: |
       {%- import "util-route-filters" for Filter -%}

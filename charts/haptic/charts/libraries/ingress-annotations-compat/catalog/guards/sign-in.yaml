@@ -112,6 +112,7 @@ templateSnippets:
       %%}
 
   # After the other checks, because it may ask the sidecar.
+  # Inherits: guard, s
   route-guard-auth-900-sign-in:
     template: |
       {%%-
@@ -121,6 +122,7 @@ templateSnippets:
       -%%}
 
   # A distinguished name has commas too.
+  # Inherits: a, s
   annotation-policy-011-sign-in-groups:
     template: |
       {%%-
@@ -135,6 +137,7 @@ templateSnippets:
       -%%}
 
   # Lists without sso-auth narrow the sign-in of the Gateway's policy, whose guards have just run.
+  # Inherits: a, rulePolicies, s
   annotation-policy-191-narrow-sign-in:
     template: |
       {%%-
@@ -144,6 +147,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: a, lists, rulePolicies, s
   route-narrow-sign-in:
     template: |
       {%- import "util-annotation-references" for SecretData -%}
@@ -175,6 +179,7 @@ templateSnippets:
         Report(a, a.sources[lists[0]], "InvalidAnnotationValue", advice, false)
       -%%}
 
+  # Inherits: guard, s
   route-sign-in:
     template: |
       {%- import "util-annotation-references" for SecretData, UnusableSecret -%}
@@ -215,6 +220,7 @@ templateSnippets:
         show step
       -%%}
 
+  # Inherits: object, policy
   route-policy-read-250-sign-in:
     requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
     template: |

@@ -12,6 +12,7 @@ templatingSettings:
 
 templateSnippets:
   # Under passthrough, the SNI name selects the route.
+  # Inherits: s
   annotation-dialect-900-sni:
     template: |
       {%%-
@@ -20,6 +21,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: s
   annotation-policy-110-sni:
     template: |
       {%- import "util-route-redirects" for RequireSNIStep -%}

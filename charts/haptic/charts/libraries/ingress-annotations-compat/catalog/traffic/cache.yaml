@@ -102,6 +102,7 @@ _policySchema:
   cache.varyHeaders: {description: "Request headers that are part of the key. X-Haptic-* headers are reserved."}
 
 templateSnippets:
+  # Inherits: a, ingress, rulePolicies, s
   annotation-policy-900-cache:
     template: |
       {%%-
@@ -110,6 +111,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: a, ingress, rulePolicies, s
   annotation-cache:
     template: |
       {%- import "util-annotations" for Invalid, Once, Report -%}
@@ -155,6 +157,7 @@ templateSnippets:
       -%%}
 
   # A backend's own rules may be a guard, and a hit would skip them.
+  # Inherits: add, s, serverOpts
   annotation-backend-890-cache:
     template: |
       {%%-
@@ -163,6 +166,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: report, spec
   route-policy-check-500-cache:
     template: |
       {%%-
@@ -176,6 +180,7 @@ templateSnippets:
       -%%}
 
   # spec.cache turns the cache on, with separate entries for each consumer.
+  # Inherits: object, policy
   route-policy-read-050-cache:
     template: |
       {%%-

@@ -46,6 +46,7 @@ templatingSettings:
         defaultDoc: "`true`"
 
 templateSnippets:
+  # Inherits: a, s
   annotation-input-110-canary-weight:
     template: |
       {%%-
@@ -56,6 +57,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: a, rank, s
   annotation-input-100-canary:
     template: |
       {%%-
@@ -84,6 +86,7 @@ templateSnippets:
 
   # The main Ingress requests the canary's backend. One without its settings, such as affinity, would stand in for that
   # while a reload is pending.
+  # Inherits: options
   ingress-options-510-canary:
     template: |
       {%%-
@@ -91,6 +94,7 @@ templateSnippets:
         options["skipsBackends"] = options.isCanary
       -%%}
 
+  # Inherits: a, canary, canaryKey, ingress, options, route, s
   annotation-policy-550-canary:
     template: |
       {%- import "ingress-backend" for BackendFor -%}

@@ -45,6 +45,7 @@ templatingSettings:
         doc: Seconds for which browsers may cache a preflight response.
 
 templateSnippets:
+  # Inherits: a, s
   annotation-policy-160-cors:
     template: |
       {%- import "util-route-headers" for CORS, CORSStep -%}

@@ -85,6 +85,7 @@ templateSnippets:
         }
       %%}
 
+  # Inherits: a, ingress, options, path, route, s
   annotation-policy-560-default-backend:
     template: |
       {%%-
@@ -93,6 +94,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: a, ingress, options, path, route, s
   annotation-default-backend:
     template: |
       {%- import "util-detours" for Detour -%}

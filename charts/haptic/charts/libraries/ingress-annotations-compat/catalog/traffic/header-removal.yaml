@@ -21,6 +21,7 @@ templatingSettings:
 
 # Each removal precedes the annotations that set headers, so those can replace a header.
 templateSnippets:
+  # Inherits: a, s
   annotation-policy-140-remove-response-headers:
     template: |
       {%%-
@@ -29,6 +30,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: a, s
   annotation-policy-590-remove-request-headers:
     template: |
       {%%-
@@ -37,6 +39,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: a, s, side
   annotation-remove-headers:
     template: |
       {%- import "util-annotations" for Invalid -%}

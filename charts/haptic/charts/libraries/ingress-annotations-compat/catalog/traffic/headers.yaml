@@ -57,6 +57,7 @@ _policySchema:
 
 templateSnippets:
   # These come before access control, so that rejections carry the headers too.
+  # Inherits: a, s
   annotation-policy-150-response-headers:
     template: |
       {%- import "util-annotation-references" for ConfigMapHeaders -%}
@@ -89,6 +90,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: a, s
   annotation-policy-600-request-headers:
     template: |
       {%- import "util-annotations" for Invalid, Rule -%}

@@ -27,6 +27,7 @@ templatingSettings:
         doc: Status of the redirect from another host name.
 
 templateSnippets:
+  # Inherits: ingress, rank, route, s
   annotation-hosts-100-aliases:
     template: |
       {%- import "ingress-publish-route" for PublishRoute -%}
@@ -59,6 +60,7 @@ templateSnippets:
         }
       %%}
 
+  # Inherits: a, ingress, rank, route, s
   annotation-hosts-200-redirects:
     template: |
       {%- import "ingress-publish-route" for PublishRoute -%}

@@ -31,6 +31,7 @@ _policySchema:
   accessLog.captureLength: {description: Bytes per value. The default is 128.}
 
 templateSnippets:
+  # Inherits: route, s
   annotation-policy-050-logging:
     template: |
       {%- import "util-annotations" for Flag, Rule -%}

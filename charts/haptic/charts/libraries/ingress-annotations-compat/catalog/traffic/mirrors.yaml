@@ -17,6 +17,7 @@ templatingSettings:
         doc: Host header of the mirrored requests.
 
 templateSnippets:
+  # Inherits: a, options, s
   annotation-policy-800-mirror:
     template: |
       {%%-
@@ -25,6 +26,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: a, options, s
   annotation-mirror:
     template: |
       {%- import "util-annotation-urls" for ParseURL, URLBackend -%}

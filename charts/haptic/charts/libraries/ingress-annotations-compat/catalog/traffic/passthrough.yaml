@@ -18,6 +18,7 @@ templatingSettings:
         doc: Service port that serves HTTP for a passthrough host.
 
 templateSnippets:
+  # Inherits: add, options, s
   annotation-backend-010-passthrough:
     template: |
       {%%-
@@ -41,6 +42,7 @@ templateSnippets:
       -%%}
 
   # Prepares the route for the host's HTTP requests.
+  # Inherits: a, ingress, options, path, route, s
   annotation-policy-020-passthrough:
     template: |
       {%%-
@@ -49,6 +51,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: a, ingress, options, path, route, s
   annotation-passthrough-route:
     template: |
       {%- import "util-annotations" for Derive, Invalid -%}
@@ -78,6 +81,7 @@ templateSnippets:
         show Filter("passthrough")
       -%%}
 
+  # Inherits: ingress, options, path, rank, route
   ingress-finish-500-passthrough:
     template: |
       {%%-
@@ -94,6 +98,7 @@ templateSnippets:
       -%%}
 
   # Each passthrough-check-* snippet sees the finished `route`, and prints a line for each guard that needs HTTP.
+  # Inherits: a, route
   passthrough-check-100-steps:
     template: |
       {%- import "util-annotations" for Networks -%}
@@ -119,6 +124,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: route
   passthrough-check-200-route:
     template: |
       {%%-
@@ -132,6 +138,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: ingress, inherited, path
   passthrough-check-300-backend:
     template: |
       {%- import "ingress-backend" for BackendOptions -%}
@@ -146,6 +153,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: ingress, options, path, rank, route
   annotation-passthrough-host:
     template: |
       {%- import "ingress-backend" for BackendFor -%}

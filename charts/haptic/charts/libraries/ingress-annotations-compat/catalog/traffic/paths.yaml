@@ -15,6 +15,7 @@ templatingSettings:
 
 templateSnippets:
   # A dialect may set route.pattern, an expression that matches from the start of the path, in an earlier snippet.
+  # Inherits: a, ingress, path, route, s
   annotation-path-500-path-type:
     template: |
       {%- import "util-annotation-values" for IsRegex -%}

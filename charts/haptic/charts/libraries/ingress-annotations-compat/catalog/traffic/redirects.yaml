@@ -103,6 +103,7 @@ _policySchema:
   fixedResponse.body: {description: The default is a standard page., minLength: 1, maxLength: 6000}
 
 templateSnippets:
+  # Inherits: ingress, options, rank, route, s
   annotation-policy-100-https:
     template: |
       {%- import "ingress-certificates" for HasTLS -%}
@@ -141,6 +142,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: s
   annotation-policy-500-redirects:
     template: |
       {%- import "util-route-backends" for RespondStep, Response -%}

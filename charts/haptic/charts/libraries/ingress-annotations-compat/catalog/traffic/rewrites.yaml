@@ -67,6 +67,7 @@ _policySchema:
   responseRewrites.location.to: {minLength: 1, maxLength: 1024}
 
 templateSnippets:
+  # Inherits: path, route, s
   annotation-policy-700-rewrites:
     template: |
       {%- import "util-expressions" for ToPCRE -%}

@@ -29,6 +29,7 @@ templatingSettings:
 
 templateSnippets:
   # A change of the scheme alone is the HTTPS redirect, which precedes the guards and lets ACME challenges pass.
+  # Inherits: a, s
   annotation-dialect-900-redirect-scheme:
     template: |
       {%- import "util-annotations" for Derive -%}
@@ -43,6 +44,7 @@ templateSnippets:
       -%%}
 
   # Sets route.prefixes to the paths of a rule's matches, unless one of them is an expression.
+  # Inherits: route, rule
   gateway-route-450-prefixes:
     template: |
       {%%-
@@ -57,6 +59,7 @@ templateSnippets:
       -%%}
 
   # A client on plain HTTP goes straight to an HTTPS target, before a guard can ask it for credentials.
+  # Inherits: a, path, route, s
   annotation-policy-090-redirect-plain-http:
     template: |
       {%%-
@@ -67,6 +70,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: a, path, route, s
   annotation-policy-510-redirect:
     template: |
       {%%-
@@ -77,6 +81,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: a, isEarly, path, route, s
   annotation-url-redirect:
     template: |
       {%- import "util-annotations" for Invalid -%}
