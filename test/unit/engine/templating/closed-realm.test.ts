@@ -182,7 +182,7 @@ test("no sandbox escape attempt by a template reaches a JavaScript global, a pro
 });
 
 test("templates cannot reach V8's gc function even if it is exposed", () => {
-  const code = `import { compileInRealm } from "./src/templating/runtime/realm.ts";
+  const code = `import { compileInRealm } from "./src/engine/templating/runtime/realm.ts";
     process.stdout.write(compileInRealm("try { gc = 1 } catch {} return typeof gc + NaN + Infinity + undefined", "probe")({}, 0));`;
   const { stdout, stderr } = spawnSync(process.execPath, ["--expose-gc", "--input-type=module", "--eval", code], {
     cwd: resolve(import.meta.dirname, "../../../.."),
