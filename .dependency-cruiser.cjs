@@ -1,4 +1,5 @@
 // The layout is the architecture: imports go down. `npm run check layers` fails on an edge that goes up or sideways.
+// test/unit/tools/path-rules.test.ts needs a violation of each rule.
 const path = require("node:path");
 
 /** The layers within each folder, from the top. A layer may import its own row and the rows below it. */
@@ -69,6 +70,14 @@ const upward = Object.entries(layers).flatMap(([folder, rows]) =>
   }),
 );
 
+const unlisted = Object.entries(layers).map(([folder, rows]) => ({
+  name: "every-folder-has-a-layer",
+  comment: "Add the new folder to `layers` in .dependency-cruiser.cjs.",
+  severity: "error",
+  from: {},
+  to: { path: `^${folder}/[^/]+/`, pathNot: `^${folder}/(${rows.flat().join("|")})/` },
+}));
+
 /** @type {import("dependency-cruiser").IConfiguration} */
 module.exports = {
   forbidden: [
@@ -80,6 +89,7 @@ module.exports = {
       to: { circular: true },
     },
     ...upward,
+    ...unlisted,
     {
       name: "features-declare-their-services",
       comment: "The files in src/controller itself assemble its folders, which may import only the ports from there.",
