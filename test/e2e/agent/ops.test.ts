@@ -365,7 +365,7 @@ check34(
 
 check34("the agent acknowledges a server's removal at once, and lets its in-flight request finish", async () => {
   const { pod, controller, world } = await start("3.4", "127.93.5.1");
-  const slow = await startServers("127.93.0.2", [9009], 600);
+  const slow = await startServers("127.93.0.2", [9009], 2_000);
   const at = { backend: "one", server: "slow" };
   await controller.change(filesOf(world), [
     { kind: "server_add", ...at, address: "127.93.0.2", port: 9009 },
@@ -373,13 +373,7 @@ check34("the agent acknowledges a server's removal at once, and lets its in-flig
   ]);
   await controller.change(filesOf(world), [{ kind: "server_disable", backend: "one", server: "s1" }]);
   const running = get(pod.address, "one.example");
-  await until(
-    "the request runs",
-    async () =>
-      /\bscur\b|slow,.*,1,/.test(await pod.runtime("show servers conn one")) ||
-      (await pod.runtime("show sess")).includes("127.93.0.2"),
-    400,
-  ).catch(() => undefined);
+  await until("the request runs", async () => (await pod.runtime("show sess")).includes("srv=slow"));
   const result = await controller.change(filesOf(world), [
     { kind: "server_enable", backend: "one", server: "s1" },
     { kind: "server_disable", ...at },
