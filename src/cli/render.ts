@@ -66,7 +66,13 @@ function onlySnippet({ spec, sources }: Loaded, name: string): Pick<Loaded, "spe
   };
 }
 
-function write(files: readonly Output[], directory: string, isComplete: boolean): void {
+/** Tracing needs a profile too, because the profile sees each template start and end. */
+function createProfile(flags: { readonly profile: boolean; readonly trace: boolean }): Profile | undefined {
+  if (!flags.profile && !flags.trace) return undefined;
+  return new Profile(() => performance.now(), flags.trace ? say : undefined);
+}
+
+function writeOutputs(files: readonly Output[], directory: string, isComplete: boolean): void {
   for (const { path, blocks, secret } of files) {
     const target = join(directory, path);
     createOutputDirectory(dirname(target));
@@ -96,10 +102,10 @@ export const command = defineCommand({
     const haproxy =
       flags.check || flags.haproxy !== undefined ? await findHaproxy(flags.haproxy, { needsLua }) : undefined;
 
-    const profile =
-      flags.profile || flags.trace ? new Profile(() => performance.now(), flags.trace ? say : undefined) : undefined;
+    const profile = createProfile(flags);
     const program = await compile(templates, profile && { profile });
     for (const { text } of program.warnings) process.stderr.write(`${text}\n`);
+
     const { stores, notes, warnings } = loadStores(loaded);
     const snapshot = stores.snapshot();
     const httpNotes: string[] = [];
@@ -112,18 +118,22 @@ export const command = defineCommand({
     };
     const outcome = await program.createService().render(context, new AbortController().signal);
     const { result } = outcome;
+
     const planFiles = [...(result?.plan.files.values() ?? [])];
-    const checked = flags.check && haproxy !== undefined && result !== undefined;
-    const verdict = checked ? await check(planFiles, haproxy) : undefined;
-    const needsOrigins = result !== undefined && (flags["explain-lines"] || verdict?.accepted === false);
+    const shouldCheck = flags.check && haproxy !== undefined && result !== undefined;
+    const verdict = shouldCheck ? await check(planFiles, haproxy) : undefined;
+    const isRejected = verdict?.accepted === false;
+    const needsOrigins = result !== undefined && (flags["explain-lines"] || isRejected);
     const origins = needsOrigins ? await traceOrigins(planFiles, program, context) : undefined;
+
     const { files, objects } =
       result === undefined ? { files: [], objects: [] } : selectOutputs(planFiles, listObjects(result), flags.only);
     const directory = flags["output-dir"];
     if (directory !== undefined && result !== undefined) {
-      write([...files, ...objects], directory, flags.only.length === 0);
+      writeOutputs([...files, ...objects], directory, flags.only.length === 0);
     }
-    const single = (flags.snippet !== undefined || flags.only.length > 0) && files.length + objects.length === 1;
+    const hasSelection = flags.snippet !== undefined || flags.only.length > 0;
+    const single = hasSelection && files.length + objects.length === 1;
     return printReport({
       form,
       outcome,
@@ -136,7 +146,7 @@ export const command = defineCommand({
       single,
       objects,
       explained: flags["explain-lines"] ? origins : undefined,
-      errorOrigins: verdict?.accepted === false ? findErrorOrigins(verdict.message, origins!) : [],
+      errorOrigins: isRejected ? findErrorOrigins(verdict.message, origins!) : [],
     });
   },
 });

@@ -253,21 +253,8 @@ export class ControllerMetrics {
   /** Updates the metrics from a bus event. */
   note(event: BusEvent): void {
     const counters = this.#counters;
-    let ofType = this.#eventsByType.get(event.type);
-    if (ofType === undefined) {
-      ofType = counters.events.labels({ type: event.type });
-      this.#eventsByType.set(event.type, ofType);
-    }
-    ofType.inc();
-    const outcome = this.#deployment.note(event);
-    if (outcome === "failed") {
-      counters.deploymentErrors.inc();
-      counters.consecutiveFailures.inc();
-    } else if (outcome === "succeeded") {
-      counters.consecutiveFailures.set(0);
-      counters.converged.set(this.#fleet);
-      counters.lastSync.set(this.#wallClock() / 1_000);
-    }
+    this.#countEvent(event);
+    this.#noteDeploymentOutcome(event);
     switch (event.type) {
       case "TERM.BEGAN":
         counters.transitions.inc();
@@ -291,17 +278,8 @@ export class ControllerMetrics {
       case "DEPLOYMENT.COMPLETED":
         counters.deployments.inc();
         return counters.converged.set(event.succeeded);
-      case "PODS.CHANGED": {
-        this.#fleet = event.pods.length;
-        if (this.#leadingSince !== undefined) counters.fleet.set(this.#fleet);
-        const names = new Map(event.pods.map((pod) => [pod.id, `${pod.namespace}/${pod.name}`]));
-        for (const [id, name] of this.#podNames) {
-          if (![...names.values()].includes(name)) this.#forget(name);
-          if (!names.has(id)) this.#podNames.delete(id);
-        }
-        for (const [id, name] of names) this.#podNames.set(id, name);
-        return;
-      }
+      case "PODS.CHANGED":
+        return this.#notePods(event);
       case "HTTP.FETCHED":
         return counters.httpFetches.inc({ result: event.result });
       case "HTTP.CHANGED":
@@ -338,6 +316,40 @@ export class ControllerMetrics {
         return;
       default:
     }
+  }
+
+  #countEvent(event: BusEvent): void {
+    let counter = this.#eventsByType.get(event.type);
+    if (counter === undefined) {
+      counter = this.#counters.events.labels({ type: event.type });
+      this.#eventsByType.set(event.type, counter);
+    }
+    counter.inc();
+  }
+
+  #noteDeploymentOutcome(event: BusEvent): void {
+    const counters = this.#counters;
+    const outcome = this.#deployment.note(event);
+    if (outcome === "failed") {
+      counters.deploymentErrors.inc();
+      counters.consecutiveFailures.inc();
+    } else if (outcome === "succeeded") {
+      counters.consecutiveFailures.set(0);
+      counters.converged.set(this.#fleet);
+      counters.lastSync.set(this.#wallClock() / 1_000);
+    }
+  }
+
+  /** Updates the size of the fleet, and drops the series of pods that are gone. */
+  #notePods(event: Extract<BusEvent, { type: "PODS.CHANGED" }>): void {
+    this.#fleet = event.pods.length;
+    if (this.#leadingSince !== undefined) this.#counters.fleet.set(this.#fleet);
+    const names = new Map(event.pods.map((pod) => [pod.id, `${pod.namespace}/${pod.name}`]));
+    for (const [id, name] of this.#podNames) {
+      if (![...names.values()].includes(name)) this.#forget(name);
+      if (!names.has(id)) this.#podNames.delete(id);
+    }
+    for (const [id, name] of names) this.#podNames.set(id, name);
   }
 
   renderMeasured(cacheState: string): void {

@@ -56,11 +56,12 @@ const MAX_ERROR = 1024;
 const MAX_ENTRIES_BYTES = 120_000;
 
 const MODES: ReadonlySet<string> = new Set(["runtime", "file_only", "reload", "scheduled", "noop", "rejected"]);
-const cut = (text: string, limit: number): string => (text.length <= limit ? text : `${text.slice(0, limit - 1)}…`);
+const truncate = (text: string, limit: number): string =>
+  text.length <= limit ? text : `${text.slice(0, limit - 1)}…`;
 
 /** Limits the reasons to eight. If there are more, the last entry gives the number omitted. */
 export function fewReasons(reasons: readonly string[]): readonly string[] {
-  const short = reasons.map((reason) => cut(reason, MAX_REASON));
+  const short = reasons.map((reason) => truncate(reason, MAX_REASON));
   if (short.length <= MAX_REASONS) return short;
   return [...short.slice(0, MAX_REASONS - 1), `and ${short.length - MAX_REASONS + 1} more`];
 }
@@ -165,43 +166,50 @@ export class PodTracker {
     plans: (pod: string) => PodPlans,
     checksum: (planId: string) => string | undefined,
   ): readonly DeployedToPod[] {
-    const former = new Map(published.map((entry) => [entry.podName, entry]));
-    const formerOf = ({ id, name }: PodIdentity): DeployedToPod | undefined => {
-      const entry = former.get(name);
+    const publishedByName = new Map(published.map((entry) => [entry.podName, entry]));
+    const publishedEntryOf = ({ id, name }: PodIdentity): DeployedToPod | undefined => {
+      const entry = publishedByName.get(name);
       return entry?.podUID === uidOf(id) && (entry.podRuntimeID ?? "") === runtimeOf(id) ? entry : undefined;
     };
-    const made = new Map<string, DeployedToPod>();
+    const entriesByName = new Map<string, DeployedToPod>();
     for (const pod of this.#candidates) {
-      const entry = formerOf(pod);
-      if (entry !== undefined) made.set(pod.name, entry);
+      const entry = publishedEntryOf(pod);
+      if (entry !== undefined) entriesByName.set(pod.name, entry);
     }
     for (const pod of this.#admitted) {
-      made.set(pod.name, entryOf(pod, this.#outcomes.get(pod.id), formerOf(pod), plans(pod.id), checksum));
+      entriesByName.set(
+        pod.name,
+        entryOf(pod, this.#outcomes.get(pod.id), publishedEntryOf(pod), plans(pod.id), checksum),
+      );
     }
-    const sorted = [...made.values()].sort((a, b) => (a.podName < b.podName ? -1 : 1)).slice(0, MAX_PODS);
+    const sorted = [...entriesByName.values()].sort((a, b) => (a.podName < b.podName ? -1 : 1)).slice(0, MAX_PODS);
     const fits = (entries: readonly DeployedToPod[]): boolean =>
       Buffer.byteLength(JSON.stringify(entries)) <= MAX_ENTRIES_BYTES;
     if (fits(sorted)) return sorted;
-    const first = sorted.map((entry) => ({ ...entry, reasons: firstReason(entry.reasons ?? []) }));
-    if (fits(first)) return first;
+    const withOneReason = sorted.map((entry) => ({ ...entry, reasons: firstReason(entry.reasons ?? []) }));
+    if (fits(withOneReason)) return withOneReason;
     return sorted.map(({ lastError, ...entry }) => ({
       ...entry,
       reasons: [],
-      ...(lastError !== undefined && { lastError: cut(lastError, 64) }),
+      ...(lastError !== undefined && { lastError: truncate(lastError, 64) }),
     }));
   }
 }
 
-/** `silent` is the published entry of a pod that has applied nothing in this term. */
+/** `inheritedEntry` is the published entry of a pod that has applied nothing in this term. */
 function errorFields(
   error: PodError | undefined,
-  silent: DeployedToPod | undefined,
+  inheritedEntry: DeployedToPod | undefined,
 ): Pick<DeployedToPod, "lastError" | "lastErrorAt" | "consecutiveErrors"> {
   if (error !== undefined) {
     const { message, since, count } = error;
-    return { lastError: cut(message, MAX_ERROR), lastErrorAt: new Date(since).toISOString(), consecutiveErrors: count };
+    return {
+      lastError: truncate(message, MAX_ERROR),
+      lastErrorAt: new Date(since).toISOString(),
+      consecutiveErrors: count,
+    };
   }
-  const { lastError, lastErrorAt, consecutiveErrors = 0 } = silent ?? {};
+  const { lastError, lastErrorAt, consecutiveErrors = 0 } = inheritedEntry ?? {};
   return {
     ...(lastError !== undefined && { lastError }),
     ...(lastErrorAt !== undefined && { lastErrorAt }),
@@ -209,34 +217,45 @@ function errorFields(
   };
 }
 
+/** Describes how and when the pod got its plan. `entryForSamePlan` is its published entry, if that names this plan. */
+function deploymentFields(
+  outcome: Outcome | undefined,
+  entryForSamePlan: DeployedToPod | undefined,
+): Pick<DeployedToPod, "mode" | "reasons" | "deployedAt"> {
+  // If the pod already had the plan, keep the published mode, reasons and time of its original deployment.
+  const original = outcome?.hasApplied === true ? undefined : entryForSamePlan;
+  const defaultMode = outcome?.appliedPlanID ? "noop" : "";
+  const mode = original?.mode ?? (outcome?.mode || defaultMode);
+  const deployedAt = original?.deployedAt ?? outcome?.deployedAt ?? entryForSamePlan?.deployedAt;
+  return {
+    mode: (MODES.has(mode) ? mode : "") as NonNullable<DeployedToPod["mode"]>,
+    reasons: original?.reasons ?? fewReasons(outcome?.reasons ?? []),
+    ...(deployedAt !== undefined && { deployedAt }),
+  };
+}
+
+/** Builds a pod's status entry. Its published entry supplies the facts from before this term. */
 function entryOf(
   pod: PodIdentity,
   outcome: Outcome | undefined,
-  former: DeployedToPod | undefined,
+  publishedEntry: DeployedToPod | undefined,
   plans: PodPlans,
   checksum: (planId: string) => string | undefined,
 ): DeployedToPod {
-  const reportedPlanId = outcome?.appliedPlanID ?? "";
-  const appliedPlanID = plans.applied || reportedPlanId || (former?.appliedPlanID ?? "");
-  const runningPlanID = plans.running !== "" ? plans.running : former?.runningPlanID;
-  const isFormer = former?.appliedPlanID === appliedPlanID;
-  // If the pod already had the plan, keep the published mode, reasons and time of its original deployment.
-  const kept = outcome?.hasApplied === true || !isFormer ? undefined : former;
-  const sum = checksum(appliedPlanID) ?? (isFormer ? former?.checksum : undefined);
-  const mode = kept?.mode ?? (outcome?.mode || (reportedPlanId === "" ? "" : "noop"));
-  const deployedAt = kept?.deployedAt ?? outcome?.deployedAt ?? (isFormer ? former?.deployedAt : undefined);
-  const lastReloadAt = outcome?.lastReloadAt ?? former?.lastReloadAt;
+  const appliedPlanID = plans.applied || outcome?.appliedPlanID || (publishedEntry?.appliedPlanID ?? "");
+  const runningPlanID = plans.running !== "" ? plans.running : publishedEntry?.runningPlanID;
+  const entryForSamePlan = publishedEntry?.appliedPlanID === appliedPlanID ? publishedEntry : undefined;
+  const configChecksum = checksum(appliedPlanID) ?? entryForSamePlan?.checksum;
+  const lastReloadAt = outcome?.lastReloadAt ?? publishedEntry?.lastReloadAt;
   return {
     podName: pod.name,
     podUID: uidOf(pod.id),
     podRuntimeID: runtimeOf(pod.id),
-    ...(sum !== undefined && { checksum: sum }),
+    ...(configChecksum !== undefined && { checksum: configChecksum }),
     ...(appliedPlanID !== "" && { appliedPlanID }),
     ...(runningPlanID !== undefined && { runningPlanID }),
-    mode: (MODES.has(mode) ? mode : "") as NonNullable<DeployedToPod["mode"]>,
-    reasons: kept?.reasons ?? fewReasons(outcome?.reasons ?? []),
-    ...(deployedAt !== undefined && { deployedAt }),
+    ...deploymentFields(outcome, entryForSamePlan),
     ...(lastReloadAt !== undefined && { lastReloadAt }),
-    ...errorFields(plans.error, outcome === undefined ? former : undefined),
+    ...errorFields(plans.error, outcome === undefined ? publishedEntry : undefined),
   };
 }

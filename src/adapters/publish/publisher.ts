@@ -7,54 +7,35 @@ import { LRUCache } from "lru-cache";
 import type { HAProxyCfgStatus } from "../../engine/config/index.ts";
 import type { PublicationReport } from "../../../machines/controller/leader/publisher.ts";
 import { PublishError, toError } from "../../common/errors.ts";
-import type { KubeClient } from "../kube/types.ts";
-import type { Pause, PlanFile, RenderPlan } from "../../engine/plan/index.ts";
-import { PodTracker, type PodApply, type PodUpdate, type PodPlans } from "./pods.ts";
+import type { PublisherOptions } from "./options.ts";
+import type { PlanFile } from "../../engine/plan/index.ts";
+import { PodTracker, type PodApply, type PodUpdate } from "./pods.ts";
 import { Checksums, describeSet, factsOf, mainFile, type PublishedSet } from "./published-set.ts";
 import { type FileStatus, lackingStatuses } from "./file-status.ts";
-import { sameStatus, statusOf, type StatusParts, type GateUpdate, type PublishProblem } from "./status.ts";
+import { sameStatus, statusOf, type PublishProblem } from "./status.ts";
 import { toPublishProblem } from "./publish-error.ts";
 import { type Found, type Owner, PublishedObjects } from "./writes.ts";
 
 export type PublishUpdate = PodUpdate | { readonly type: "TERM.BEGAN" | "TERM.ENDED" };
 
-/** This leader's `haproxy -c` results. Times are monotonic milliseconds. */
-export interface Validation {
-  /** The accepted plan. */
-  readonly validated:
-    | { readonly planId: string; readonly renderedAt: number; readonly validatedAt: number }
-    | undefined;
-  /** The newest render waits for its result. */
-  readonly isChecking: boolean;
-  readonly gate: GateUpdate | undefined;
+/** The status fields that describe the published set of files. */
+type SetStatus = Pick<HAProxyCfgStatus, "auxiliaryFiles" | "metadata">;
+
+interface StepResult {
+  readonly writes: number;
+  /** An error that is worth a retry. `publish` throws it after writing the status. */
+  readonly failure?: Error;
 }
 
-export interface PublisherOptions {
-  readonly kube: KubeClient;
-  readonly namespace: string;
-  readonly configName: string;
-  /** Returns the UID of the HAProxyTemplateConfig, which owns the published objects. */
-  readonly configUid: () => string | undefined;
-  /** Bytes above which content is compressed. */
-  readonly threshold: () => number;
-  readonly plan: (planId: string) => RenderPlan | undefined;
-  readonly validation: () => Validation;
-  /** Returns the plan ids that the pod last reported, and its error. */
-  readonly podPlans: (pod: string) => PodPlans;
-  /** Returns undefined while they are unknown. */
-  readonly failingBackends?: () => HAProxyCfgStatus["failingBackends"];
-  /** Gets the published plan if it is cached, and the published findings. */
-  readonly backendFindings?: (
-    plan: RenderPlan | undefined,
-    published: HAProxyCfgStatus["backendFindings"],
-  ) => HAProxyCfgStatus["backendFindings"];
-  readonly faults?: () => StatusParts["faults"];
-  /** Wall-clock milliseconds. */
-  readonly wallClock: () => number;
-  /** Monotonic milliseconds. */
-  readonly now: () => number;
-  readonly pause: Pause;
+interface PlanStepResult extends StepResult {
+  /** Present if a plan was published. */
+  readonly set?: PublishedSet;
+  readonly setStatus?: SetStatus | undefined;
 }
+
+/** Whether a retry with the same plan would fail again. */
+const isPermanent = (error: unknown): boolean =>
+  error instanceof PublishError && (error.reason === "TooLarge" || error.reason === "Invalid");
 
 export class Publisher {
   readonly #deps: PublisherOptions;
@@ -63,11 +44,12 @@ export class Publisher {
   readonly #checksums = new Checksums();
   /** The checksum of haproxy.cfg, by plan id. */
   readonly #checksumOf = new LRUCache<string, string>({ max: 32 });
+  /** The published objects as last read or written. Undefined until `read` has finished. */
   #found: Found | undefined;
   /** The id of the published plan; "" if there is none. */
-  #published = "";
-  /** The plan that cannot be published, and why. */
-  #unpublishable = "";
+  #publishedPlanId = "";
+  /** The id of a plan that failed permanently and is not tried again; "" if there is none. */
+  #unpublishablePlanId = "";
   #problem: PublishProblem | undefined;
 
   constructor(deps: PublisherOptions) {
@@ -83,9 +65,8 @@ export class Publisher {
       case "TERM.ENDED":
         this.#pods.begin();
         this.#found = undefined;
-        this.#published = "";
-        this.#unpublishable = "";
-        this.#problem = undefined;
+        this.#publishedPlanId = "";
+        this.#clearProblem();
         return;
       case "PODS.CHANGED":
         return this.#pods.admit(event.pods);
@@ -103,19 +84,19 @@ export class Publisher {
 
   /** The id of the published plan; "" if there is none. */
   get planId(): string {
-    return this.#published;
+    return this.#publishedPlanId;
   }
 
   /** The accepted plan while it waits to be published, else "". */
   get waiting(): string {
     const planId = this.#deps.validation().validated?.planId ?? "";
-    return planId === this.#published || planId === this.#unpublishable ? "" : planId;
+    return planId === this.#publishedPlanId || planId === this.#unpublishablePlanId ? "" : planId;
   }
 
   /** How long the accepted plan has been waiting to be published, in ms. */
   get lagMs(): number {
     const { validated } = this.#deps.validation();
-    return validated === undefined || validated.planId === this.#published
+    return validated === undefined || validated.planId === this.#publishedPlanId
       ? 0
       : this.#deps.now() - validated.validatedAt;
   }
@@ -128,7 +109,7 @@ export class Publisher {
     if (this.waiting !== "") return true;
     const { cfg } = this.#found;
     if (cfg === undefined || this.#deps.validation().isChecking) return false;
-    return !sameStatus(cfg.status, this.#status(undefined)) || this.#lacking(this.#found).size > 0;
+    return !sameStatus(cfg.status, this.#desiredStatus(undefined)) || this.#pendingFileStatuses(this.#found).size > 0;
   }
 
   /** Reads the published objects. Called when this replica becomes leader, after a failure, and periodically. */
@@ -138,7 +119,7 @@ export class Publisher {
     const found = await this.#objects.find(signal, before);
     this.#found = found;
     const uid = this.#deps.configUid() ?? "";
-    this.#published = uid === "" ? "" : this.#objects.planOf(found, { name: this.#deps.configName, uid });
+    this.#publishedPlanId = uid === "" ? "" : this.#objects.planOf(found, { name: this.#deps.configName, uid });
   }
 
   /** Writes the outdated objects. On an API error, tries to record it in the status and then rejects with it. */
@@ -146,60 +127,80 @@ export class Publisher {
     const found = this.#found;
     if (found === undefined) throw new PublishError("Outdated", "the published objects have not been read yet");
     const started = this.#deps.now();
+    const content = await this.#publishPlan(found, signal);
+    const fileStatuses = content.failure === undefined ? await this.#publishFileStatuses(found, signal) : undefined;
+    // The status is written after a failure too, because users see the problem there.
+    const statusWrites = await this.#publishStatus(found, content.setStatus, signal);
+    const deletions = content.set === undefined ? 0 : await this.#objects.prune(found, content.set, signal);
+
+    const failure = content.failure ?? fileStatuses?.failure;
+    if (failure !== undefined) throw failure;
+    const writes = content.writes + (fileStatuses?.writes ?? 0) + statusWrites + deletions;
+    return {
+      planId: this.#publishedPlanId,
+      writes,
+      tookMs: this.#deps.now() - started,
+      problem: this.#problem ?? null,
+    };
+  }
+
+  /** Writes the objects of the accepted plan, if it waits to be published. */
+  async #publishPlan(found: Found, signal: AbortSignal): Promise<PlanStepResult> {
     const planId = this.waiting;
     const { validated } = this.#deps.validation();
-    let writes = 0;
-    let failure: Error | undefined;
-    let set: PublishedSet | undefined;
-    let setStatus: Pick<HAProxyCfgStatus, "auxiliaryFiles" | "metadata"> | undefined;
     try {
       await this.#computeChecksums();
-      if (planId !== "" && validated !== undefined) {
-        const before = found.cfg?.status?.auxiliaryFiles?.setID;
-        const done = await this.#write(found, await this.#describe(found, planId, signal), signal);
-        set = done.set;
-        writes += done.writes;
-        const times = {
-          renderedAt: this.#timestamp(validated.renderedAt),
-          validatedAt: this.#timestamp(validated.validatedAt),
-        };
-        if (done.wroteCfg || before !== set.setId) setStatus = factsOf(set, this.#deps.namespace, times);
+      if (planId === "" || validated === undefined) {
+        // The problem of an unpublishable plan stays in the status until another plan is published.
+        if (this.#unpublishablePlanId === "") this.#clearProblem();
+        return { writes: 0 };
       }
-      this.#problem = this.#unpublishable === "" ? undefined : this.#problem;
+      const previousSetId = found.cfg?.status?.auxiliaryFiles?.setID;
+      const { set, writes, wroteCfg } = await this.#write(found, await this.#describe(found, planId, signal), signal);
+      const times = {
+        renderedAt: this.#timestamp(validated.renderedAt),
+        validatedAt: this.#timestamp(validated.validatedAt),
+      };
+      const hasNewContent = wroteCfg || previousSetId !== set.setId;
+      const setStatus = hasNewContent ? factsOf(set, this.#deps.namespace, times) : undefined;
+      this.#publishedPlanId = planId;
+      this.#clearProblem();
+      return { writes, set, setStatus };
     } catch (error) {
-      signal.throwIfAborted();
-      failure = toError(error);
-      this.#problem = toPublishProblem(error);
-      if (error instanceof PublishError && (error.reason === "TooLarge" || error.reason === "Invalid")) {
-        this.#unpublishable = planId;
-        failure = undefined;
-      }
-      set = undefined;
+      this.#recordProblem(error, signal);
+      if (!isPermanent(error)) return { writes: 0, failure: toError(error) };
+      this.#unpublishablePlanId = planId;
+      return { writes: 0 };
     }
-    if (set !== undefined) {
-      this.#published = planId;
-      this.#unpublishable = "";
-      this.#problem = undefined;
-    }
+  }
+
+  async #publishFileStatuses(found: Found, signal: AbortSignal): Promise<StepResult> {
     try {
-      if (failure === undefined) {
-        writes += await this.#objects.writeFileStatuses(found, this.#lacking(found), signal);
-      }
+      return { writes: await this.#objects.writeFileStatuses(found, this.#pendingFileStatuses(found), signal) };
     } catch (error) {
-      signal.throwIfAborted();
-      failure = toError(error);
-      this.#problem = toPublishProblem(error);
+      this.#recordProblem(error, signal);
+      return { writes: 0, failure: toError(error) };
     }
-    if (found.cfg !== undefined) {
-      const status = this.#status(setStatus);
-      if (!sameStatus(found.cfg.status, status)) {
-        await this.#objects.writeStatus(found, status, signal);
-        writes += 1;
-      }
-    }
-    if (set !== undefined) writes += await this.#objects.prune(found, set, signal);
-    if (failure !== undefined) throw failure;
-    return { planId: this.#published, writes, tookMs: this.#deps.now() - started, problem: this.#problem ?? null };
+  }
+
+  /** Updates the status of the HAProxyCfg, and returns the number of writes. */
+  async #publishStatus(found: Found, setStatus: SetStatus | undefined, signal: AbortSignal): Promise<number> {
+    if (found.cfg === undefined) return 0;
+    const status = this.#desiredStatus(setStatus);
+    if (sameStatus(found.cfg.status, status)) return 0;
+    await this.#objects.writeStatus(found, status, signal);
+    return 1;
+  }
+
+  /** Keeps the error for the status. A cancelled publication is no problem to report, so it throws instead. */
+  #recordProblem(error: unknown, signal: AbortSignal): void {
+    signal.throwIfAborted();
+    this.#problem = toPublishProblem(error);
+  }
+
+  #clearProblem(): void {
+    this.#unpublishablePlanId = "";
+    this.#problem = undefined;
   }
 
   async #describe(found: Found, planId: string, signal: AbortSignal): Promise<PublishedSet> {
@@ -241,7 +242,7 @@ export class Publisher {
 
   /** Computes the haproxy.cfg checksums of the pods' applied plans, for their status entries. */
   async #computeChecksums(): Promise<void> {
-    for (const planId of new Set(this.#entries().map(({ appliedPlanID = "" }) => appliedPlanID))) {
+    for (const planId of new Set(this.#podEntries().map(({ appliedPlanID = "" }) => appliedPlanID))) {
       if (planId === "" || this.#checksumOf.has(planId)) continue;
       const plan = this.#deps.plan(planId);
       const file = plan === undefined ? undefined : mainFile(plan);
@@ -251,24 +252,24 @@ export class Publisher {
     }
   }
 
-  #entries() {
+  #podEntries() {
     return this.#pods.entries(this.#found?.cfg?.status?.deployedToPods ?? [], this.#deps.podPlans, (planId) =>
       this.#checksumOf.get(planId),
     );
   }
 
-  #lacking({ files }: Found): ReadonlyMap<string, FileStatus> {
-    if (this.#published === "") return new Map();
+  #pendingFileStatuses({ files }: Found): ReadonlyMap<string, FileStatus> {
+    if (this.#publishedPlanId === "") return new Map();
     const update = {
-      pods: this.#entries(),
-      planId: this.#published,
+      pods: this.#podEntries(),
+      planId: this.#publishedPlanId,
       plan: this.#deps.plan,
       checksum: (file: PlanFile) => this.#checksums.known(file),
     };
     return lackingStatuses(files, update, this.#now());
   }
 
-  #status(set: Pick<HAProxyCfgStatus, "auxiliaryFiles" | "metadata"> | undefined): HAProxyCfgStatus {
+  #desiredStatus(set: SetStatus | undefined): HAProxyCfgStatus {
     const cfg = this.#found?.cfg;
     if (cfg === undefined) throw new PublishError("Outdated", "nothing is published");
     return statusOf(
@@ -276,10 +277,13 @@ export class Publisher {
       {
         gate: this.#deps.validation().gate,
         problem: this.#problem,
-        planId: this.#published,
-        pods: this.#entries(),
+        planId: this.#publishedPlanId,
+        pods: this.#podEntries(),
         failingBackends: this.#deps.failingBackends?.(),
-        backendFindings: this.#deps.backendFindings?.(this.#deps.plan(this.#published), cfg.status?.backendFindings),
+        backendFindings: this.#deps.backendFindings?.(
+          this.#deps.plan(this.#publishedPlanId),
+          cfg.status?.backendFindings,
+        ),
         faults: this.#deps.faults?.(),
         set,
       },
@@ -309,7 +313,7 @@ export class Publisher {
     const cfg = this.#found?.cfg;
     return {
       name: this.#objects.name,
-      planId: this.#published,
+      planId: this.#publishedPlanId,
       acceptedPlanId: this.#deps.validation().validated?.planId ?? "",
       lagMs: Math.round(this.lagMs),
       trouble: this.#problem ?? null,
@@ -326,7 +330,7 @@ export class Publisher {
   get state(): string {
     if (this.#problem !== undefined) return this.#problem.reason;
     if (this.waiting !== "") return "waiting";
-    return this.#published === "" ? "nothing" : "published";
+    return this.#publishedPlanId === "" ? "nothing" : "published";
   }
 
   /** The number of published objects. */

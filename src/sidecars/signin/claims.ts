@@ -40,7 +40,7 @@ export const namedClaims = ({ groupsClaim, claims }: Settings): string[] => [
   ...claims.map(({ claim }) => claim),
 ];
 
-/** Some providers send the flag as a string. */
+/** Compares `email_verified` as text, because some providers send it as a string. */
 export const hasVerifiedEmail = (claims: Claims, { provider }: Settings): boolean =>
   provider?.trustEmails === true || String(claims["email_verified"]) === "true";
 
@@ -52,13 +52,13 @@ export function mergeClaims(
   { provider }: Settings,
 ): Claims {
   const { email, ...claims }: Claims = { ...userInfo, ...idToken, sub: subject };
-  // A flag says nothing about another address.
-  const flag = [idToken, userInfo]
+  // Ignore `email_verified` of a source that has another address than the chosen one.
+  const emailVerified = [idToken, userInfo]
     .filter((source) => (source?.["email"] ?? email) === email)
     .map((source) => source?.["email_verified"])
     .find((each) => each !== undefined);
-  const isUnverified = (flag === false || flag === "false") && !provider?.trustEmails;
-  return { ...claims, email: isUnverified ? undefined : email, email_verified: flag };
+  const isUnverified = (emailVerified === false || emailVerified === "false") && !provider?.trustEmails;
+  return { ...claims, email: isUnverified ? undefined : email, email_verified: emailVerified };
 }
 
 /** The headers that carry these named claims. */

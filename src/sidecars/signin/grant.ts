@@ -12,7 +12,10 @@ import type { ClaimSources, User } from "./user.ts";
 
 /** With the flow cookies, this leaves a third of HAProxy's 24 kB buffer for the rest of a request. */
 const MAX_COOKIE_BYTES = 11_000;
-/** The hint is optional, travels with every request and ends up in a URL, so a large ID token is not kept. */
+/**
+ * The hint cookie keeps the ID token for `id_token_hint` at sign-out. It is optional, travels with every request and
+ * ends up in a URL, so a large token is not kept.
+ */
 const MAX_HINT_BYTES = 2_800;
 const MIN_SESSION_SECONDS = 10;
 const DEFAULT_SESSION_SECONDS = 3_600;
@@ -78,21 +81,24 @@ function describeUser(
     listHeaders: listHeadersOf(claims, settings),
     headers,
   };
-  const missing = sources.idToken.filter((name) => readClaim(claims, name) === undefined);
-  if (previous === undefined || missing.length === 0) return fresh;
+  const missingClaims = sources.idToken.filter((name) => readClaim(claims, name) === undefined);
+  if (previous === undefined || missingClaims.length === 0) return fresh;
 
   const session = openSession(previous.slot.keys, previous.slot.cookies.read(SUFFIXES.session));
-  const isCurrent = session !== undefined && session.groups.salt === previous.state.salt;
-  if (!isCurrent || !missing.every((name) => sources.idTokenOnly.includes(name))) {
+  const belongsToRefreshToken = session !== undefined && session.groups.salt === previous.state.salt;
+  if (!belongsToRefreshToken || !missingClaims.every((name) => sources.idTokenOnly.includes(name))) {
     throw new oidc.ClientError("the refresh returned no ID token, and UserInfo lacks claims of the session");
   }
-  const kept = headersFor(missing, settings);
-  for (const [name, value] of session.headers) if (kept.includes(name)) headers.set(name, value);
-  const sourceOf = (claim: string): Identity => (missing.includes(claim) ? session : fresh);
+  const keptHeaders = headersFor(missingClaims, settings);
+  for (const [name, value] of session.headers) if (keptHeaders.includes(name)) headers.set(name, value);
+  const sourceOf = (claim: string): Identity => (missingClaims.includes(claim) ? session : fresh);
   return {
     groups: sourceOf(settings.groupsClaim).groups,
     hasVerifiedEmail: sourceOf("email").hasVerifiedEmail,
-    listHeaders: [...fresh.listHeaders, ...session.listHeaders.filter((each) => kept.includes(each.split(":")[0]!))],
+    listHeaders: [
+      ...fresh.listHeaders,
+      ...session.listHeaders.filter((each) => keptHeaders.includes(each.split(":")[0]!)),
+    ],
     headers,
   };
 }
@@ -119,16 +125,16 @@ export function createGrant(
   const lineage = previous?.state ?? { id: randomBytes(12).toString("base64url") };
   const state = { ...lineage, subject, signedInAt, salt: identity.groups.salt, sources };
   const refresh = token === undefined ? "" : refreshSealer(slot).seal({ ...state, token });
-  const room = MAX_COOKIE_BYTES - session.length - refresh.length;
-  if (room < 0) {
+  const bytesLeft = MAX_COOKIE_BYTES - session.length - refresh.length;
+  if (bytesLeft < 0) {
     throw new SessionTooLargeError(
-      `the cookies need ${MAX_COOKIE_BYTES - room} bytes, and the limit is ${MAX_COOKIE_BYTES}`,
+      `the cookies need ${MAX_COOKIE_BYTES - bytesLeft} bytes, and the limit is ${MAX_COOKIE_BYTES}`,
     );
   }
 
   const idToken = tokens.id_token ?? (previous && readHint(previous.slot));
   const hint = idToken === undefined ? "" : hintSealer(slot).seal(idToken);
-  return { session, refresh, hint: hint.length <= Math.min(room, MAX_HINT_BYTES) ? hint : "", expires, ends };
+  return { session, refresh, hint: hint.length <= Math.min(bytesLeft, MAX_HINT_BYTES) ? hint : "", expires, ends };
 }
 
 export function grantCookies(grant: Grant, [{ cookies }, ...older]: [Slot, ...Slot[]], now: number): string[] {

@@ -57,11 +57,12 @@ export class Refresher {
     }
   }
 
+  /** Runs `renew` once for all requests with the same cookie, because a refresh token may be valid only once. */
   #share(renewals: Renewals, now: number, renew: () => Promise<Outcome>): Promise<Outcome> {
     const key = renewals.outcomeKey;
     const renewOnce = async (): Promise<Outcome> => {
-      const known = await renewals.readOutcome(now);
-      if (known !== undefined) return known;
+      const stored = await renewals.readOutcome(now);
+      if (stored !== undefined) return stored;
       const outcome = await renew();
       await renewals.writeOutcome(outcome);
       return outcome;

@@ -14,7 +14,7 @@ import type { Store } from "./store.ts";
 const SHARE_SECONDS = 30;
 const MAX_TOKEN_SECONDS = 86_400;
 const LOCK_POLL_MS = 50;
-/** For the store's own commands. */
+/** A lock outlasts the refresh's timeout by this much, to leave time for the store's own commands. */
 const LOCK_MARGIN_MS = 2_500;
 
 export interface IssuedToken {
@@ -36,14 +36,14 @@ export class Renewals {
   readonly #keys: readonly string[];
   readonly #id: string;
   readonly #presented: IssuedToken;
-  readonly #seconds: number;
+  readonly #ttlSeconds: number;
 
   constructor(store: Store, settings: Settings, state: RefreshState, now: number) {
     this.#store = store;
     this.#keys = settings.sharedKeys ?? settings.keys;
     this.#id = hash("sha256", sessionIdOf(state), "base64url");
     this.#presented = { token: state.token, generation: state.generation ?? 0 };
-    this.#seconds = Math.max(1, Math.min(MAX_TOKEN_SECONDS, state.signedInAt + settings.lifetimeSeconds - now));
+    this.#ttlSeconds = Math.max(1, Math.min(MAX_TOKEN_SECONDS, state.signedInAt + settings.lifetimeSeconds - now));
     this.outcomeKey = hash("sha256", `${this.#keys[0]} ${this.#id} ${this.#presented.generation}`, "base64url");
   }
 
@@ -68,7 +68,7 @@ export class Renewals {
 
   async writeToken(issued: IssuedToken): Promise<void> {
     if (issued.token === this.#presented.token) return;
-    await this.#write("token", { ...issued, presented: this.#presented.generation }, this.#seconds);
+    await this.#write("token", { ...issued, presented: this.#presented.generation }, this.#ttlSeconds);
   }
 
   async readOutcome(now: number): Promise<Outcome | undefined> {
@@ -82,7 +82,7 @@ export class Renewals {
 
   /** Rejects later refreshes, even if the provider cannot revoke tokens. */
   end(): Promise<void> {
-    return this.#write("ended", { rejection: "invalid_grant" }, this.#seconds);
+    return this.#write("ended", { rejection: "invalid_grant" }, this.#ttlSeconds);
   }
 
   async #read<T>(name: string): Promise<T[]> {

@@ -5,7 +5,7 @@ import type { ClientRequest, Settings } from "./request.ts";
 
 export interface Slot {
   readonly cookies: CookieGroup;
-  /** The first seals, and any opens. */
+  /** The first key encrypts new cookies. All keys are tried to decrypt one. */
   readonly keys: readonly string[];
   /** The host or cookie domain to which the sealed values are bound. */
   readonly scope: string;

@@ -4,6 +4,7 @@ import { isSettingsMap } from "../settings.ts";
 import type { RenderPlan } from "../types.ts";
 import type { DiffBuilder, Stage } from "./diff-builder.ts";
 
+/** The old and the new value of a map entry. Undefined stands for an absent entry. */
 export interface EntryChange {
   readonly was: string | undefined;
   readonly is: string | undefined;
@@ -23,19 +24,23 @@ export class EntryOrder {
   }
 
   /** A new entry comes before the servers and a deletion after them, because the entry may guard part of another route. */
-  stageOf({ was, is }: EntryChange): Stage {
-    if (isSettingsMap(this.#path)) return is === undefined ? "settingsDel" : "settings";
-    if (is === undefined) return "mapDel";
-    const changing = this.#builder.backendsWithServerChanges;
-    if (was === undefined || changing.size === 0) return "mapAdd";
+  stageOf({ was: oldValue, is: newValue }: EntryChange): Stage {
+    if (isSettingsMap(this.#path)) return newValue === undefined ? "settingsDel" : "settings";
+    if (newValue === undefined) return "mapDel";
+    const changingBackends = this.#builder.backendsWithServerChanges;
+    if (oldValue === undefined || changingBackends.size === 0) return "mapAdd";
     const format = (this.#format ??= formatOf(this.#path, this.#plan));
-    const changingIn = (value: string) => format.backends(value, (name) => changing.has(name)).map(({ text }) => text);
-    const backends = changingIn(is);
-    if (backends.length === 0) return "mapAdd";
-    if (format.countGuards(is) < format.countGuards(was)) return "mapOpen";
+    const changingBackendsIn = (value: string) =>
+      format.backends(value, (name) => changingBackends.has(name)).map(({ text }) => text);
+    const newBackends = changingBackendsIn(newValue);
+    if (newBackends.length === 0) return "mapAdd";
+    // A route loses a guard only after the servers that the guard protected have stopped.
+    if (format.countGuards(newValue) < format.countGuards(oldValue)) return "mapOpen";
     const isBackend = (name: string): boolean => this.#plan.backends.get(name) !== undefined;
-    const hasSameGuards = format.guards(was, isBackend) === format.guards(is, isBackend);
-    return hasSameGuards && !new Set(backends).isSubsetOf(new Set(changingIn(was))) ? "mapMove" : "mapAdd";
+    const hasSameGuards = format.guards(oldValue, isBackend) === format.guards(newValue, isBackend);
+    const gainsBackend = !new Set(newBackends).isSubsetOf(new Set(changingBackendsIn(oldValue)));
+    // A route that only moves waits for its new backend's servers. Changed guards must be active before those start.
+    return hasSameGuards && gainsBackend ? "mapMove" : "mapAdd";
   }
 
   /** A map that is replaced whole takes the earliest stage of its changes. */

@@ -24,22 +24,23 @@ import { type EntryChange, EntryOrder } from "./entry-order.ts";
 import type { PlanFile, RenderPlan } from "../types.ts";
 
 /** Above this many entry changes, the whole map is replaced if they affect more than a third of it. */
-const ENTRY_OPS = 500;
+const MANY_ENTRY_OPS = 500;
 
 /** The keys whose first value differs, in the changed blocks. */
 export function changedEntries(before: PlanFile, after: PlanFile): Map<string, EntryChange> {
-  const lost: BlockIndex[] = [];
-  const come: BlockIndex[] = [];
+  const removed: BlockIndex[] = [];
+  const added: BlockIndex[] = [];
   for (const { index, remove, insert } of splices(before.blocks, after.blocks)) {
-    const own = ownEntries(before.blocks.slice(index, index + remove), insert);
-    lost.push(...own[0]);
-    come.push(...own[1]);
+    const [oldEntries, newEntries] = ownEntries(before.blocks.slice(index, index + remove), insert);
+    removed.push(...oldEntries);
+    added.push(...newEntries);
   }
-  const old = firstValues(lost);
-  const now = firstValues(come);
+  const oldValues = firstValues(removed);
+  const newValues = firstValues(added);
   const changes = new Map<string, EntryChange>();
-  for (const key of [...now.keys(), ...old.keys()]) {
-    if (old.get(key) !== now.get(key)) changes.set(key, { was: old.get(key), is: now.get(key) });
+  for (const key of [...newValues.keys(), ...oldValues.keys()]) {
+    if (oldValues.get(key) !== newValues.get(key))
+      changes.set(key, { was: oldValues.get(key), is: newValues.get(key) });
   }
   return changes;
 }
@@ -50,6 +51,7 @@ function firstValues(indexes: readonly BlockIndex[]): Map<string, string> {
   return values;
 }
 
+/** Adds one operation for each changed entry. If those cannot produce the new file, it replaces the whole map. */
 export function changedMap(
   before: PlanFile,
   after: PlanFile,
@@ -59,70 +61,78 @@ export function changedMap(
 ): void {
   const ordered = next.maps.get(after.path)?.ordered ?? true;
   const order = new EntryOrder(after.path, next, builder);
-  const reload = (): void => builder.reload("entry-size", `map ${after.path} has an entry of 12 KiB or more`, details);
+  const requireReload = (): void =>
+    builder.reload("entry-size", `map ${after.path} has an entry of 12 KiB or more`, details);
+  // A plan that was read back from a pod may have only the digests of its blocks, and then no entries to compare.
   const hasContent = before.blocks.every((block) => block.bytes.length === block.size);
-  const replace = (): void => {
-    if (hasLongLine(after)) return reload();
+  const replaceWholeMap = (): void => {
+    if (hasLongLine(after)) return requireReload();
     const stage = order.stageOfReplacement(() => (hasContent ? changedEntries(before, after).values() : []));
     builder.add(stage, [{ kind: "map_replace", path: after.path }]);
   };
-  const old = before.blocks;
-  const now = after.blocks;
-  if (!hasContent) return replace();
-  const keys = new Set<string>();
+  const oldBlocks = before.blocks;
+  const newBlocks = after.blocks;
+  if (!hasContent) return replaceWholeMap();
+
+  const candidateKeys = new Set<string>();
   const removed: BlockIndex[] = [];
   const added: BlockIndex[] = [];
-  for (const splice of splices(old, now)) {
-    const gone = old.slice(splice.index, splice.index + splice.remove);
-    const atEnd = splice.index + splice.remove === old.length;
-    if (ordered && !keepsOrder(gone, splice.insert, atEnd, old)) return replace();
-    const [lost, come] = ownEntries(gone, splice.insert);
-    differingKeys(lost, come, keys);
-    removed.push(...lost);
-    added.push(...come);
+  for (const splice of splices(oldBlocks, newBlocks)) {
+    const removedBlocks = oldBlocks.slice(splice.index, splice.index + splice.remove);
+    const atEnd = splice.index + splice.remove === oldBlocks.length;
+    if (ordered && !keepsOrder(removedBlocks, splice.insert, atEnd, oldBlocks)) return replaceWholeMap();
+    const [oldEntries, newEntries] = ownEntries(removedBlocks, splice.insert);
+    collectDifferingKeys(oldEntries, newEntries, candidateKeys);
+    removed.push(...oldEntries);
+    added.push(...newEntries);
   }
+
   const oldOnly = mergeIndexes(removed);
-  const nowOnly = mergeIndexes(added);
-  const counts = countKeys(old, now, oldOnly, nowOnly, keys);
+  const newOnly = mergeIndexes(added);
+  const countsInNewFile = countKeys(oldBlocks, newBlocks, oldOnly, newOnly, candidateKeys);
   const edits: [Stage, Op][] = [];
-  for (const key of keys) {
-    let was = valuesIn(oldOnly, key);
-    let is = valuesIn(nowOnly, key);
+  for (const key of candidateKeys) {
+    let oldValues = valuesIn(oldOnly, key);
+    let newValues = valuesIn(newOnly, key);
     // In the rare case that unchanged blocks also contain the key, compare its values in the whole file.
-    if ((counts.get(key) ?? 0) > is.length) [was, is] = [valuesOf(old, key), valuesOf(now, key)];
-    if (was.length === is.length && was.every((value, index) => value === is[index])) continue;
+    if ((countsInNewFile.get(key) ?? 0) > newValues.length) {
+      oldValues = valuesOf(oldBlocks, key);
+      newValues = valuesOf(newBlocks, key);
+    }
+    if (oldValues.length === newValues.length && oldValues.every((value, index) => value === newValues[index]))
+      continue;
     // The order of entries with the same key matters, and a single-entry command may change the wrong one.
-    if (was.length > 1 || is.length > 1 || !isLineSafe(key)) return replace();
-    const value = is[0];
-    if (isTooLong(`${key} ${value ?? ""}`)) return reload();
-    const stage = order.stageOf({ was: was[0], is: value });
+    if (oldValues.length > 1 || newValues.length > 1 || !isLineSafe(key)) return replaceWholeMap();
+    const value = newValues[0];
+    if (isTooLong(`${key} ${value ?? ""}`)) return requireReload();
+    const stage = order.stageOf({ was: oldValues[0], is: value });
     if (value === undefined) {
       edits.push([stage, { kind: "map_del", path: after.path, key }]);
-    } else if (was.length === 0 && isPayloadSafe(value)) {
+    } else if (oldValues.length === 0 && isPayloadSafe(value)) {
       edits.push([stage, { kind: "map_add", path: after.path, key, value }]);
-    } else if (was.length === 1 && isLineSafe(value)) {
+    } else if (oldValues.length === 1 && isLineSafe(value)) {
       edits.push([stage, { kind: "map_set", path: after.path, key, value }]);
     } else {
-      return replace();
+      return replaceWholeMap();
     }
   }
-  if (edits.length > ENTRY_OPS && edits.length * 3 > entryCount(after)) return replace();
+  if (edits.length > MANY_ENTRY_OPS && edits.length * 3 > entryCount(after)) return replaceWholeMap();
   for (const [stage, op] of edits) builder.add(stage, [op]);
 }
 
-/** Adds to `into` the keys whose values may differ between `gone` and `come`. */
-function differingKeys(gone: readonly BlockIndex[], come: readonly BlockIndex[], into: Set<string>): void {
-  const single = gone.length === 1 && come.length === 1 ? come[0] : undefined;
-  for (const index of gone) {
+/** Adds to `into` the keys whose values may differ between `removed` and `added`. */
+function collectDifferingKeys(removed: readonly BlockIndex[], added: readonly BlockIndex[], into: Set<string>): void {
+  // Values are compared here only if one block replaces one block. Otherwise, every key is a candidate.
+  const onlyAddedBlock = removed.length === 1 && added.length === 1 ? added[0] : undefined;
+  for (const index of removed) {
     for (const [key, values] of index) {
-      const others = single?.get(key);
-      if (others === undefined || others.length !== values.length || values.some((value, i) => value !== others[i])) {
-        into.add(key);
-      }
+      const newValues = onlyAddedBlock?.get(key);
+      const isUnchanged = newValues?.length === values.length && values.every((value, i) => value === newValues[i]);
+      if (!isUnchanged) into.add(key);
     }
   }
-  for (const index of come) {
-    for (const key of index.keys()) if (!into.has(key) && !gone.some((each) => each.has(key))) into.add(key);
+  for (const index of added) {
+    for (const key of index.keys()) if (!into.has(key) && !removed.some((each) => each.has(key))) into.add(key);
   }
 }
 
@@ -131,21 +141,24 @@ function differingKeys(gone: readonly BlockIndex[], come: readonly BlockIndex[],
  * and new ones must be at the end of the file, where the runtime API appends them.
  */
 function keepsOrder(
-  gone: PlanFile["blocks"],
+  removed: PlanFile["blocks"],
   inserted: PlanFile["blocks"],
   atEnd: boolean,
-  old: PlanFile["blocks"],
+  oldFile: PlanFile["blocks"],
 ): boolean {
-  const before = entryKeys(gone);
+  const before = entryKeys(removed);
   const after = entryKeys(inserted);
-  const was = new Set(before);
-  const is = new Set(after);
-  if (was.size !== before.length || is.size !== after.length) return before.join("\n") === after.join("\n");
-  const kept = after.filter((key) => was.has(key));
-  const fresh = after.slice(kept.length);
-  if (kept.some((key, i) => key !== after[i])) return false;
-  if (before.filter((key) => is.has(key)).some((key, i) => key !== kept[i])) return false;
-  return fresh.length === 0 || (atEnd && fresh.every((key) => valuesOf(old, key).length === 0));
+  const oldKeys = new Set(before);
+  const newKeys = new Set(after);
+  const hasDuplicateKeys = oldKeys.size !== before.length || newKeys.size !== after.length;
+  if (hasDuplicateKeys) return before.join("\n") === after.join("\n");
+  const kept = after.filter((key) => oldKeys.has(key));
+  const appended = after.slice(kept.length);
+  const insertsBeforeKeptKey = kept.some((key, i) => key !== after[i]);
+  if (insertsBeforeKeptKey) return false;
+  const reordersKeptKeys = before.filter((key) => newKeys.has(key)).some((key, i) => key !== kept[i]);
+  if (reordersKeptKeys) return false;
+  return appended.length === 0 || (atEnd && appended.every((key) => valuesOf(oldFile, key).length === 0));
 }
 
 function entryKeys(blocks: PlanFile["blocks"]): string[] {

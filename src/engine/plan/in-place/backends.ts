@@ -39,12 +39,13 @@ export class InPlaceBackends {
     this.#editor = new BackendEditor(next, view.running, differences, builder);
     this.guards = new BackendGuards(next, view);
     const names = [...new Set([...view.backends.keys(), ...differences.map(({ key }) => key)])];
+    // A relay forwards to another backend, which must be added first.
     const isRelay = (name: string): number => Number(next.backends.get(name)?.record.forwardsTo !== undefined);
     for (const name of names.toSorted((a, b) => isRelay(a) - isRelay(b))) {
       const loaded = backendOf(view, name);
       const planned = next.backends.get(name)?.record;
-      if (planned === undefined) this.#record(name, loaded);
-      else if (loaded === undefined) this.#record(name, this.#add(planned) ? planned : undefined);
+      if (planned === undefined) this.#recordOverride(name, loaded);
+      else if (loaded === undefined) this.#recordOverride(name, this.#add(planned) ? planned : undefined);
       else this.updateServers(withUpstream(loaded, planned), planned, this.guards.hasRules([loaded], [planned]));
     }
   }
@@ -67,38 +68,40 @@ export class InPlaceBackends {
     const remaining = new Map(loaded.servers.map((server) => [server.name, server]));
     const servers: ServerRecord[] = [];
     for (const server of planned.servers) {
-      const was = remaining.get(server.name);
+      const loadedServer = remaining.get(server.name);
       remaining.delete(server.name);
-      if (was !== undefined) {
-        const isGuarded = hasRules && this.guards.hasTls(loaded, was, planned, server);
-        servers.push(this.#update(loaded, was, isGuarded ? server : { ...was, disabled: true }));
+      if (loadedServer !== undefined) {
+        const isGuarded = hasRules && this.guards.hasTls(loaded, loadedServer, planned, server);
+        servers.push(
+          this.#updateServer(loaded, loadedServer, isGuarded ? server : { ...loadedServer, disabled: true }),
+        );
       } else if (hasRules && this.guards.hasTls(loaded, server, planned, server)) {
         const added = [server, withCrlOf(loaded, server)].find((each) => this.#editor.addServer(loaded, each));
         if (added !== undefined) servers.push(added);
       }
     }
     for (const server of remaining.values()) if (!this.#editor.removeServer(loaded, server)) servers.push(server);
-    this.#record(loaded.name, { ...loaded, servers });
+    this.#recordOverride(loaded.name, { ...loaded, servers });
   }
 
-  /** A relay is of no use until the backend behind it is loaded. */
+  /** Returns whether the backend was added. A relay is left out until the backend behind it is loaded. */
   #add(planned: BackendRecord): boolean {
     const { forwardsTo } = planned;
     return (forwardsTo === undefined || this.get(forwardsTo) !== undefined) && this.#editor.add(planned);
   }
 
   /** Changes what the runtime API can change of a server, or at least its state. */
-  #update(backend: BackendRecord, was: ServerRecord, planned: ServerRecord): ServerRecord {
+  #updateServer(backend: BackendRecord, loadedServer: ServerRecord, planned: ServerRecord): ServerRecord {
     const { guid: _guid, extra: _extra, ...changeable } = planned;
-    const { guid, extra } = was;
+    const { guid, extra } = loadedServer;
     const candidates = [
       { ...changeable, ...(guid !== undefined && { guid }), ...(extra !== undefined && { extra }) },
-      { ...was, disabled: planned.disabled === true },
+      { ...loadedServer, disabled: planned.disabled === true },
     ];
-    return candidates.find((candidate) => this.#editor.changeServer(backend, was, candidate)) ?? was;
+    return candidates.find((candidate) => this.#editor.changeServer(backend, loadedServer, candidate)) ?? loadedServer;
   }
 
-  #record(name: string, actual: BackendRecord | undefined): void {
+  #recordOverride(name: string, actual: BackendRecord | undefined): void {
     const planned = this.#next.backends.get(name)?.record;
     if (canonicalJson(actual ?? null) !== canonicalJson(planned ?? null)) this.overrides.set(name, actual);
   }

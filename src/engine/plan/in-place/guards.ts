@@ -11,7 +11,7 @@ import { isMarkedNoGuard } from "../structure.ts";
 import type { BackendRecord, PlanFile, RenderPlan, ServerRecord } from "../types.ts";
 import type { WorkerView } from "./worker-view.ts";
 
-/** A backend, preceded by the relays that lead to it. */
+/** A backend, preceded by its relays: the backends that only forward requests to it. */
 export type Chain = readonly BackendRecord[];
 
 /** `server` lines count as rules, because a server can point to an internal frontend that holds the actual guard. */
@@ -28,11 +28,11 @@ const linesOf = (text: string): string[] => text.split("\n").map((line) => line.
 const isGuard = (line: string): boolean =>
   RULE.test(line) && !isMarkedNoGuard(line) && !HARMLESS_ACTION.test(line) && parseSettingLookup(line) === undefined;
 
-const includesAll = (held: readonly string[], needed: readonly string[]): boolean =>
-  needed.every((each) => held.includes(each));
+const includesAll = (present: readonly string[], needed: readonly string[]): boolean =>
+  needed.every((each) => present.includes(each));
 
-/** Describes the backends of one side: those that the worker has loaded, or the planned ones. */
-class Side {
+/** Reads the rules and settings of one set of backends: those that the worker has loaded, or the planned ones. */
+class BackendReader {
   readonly #plan: RenderPlan;
   readonly #settingOf: (path: string, backend: string) => string | undefined;
   readonly #profileLines = new Map<string, readonly string[]>();
@@ -46,8 +46,8 @@ class Side {
 
   /** The directives of the backend's profile, then its own. */
   lines({ profile = "", body = "", forwardsTo }: BackendRecord): string[] {
-    const own = linesOf(body).filter((line) => forwardsTo === undefined || !isServerLine(line));
-    return [...this.#linesOfProfile(profile), ...own];
+    const bodyLines = linesOf(body).filter((line) => forwardsTo === undefined || !isServerLine(line));
+    return [...this.#linesOfProfile(profile), ...bodyLines];
   }
 
   mode(record: BackendRecord): string {
@@ -56,15 +56,15 @@ class Side {
 
   /** The backend's guard rules, and its values for the settings that they read. */
   rules(record: BackendRecord): readonly string[] {
-    const known = this.#rules.get(record);
-    if (known !== undefined) return known;
+    const cached = this.#rules.get(record);
+    if (cached !== undefined) return cached;
     const lines = this.lines(record);
     const rules = lines.filter(isGuard);
-    const settings = lines
+    const mapsReadThroughVariables = lines
       .flatMap((line) => parseSettingLookup(line) ?? [])
       .filter(({ variable }) => rules.some((rule) => rule.includes(`(${variable})`)))
-      .map(({ path }) => path)
-      .concat(rules.flatMap(settingsMapsIn))
+      .map(({ path }) => path);
+    const settings = [...mapsReadThroughVariables, ...rules.flatMap(settingsMapsIn)]
       .map((path) => [path, this.#settingOf(path, record.name)])
       .flatMap(([path, value]) => (value === undefined ? [] : `${path} ${value}`));
     this.#rules.set(record, [...rules, ...settings]);
@@ -85,6 +85,7 @@ class Side {
     return shared;
   }
 
+  /** The matching keywords that apply to these servers, including those of `default-server` lines. */
   keywords(pattern: RegExp, record: BackendRecord, servers: readonly ServerRecord[]): string[] {
     const defaults = this.#linesOfProfile(record.profile ?? "").filter((line) => line.startsWith("default-server "));
     const texts = servers.map(({ extra }) => [...defaults, record.defaultServer, extra].join(" "));
@@ -108,15 +109,15 @@ const certificatesOf = (file: PlanFile | undefined): string[] =>
   pemBlocks(Buffer.concat((file?.blocks ?? []).map(({ bytes }) => bytes))).map(({ text }) => text);
 
 export class BackendGuards {
-  readonly #loaded: Side;
-  readonly #planned: Side;
+  readonly #loaded: BackendReader;
+  readonly #planned: BackendReader;
   readonly #fileAt: (path: string) => PlanFile | undefined;
 
   constructor(next: RenderPlan, { running, base, files, entries }: WorkerView) {
     this.#fileAt = (path) => files.get(path) ?? next.files.get(path) ?? base.files.get(path);
-    this.#planned = new Side(next, (path, name) => mapValue(next, path, name));
+    this.#planned = new BackendReader(next, (path, name) => mapValue(next, path, name));
     // A removed backend keeps its settings until the reload.
-    this.#loaded = new Side(running, (path, name) => {
+    this.#loaded = new BackendReader(running, (path, name) => {
       if (next.backends.get(name) !== undefined) return mapValue(next, path, name);
       const override = entries.get(path)?.get(name);
       return override === undefined ? mapValue(base, path, name) : override.actual;
@@ -131,19 +132,22 @@ export class BackendGuards {
     return hasRulesOf(this.#loaded, loaded, this.#planned, planned);
   }
 
+  /** Whether `server` in the loaded backend verifies TLS at least as strictly as the planned server. */
   hasTls(loaded: BackendRecord, server: ServerRecord, planned: BackendRecord, plannedServer: ServerRecord): boolean {
     const needed = this.#planned.keywords(TLS_KEYWORD, planned, [plannedServer]);
-    return this.#verifies(this.#loaded.keywords(TLS_KEYWORD, loaded, [server]), needed);
+    return this.#isAsStrict(this.#loaded.keywords(TLS_KEYWORD, loaded, [server]), needed);
   }
 
   /** Whether `loaded` enforces everything that `planned` does. */
   covers(loaded: Chain, planned: Chain): boolean {
-    const last = loaded.at(-1)!;
+    const loadedLast = loaded.at(-1)!;
     const plannedLast = planned.at(-1)!;
     const needed = this.#planned.keywords(TLS_KEYWORD, plannedLast, plannedLast.servers);
     return (
       this.hasRules(loaded, planned) &&
-      last.servers.every((server) => this.#verifies(this.#loaded.keywords(TLS_KEYWORD, last, [server]), needed))
+      loadedLast.servers.every((server) =>
+        this.#isAsStrict(this.#loaded.keywords(TLS_KEYWORD, loadedLast, [server]), needed),
+      )
     );
   }
 
@@ -152,15 +156,15 @@ export class BackendGuards {
    * servers in the same way. It may differ in timeouts, retries, balancing and the like.
    */
   isEquivalent(loaded: Chain, planned: Chain): boolean {
-    const last = loaded.at(-1)!;
+    const loadedLast = loaded.at(-1)!;
     const plannedLast = planned.at(-1)!;
     const connectsAlike = [TLS_KEYWORD, PROTOCOL_KEYWORD].every((pattern) => {
-      const held = this.#loaded.keywords(pattern, last, last.servers);
+      const present = this.#loaded.keywords(pattern, loadedLast, loadedLast.servers);
       const needed = this.#planned.keywords(pattern, plannedLast, plannedLast.servers);
-      return held.length === needed.length && includesAll(held, needed);
+      return present.length === needed.length && includesAll(present, needed);
     });
     return (
-      (connectsAlike || last.servers.length === 0 || plannedLast.servers.length === 0) &&
+      (connectsAlike || loadedLast.servers.length === 0 || plannedLast.servers.length === 0) &&
       this.#loaded.mode(loaded[0]!) === this.#planned.mode(planned[0]!) &&
       this.hasRules(loaded, planned) &&
       hasRulesOf(this.#planned, planned, this.#loaded, loaded)
@@ -169,25 +173,28 @@ export class BackendGuards {
 
   /** The number of directives that only one of the two has. */
   distance(loaded: Chain, planned: Chain): number {
-    const held = new Set(loaded.flatMap((record) => this.#loaded.lines(record)));
-    return held.symmetricDifference(new Set(planned.flatMap((record) => this.#planned.lines(record)))).size;
+    const present = new Set(loaded.flatMap((record) => this.#loaded.lines(record)));
+    return present.symmetricDifference(new Set(planned.flatMap((record) => this.#planned.lines(record)))).size;
   }
 
-  /** Whether the TLS keywords `held` are as strict as `needed`. A CA file is, if the needed one only adds CAs to it. */
-  #verifies(held: readonly string[], needed: readonly string[]): boolean {
+  /** Whether the TLS keywords `present` are as strict as `needed`. A CA file is, if the needed one only adds CAs to it. */
+  #isAsStrict(present: readonly string[], needed: readonly string[]): boolean {
     const casOf = (keyword: string): string[] =>
       keyword.startsWith("ca-file ") ? certificatesOf(this.#fileAt(keyword.slice("ca-file ".length))) : [];
     return needed.every((keyword) => {
-      if (held.includes(keyword)) return true;
-      const trusted = held.flatMap(casOf);
+      if (present.includes(keyword)) return true;
+      const trusted = present.flatMap(casOf);
       return trusted.length > 0 && includesAll(casOf(keyword), trusted);
     });
   }
 }
 
-function hasRulesOf(side: Side, chain: Chain, otherSide: Side, other: Chain): boolean {
-  const held = new Set(chain.flatMap((record) => side.rules(record)));
-  return other.every((record) =>
-    otherSide.rules(record).every((rule) => held.has(rule) || otherSide.sharedRules(record).includes(rule)),
+/** Whether `chain` has every guard rule of `required`, apart from the rules that all profiles share. */
+function hasRulesOf(reader: BackendReader, chain: Chain, requiredReader: BackendReader, required: Chain): boolean {
+  const present = new Set(chain.flatMap((record) => reader.rules(record)));
+  return required.every((record) =>
+    requiredReader
+      .rules(record)
+      .every((rule) => present.has(rule) || requiredReader.sharedRules(record).includes(rule)),
   );
 }

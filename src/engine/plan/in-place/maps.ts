@@ -1,6 +1,7 @@
 /**
  * Updates one loaded map of a worker that waits for a reload. An entry can get another value than in the new file, for
- * example if it names a backend that is not loaded yet.
+ * example if it names a backend that is not loaded yet. Such an entry is an override, and has three values: `planned` in
+ * the new file, `actual` in the worker, and `original`, which the worker had before the two first differed.
  */
 import { changedEntries, changedMap } from "../diff/maps.ts";
 import { type EntryChange, EntryOrder } from "../diff/entry-order.ts";
@@ -31,6 +32,18 @@ export function countChangedKeys(maps: readonly InPlaceMap[]): ChangedKeys {
   return { maps, counts };
 }
 
+/** Chooses the value that the worker gets for an entry. Undefined means that it must not have the entry. */
+type ChooseValue = (key: string, entry: EntryOverride) => string | undefined;
+
+/** A change of the worker's value for a key. */
+interface KeyChange extends EntryChange {
+  readonly key: string;
+}
+
+/** Whether only one of the worker and the file has the entry. */
+const isMissingOrExtra = ({ actual, planned }: EntryOverride): boolean =>
+  (actual === undefined) !== (planned === undefined);
+
 export class InPlaceMap {
   readonly before: PlanFile;
   /** Whether a changed entry is too long for the runtime API. */
@@ -40,6 +53,7 @@ export class InPlaceMap {
   readonly #next: RenderPlan;
   /** The entries that changed or already differ from the file. `actual` is the worker's value before the operations. */
   readonly #entries: Map<string, EntryOverride>;
+  /** Single-entry operations cannot produce the new map, so it is replaced as a whole. */
   readonly #mustReplace: boolean;
 
   /** `trial` is an empty DiffBuilder, used to find out how the map would change without a pending reload. */
@@ -53,77 +67,101 @@ export class InPlaceMap {
     this.before = before;
     this.#after = after;
     this.#next = next;
-    const ordered = next.maps.get(after.path)?.ordered ?? true;
     this.#entries = new Map(overrides);
-    // The runtime API appends new entries. If the worker lacks an entry of the file or has an extra one, single-entry
-    // operations may therefore not reproduce the file's order.
-    const isDisordered = [...this.#entries.values()].some(
-      (each) => (each.actual === undefined) !== (each.planned === undefined),
-    );
-    const changes = changedEntries(before, after);
-    for (const [key, { was, is }] of changes) {
-      const known = this.#entries.get(key) ?? { original: was, actual: was, hasRelatedChange: false };
-      this.#entries.set(key, { ...known, planned: is });
+    const hadOtherKeys = [...this.#entries.values()].some(isMissingOrExtra);
+    const fileChanges = changedEntries(before, after);
+    for (const [key, { was: oldValue, is: newValue }] of fileChanges) {
+      // Without an override, the worker has the value of the old file.
+      const entry = this.#entries.get(key) ?? { original: oldValue, actual: oldValue, hasRelatedChange: false };
+      this.#entries.set(key, { ...entry, planned: newValue });
     }
-    this.changedKeys = [...changes.keys()];
+    this.changedKeys = [...fileChanges.keys()];
     this.hasOversizedEntry = [...this.#entries].some(([key, { planned }]) => isOversized(key, planned));
-    const isSendable = trial.attempt(() => changedMap(before, after, next, trial, () => ({})));
-    this.#mustReplace =
-      trial.ops().some(({ kind }) => kind === "map_replace") ||
-      (!isSendable && !this.hasOversizedEntry) ||
-      (ordered && (!isSendable || (isDisordered && changes.size > 0)));
+
+    const trialNeedsReload = !trial.attempt(() => changedMap(before, after, next, trial, () => ({})));
+    const trialReplacesMap = trial.ops().some(({ kind }) => kind === "map_replace");
+    const isOrdered = next.maps.get(after.path)?.ordered ?? true;
+    const canSkipOversizedEntries = this.hasOversizedEntry && !isOrdered;
+    // The runtime API appends new entries. If the worker has other keys than the old file, single-entry operations may
+    // therefore not reproduce the new file's order.
+    const mayLoseOrder = isOrdered && hadOtherKeys && fileChanges.size > 0;
+    this.#mustReplace = trialReplacesMap || mayLoseOrder || (trialNeedsReload && !canSkipOversizedEntries);
   }
 
   /**
-   * Adds the operations. `changes` covers the maps whose entries may guard the routes of this one.
+   * Adds the operations. `guardChanges` covers the maps whose entries may guard the routes of this one.
    * @returns the entries that differ from the file afterwards, or undefined if the map cannot be changed.
    */
   apply(
-    valueFor: (key: string, entry: EntryOverride) => string | undefined,
-    changes: ChangedKeys,
+    chooseValue: ChooseValue,
+    guardChanges: ChangedKeys,
     builder: DiffBuilder,
   ): Map<string, EntryOverride> | undefined {
     const { path } = this.#after;
     const order = new EntryOrder(path, this.#next, builder);
-    const entryChanges: EntryChange[] = [];
-    const changedHere = new Set(changes.maps.includes(this) ? this.changedKeys : []);
+    const countedKeys = new Set(guardChanges.maps.includes(this) ? this.changedKeys : []);
     const overrides = new Map<string, EntryOverride>();
-    const edits: [Stage, Op][] = [];
-    let mustReplace = this.#mustReplace;
-    for (const [key, known] of [...this.#entries].toSorted(([a], [b]) => compareKeys(a, b))) {
-      const own = changedHere.has(key) ? identifiers(key) : [];
-      // Find out whether another entry of the same route may have changed, in any map. Such entries are keyed by this
-      // key, by its host, or by an identifier in its value.
-      const links = [...identifiers(key), key.split("/", 1)[0]!, ...identifiers(known.original ?? "")];
-      const isRelated = links.some(
-        (word) => (changes.counts.get(word) ?? 0) > own.filter((each) => each === word).length,
-      );
-      const entry = { ...known, hasRelatedChange: known.hasRelatedChange || isRelated };
-      const chosen = valueFor(key, entry);
-      const value = isOversized(key, chosen) ? known.actual : chosen;
-      if (value !== entry.planned) overrides.set(key, { ...entry, actual: value });
-      if (value === known.actual) continue;
-      const change = { was: known.actual, is: value };
-      entryChanges.push(change);
-      const op = entryOp(path, key, known.actual, value);
-      if (op === undefined) mustReplace = true;
-      else edits.push([order.stageOf(change), op]);
+    const workerChanges: KeyChange[] = [];
+    const entryOps: [Stage, Op][] = [];
+    for (const [key, stored] of [...this.#entries].toSorted(([a], [b]) => compareKeys(a, b))) {
+      const hasRelatedChange = stored.hasRelatedChange || hasRelatedKeyChanged(key, stored, guardChanges, countedKeys);
+      const entry = { ...stored, hasRelatedChange };
+      const wantedValue = chooseValue(key, entry);
+      // An oversized value cannot be sent, so the worker keeps its value until the reload.
+      const newValue = isOversized(key, wantedValue) ? entry.actual : wantedValue;
+      if (newValue !== entry.planned) overrides.set(key, { ...entry, actual: newValue });
+      if (newValue === entry.actual) continue;
+
+      const change = { key, was: entry.actual, is: newValue };
+      workerChanges.push(change);
+      const op = toEntryOp(path, change);
+      if (op !== undefined) entryOps.push([order.stageOf(change), op]);
     }
-    if (!mustReplace) {
-      for (const [stage, op] of edits) builder.add(stage, [op]);
+
+    const hasOpForEachChange = entryOps.length === workerChanges.length;
+    if (hasOpForEachChange && !this.#mustReplace) {
+      for (const [stage, op] of entryOps) builder.add(stage, [op]);
       return overrides;
     }
+    // A replacement sends every line of the new file, and overrides may repeat lines of the old one.
     if (hasLongLine(this.#after) || hasLongLine(this.before)) return undefined;
-    const entries = [...overrides].map(([key, { actual }]) => ({ key, value: actual ?? null }));
-    const stage = order.stageOfReplacement(() => entryChanges);
-    builder.add(stage, [{ kind: "map_replace", path, ...(entries.length > 0 && { overrides: entries }) }]);
+    const stage = order.stageOfReplacement(() => workerChanges);
+    builder.add(stage, [toReplaceOp(path, overrides)]);
     return overrides;
   }
 }
 
-function entryOp(path: string, key: string, was: string | undefined, value: string | undefined): Op | undefined {
+/**
+ * Whether another entry of the same route may have changed. That entry may be a guard, so the route must not fall back
+ * to an earlier value. Such entries are keyed by this key, by its host, or by an identifier in its value.
+ * `countedKeys` are the keys of the entry's own map that `guardChanges` includes.
+ */
+function hasRelatedKeyChanged(
+  key: string,
+  entry: EntryOverride,
+  guardChanges: ChangedKeys,
+  countedKeys: ReadonlySet<string>,
+): boolean {
+  const host = key.split("/", 1)[0]!;
+  const routeIdentifiers = [...identifiers(key), host, ...identifiers(entry.original ?? "")];
+  const ownIdentifiers = countedKeys.has(key) ? identifiers(key) : [];
+  return routeIdentifiers.some((identifier) => {
+    const countInAllKeys = guardChanges.counts.get(identifier) ?? 0;
+    const countInOwnKey = ownIdentifiers.filter((each) => each === identifier).length;
+    return countInAllKeys > countInOwnKey;
+  });
+}
+
+/** Returns undefined if a single-entry command cannot carry the key or the value. */
+function toEntryOp(path: string, { key, was: oldValue, is: value }: KeyChange): Op | undefined {
   if (!isLineSafe(key)) return undefined;
   if (value === undefined) return { kind: "map_del", path, key };
-  if (was === undefined) return isPayloadSafe(value) ? { kind: "map_add", path, key, value } : undefined;
+  if (oldValue === undefined) return isPayloadSafe(value) ? { kind: "map_add", path, key, value } : undefined;
   return isLineSafe(value) ? { kind: "map_set", path, key, value } : undefined;
+}
+
+/** Loads the new file, with the overrides in place of its own values. A null value leaves the entry out. */
+function toReplaceOp(path: string, overrides: ReadonlyMap<string, EntryOverride>): Op {
+  const entries = [...overrides].map(([key, { actual }]) => ({ key, value: actual ?? null }));
+  return { kind: "map_replace", path, ...(entries.length > 0 && { overrides: entries }) };
 }

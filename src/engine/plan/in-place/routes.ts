@@ -41,6 +41,7 @@ export class InPlaceRoutes {
     this.#standIns = new StandIns(next, view, backends);
   }
 
+  /** The value that the worker gets until the reload. Undefined means that it must not have the entry. */
   valueFor(format: MapFormat, key: string, entry: EntryOverride): string | undefined {
     const { original, actual, planned } = entry;
     // A removed backend may serve until the reload, so keep its entries.
@@ -52,15 +53,16 @@ export class InPlaceRoutes {
     const hasPendingGuards = fields.length > 0 && this.#hasPendingGuards(format, planned);
     if (!hasPendingGuards && fields.every(({ text }) => this.#isLoaded(text))) return planned;
 
-    const own = this.#namesIn(format, original);
-    const current = this.#namesIn(format, actual);
-    const previous = [...own, ...current].filter((name) => name !== CLOSED);
+    const originalBackends = this.#backendsIn(format, original);
+    const currentBackends = this.#backendsIn(format, actual);
+    const previousBackends = [...originalBackends, ...currentBackends].filter((name) => name !== CLOSED);
+    // A guard that left the entry may have moved to a file that only the reload brings.
     const mayAwaitReplacement = hasPendingGuards && format.countGuards(planned) < format.countGuards(original ?? "");
     const unserved: string[] = [];
     const value = replaceFields(planned, fields, (name) => {
-      const mustWait = mayAwaitReplacement || (hasPendingGuards && this.#isNewRoute(name, previous));
+      const mustWait = mayAwaitReplacement || (hasPendingGuards && this.#isNewRoute(name, previousBackends));
       if (!mustWait && this.#isLoaded(name)) return name;
-      const standIn = mustWait ? undefined : this.#standIns.find(name, own, current);
+      const standIn = mustWait ? undefined : this.#standIns.find(name, originalBackends, currentBackends);
       if (standIn === undefined) unserved.push(name);
       return standIn ?? CLOSED;
     });
@@ -69,7 +71,9 @@ export class InPlaceRoutes {
 
   #hasPendingGuards(format: MapFormat, value: string): boolean {
     const { mayGuardAll, files } = this.#pending;
-    if (mayGuardAll || files.size === 0) return mayGuardAll;
+    if (mayGuardAll) return true;
+    if (files.size === 0) return false;
+    // Without a declared format, the files that the value refers to are unknown.
     return !format.isDeclared || format.files(value).some((name) => files.has(name));
   }
 
@@ -77,10 +81,11 @@ export class InPlaceRoutes {
    * A route counts as new if it was absent or led to an error page. Error pages are recognized by not being among the
    * backends that templates declared.
    */
-  #isNewRoute(name: string, previous: readonly string[]): boolean {
+  #isNewRoute(name: string, previousBackends: readonly string[]): boolean {
     const isDeclared = (each: string): boolean =>
       (this.#backends.get(each) ?? this.#next.backends.get(each)) !== undefined;
-    return !previous.includes(name) && (isDeclared(name) ? !previous.some(isDeclared) : previous.length === 0);
+    if (previousBackends.includes(name)) return false;
+    return isDeclared(name) ? !previousBackends.some(isDeclared) : previousBackends.length === 0;
   }
 
   /**
@@ -91,7 +96,7 @@ export class InPlaceRoutes {
     if (entry.hasRelatedChange) return undefined;
     const guards = format.guards(entry.planned!, this.#isPlanned);
     const value = [entry.actual, entry.original].find((each) => {
-      const names = this.#namesIn(format, each);
+      const names = this.#backendsIn(format, each);
       return (
         names.length > 0 &&
         !names.includes(CLOSED) &&
@@ -99,11 +104,11 @@ export class InPlaceRoutes {
         names.every((name) => unserved.every((planned) => this.#standIns.covers(name, planned)))
       );
     });
-    for (const name of this.#namesIn(format, value)) this.#standIns.refresh(name);
+    for (const name of this.#backendsIn(format, value)) this.#standIns.refresh(name);
     return value;
   }
 
-  #namesIn(format: MapFormat, value = ""): string[] {
+  #backendsIn(format: MapFormat, value = ""): string[] {
     return format.backends(value, (name) => name === CLOSED || this.#isLoaded(name)).map(({ text }) => text);
   }
 

@@ -51,7 +51,7 @@ export class StandIns {
   readonly #backends: InPlaceBackends;
   /** The backends that the worker has and `next` does not. */
   readonly #removed: DestinationIndex;
-  readonly #followed = new Set<string>();
+  readonly #updatedBackends = new Set<string>();
   readonly #equivalents = new Map<string, readonly string[]>();
 
   constructor(next: RenderPlan, view: WorkerView, backends: InPlaceBackends) {
@@ -63,39 +63,40 @@ export class StandIns {
   }
 
   /**
-   * Picks a stand-in for the planned backend `name`. A backend that the route had before the wait (`own`) needs only the
+   * Picks a stand-in for the planned backend `name`. A backend that the route had before the wait (`original`) needs only the
    * planned guards. Any other must be equivalent, and the route's `current` ones are preferred.
    */
-  find(name: string, own: readonly string[], current: readonly string[]): string | undefined {
-    const planned = this.#planned(name);
+  find(name: string, original: readonly string[], current: readonly string[]): string | undefined {
+    const planned = this.#plannedChain(name);
     if (planned === undefined) return undefined;
-    const predecessors = own
-      .map((each) => this.#loaded(each))
+    const predecessors = original
+      .map((each) => this.#loadedChain(each))
       .filter((loaded) => loaded !== undefined)
       .filter((loaded) => this.#isPredecessor(loaded, planned));
     const chosen =
       this.#bySimilarity(predecessors, planned)[0] ??
       current.find((each) => this.#equivalentsOf(planned).includes(each)) ??
       this.#equivalentsOf(planned)[0];
-    if (chosen !== undefined) this.#follow(this.#loaded(chosen)!, planned);
+    if (chosen !== undefined) this.#copyEndpoints(this.#loadedChain(chosen)!, planned);
     return chosen;
   }
 
   /** Whether a loaded backend has the guards of the planned one. Those that are plain text have no known guards. */
   covers(loadedName: string, plannedName: string): boolean {
-    const planned = this.#planned(plannedName);
-    const loaded = this.#loaded(loadedName) ?? [{ name: loadedName, servers: [], shape: "structural" }];
+    const planned = this.#plannedChain(plannedName);
+    const loaded = this.#loadedChain(loadedName) ?? [{ name: loadedName, servers: [], shape: "structural" }];
     return planned === undefined || this.#backends.guards.covers(loaded, planned);
   }
 
   /** Gives a removed backend that still serves the current endpoints of its upstream, if the plan has them. */
   refresh(name: string): void {
-    const last = this.#loaded(name)?.at(-1);
+    const last = this.#loadedChain(name)?.at(-1);
     if (last?.upstream === undefined || !this.#backends.isRemoved(last.name)) return;
     const source = this.#plannedWith(last).find((each) => this.#backends.guards.isEquivalent([last], [each]));
-    if (source !== undefined) this.#follow([last], [source]);
+    if (source !== undefined) this.#copyEndpoints([last], [source]);
   }
 
+  /** Whether `loaded` leads to the same application as `planned`, and has its guards. */
   #isPredecessor(loaded: Chain, planned: Chain): boolean {
     const last = loaded.at(-1)!;
     const plannedLast = planned.at(-1)!;
@@ -133,7 +134,7 @@ export class StandIns {
       .map(({ name }) => name);
   }
 
-  /** An entry that an undeclared map has under a backend's name may be a guard. */
+  /** Compares the entries that undeclared maps have under the two backends' names, because those may be guards. */
   #hasEntriesOf(loaded: string, planned: string): boolean {
     return [...this.#next.maps.entries()].every(([path, { fields }]) => {
       if (fields !== undefined || isSettingsMap(path)) return true;
@@ -143,10 +144,11 @@ export class StandIns {
     });
   }
 
-  #follow(loaded: Chain, planned: Chain): void {
+  /** Gives a stand-in the planned endpoints, once. A backend that is still in the plan keeps its own. */
+  #copyEndpoints(loaded: Chain, planned: Chain): void {
     const last = loaded.at(-1)!;
-    if (!this.#backends.isRemoved(last.name) || this.#followed.has(last.name)) return;
-    this.#followed.add(last.name);
+    if (!this.#backends.isRemoved(last.name) || this.#updatedBackends.has(last.name)) return;
+    this.#updatedBackends.add(last.name);
     this.#backends.updateServers(last, planned.at(-1)!);
   }
 
@@ -154,7 +156,7 @@ export class StandIns {
   #loadedWith(destination: Destination): Chain[] {
     return [...(this.#removed.get(destinationKey(destination)) ?? []), ...this.#plannedWith(destination)]
       .filter(({ name }) => this.#backends.get(name) !== undefined)
-      .flatMap(({ name }) => [this.#loaded(name)!, ...this.#loadedWith({ forwardsTo: name })]);
+      .flatMap(({ name }) => [this.#loadedChain(name)!, ...this.#loadedWith({ forwardsTo: name })]);
   }
 
   #plannedWith(destination: Destination): BackendRecord[] {
@@ -162,12 +164,12 @@ export class StandIns {
     return this.#next.backends.chunks.flatMap((chunk) => indexOf(chunk).get(key) ?? []);
   }
 
-  #loaded(name: string): Chain | undefined {
+  #loadedChain(name: string): Chain | undefined {
     const record = this.#backends.get(name);
     return record && chainOf(record, (each) => this.#backends.get(each));
   }
 
-  #planned(name: string): Chain | undefined {
+  #plannedChain(name: string): Chain | undefined {
     const lookUp = (each: string): BackendRecord | undefined => this.#next.backends.get(each)?.record;
     const record = lookUp(name);
     return record && chainOf(record, lookUp);

@@ -179,7 +179,7 @@ export class ConsoleReporter implements DevListener {
 
   #handleControllerLog(source: string, entry: LogLine): void {
     const { sink, now, controllers } = this.#options;
-    const { event, msg, object = "", field = "", reason = "", message = "", pod = "", plan = "", mode = "" } = entry;
+    const { event, msg, object = "", field = "", message = "", pod = "", plan = "", mode = "" } = entry;
     if (event?.startsWith("pod.") === true) for (const each of entry.reasons ?? []) this.reloadReasons.add(each);
     if (event === "pod.applied" || event === "pod.apply_rejected") this.#options.onPodConfigured?.(pod.split("@")[0]!);
     if (event === "pod.applied") {
@@ -189,29 +189,9 @@ export class ConsoleReporter implements DevListener {
     } else if (event === "leader.elected" && controllers > 1) {
       sink.line(`${source} leads, epoch ${entry.epoch}`, { type: "leads", controller: source, epoch: entry.epoch });
     } else if (event === "fault.raised") {
-      if (isConfiguration(object)) this.#tracker.configurationRejected();
-      const isReported = this.#activeFaults.has(`${object} ${reason}`);
-      if (
-        !this.#shouldReport(source, `${object} ${reason} ${message}`, true) ||
-        (isReported && REPEATED.test(message))
-      ) {
-        return;
-      }
-      this.#activeFaults.add(`${object} ${reason}`);
-      this.#reportConfigFaults();
-      const located = this.#options.addLocations?.(message) ?? message;
-      sink.line(`fault: ${object}: ${reason}: ${located}`, { type: "fault", object, reason, message: located });
+      this.#reportFault(source, entry);
     } else if (event === "fault.resolved") {
-      if (
-        ![...this.#faults.keys()]
-          .filter((key) => key.startsWith(`${object} ${reason} `))
-          .some((key) => this.#shouldReport(source, key, false))
-      ) {
-        return;
-      }
-      this.#activeFaults.delete(`${object} ${reason}`);
-      this.#reportConfigFaults();
-      sink.line(`resolved: ${object}: ${reason}`, { type: "mended", object, reason });
+      this.#reportResolvedFault(source, entry);
     } else if (event === "config.warning") {
       if (!this.#shouldReport(source, `warning ${object} ${field} ${message}`, true)) return;
       sink.line(`warning: ${object} ${field}: ${message}`, { type: "warning", object, field, message });
@@ -220,6 +200,33 @@ export class ConsoleReporter implements DevListener {
     } else if ((entry.level ?? 0) >= 50 && !this.#options.verbose) {
       sink.line(`${source}: ${msg ?? ""} ${message}`.trimEnd(), { type: "error", message: msg });
     }
+  }
+
+  #reportFault(source: string, { object = "", reason = "", message = "" }: LogLine): void {
+    if (isConfiguration(object)) this.#tracker.configurationRejected();
+    const fault = `${object} ${reason}`;
+    if (!this.#shouldReport(source, `${fault} ${message}`, true)) return;
+    const isRepetition = this.#activeFaults.has(fault) && REPEATED.test(message);
+    if (isRepetition) return;
+    this.#activeFaults.add(fault);
+    this.#reportConfigFaults();
+    const located = this.#options.addLocations?.(message) ?? message;
+    this.#options.sink.line(`fault: ${object}: ${reason}: ${located}`, {
+      type: "fault",
+      object,
+      reason,
+      message: located,
+    });
+  }
+
+  #reportResolvedFault(source: string, { object = "", reason = "" }: LogLine): void {
+    const fault = `${object} ${reason}`;
+    // A fault has one key for each message that it was raised with.
+    const keys = [...this.#faults.keys()].filter((key) => key.startsWith(`${fault} `));
+    if (!keys.some((key) => this.#shouldReport(source, key, false))) return;
+    this.#activeFaults.delete(fault);
+    this.#reportConfigFaults();
+    this.#options.sink.line(`resolved: ${object}: ${reason}`, { type: "mended", object, reason });
   }
 }
 
