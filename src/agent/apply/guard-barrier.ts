@@ -4,31 +4,33 @@ import { type Op, startsServer } from "../../engine/plan/index.ts";
 
 const SKIPPED: OpOutcome = { ok: false, output: "skipped: HAProxy rejected a map or ACL operation" };
 
-/** Without its entry, a request can take any other route, so the entry does not tell which servers it guards. */
+/** Any map or ACL entry may guard any server, because a request can take another route if the entry is missing. */
 const mayGuard = ({ kind }: Op): boolean => /^(map|acl)_/.test(kind);
 
 export class GuardBarrier {
-  readonly #operate: (ops: readonly Op[]) => Promise<OpOutcome[]>;
-  #lacksGuard = false;
+  readonly #runOps: (ops: readonly Op[]) => Promise<OpOutcome[]>;
+  #hasRejectedGuard = false;
 
-  constructor(operate: (ops: readonly Op[]) => Promise<OpOutcome[]>) {
-    this.#operate = operate;
+  constructor(runOps: (ops: readonly Op[]) => Promise<OpOutcome[]>) {
+    this.#runOps = runOps;
   }
 
   /** Runs the update's next batch, and returns one outcome for each operation. */
   async run(ops: readonly Op[]): Promise<OpOutcome[]> {
-    if (this.#lacksGuard) {
-      const outcomes = await this.#operate(ops.filter((op) => !startsServer(op)));
+    if (this.#hasRejectedGuard) {
+      const outcomes = await this.#runOps(ops.filter((op) => !startsServer(op)));
       return ops.map((op) => (startsServer(op) ? SKIPPED : outcomes.shift()!));
     }
-    const guardAt = ops.findIndex(mayGuard);
-    const startAt = guardAt < 0 ? -1 : ops.findIndex((op, index) => index > guardAt && startsServer(op));
-    const outcomes = await this.#operate(startAt < 0 ? ops : ops.slice(0, startAt));
-    this.#lacksGuard = outcomes.some(({ ok }, index) => !ok && mayGuard(ops[index]!));
-    if (startAt < 0) return outcomes;
-    // A rejected certificate has ended the update.
+    // Stop before the first server that starts after a guard, to see whether HAProxy accepts the guard.
+    const firstGuardIndex = ops.findIndex(mayGuard);
+    const barrierIndex =
+      firstGuardIndex < 0 ? -1 : ops.findIndex((op, index) => index > firstGuardIndex && startsServer(op));
+    const outcomes = await this.#runOps(barrierIndex < 0 ? ops : ops.slice(0, barrierIndex));
+    this.#hasRejectedGuard = outcomes.some(({ ok }, index) => !ok && mayGuard(ops[index]!));
+    if (barrierIndex < 0) return outcomes;
+    // A skipped operation means that HAProxy rejected a certificate, so skip the rest of the batch too.
     const last = outcomes.at(-1)!;
     if (last.output.startsWith("skipped:")) return ops.map((_, index) => outcomes[index] ?? last);
-    return [...outcomes, ...(await this.run(ops.slice(startAt)))];
+    return [...outcomes, ...(await this.run(ops.slice(barrierIndex)))];
   }
 }

@@ -50,16 +50,16 @@ export async function stage(
   const missing: string[] = [];
   let large = false;
   for (const wanted of manifest.files ?? manifest.changed ?? []) {
-    const held = files.get(wanted.path);
+    const stored = files.get(wanted.path);
     const part = parts.get(wanted.path);
-    if (held?.digest === wanted.digest && held.size === wanted.size) {
-      if (held.kind !== wanted.kind || held.reload_on_change !== wanted.reload_on_change) {
-        changes.set(wanted.path, { ...held, kind: wanted.kind, reload_on_change: wanted.reload_on_change });
-        journal.push(journalFile(wanted, held.digest, []));
+    if (stored?.digest === wanted.digest && stored.size === wanted.size) {
+      if (stored.kind !== wanted.kind || stored.reload_on_change !== wanted.reload_on_change) {
+        changes.set(wanted.path, { ...stored, kind: wanted.kind, reload_on_change: wanted.reload_on_change });
+        journal.push(journalFile(wanted, stored.digest, []));
       }
       continue;
     }
-    const staged = await stageFile(held, wanted, part);
+    const staged = await stageFile(stored, wanted, part);
     if (staged === undefined) {
       missing.push(wanted.path);
       continue;
@@ -68,10 +68,10 @@ export async function stage(
     if (changes.size % SLICE === 0) await yieldToEventLoop();
     journal.push(staged.journal);
     blocks.push(...staged.blocks);
-    large ||= staged.file.staged !== undefined || (held === undefined && isSidecarFile(wanted));
+    large ||= staged.file.staged !== undefined || (stored === undefined && isSidecarFile(wanted));
   }
   if (missing.length > 0) return { ok: false, missing };
-  const removed = removals(files, manifest);
+  const removed = listRemovedPaths(files, manifest);
   for (const path of removed) changes.set(path, null);
   // The manifest's paths were validated against each other. A delta must also not collide with the stored paths.
   if (manifest.files === undefined && [...changes.keys()].some((path) => mayCollide(files, path))) {
@@ -81,7 +81,7 @@ export async function stage(
   return { ok: true, set: { changes, journal, blocks, removed, large } };
 }
 
-function removals(files: ReadonlyMap<string, StoredFile>, manifest: Manifest): string[] {
+function listRemovedPaths(files: ReadonlyMap<string, StoredFile>, manifest: Manifest): string[] {
   if (manifest.files === undefined) return (manifest.removed ?? []).filter((path) => files.has(path));
   const wanted = new Set(manifest.files.map((file) => file.path));
   return [...files.keys()].filter((path) => !wanted.has(path));
@@ -93,41 +93,42 @@ interface StagedFile {
   readonly blocks: Uint8Array[];
 }
 
+/** Returns undefined if the request lacks the file's content, or patches a version that the agent does not have. */
 async function stageFile(
-  held: StoredFile | undefined,
+  stored: StoredFile | undefined,
   wanted: ManifestFile,
   part: Part | undefined,
 ): Promise<StagedFile | undefined> {
   if (wanted.patch !== undefined) {
-    if (held === undefined || held.digest !== wanted.patch.base_digest || part === undefined) return undefined;
-    return patchFile(held, wanted, wanted.patch.splices, await bytesOf(part));
+    if (stored === undefined || stored.digest !== wanted.patch.base_digest || part === undefined) return undefined;
+    return patchFile(stored, wanted, wanted.patch.splices, await bytesOf(part));
   }
   if (part === undefined) return undefined;
   const refs = wanted.blocks ?? [{ digest: sha256(await bytesOf(part)), size: part.size }];
-  checkRoot(wanted, refs);
+  verifyDigestAndSize(wanted, refs);
   const bytes = await bytesOf(part);
-  const inserted = cut(wanted.path, bytes, refs);
-  const keep = "bytes" in part;
+  const inserted = splitVerifiedBlocks(wanted.path, bytes, refs);
+  const isInMemory = "bytes" in part;
   const blocks = refs.map((ref, i): StoredBlock =>
-    keep ? { ...ref, bytes: inserted[i]! } : { digest: ref.digest, size: ref.size },
+    isInMemory ? { ...ref, bytes: inserted[i]! } : { digest: ref.digest, size: ref.size },
   );
-  const file = heldFile(wanted, blocks);
-  if (!keep) file.staged = part.path;
-  const splices = [{ index: 0, remove: held?.blocks.length ?? 0, insert: refs.map(pair) }];
-  return { file, journal: journalFile(wanted, held?.digest ?? "", splices), blocks: keep ? inserted : [] };
+  const file = toStoredFile(wanted, blocks);
+  if (!isInMemory) file.staged = part.path;
+  const splices = [{ index: 0, remove: stored?.blocks.length ?? 0, insert: refs.map(toJournalRef) }];
+  return { file, journal: journalFile(wanted, stored?.digest ?? "", splices), blocks: isInMemory ? inserted : [] };
 }
 
 function patchFile(
-  held: StoredFile,
+  stored: StoredFile,
   wanted: ManifestFile,
   splices: NonNullable<ManifestFile["patch"]>["splices"],
   bytes: Buffer,
 ): StagedFile {
   const refs = splices.flatMap((splice) => splice.insert);
-  const inserted = cut(wanted.path, bytes, refs);
+  const inserted = splitVerifiedBlocks(wanted.path, bytes, refs);
   const content = inserted.values();
   const next = spliceBlocks<StoredBlock>(
-    held.blocks,
+    stored.blocks,
     splices.map((splice) => ({
       ...splice,
       insert: splice.insert.map((ref) => ({ digest: ref.digest, size: ref.size, bytes: content.next().value! })),
@@ -135,20 +136,20 @@ function patchFile(
   );
   if (next === undefined) {
     throw new AgentRequestError(
-      `patch of ${wanted.path}: its splices do not fit the base's ${held.blocks.length} blocks`,
+      `patch of ${wanted.path}: its splices do not fit the base's ${stored.blocks.length} blocks`,
     );
   }
-  checkRoot(wanted, next, held.blocks);
-  const file = heldFile(wanted, next);
+  verifyDigestAndSize(wanted, next, stored.blocks);
+  const file = toStoredFile(wanted, next);
   const journalSplices = splices.map((splice) => ({
     index: splice.index,
     remove: splice.remove,
-    insert: splice.insert.map(pair),
+    insert: splice.insert.map(toJournalRef),
   }));
-  return { file, journal: journalFile(wanted, held.digest, journalSplices), blocks: inserted };
+  return { file, journal: journalFile(wanted, stored.digest, journalSplices), blocks: inserted };
 }
 
-function heldFile(wanted: ManifestFile, blocks: readonly StoredBlock[]): StoredFile {
+function toStoredFile(wanted: ManifestFile, blocks: readonly StoredBlock[]): StoredFile {
   return {
     path: wanted.path,
     kind: wanted.kind,
@@ -170,9 +171,13 @@ function journalFile(wanted: ManifestFile, prev: string, splices: JournalFile["s
   };
 }
 
-const pair = (ref: BlockRef): readonly [string, number] => [ref.digest, ref.size];
+const toJournalRef = (ref: BlockRef): readonly [string, number] => [ref.digest, ref.size];
 
-function checkRoot(wanted: ManifestFile, blocks: readonly BlockRef[], before: readonly BlockRef[] = []): void {
+function verifyDigestAndSize(
+  wanted: ManifestFile,
+  blocks: readonly BlockRef[],
+  before: readonly BlockRef[] = [],
+): void {
   if (rootDigest(blocks, before) !== wanted.digest) {
     throw new AgentRequestError(`${wanted.path}: its blocks do not have the digest ${wanted.digest}`);
   }
@@ -182,19 +187,19 @@ function checkRoot(wanted: ManifestFile, blocks: readonly BlockRef[], before: re
 }
 
 /** Cuts a part into its blocks and verifies each. */
-function cut(path: string, bytes: Buffer, refs: readonly BlockRef[]): Uint8Array[] {
+function splitVerifiedBlocks(path: string, bytes: Buffer, refs: readonly BlockRef[]): Uint8Array[] {
   const blocks: Uint8Array[] = [];
-  let at = 0;
+  let offset = 0;
   for (const ref of refs) {
-    const block = bytes.subarray(at, at + ref.size);
+    const block = bytes.subarray(offset, offset + ref.size);
     if (block.length !== ref.size) throw new AgentRequestError(`${path}: its part is shorter than its blocks`);
     if (sha256(block) !== ref.digest) {
       throw new AgentRequestError(`${path}: a block does not have the digest ${ref.digest}`);
     }
     blocks.push(block);
-    at += ref.size;
+    offset += ref.size;
   }
-  if (at !== bytes.length) throw new AgentRequestError(`${path}: its part is longer than its blocks`);
+  if (offset !== bytes.length) throw new AgentRequestError(`${path}: its part is longer than its blocks`);
   return blocks;
 }
 

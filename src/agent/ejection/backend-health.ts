@@ -18,7 +18,7 @@ import { statsAfter } from "./server-changes.ts";
  * Consecutive failures that make a server a suspect. The first failure is not among them, because a backend's counters
  * are read only after one of its requests has failed.
  */
-const THRESHOLD = 2;
+const SUSPECT_FAILURES = 2;
 const MIN_EJECTION_MS = 5_000;
 /**
  * The initial wait before a trial, for a server that fails requests but passes probes. It doubles after each failed
@@ -52,6 +52,11 @@ type Phase =
   | { readonly kind: "serving" }
   | { readonly kind: "ejected"; readonly since: number; readonly failsProbes: boolean; readonly isDead?: boolean }
   | { readonly kind: "trial"; readonly since: number; readonly maxconn: number };
+
+interface EjectionCause {
+  readonly failsProbes: boolean;
+  readonly isNodeDead?: boolean;
+}
 
 interface Server {
   stats: ServerStats;
@@ -110,7 +115,7 @@ export class BackendHealth {
       const before = isNewWorker ? undefined : this.#servers.get(name)?.stats;
       return connectionFailures > (before?.connectionFailures ?? 0);
     });
-    this.#track(all, (server, stats) => this.#update(server, stats, now, isNewWorker));
+    this.#syncServers(all, (server, stats) => this.#update(server, stats, now, isNewWorker));
     for (const { name } of failedToConnect) this.#servers.get(name)!.connectionFailedAt = now;
     if (isNewWorker) {
       for (const { name } of this.ejected) this.#actions.push({ kind: "eject", server: name, isNew: false });
@@ -130,10 +135,21 @@ export class BackendHealth {
     const due: ServerStats[] = [];
     for (const server of this.#all) {
       const connecting = isStranded(server, now) ? peers.get(server.stats.address) : undefined;
-      if (connecting === undefined) server.connecting = undefined;
-      else if (!this.#all.some((other) => other !== server && this.#isInRotation(other))) due.push(server.stats);
-      else if (this.#isInRotation(server) || server.phase.kind === "trial") this.#eject(server, now, true, true);
-      else if ((server.connecting ??= connecting).isDisjointFrom(connecting)) due.push(server.stats);
+      if (connecting === undefined) {
+        server.connecting = undefined;
+        continue;
+      }
+      const canRetryElsewhere = this.#all.some((other) => other !== server && this.#isInRotation(other));
+      const getsRequests = this.#isInRotation(server) || server.phase.kind === "trial";
+      if (!canRetryElsewhere) {
+        due.push(server.stats);
+      } else if (getsRequests) {
+        this.#eject(server, now, { failsProbes: true, isNodeDead: true });
+      } else {
+        server.connecting ??= connecting;
+        const haveAttemptsEnded = server.connecting.isDisjointFrom(connecting);
+        if (haveAttemptsEnded) due.push(server.stats);
+      }
     }
     return due;
   }
@@ -141,7 +157,7 @@ export class BackendHealth {
   /** Ends the ejections that must not outlast these operations of a deployment. */
   anticipate(ops: readonly Op[]): void {
     const all = this.#all.map(({ stats }) => stats);
-    this.#track(statsAfter(all, ops), (server, stats) => {
+    this.#syncServers(statsAfter(all, ops), (server, stats) => {
       const hasMoved = stats.address !== server.stats.address;
       server.stats = stats;
       if (hasMoved || !stats.isEnabled) this.#restore(server);
@@ -162,7 +178,7 @@ export class BackendHealth {
     const isSuspect = (server: Server): boolean =>
       server.phase.kind === "ejected"
         ? server.phase.failsProbes && now - server.phase.since >= MIN_EJECTION_MS
-        : canEject && this.#isInRotation(server) && failures(server) >= THRESHOLD && !server.hasPassedProbe;
+        : canEject && this.#isInRotation(server) && failures(server) >= SUSPECT_FAILURES && !server.hasPassedProbe;
     const suspects = this.#all.filter(isSuspect).map(({ stats }) => stats);
     this.#control = control?.stats.name ?? "";
     return { control: suspects.length > 0 ? control?.stats : undefined, suspects };
@@ -178,10 +194,11 @@ export class BackendHealth {
       const isAlive = result === "alive" || (result === "silent" && isSilenceNormal);
       if (server.phase.kind === "ejected") {
         if (isAlive) this.#restore(server);
-        else if (now - server.phase.since >= trialWaitMs(server, server.phase.failsProbes)) this.#try(server, now);
+        else if (now - server.phase.since >= trialWaitMs(server, server.phase.failsProbes))
+          this.#startTrial(server, now);
         continue;
       }
-      if (!this.#isInRotation(server) || failures(server) < THRESHOLD) continue;
+      if (!this.#isInRotation(server) || failures(server) < SUSPECT_FAILURES) continue;
       if (isAlive) {
         // Forget the requests that clients aborted or HAProxy retried. They may be due to impatient clients or a retry
         // on a status code.
@@ -189,7 +206,8 @@ export class BackendHealth {
       }
       const failsProbe = result !== undefined && !isAlive;
       const isBlamed = this.#failsRequests(server) && this.#samples.blames(name, healthy, this.#enabled.length);
-      if ((failsProbe || isBlamed) && this.#remainingEjections > 0) this.#eject(server, now, failsProbe);
+      if ((failsProbe || isBlamed) && this.#remainingEjections > 0)
+        this.#eject(server, now, { failsProbes: failsProbe });
     }
   }
 
@@ -201,7 +219,7 @@ export class BackendHealth {
   }
 
   /** Follows the backend's list of servers, and restores some if too many of them are out. */
-  #track(all: readonly ServerStats[], update: (server: Server, stats: ServerStats) => void): void {
+  #syncServers(all: readonly ServerStats[], update: (server: Server, stats: ServerStats) => void): void {
     const present = new Set(all.map(({ name }) => name));
     for (const [name, server] of this.#servers) {
       if (present.has(name)) continue;
@@ -214,10 +232,13 @@ export class BackendHealth {
       else update(server, stats);
     }
     const dead = this.#all.filter(isDead);
-    const others = this.#all.filter((server) => server.phase !== SERVING && !isDead(server));
-    for (const server of others.slice(0, Math.max(0, -this.#remainingEjections - dead.length))) this.#restore(server);
-    const last = others[0] ?? dead[0];
-    if (last !== undefined && !this.#all.some((server) => this.#isInRotation(server))) this.#restore(last);
+    const ejectedAlive = this.#all.filter((server) => server.phase !== SERVING && !isDead(server));
+    // Servers of dead nodes do not count against the limit of half the backend.
+    const excessEjections = Math.max(0, -this.#remainingEjections - dead.length);
+    for (const server of ejectedAlive.slice(0, excessEjections)) this.#restore(server);
+    // An empty rotation would fail every request, so even a failing server returns then.
+    const lastResort = ejectedAlive[0] ?? dead[0];
+    if (lastResort !== undefined && !this.#all.some((server) => this.#isInRotation(server))) this.#restore(lastResort);
   }
 
   #update(server: Server, stats: ServerStats, now: number, isNewWorker: boolean): void {
@@ -236,30 +257,30 @@ export class BackendHealth {
       server.respondedAt = now;
       return this.#restore(server);
     }
-    const earlier = failures(server);
+    const earlierFailures = failures(server);
     server.errors += Math.max(0, stats.errors - before.errors);
     server.abandoned += Math.max(0, stats.abandoned - before.abandoned);
-    if (failures(server) > earlier) Object.assign(server, { failedAt: now, hasPassedProbe: false });
+    if (failures(server) > earlierFailures) Object.assign(server, { failedAt: now, hasPassedProbe: false });
     if (phase.kind !== "trial") return;
     // Queued requests fail the trial too, because sticky requests wait behind the trial request instead of going to
     // another server.
     if (failures(server) > 0 || stats.queued > 0) {
       server.failedTrials += 1;
-      this.#eject(server, now, false);
+      this.#eject(server, now, { failsProbes: false });
     } else if (stats.sessions === 0 && now - phase.since >= IDLE_TRIAL_MS) {
       this.#restore(server);
     }
   }
 
-  #eject(server: Server, now: number, failsProbes: boolean, isNodeDead = false): void {
-    this.#act("eject", server, server.phase === SERVING);
+  #eject(server: Server, now: number, { failsProbes, isNodeDead = false }: EjectionCause): void {
+    this.#queueAction("eject", server, server.phase === SERVING);
     const phase = { kind: "ejected", since: now, failsProbes, isDead: isNodeDead };
     Object.assign(server, { phase, connecting: undefined }, NO_FAILURES);
     this.#samples.endStreak(server.stats.name);
   }
 
   /** Starts a trial that lets one request at a time through. A non-HTTP server is restored instead. */
-  #try(server: Server, now: number): void {
+  #startTrial(server: Server, now: number): void {
     const { name, isHttp, sessions, maxconn } = server.stats;
     if (!isHttp) return this.#restore(server);
     this.#actions.push({
@@ -274,14 +295,14 @@ export class BackendHealth {
 
   #restore(server: Server): void {
     if (server.phase !== SERVING) {
-      this.#act("restore", server, true);
+      this.#queueAction("restore", server, true);
       server.stats = { ...server.stats, isDown: false };
     }
     Object.assign(server, { phase: SERVING, failedTrials: 0 }, NO_FAILURES);
     this.#samples.endStreak(server.stats.name);
   }
 
-  #act(kind: Action["kind"], { stats, phase }: Server, isNew: boolean): void {
+  #queueAction(kind: Action["kind"], { stats, phase }: Server, isNew: boolean): void {
     this.#actions.push({ kind, server: stats.name, isNew, ...(phase.kind === "trial" && { maxconn: phase.maxconn }) });
   }
 
@@ -290,7 +311,7 @@ export class BackendHealth {
   }
 
   #failsRequests(server: Server): boolean {
-    return this.#isInRotation(server) && server.stats.isHttp && server.errors >= THRESHOLD;
+    return this.#isInRotation(server) && server.stats.isHttp && server.errors >= SUSPECT_FAILURES;
   }
 
   get #all(): Server[] {

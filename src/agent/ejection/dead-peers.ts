@@ -31,7 +31,7 @@ function formatAddress(remote: string): string {
   return `[${new SocketAddress({ address, family: "ipv6" }).address}]:${port}`;
 }
 
-/** The addresses in a /proc/net/tcp table that answer on none of their connections, and on one not for seconds. */
+/** Reads a /proc/net/tcp table. A peer is dead if one connection is overdue and no other connection gets answers. */
 export function findDeadPeers(table: string): DeadPeers {
   const overdue = new Set<string>();
   const answering = new Set<string>();

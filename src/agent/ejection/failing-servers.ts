@@ -31,7 +31,7 @@ export class FailingServers {
   readonly #deps: FailingServersDeps;
   /** The servers of the backends that have had a problem, least recently read first. */
   readonly #backends = new Map<string, Map<string, Tracked>>();
-  #scanAt = -Infinity;
+  #nextScanAt = -Infinity;
   #refreshing: Promise<void> | undefined;
 
   constructor(deps: FailingServersDeps) {
@@ -57,7 +57,7 @@ export class FailingServers {
     const { connect, monotonic } = this.#deps;
     const session = await connect();
     try {
-      if (monotonic() >= this.#scanAt) return this.#scan(await readServerStats(session));
+      if (monotonic() >= this.#nextScanAt) return this.#scan(await readServerStats(session));
       const watched = this.#deps.watched();
       const due = [
         ...watched.keys().filter((name) => !this.#backends.has(name)),
@@ -75,7 +75,7 @@ export class FailingServers {
   }
 
   #scan(all: readonly ServerStats[]): void {
-    this.#scanAt = this.#deps.monotonic() + all.length * SCAN_INTERVAL_MS_PER_SERVER;
+    this.#nextScanAt = this.#deps.monotonic() + all.length * SCAN_INTERVAL_MS_PER_SERVER;
     const watched = this.#deps.watched();
     const byBackend = Map.groupBy(all, ({ backend }) => backend);
     const names = new Set(this.#backends.keys());
@@ -94,8 +94,8 @@ export class FailingServers {
       if (stats.isDown) {
         return { stats, state: ejected.includes(stats.name) ? "ejected" : "down", needsProbe: false, probedAt: 0 };
       }
-      const known = before?.get(stats.name);
-      const { state, needsProbe = false, probedAt = 0 } = known?.stats.address === stats.address ? known : {};
+      const previous = before?.get(stats.name);
+      const { state, needsProbe = false, probedAt = 0 } = previous?.stats.address === stats.address ? previous : {};
       return {
         stats,
         state: state === "refusing" || state === "unreachable" ? state : undefined,
@@ -103,6 +103,7 @@ export class FailingServers {
         probedAt,
       };
     };
+    // Reinserting moves the backend to the end, so that backends beyond MAX_BACKENDS get their turn.
     this.#backends.delete(backend);
     if (enabled.length > 0) this.#backends.set(backend, new Map(enabled.map((stats) => [stats.name, track(stats)])));
   }

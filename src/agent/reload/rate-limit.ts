@@ -31,32 +31,32 @@ const PARTS = 4;
  * less: the interval doubles per quarter of the budget in use. If one more worker of average size would exceed the
  * budget, the maximum applies.
  */
-export function reloadInterval({ leastMs, mostMs, memoryBytes }: ReloadLimits, old: OldWorkers): number {
+export function reloadInterval({ leastMs, mostMs, memoryBytes }: ReloadLimits, oldWorkers: OldWorkers): number {
   if (leastMs === 0) return 0;
-  const most = Math.max(leastMs, mostMs);
-  if (old.bytes === undefined) return Math.min(most, leastMs * 2 ** old.count);
-  const oneMore = old.count === 0 ? 0 : old.bytes / old.count;
-  if (old.bytes + oneMore > memoryBytes) return most;
-  return Math.min(most, leastMs * 2 ** Math.min(old.count, (PARTS * old.bytes) / memoryBytes));
+  const maxIntervalMs = Math.max(leastMs, mostMs);
+  if (oldWorkers.bytes === undefined) return Math.min(maxIntervalMs, leastMs * 2 ** oldWorkers.count);
+  const averageWorkerBytes = oldWorkers.count === 0 ? 0 : oldWorkers.bytes / oldWorkers.count;
+  if (oldWorkers.bytes + averageWorkerBytes > memoryBytes) return maxIntervalMs;
+  return Math.min(maxIntervalMs, leastMs * 2 ** Math.min(oldWorkers.count, (PARTS * oldWorkers.bytes) / memoryBytes));
 }
 
 /**
- * Counts the old workers and their memory. `serving` is the active worker's PID, which HAProxy lists as old after a
+ * Counts the old workers and their memory. `activePid` is the active worker's PID, which HAProxy lists as old after a
  * failed reload.
  * @throws MasterError if the master does not respond.
  */
-export async function readOldWorkers(masterSocket: string, serving: number | undefined): Promise<OldWorkers> {
+export async function readOldWorkers(masterSocket: string, activePid: number | undefined): Promise<OldWorkers> {
   const processes = await masterProcesses(masterSocket, 2_000);
-  const old = processes.filter(({ type, pid }) => type === "old-worker" && pid !== serving);
-  const sizes = await Promise.all(old.map(({ pid }) => ownMemory(pid)));
+  const oldWorkers = processes.filter(({ type, pid }) => type === "old-worker" && pid !== activePid);
+  const sizes = await Promise.all(oldWorkers.map(({ pid }) => readPrivateMemory(pid)));
   return {
-    count: old.length,
+    count: oldWorkers.length,
     bytes: sizes.includes(undefined) ? undefined : sizes.reduce<number>((sum, size) => sum + size!, 0),
   };
 }
 
 /** If HAProxy's container has its own PID namespace, `pid` may be an unrelated process here. */
-async function ownMemory(pid: number): Promise<number | undefined> {
+async function readPrivateMemory(pid: number): Promise<number | undefined> {
   const status = await readFile(`/proc/${pid}/status`, "utf8").catch(() => "");
   return anonymousMemory(status);
 }
@@ -70,15 +70,15 @@ export function anonymousMemory(status: string): number | undefined {
 
 /** Tracks the start of the last reload and the current minimum interval. */
 export class ReloadLimiter {
-  #rules: ReloadLimits;
+  #limits: ReloadLimits;
   readonly #monotonic: () => number;
-  #lastMs = Number.NEGATIVE_INFINITY;
+  #lastReloadAt = Number.NEGATIVE_INFINITY;
   #intervalMs: number;
 
-  constructor(rules: ReloadLimits, monotonic: () => number) {
-    this.#rules = rules;
+  constructor(limits: ReloadLimits, monotonic: () => number) {
+    this.#limits = limits;
     this.#monotonic = monotonic;
-    this.#intervalMs = rules.leastMs;
+    this.#intervalMs = limits.leastMs;
   }
 
   get intervalMs(): number {
@@ -87,27 +87,27 @@ export class ReloadLimiter {
 
   /** Milliseconds until a reload may begin. */
   get restMs(): number {
-    return Math.max(0, this.#lastMs + this.#intervalMs - this.#monotonic());
+    return Math.max(0, this.#lastReloadAt + this.#intervalMs - this.#monotonic());
   }
 
   get minIntervalMs(): number {
-    return this.#rules.leastMs;
+    return this.#limits.leastMs;
   }
 
   set minIntervalMs(leastMs: number) {
-    if (leastMs === this.#rules.leastMs) return;
-    this.#rules = { ...this.#rules, leastMs };
+    if (leastMs === this.#limits.leastMs) return;
+    this.#limits = { ...this.#limits, leastMs };
     this.#intervalMs = leastMs;
   }
 
   reloadBegins(): void {
-    this.#lastMs = this.#monotonic();
-    this.#intervalMs = this.#rules.leastMs;
+    this.#lastReloadAt = this.#monotonic();
+    this.#intervalMs = this.#limits.leastMs;
   }
 
   /** Recomputes the interval for these old workers, and returns `restMs`. */
-  weigh(old: OldWorkers): number {
-    this.#intervalMs = reloadInterval(this.#rules, old);
+  weigh(oldWorkers: OldWorkers): number {
+    this.#intervalMs = reloadInterval(this.#limits, oldWorkers);
     return this.restMs;
   }
 }

@@ -12,6 +12,7 @@ type Files = ReadonlyMap<string, IndexedFile>;
 type Changes<F> = Iterable<readonly [string, F | null]>;
 
 interface FileIndex {
+  /** The sum of one term for each file, so that a change only subtracts the old term and adds the new one. */
   sum: bigint;
   /** May include directories that no longer hold a file. */
   readonly directories: Set<string>;
@@ -19,7 +20,7 @@ interface FileIndex {
 
 const indexes = new WeakMap<Files, FileIndex>();
 
-const termOf = (file: IndexedFile | null | undefined): bigint =>
+const checksumTermOf = (file: IndexedFile | null | undefined): bigint =>
   file ? checksumTerm(file, file.reload_on_change) : 0n;
 
 function* parentsOf(path: string): Generator<string> {
@@ -27,7 +28,7 @@ function* parentsOf(path: string): Generator<string> {
 }
 
 function add(index: FileIndex, file: IndexedFile): void {
-  index.sum += termOf(file);
+  index.sum += checksumTermOf(file);
   for (const parent of parentsOf(file.path)) index.directories.add(parent);
 }
 
@@ -45,7 +46,7 @@ function indexOf(files: Files): FileIndex {
 export function changeFiles<F extends IndexedFile>(files: Map<string, F>, changes: Changes<F>): void {
   const index = indexOf(files);
   for (const [path, file] of changes) {
-    index.sum -= termOf(files.get(path));
+    index.sum -= checksumTermOf(files.get(path));
     if (file === null) {
       files.delete(path);
     } else {
@@ -72,22 +73,22 @@ export function diffFiles<F extends IndexedFile>(
   before: ReadonlyMap<string, F>,
   after: ReadonlyMap<string, F>,
 ): { removed: F[]; added: F[] } {
-  const olds = [...before.values()];
-  const news = [...after.values()];
+  const oldFiles = [...before.values()];
+  const newFiles = [...after.values()];
   const removed: F[] = [];
   const added: F[] = [];
-  for (let i = 0, j = 0; i < olds.length || j < news.length;) {
-    const old = olds[i];
-    const now = news[j];
-    if (old === now) {
-      i++;
-      j++;
-    } else if (old !== undefined && (now === undefined || after.get(old.path) !== old)) {
-      if (after.get(old.path) !== old) removed.push(old);
-      i++;
+  for (let oldIndex = 0, newIndex = 0; oldIndex < oldFiles.length || newIndex < newFiles.length;) {
+    const oldFile = oldFiles[oldIndex];
+    const newFile = newFiles[newIndex];
+    if (oldFile === newFile) {
+      oldIndex++;
+      newIndex++;
+    } else if (oldFile !== undefined && (newFile === undefined || after.get(oldFile.path) !== oldFile)) {
+      if (after.get(oldFile.path) !== oldFile) removed.push(oldFile);
+      oldIndex++;
     } else {
-      if (before.get(now!.path) !== now) added.push(now!);
-      j++;
+      if (before.get(newFile!.path) !== newFile) added.push(newFile!);
+      newIndex++;
     }
   }
   return { removed, added };
@@ -96,7 +97,7 @@ export function diffFiles<F extends IndexedFile>(
 /** The checksum (`plan_proof` in the API) that `files` would have after `changes`. */
 export function checksumOfFiles(files: Files, changes: Changes<IndexedFile> = []): string {
   let { sum } = indexOf(files);
-  for (const [path, file] of changes) sum += termOf(file) - termOf(files.get(path));
+  for (const [path, file] of changes) sum += checksumTermOf(file) - checksumTermOf(files.get(path));
   return formatChecksum(sum);
 }
 

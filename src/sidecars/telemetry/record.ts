@@ -7,7 +7,7 @@ export interface RequestRecord {
   readonly service: string;
   /** Why HAProxy answered itself, or "". */
   readonly reason: string;
-  /** As logged, which means nothing without a delivery. */
+  /** The logged status code. `delivery` tells whether the client received it. */
   readonly status: number;
   /** HAProxy's termination state. */
   readonly state: string;
@@ -21,6 +21,7 @@ export interface RequestRecord {
   readonly rest: string;
 }
 
+/** An RFC 5424 syslog header, the format's tag, and the fields that `parseRecord` names. */
 const RECORD = /^<\d+>1 (?:\S+ ){5}haptic1 (\S+) (\S+) (\S+) (-?\d+) \+?(-?\d+) (\d+) \+?(\d+) /;
 const ROUTE = /^[\w.-]+\/[\w.-]*\/[\w.-]+/;
 /** The libraries name a backend NAMESPACE_SERVICE_PORT, with an optional suffix. A deadline's relay adds a prefix. */
@@ -33,26 +34,28 @@ export const isNotice = (datagram: string): boolean => /^<\d+>1 (?:\S+ ){5}- /.t
 export function parseRecord(datagram: string): RequestRecord | undefined {
   const fields = RECORD.exec(datagram);
   if (fields === null) return undefined;
-  const route = ROUTE.exec(fields[1]!)?.[0] ?? "";
+  const [prefix, routeField = "", backendField = "", reason = "", ...numbers] = fields;
+  const [statusField, durationField, requestBytes, responseBytes] = numbers;
+  const route = ROUTE.exec(routeField)?.[0] ?? "";
   // The configuration of an older release sends only the backend.
-  const [backend = "", state = "--", bodyMs = "-1", body = "-", behindRelay = "-"] = fields[2]!.split("|");
-  const status = Number(fields[4]);
-  const durationMs = Math.max(0, Number(fields[5]));
+  const [backend = "", state = "--", bodyMs = "-1", body = "-", behindRelay = "-"] = backendField.split("|");
+  const status = Number(statusField);
+  const durationMs = Math.max(0, Number(durationField));
   // txn.haptic_body is 0 for a known stream, and 1 for another body without a length. With a reason, it is not set.
-  const mayBeStream = body !== "-" || fields[3] !== "-";
+  const mayBeStream = body !== "-" || reason !== "-";
   const hasServerResponse = Number(bodyMs) >= 0;
   const isStream = hasServerResponse && (body === "0" || status === 101);
   return {
     route,
     service: route === "" ? "" : (SERVICE.exec(behindRelay === "-" ? backend : behindRelay)?.[1] ?? ""),
-    reason: REASON.test(fields[3]!) ? fields[3]! : "",
+    reason: REASON.test(reason) ? reason : "",
     status,
     state,
     delivery: classifyDelivery({ state, status, hasServerResponse, mayBeStream }),
     durationMs,
     latencyMs: isStream ? Math.max(0, durationMs - Number(bodyMs)) : durationMs,
-    requestBytes: Number(fields[6]),
-    responseBytes: Number(fields[7]),
-    rest: datagram.slice(fields[0].length),
+    requestBytes: Number(requestBytes),
+    responseBytes: Number(responseBytes),
+    rest: datagram.slice(prefix.length),
   };
 }

@@ -12,11 +12,11 @@ export interface Scraper {
 }
 
 const MAX_SCRAPERS = 64;
-/** In calls of `sweep`, one a minute. */
+/** An idle scraper is forgotten after this many calls of `sweep`, which runs once a minute. */
 const MAX_IDLE_SWEEPS = 5;
 
 export class Scrapers {
-  readonly #known = new Map<string, { readonly seen: number; idleSweeps: number }>();
+  readonly #scrapers = new Map<string, { readonly newestSeen: number; idleSweeps: number }>();
   /**
    * Series up to this number are old, or Prometheus has their counts. A 0 would look like a counter reset to a
    * Prometheus that returns with another address.
@@ -26,20 +26,20 @@ export class Scrapers {
 
   /** The number of the newest series whose counts this scraper gets. */
   countedUpTo({ id, isPrometheus }: Scraper): number {
-    return this.#known.get(id)?.seen ?? (isPrometheus ? this.#established : Infinity);
+    return this.#scrapers.get(id)?.newestSeen ?? (isPrometheus ? this.#established : Infinity);
   }
 
   /** Records a complete scrape of the series up to `newest`. */
   record(scraper: Scraper, newest: number): void {
     if (scraper.isPrometheus) this.#established = Math.max(this.#established, this.countedUpTo(scraper));
-    this.#known.delete(scraper.id);
-    this.#known.set(scraper.id, { seen: newest, idleSweeps: 0 });
-    if (this.#known.size > MAX_SCRAPERS) this.#known.delete(this.#known.keys().next().value!);
+    this.#scrapers.delete(scraper.id);
+    this.#scrapers.set(scraper.id, { newestSeen: newest, idleSweeps: 0 });
+    if (this.#scrapers.size > MAX_SCRAPERS) this.#scrapers.delete(this.#scrapers.keys().next().value!);
   }
 
   sweep(newest: number): void {
     this.#established = Math.max(this.#established, this.#newestAtLastSweep);
     this.#newestAtLastSweep = newest;
-    for (const [id, scraper] of this.#known) if (scraper.idleSweeps++ >= MAX_IDLE_SWEEPS) this.#known.delete(id);
+    for (const [id, scraper] of this.#scrapers) if (scraper.idleSweeps++ >= MAX_IDLE_SWEEPS) this.#scrapers.delete(id);
   }
 }

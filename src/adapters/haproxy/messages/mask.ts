@@ -15,8 +15,10 @@ const QUOTED_WORD = /[^\s'"`<>()[\],]+/g;
 const UNQUOTED_WORD = /[^\s()[\],=]*[^\s()[\],=.:;?!]/g;
 /** After a syntax error, HAProxy prints the line without quotes, and a caret below it. */
 const ECHOED_LINE = /\n\s*(\S*).*\n\s*\^$/gm;
+/** One argument of a configuration line, with its quotes and escapes. */
 const ARGUMENT = /(?:"(?:\\.|[^"\\])*"|'[^']*'|\\.|[^\s"'\\])+/g;
 
+/** A word that may belong to HAProxy's own sentence: an ordinary word, an acronym or a small number. */
 const PROSE = /^(?:[A-Za-z][a-z]*(?:['/-][a-z]+)*|[A-Z]{2,7}s?|\d{1,7}|IPv[46]|HAProxy|OpenSSL|X509|HTTP\/[\d.]+)$/;
 /** Punctuation, or the name that replaced the value of an environment variable. */
 const SYMBOL = /^(?:[^\p{L}\p{N}]{1,2}|\$\{\w+\})$/u;
@@ -31,12 +33,12 @@ let keywords: ReadonlySet<string> | undefined;
 function resemblesKeyword(word: string): boolean {
   keywords ??= new Set(KEYWORDS.trim().split(/\s/));
   if (keywords.has(word)) return true;
-  // A password often is a word with a digit or a capital, and a typo rarely.
+  // A misspelled keyword is shown too. A word with a digit or a capital is more likely a password, so it is not.
   if (!/^[a-z][a-z_.-]{3,63}$/.test(word)) return false;
-  const limit = word.length < 10 ? 1 : 2;
+  const maxEdits = word.length < 10 ? 1 : 2;
   return keywords
     .values()
-    .some((each) => Math.abs(each.length - word.length) <= limit && editDistance(word, each) <= limit);
+    .some((each) => Math.abs(each.length - word.length) <= maxEdits && editDistance(word, each) <= maxEdits);
 }
 
 /**
@@ -55,15 +57,17 @@ export function maskWords(
   );
   // An argument with spaces or quotes is masked whole. Its quotes would end the quotation early.
   for (const argument of inputLines.flatMap((line) => line.match(ARGUMENT) ?? [])) {
+    // Remove the quotes and escapes, because HAProxy repeats the parsed value.
     const value = argument.replaceAll(/"((?:\\.|[^"\\])*)"|'([^']*)'/g, "$1$2").replaceAll(/\\(.)/g, "$1");
     if (/[\s'"]/.test(value) && /\w/.test(value) && value.length >= MIN_TRACKED_LENGTH) {
       text = text.replaceAll(value, MASK);
     }
   }
   const input = [...inputLines, ...(text.match(QUOTED) ?? [])].flatMap((each) => each.match(QUOTED_WORD) ?? []);
-  const tracked = new Set(input.filter((word) => word.length >= MIN_TRACKED_LENGTH));
+  const inputWords = new Set(input.filter((word) => word.length >= MIN_TRACKED_LENGTH));
   const maskQuoted = (word: string): string => (isShown(word) ? word : MASK);
-  const maskUnquoted = (word: string): string => (PROSE.test(word) && !tracked.has(word) ? word : maskQuoted(word));
+  const maskUnquoted = (word: string): string => (PROSE.test(word) && !inputWords.has(word) ? word : maskQuoted(word));
+  // QUOTED has one capture group, so the parts at odd positions are the quotations.
   return text
     .split(QUOTED)
     .map((part, index) =>

@@ -405,10 +405,10 @@ function compile(op: Op, context: OpsContext): Step {
 }
 
 /** Turns a single `map_add` with a one-word value into a batchable command. A payload would need its own round trip. */
-function loneEntry(ops: readonly Op[], at: number, context: OpsContext): Step | undefined {
-  const op = ops[at]!;
+function compileSingleMapAdd(ops: readonly Op[], position: number, context: OpsContext): Step | undefined {
+  const op = ops[position]!;
   const isEntry = (other: Op | undefined): boolean => other?.kind === "map_add" && other.path === op.path;
-  if (context.redo || !isEntry(op) || isEntry(ops[at - 1]) || isEntry(ops[at + 1])) return undefined;
+  if (context.redo || !isEntry(op) || isEntry(ops[position - 1]) || isEntry(ops[position + 1])) return undefined;
   if (!isWord(op.value)) return undefined;
   const name = safeWord(op.kind, context.nameOf(op.path ?? ""));
   return { lines: [`add map ${name} ${safeWord("key", op.key)} ${op.value}`], check: silent };
@@ -421,35 +421,35 @@ function loneEntry(ops: readonly Op[], at: number, context: OpsContext): Step | 
  * @throws RuntimeTokenError for an unsafe name, RuntimeError if the connection ends.
  */
 export async function runOps(session: RuntimeSession, ops: readonly Op[], context: OpsContext): Promise<OpOutcome[]> {
-  const steps = ops.map((op, at) => loneEntry(ops, at, context) ?? compile(op, context));
+  const steps = ops.map((op, position) => compileSingleMapAdd(ops, position, context) ?? compile(op, context));
   const outcomes: OpOutcome[] = [];
-  for (let at = 0, checked = 0; at < steps.length;) {
+  for (let position = 0, checkedUpTo = 0; position < steps.length;) {
     // Skip the remaining operations after a rejected certificate. HAProxy will probably reject the reload too, and the
     // rollback would undo endpoint changes that had just gone live.
     const hasBadCertificate = outcomes
-      .slice(checked)
-      .some(({ ok }, index) => !ok && loadsCertificate(ops[checked + index]!));
+      .slice(checkedUpTo)
+      .some(({ ok }, index) => !ok && loadsCertificate(ops[checkedUpTo + index]!));
     if (hasBadCertificate && !context.redo && context.isInPlace !== true) {
       return ops.map((_, index) => outcomes[index] ?? SKIPPED);
     }
-    checked = at;
-    const step = steps[at]!;
+    checkedUpTo = position;
+    const step = steps[position]!;
     if ("execute" in step) {
-      const entries = context.redo ? [] : adjacentEntries(ops, at, context);
+      const entries = context.redo ? [] : adjacentEntries(ops, position, context);
       if (entries.length > 1) {
-        const result = await addEntries(session, context.nameOf(ops[at]!.path ?? ""), entries);
+        const result = await addEntries(session, context.nameOf(ops[position]!.path ?? ""), entries);
         outcomes.push(...entries.map(() => result));
-        at += entries.length;
+        position += entries.length;
         continue;
       }
       outcomes.push(await step.execute(session));
-      at += 1;
+      position += 1;
       continue;
     }
-    let end = at;
+    let end = position;
     while (end < steps.length && "lines" in steps[end]!) end += 1;
-    outcomes.push(...(await runLines(session, steps.slice(at, end) as Extract<Step, { lines: unknown }>[])));
-    at = end;
+    outcomes.push(...(await runLines(session, steps.slice(position, end) as Extract<Step, { lines: unknown }>[])));
+    position = end;
   }
   return outcomes;
 }
@@ -462,10 +462,10 @@ async function runLines(
 ): Promise<OpOutcome[]> {
   const replies = await session.batch(steps.flatMap((step) => step.lines));
   const outcomes: OpOutcome[] = [];
-  let at = 0;
+  let position = 0;
   for (const step of steps) {
-    const outcome = step.check(replies.slice(at, at + step.lines.length));
-    at += step.lines.length;
+    const outcome = step.check(replies.slice(position, position + step.lines.length));
+    position += step.lines.length;
     outcomes.push("next" in outcome ? await outcome.next(session) : outcome);
   }
   return outcomes;
@@ -474,8 +474,8 @@ async function runLines(
 /** Collects consecutive additions to one map, to send them as one payload. */
 function adjacentEntries(ops: readonly Op[], from: number, context: OpsContext): { key: string; value: string }[] {
   const entries: { key: string; value: string }[] = [];
-  for (let at = from; at < ops.length; at++) {
-    const op = ops[at]!;
+  for (let position = from; position < ops.length; position++) {
+    const op = ops[position]!;
     if (op.kind !== "map_add" || op.path !== ops[from]!.path) break;
     entries.push({ key: safeWord("key", op.key), value: safePayloadText("value", op.value) });
   }

@@ -33,13 +33,13 @@ export function diffBackends(
   builder: DiffBuilder,
 ): void {
   const differences = [...treeDifferences(baseline.backends, next.backends, backendDigest)];
-  const guids = heldGuids(differences);
+  const guids = takenGuids(differences);
   for (const { key, before, after } of differences) {
     const origin = after?.origin ?? before?.origin;
-    const notes = new BackendNotes(key, () => sources.of(`backend ${key}`, origin), builder);
-    if (before === undefined) added((after as PlanBackend).record, { next, baseline, notes, guids });
-    else if (after === undefined) removed(before.record, notes);
-    else changed(before, after, { next, baseline, notes, guids });
+    const reasons = new BackendReasons(key, () => sources.of(`backend ${key}`, origin), builder);
+    if (before === undefined) diffAddedBackend((after as PlanBackend).record, { next, baseline, reasons, guids });
+    else if (after === undefined) diffRemovedBackend(before.record, reasons);
+    else diffChangedBackend(before, after, { next, baseline, reasons, guids });
   }
 }
 
@@ -59,28 +59,28 @@ export class BackendEditor {
     this.#context = {
       next,
       baseline: running,
-      notes: new BackendNotes("", () => "", builder),
-      guids: heldGuids(differences),
+      reasons: new BackendReasons("", () => "", builder),
+      guids: takenGuids(differences),
     };
   }
 
   add(record: BackendRecord): boolean {
-    return this.#context.notes.builder.attempt(() => added(record, this.#context));
+    return this.#context.reasons.builder.attempt(() => diffAddedBackend(record, this.#context));
   }
 
   addServer(record: BackendRecord, server: ServerRecord): boolean {
-    const ops = newServer(record, server, this.#profileText(record), this.#context);
-    if (Array.isArray(ops)) this.#context.notes.builder.add("servers", ops);
+    const ops = planServerAddition(record, server, this.#profileText(record), this.#context);
+    if (Array.isArray(ops)) this.#context.reasons.builder.add("servers", ops);
     return Array.isArray(ops);
   }
 
-  changeServer(record: BackendRecord, was: ServerRecord, now: ServerRecord): boolean {
-    const { notes } = this.#context;
-    return notes.builder.attempt(() => changedServer(record, was, now, this.#profileText(record), notes));
+  changeServer(record: BackendRecord, oldServer: ServerRecord, server: ServerRecord): boolean {
+    const { reasons } = this.#context;
+    return reasons.builder.attempt(() => diffServer(record, oldServer, server, this.#profileText(record), reasons));
   }
 
   removeServer(record: BackendRecord, { name }: ServerRecord): boolean {
-    const { builder } = this.#context.notes;
+    const { builder } = this.#context.reasons;
     if (isPlainName(name)) builder.add("serverDel", removeServerOps(record.name, name, builder.waitMs));
     return isPlainName(name);
   }
@@ -94,12 +94,12 @@ export class BackendEditor {
 interface DiffContext {
   readonly next: RenderPlan;
   readonly baseline: RenderPlan;
-  readonly notes: BackendNotes;
+  readonly reasons: BackendReasons;
   readonly guids: ReadonlyMap<string, string>;
 }
 
 /** The GUIDs of changed backends and their servers, with their owners. A GUID stays taken while its owner drains. */
-function heldGuids(differences: readonly TreeDifference<PlanBackend>[]): ReadonlyMap<string, string> {
+function takenGuids(differences: readonly TreeDifference<PlanBackend>[]): ReadonlyMap<string, string> {
   const guids = new Map<string, string>();
   for (const { key, before } of differences) {
     if (before?.record.guid !== undefined) guids.set(before.record.guid, `backend ${key}`);
@@ -111,7 +111,7 @@ function heldGuids(differences: readonly TreeDifference<PlanBackend>[]): Readonl
 }
 
 /** Records reload reasons for one backend in the DiffBuilder. */
-class BackendNotes {
+class BackendReasons {
   readonly builder: DiffBuilder;
   readonly section: string;
   readonly #object: () => string;
@@ -128,19 +128,19 @@ class BackendNotes {
   }
 
   /** Records that a server change cannot be made at run time. */
-  requireReload(lead: string, server: string, { what, rule, key }: ReloadCause): void {
-    this.reload(rule, `${lead}server ${server}: ${what}`, `servers.${server}.${key}`);
+  requireReload(prefix: string, server: string, { what, rule, key }: ReloadCause): void {
+    this.reload(rule, `${prefix}server ${server}: ${what}`, `servers.${server}.${key}`);
   }
 }
 
 /** The operations that add a server, or why it needs a reload. Also queues the loading of its files. */
-function newServer(
+function planServerAddition(
   record: BackendRecord,
   server: ServerRecord,
   profileText: string,
-  { next, notes, guids }: DiffContext,
+  { next, reasons, guids }: DiffContext,
 ): ServerOps {
-  const { builder } = notes;
+  const { builder } = reasons;
   const owner = server.guid === undefined ? undefined : guids.get(server.guid);
   if (owner !== undefined) {
     return { what: `its guid ${server.guid} is still that of ${owner}`, rule: "server-guid", key: "guid" };
@@ -150,39 +150,39 @@ function newServer(
   return loadServerFiles(ops, next, builder) ?? ops;
 }
 
-function added(record: BackendRecord, context: DiffContext): void {
-  const { next, baseline, notes, guids } = context;
-  const { builder } = notes;
+function diffAddedBackend(record: BackendRecord, context: DiffContext): void {
+  const { next, baseline, reasons, guids } = context;
+  const { builder } = reasons;
   const profile = record.profile === undefined ? undefined : next.profiles.get(record.profile);
-  const known = record.profile === undefined ? undefined : baseline.profiles.get(record.profile);
+  const loadedProfile = record.profile === undefined ? undefined : baseline.profiles.get(record.profile);
   if (builder.version < DYNAMIC_BACKENDS) {
-    return notes.reload("backend-version", " is new, which requires a reload before HAProxy 3.4", "");
+    return reasons.reload("backend-version", " is new, which requires a reload before HAProxy 3.4", "");
   }
   if (record.shape !== "dynamic") {
     const why = record.shapeReason === undefined ? "" : ` (${record.shapeReason})`;
-    return notes.reload("backend-structural", ` is new and structural${why}`, "shape");
+    return reasons.reload("backend-structural", ` is new and structural${why}`, "shape");
   }
-  if (profile === undefined || known?.digest !== profile.digest) {
-    return notes.reload(
+  if (profile === undefined || loadedProfile?.digest !== profile.digest) {
+    return reasons.reload(
       "backend-profile-unloaded",
       ` is new and its profile ${record.profile ?? "(none)"} is not loaded`,
       "profile",
     );
   }
   if (!isPlainName(record.name)) {
-    return notes.reload("backend-name", " is new and its name cannot be used at run time", "name");
+    return reasons.reload("backend-name", " is new and its name cannot be used at run time", "name");
   }
   const owner = record.guid === undefined ? undefined : guids.get(record.guid);
   if (owner !== undefined) {
-    return notes.reload("backend-guid", ` is new and its guid ${record.guid} is still that of ${owner}`, "guid");
+    return reasons.reload("backend-guid", ` is new and its guid ${record.guid} is still that of ${owner}`, "guid");
   }
   const add: Op = { kind: "backend_add", backend: record.name, profile: profile.name };
   if (record.mode !== undefined) add.mode = record.mode;
   if (record.guid !== undefined) add.guid = record.guid;
   const ops: Op[] = [add];
   for (const server of record.servers) {
-    const result = newServer(record, server, profile.text, context);
-    if (!Array.isArray(result)) return notes.requireReload(" is new, ", server.name, result);
+    const result = planServerAddition(record, server, profile.text, context);
+    if (!Array.isArray(result)) return reasons.requireReload(" is new, ", server.name, result);
     ops.push(...(server.disabled === true ? result : result.map(withFullCapacity)));
   }
   ops.push({ kind: "backend_publish", backend: record.name });
@@ -199,14 +199,14 @@ function withFullCapacity(op: Op): Op {
   return { ...op, keywords: op.keywords.filter(({ name }) => name !== "slowstart") };
 }
 
-function removed(record: BackendRecord, notes: BackendNotes): void {
-  const { builder } = notes;
+function diffRemovedBackend(record: BackendRecord, reasons: BackendReasons): void {
+  const { builder } = reasons;
   if (builder.version < DYNAMIC_BACKENDS) {
-    return notes.reload("backend-version", " is gone, which requires a reload before HAProxy 3.4", "");
+    return reasons.reload("backend-version", " is gone, which requires a reload before HAProxy 3.4", "");
   }
-  if (record.shape !== "dynamic") return notes.reload("backend-structural", " is gone and was structural", "shape");
+  if (record.shape !== "dynamic") return reasons.reload("backend-structural", " is gone and was structural", "shape");
   if (!isPlainName(record.name)) {
-    return notes.reload("backend-name", " is gone and its name cannot be used at run time", "name");
+    return reasons.reload("backend-name", " is gone and its name cannot be used at run time", "name");
   }
   const ops: Op[] = [{ kind: "backend_unpublish", backend: record.name }];
   for (const server of record.servers) ops.push(...removeServerOps(record.name, server.name, builder.waitMs));
@@ -219,7 +219,7 @@ function removed(record: BackendRecord, notes: BackendNotes): void {
 }
 
 /** Backend fields that only a reload can change, with the reload rule for each. */
-const FIXED = {
+const RELOAD_RULE_BY_FIELD = {
   profile: "backend-profile",
   mode: "backend-field",
   balance: "backend-field",
@@ -228,102 +228,109 @@ const FIXED = {
   defaultServer: "backend-default-server",
   body: "backend-text",
 } as const;
-type FixedField = keyof typeof FIXED;
-const FIELDS = Object.keys(FIXED) as readonly FixedField[];
+type FixedField = keyof typeof RELOAD_RULE_BY_FIELD;
+const FIXED_FIELDS = Object.keys(RELOAD_RULE_BY_FIELD) as readonly FixedField[];
 
 /** Describes the old and new values of these fields, except the free-text `body`. */
-const changesOf = (fields: readonly FixedField[], was: BackendRecord, is: BackendRecord): string =>
+const changesOf = (fields: readonly FixedField[], before: BackendRecord, after: BackendRecord): string =>
   fields
     .flatMap((field) => {
       if (field === "body") return [];
-      if (field === "defaultServer") return [changedKeywords(was.defaultServer, is.defaultServer)];
-      return [changeOf(was[field], is[field])];
+      if (field === "defaultServer") return [changedKeywords(before.defaultServer, after.defaultServer)];
+      return [changeOf(before[field], after[field])];
     })
     .join(", ");
 
-function changed(before: PlanBackend, after: PlanBackend, context: DiffContext): void {
-  const { next, notes } = context;
-  const { builder } = notes;
-  const fields = FIELDS.filter((field) => before.record[field] !== after.record[field]);
+function diffChangedBackend(before: PlanBackend, after: PlanBackend, context: DiffContext): void {
+  const { next, reasons } = context;
+  const { builder } = reasons;
+  const fields = FIXED_FIELDS.filter((field) => before.record[field] !== after.record[field]);
   const [first] = fields;
   if (first !== undefined) {
     const change = changesOf(fields, before.record, after.record);
-    return notes.reload(FIXED[first], ` changed its ${fields.join(", ")}`, fields.join(", "), change);
+    return reasons.reload(RELOAD_RULE_BY_FIELD[first], ` changed its ${fields.join(", ")}`, fields.join(", "), change);
   }
   if (before.residueDigest !== after.residueDigest) {
-    return notes.reload("backend-text", " changed text outside its servers", "text");
+    return reasons.reload("backend-text", " changed text outside its servers", "text");
   }
   if (before.digest === after.digest) {
-    return notes.reload("backend-record", " changed text that its record does not account for", "text");
+    return reasons.reload("backend-record", " changed text that its record does not account for", "text");
   }
   const profile = after.record.profile === undefined ? undefined : next.profiles.get(after.record.profile);
   // The backend's own directives come last, so that they override the inherited ones.
   const profileText = `${profile?.text ?? ""}\n${after.record.body ?? ""}`;
-  const old = new Map(before.record.servers.map((server) => [server.name, server]));
+  const unmatchedServers = new Map(before.record.servers.map((server) => [server.name, server]));
   for (const server of after.record.servers) {
-    const was = old.get(server.name);
-    old.delete(server.name);
-    if (was === undefined) {
-      const ops = newServer(after.record, server, profileText, context);
-      if (!Array.isArray(ops)) notes.requireReload(", new ", server.name, ops);
+    const oldServer = unmatchedServers.get(server.name);
+    unmatchedServers.delete(server.name);
+    if (oldServer === undefined) {
+      const ops = planServerAddition(after.record, server, profileText, context);
+      if (!Array.isArray(ops)) reasons.requireReload(", new ", server.name, ops);
       else builder.add("servers", ops);
     } else {
-      changedServer(after.record, was, server, profileText, notes);
+      diffServer(after.record, oldServer, server, profileText, reasons);
     }
   }
-  for (const gone of old.keys()) {
-    if (isPlainName(gone)) {
-      builder.add("serverDel", removeServerOps(after.record.name, gone, builder.waitMs));
-      builder.stopInPlace(after.record.name, gone);
+  for (const removedName of unmatchedServers.keys()) {
+    if (isPlainName(removedName)) {
+      builder.add("serverDel", removeServerOps(after.record.name, removedName, builder.waitMs));
+      builder.stopInPlace(after.record.name, removedName);
     } else {
-      notes.reload(
+      reasons.reload(
         "backend-name",
-        `, server ${JSON.stringify(gone)} is gone and its name cannot be used at run time`,
-        `servers.${gone}.name`,
+        `, server ${JSON.stringify(removedName)} is gone and its name cannot be used at run time`,
+        `servers.${removedName}.name`,
       );
     }
   }
 }
 
-function changedServer(
+function diffServer(
   record: BackendRecord,
-  was: ServerRecord,
-  now: ServerRecord,
+  oldServer: ServerRecord,
+  newServer: ServerRecord,
   profileText: string,
-  notes: BackendNotes,
+  reasons: BackendReasons,
 ): void {
-  const { builder } = notes;
+  const { builder } = reasons;
   const requireReload = (rule: ReloadRuleName, text: string, key: string, change = ""): void =>
-    notes.reload(rule, `, server ${now.name}${text}`, `servers.${now.name}.${key}`, change);
+    reasons.reload(rule, `, server ${newServer.name}${text}`, `servers.${newServer.name}.${key}`, change);
   const reloadFor = ({ rule, what, key }: ReloadCause): void => requireReload(rule, `: ${what}`, key);
-  const target = { backend: record.name, server: now.name };
-  if (was.guid !== now.guid) {
-    return requireReload("server-guid", " changed its guid", "guid", changeOf(was.guid, now.guid));
+  const target = { backend: record.name, server: newServer.name };
+  if (oldServer.guid !== newServer.guid) {
+    return requireReload("server-guid", " changed its guid", "guid", changeOf(oldServer.guid, newServer.guid));
   }
-  if ((was.extra ?? "").trim() !== (now.extra ?? "").trim()) {
-    return requireReload("server-extra", " changed its keywords", "extra", changedKeywords(was.extra, now.extra));
+  if ((oldServer.extra ?? "").trim() !== (newServer.extra ?? "").trim()) {
+    return requireReload(
+      "server-extra",
+      " changed its keywords",
+      "extra",
+      changedKeywords(oldServer.extra, newServer.extra),
+    );
   }
   const ops: Op[] = [];
   const stops: Op[] = [];
-  if (was.address !== now.address || was.port !== now.port) {
-    const cause = addressReloadCause(now);
+  if (oldServer.address !== newServer.address || oldServer.port !== newServer.port) {
+    const cause = addressReloadCause(newServer);
     if (cause !== undefined) return reloadFor(cause);
-    ops.push({ kind: "server_set_addr", ...target, address: now.address, port: now.port });
+    ops.push({ kind: "server_set_addr", ...target, address: newServer.address, port: newServer.port });
   }
-  if (was.weight !== now.weight) {
+  if (oldServer.weight !== newServer.weight) {
     const cause = balanceReloadCause(record, profileText, "weight");
     if (cause !== undefined) return reloadFor(cause);
-    const weight = now.weight ?? defaultWeight(record, profileText);
+    const weight = newServer.weight ?? defaultWeight(record, profileText);
     ops.push({ kind: "server_set_weight", ...target, weight });
   }
-  if ((was.disabled === true) !== (now.disabled === true)) {
+  if ((oldServer.disabled === true) !== (newServer.disabled === true)) {
     // A server that was added disabled has its checks off until it is enabled for the first time.
-    const health = /(^|\s)check(\s|$)/.test([profileText, record.defaultServer ?? "", now.extra ?? ""].join("\n"));
-    if (now.disabled === true) stops.push({ kind: "server_set_state", ...target, state: "maint" });
+    const health = /(^|\s)check(\s|$)/.test(
+      [profileText, record.defaultServer ?? "", newServer.extra ?? ""].join("\n"),
+    );
+    if (newServer.disabled === true) stops.push({ kind: "server_set_state", ...target, state: "maint" });
     else if (health) ops.push({ kind: "server_enable", ...target, health });
     else ops.push({ kind: "server_set_state", ...target, state: "ready" });
   }
-  if (ops.length + stops.length > 0 && !isPlainName(now.name)) {
+  if (ops.length + stops.length > 0 && !isPlainName(newServer.name)) {
     return requireReload("backend-name", ": its name cannot be used at run time", "name");
   }
   builder.add("servers", ops);

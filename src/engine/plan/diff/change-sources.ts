@@ -27,22 +27,23 @@ export class ChangeSources {
   }
 
   /** The configuration's name if it differs from the baseline's; "" if it is unchanged or unknown. */
-  get #configuration(): string {
-    const was = this.#baseline.origins?.configuration;
-    const is = this.#next.origins?.configuration;
-    if (was === undefined || is === undefined || was === is || was.id === is.id) return "";
-    return is.name === "" ? "the configuration" : is.name;
+  get #changedConfiguration(): string {
+    const oldConfig = this.#baseline.origins?.configuration;
+    const newConfig = this.#next.origins?.configuration;
+    if (oldConfig === undefined || newConfig === undefined || oldConfig === newConfig || oldConfig.id === newConfig.id)
+      return "";
+    return newConfig.name === "" ? "the configuration" : newConfig.name;
   }
 
   /**
-   * The object that caused a part of the plan, such as `backend NAME` or `file PATH`, to change. `rendered` is the
+   * The object that caused a part of the plan, such as `backend NAME` or `file PATH`, to change. `renderedFor` is the
    * object that the part was rendered for, if known.
    */
-  of(part: string, rendered = ""): string {
-    const known = this.#next.origins?.objects.get(part);
-    const configuration = this.#configuration;
-    if (configuration === "") return known ?? rendered;
-    return rendered === "" ? (known ?? configuration) : `${configuration} for ${rendered}`;
+  of(part: string, renderedFor = ""): string {
+    const recordedObject = this.#next.origins?.objects.get(part);
+    const configuration = this.#changedConfiguration;
+    if (configuration === "") return recordedObject ?? renderedFor;
+    return renderedFor === "" ? (recordedObject ?? configuration) : `${configuration} for ${renderedFor}`;
   }
 
   /**
@@ -50,14 +51,16 @@ export class ChangeSources {
    * are searched. `editedIn` names the object with that template, if the template changed.
    */
   locate(section: string, line: string | undefined, isRemoved: boolean): { field: string; editedIn?: string } {
-    const was = this.#baseline.origins?.configuration;
-    const is = this.#next.origins?.configuration;
-    const [own, other] = isRemoved && was !== undefined ? [was, is] : [is, was];
-    const location = own?.locate(section, line, other);
+    const oldConfig = this.#baseline.origins?.configuration;
+    const newConfig = this.#next.origins?.configuration;
+    const searchesBaseline = isRemoved && oldConfig !== undefined;
+    const searched = searchesBaseline ? oldConfig : newConfig;
+    const other = searchesBaseline ? newConfig : oldConfig;
+    const location = searched?.locate(section, line, other);
     if (location === undefined) return { field: "haproxyConfig.template" };
     if (location.isEdited === true && location.object !== "") {
       return { field: location.field, editedIn: location.object };
     }
-    return { field: location.object === own!.name ? location.field : `${location.field} in ${location.object}` };
+    return { field: location.object === searched!.name ? location.field : `${location.field} in ${location.object}` };
   }
 }

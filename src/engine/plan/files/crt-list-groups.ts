@@ -21,37 +21,43 @@ const matchesAnyName = (line: CrtListLine): boolean => selectingNames(line).leng
 function groupBlock(block: Block, isFirst: boolean): Block | undefined {
   const lines = textOf(block).split("\n");
   const entries = new Map<number, CrtListLine>();
-  const counts = new Map<string, number>();
+  const countsByName = new Map<string, number>();
   let isDefault = isFirst;
-  for (const [at, text] of lines.entries()) {
+  for (const [index, text] of lines.entries()) {
     for (const entry of splitCrtList(text)) {
       if (entry === undefined || (!isDefault && matchesAnyName(entry))) return undefined;
-      if (!isDefault) entries.set(at, entry);
+      if (!isDefault) entries.set(index, entry);
       isDefault = false;
-      for (const name of entry.filters) counts.set(name.toLowerCase(), (counts.get(name.toLowerCase()) ?? 0) + 1);
+      for (const name of entry.filters)
+        countsByName.set(name.toLowerCase(), (countsByName.get(name.toLowerCase()) ?? 0) + 1);
     }
   }
+  // Joining moves a name to an earlier line, which is safe only if no other line has that name.
   const joinable = [...entries].filter(
     ([, { filters, options }]) =>
-      filters.length === 1 && counts.get(filters[0]!.toLowerCase()) === 1 && !VERIFIES_CLIENTS.test(options),
+      filters.length === 1 && countsByName.get(filters[0]!.toLowerCase()) === 1 && !VERIFIES_CLIENTS.test(options),
   );
   const groups = Map.groupBy(joinable, ([, { cert, options }]) => `${cert} ${options}`);
-  const joined = new Set<number>();
+  const absorbedLines = new Set<number>();
   for (const members of groups.values().filter(({ length }) => length >= MIN_LINES)) {
-    let head = 0;
+    // Names are appended to the target line until it is full. Infinity makes the first member the first target.
+    let targetIndex = 0;
     let length = Infinity;
-    for (const [at, { filters, line }] of members) {
+    for (const [index, { filters, line }] of members) {
       length += filters[0]!.length + 1;
       if (length > MAX_NAMES_LENGTH) {
-        [head, length] = [at, filters[0]!.length];
-        lines[at] = line;
+        targetIndex = index;
+        length = filters[0]!.length;
+        lines[index] = line;
       } else {
-        lines[head] += ` ${filters[0]}`;
-        joined.add(at);
+        lines[targetIndex] += ` ${filters[0]}`;
+        absorbedLines.add(index);
       }
     }
   }
-  return joined.size === 0 ? block : blockOf(Buffer.from(lines.filter((_, at) => !joined.has(at)).join("\n")));
+  return absorbedLines.size === 0
+    ? block
+    : blockOf(Buffer.from(lines.filter((_, index) => !absorbedLines.has(index)).join("\n")));
 }
 
 const grouped = new WeakMap<Block, Block | undefined>();
@@ -59,8 +65,8 @@ const grouped = new WeakMap<Block, Block | undefined>();
 /** Returns a list that offers the same certificates and options for each name. Blocks must end at line ends. */
 export function groupCrtList(blocks: readonly Block[]): readonly Block[] {
   const first = blocks.findIndex((block) => splitCrtList(textOf(block)).next().done !== true);
-  const result = blocks.map((block, at) => {
-    if (at === first) return groupBlock(block, true);
+  const result = blocks.map((block, index) => {
+    if (index === first) return groupBlock(block, true);
     if (!grouped.has(block)) grouped.set(block, groupBlock(block, false));
     return grouped.get(block);
   });

@@ -15,11 +15,11 @@ export interface ChangedLines {
 }
 
 /** Sections larger than this are not compared line by line. */
-const LONGEST_SECTION = 256 * 1024;
-const MOST_CHANGES = 3;
+const MAX_SECTION_BYTES = 256 * 1024;
+const MAX_SHOWN_CHANGES = 3;
 
 /** Directives whose values are not secret. For all others, only the name is reported. */
-const OPEN = new Set(
+const PUBLIC_DIRECTIVES = new Set(
   (
     "balance bind default_backend errorfile fullconn guid hard-stop-after hash-type id log-tag maxconn maxconnrate " +
     "maxsessrate maxsslconn maxsslrate mode monitor-uri mworker-max-reloads nbthread rate-limit retries retry-on " +
@@ -27,7 +27,7 @@ const OPEN = new Set(
   ).split(" "),
 );
 /** Directives whose second word is part of the name. */
-const PAIRED = new Set(
+const TWO_WORD_DIRECTIVES = new Set(
   "http-after-response http-request http-response no option rate-limit stats tcp-request tcp-response timeout".split(
     " ",
   ),
@@ -41,38 +41,31 @@ export function changedLines(section: string, next: RenderPlan, baseline: Render
   const before = sectionLines(section, baseline);
   const after = sectionLines(section, next);
   if (before === undefined || after === undefined) return undefined;
-  const gone = without(before, after);
-  const fresh = without(after, before);
-  if (gone.length + fresh.length === 0) return undefined;
-  const changes = new Map<string, { gone: string[]; fresh: string[] }>();
-  for (const [list, lines] of [
-    ["gone", gone],
-    ["fresh", fresh],
-  ] as const) {
-    for (const line of lines) {
-      const name = directiveOf(line);
-      const known = changes.get(name) ?? { gone: [], fresh: [] };
-      known[list].push(line);
-      changes.set(name, known);
-    }
-  }
-  const descriptions = [...changes].map(([name, lines]) => describeChange(name, lines.gone, lines.fresh));
-  const few = descriptions.slice(0, MOST_CHANGES);
-  if (descriptions.length > few.length) few.push(`and ${descriptions.length - few.length} more directives`);
-  return { change: few.join(", "), line: fresh[0], removed: gone[0] };
+  const removed = without(before, after);
+  const added = without(after, before);
+  if (removed.length + added.length === 0) return undefined;
+  const removedByDirective = Map.groupBy(removed, directiveOf);
+  const addedByDirective = Map.groupBy(added, directiveOf);
+  const directives = new Set([...removedByDirective.keys(), ...addedByDirective.keys()]);
+  const descriptions = [...directives].map((name) =>
+    describeChange(name, removedByDirective.get(name) ?? [], addedByDirective.get(name) ?? []),
+  );
+  const shown = descriptions.slice(0, MAX_SHOWN_CHANGES);
+  if (descriptions.length > shown.length) shown.push(`and ${descriptions.length - shown.length} more directives`);
+  return { change: shown.join(", "), line: added[0], removed: removed[0] };
 }
 
-function describeChange(name: string, gone: readonly string[], fresh: readonly string[]): string {
-  const was = gone[0];
-  const is = fresh[0];
-  const isOpen = OPEN.has(name.replace(/ .*/, ""));
+function describeChange(name: string, removed: readonly string[], added: readonly string[]): string {
+  const oldLine = removed[0];
+  const newLine = added[0];
+  const isPublic = PUBLIC_DIRECTIVES.has(name.replace(/ .*/, ""));
   const valueOf = (line: string | undefined): string | undefined => line?.slice(name.length).trim();
-  if (gone.length > 1 || fresh.length > 1) return `${name} (${gone.length} lines removed, ${fresh.length} added)`;
-  if (!isOpen || valueOf(was ?? is) === "") {
-    if (was === undefined) return `${name} is new`;
-    return is === undefined ? `${name} is gone` : name;
+  if (removed.length > 1 || added.length > 1) return `${name} (${removed.length} lines removed, ${added.length} added)`;
+  if (!isPublic || valueOf(oldLine ?? newLine) === "") {
+    if (oldLine === undefined) return `${name} is new`;
+    return newLine === undefined ? `${name} is gone` : name;
   }
-  return `${name} ${changeOf(valueOf(was), valueOf(is))}`;
+  return `${name} ${changeOf(valueOf(oldLine), valueOf(newLine))}`;
 }
 
 function directiveOf(line: string): string {
@@ -80,7 +73,7 @@ function directiveOf(line: string): string {
   // If the first word does not look like a directive name, do not report it.
   if (!/^[a-z][a-z0-9._-]*$/i.test(first)) return "a line";
   // Drop parenthesized arguments, such as a variable's name.
-  return PAIRED.has(first) ? `${first} ${second.replace(/[(].*/, "")}`.trim() : first;
+  return TWO_WORD_DIRECTIVES.has(first) ? `${first} ${second.replace(/[(].*/, "")}`.trim() : first;
 }
 
 /** Multiset difference: the lines of `lines` that are not in `others`. */
@@ -103,11 +96,11 @@ function sectionLines(section: string, plan: RenderPlan): readonly string[] | un
   const lines: string[] = [];
   for (let at = bytes.indexOf(header); at >= 0; at = bytes.indexOf(header, at + 1)) {
     if (at > 0 && bytes[at - 1] !== 0x0a) continue;
-    const text = bytes.toString("utf8", at, Math.min(bytes.length, at + LONGEST_SECTION + 1));
+    const text = bytes.toString("utf8", at, Math.min(bytes.length, at + MAX_SECTION_BYTES + 1));
     const [first = "", ...rest] = text.split("\n");
     if (withoutMarker(first.trim()).replace(/\s+/g, " ") !== section) continue;
     const end = rest.findIndex((line) => sectionKeyword(line) !== undefined);
-    if (end < 0 && text.length > LONGEST_SECTION) return undefined;
+    if (end < 0 && text.length > MAX_SECTION_BYTES) return undefined;
     const body = rest.slice(0, end < 0 ? rest.length : end).join("\n");
     // Join lines that a backslash continues.
     lines.push(...meaningfulLines(body.replaceAll(/\\\n\s*/g, " ")));

@@ -3,23 +3,23 @@ import { changeOf } from "../reasons/reasons.ts";
 import { parseKeywords } from "./servers.ts";
 
 /** Keywords whose values may be secrets. */
-const CLOSED = new Set(["agent-send", "cookie", "hash-key"]);
+const SECRET_KEYWORDS = new Set(["agent-send", "cookie", "hash-key"]);
 
 /** Such as `maxconn 10 → 12, check is new`; "" if the keywords cannot be parsed. */
 export function changedKeywords(before: string | undefined, after: string | undefined): string {
-  const was = valuesByKeyword(before ?? "");
-  const is = valuesByKeyword(after ?? "");
-  if (was === undefined || is === undefined) return "";
+  const oldValues = valuesByKeyword(before ?? "");
+  const newValues = valuesByKeyword(after ?? "");
+  if (oldValues === undefined || newValues === undefined) return "";
   const descriptions: string[] = [];
-  for (const [name, value] of is) {
-    const old = was.get(name);
-    if (old === undefined) {
-      descriptions.push(value === "" || CLOSED.has(name) ? `${name} is new` : `${name} ${value} is new`);
-    } else if (old !== value) {
-      descriptions.push(CLOSED.has(name) ? name : `${name} ${changeOf(old, value)}`);
+  for (const [name, value] of newValues) {
+    const oldValue = oldValues.get(name);
+    if (oldValue === undefined) {
+      descriptions.push(value === "" || SECRET_KEYWORDS.has(name) ? `${name} is new` : `${name} ${value} is new`);
+    } else if (oldValue !== value) {
+      descriptions.push(SECRET_KEYWORDS.has(name) ? name : `${name} ${changeOf(oldValue, value)}`);
     }
   }
-  for (const name of was.keys()) if (!is.has(name)) descriptions.push(`${name} is gone`);
+  for (const name of oldValues.keys()) if (!newValues.has(name)) descriptions.push(`${name} is gone`);
   if (descriptions.length === 0) return "their order";
   return descriptions.length <= 3
     ? descriptions.join(", ")

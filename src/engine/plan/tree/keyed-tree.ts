@@ -45,6 +45,7 @@ export type ValueDigest<V> = (value: V) => Digest;
 
 /** True when `key` begins a chunk of any tree that holds it. */
 export function isBorder(key: string): boolean {
+  // FNV-1a, followed by a mixing step that spreads similar keys evenly.
   let value = 0x811c9dc5;
   for (let i = 0; i < key.length; i++) value = Math.imul(value ^ key.charCodeAt(i), 0x01000193);
   value ^= value >>> 16;
@@ -62,7 +63,7 @@ export function compareKeys(a: string, b: string): number {
 }
 
 /** Length of a digest in hex. */
-const DIGEST = 64;
+const DIGEST_LENGTH = 64;
 
 /** Immutable. `update` returns a new tree that shares the unchanged chunks without reading them. */
 export class ChunkedTree<V> implements KeyedTree<V> {
@@ -130,9 +131,11 @@ export class ChunkedTree<V> implements KeyedTree<V> {
       const chunk = this.chunks[index];
       const at = chunk === undefined ? -1 : search(chunk.keys, key);
       const digest = value === undefined ? "" : this.#digestOf(value);
-      if (value === undefined ? at < 0 : at >= 0 && chunk?.digests[at] === digest) continue;
+      const exists = at >= 0;
+      const isUnchanged = value === undefined ? !exists : exists && chunk?.digests[at] === digest;
+      if (isUnchanged) continue;
       if (value === undefined) size--;
-      else if (at < 0) size++;
+      else if (!exists) size++;
       const list = byChunk.get(index);
       const edit = { key, value, digest, at };
       if (list === undefined) byChunk.set(index, [edit]);
@@ -169,9 +172,9 @@ function search(keys: readonly string[], key: string): number {
   let high = keys.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
-    const at = keys[middle] as string;
-    if (at === key) return middle;
-    if (at < key) low = middle + 1;
+    const middleKey = keys[middle] as string;
+    if (middleKey === key) return middle;
+    if (middleKey < key) low = middle + 1;
     else high = middle;
   }
   return -1 - low;
@@ -180,9 +183,9 @@ function search(keys: readonly string[], key: string): number {
 /** Concatenates the chunks' digests, reusing the common prefix and suffix from `former`. */
 function digestsOf<V>(chunks: readonly Chunk<V>[], former: Hashed<V> | undefined): string {
   const [head, tail] = former === undefined ? [0, 0] : commonEnds(former.chunks, chunks);
-  let text = former === undefined ? "" : former.digests.slice(0, head * DIGEST);
+  let text = former === undefined ? "" : former.digests.slice(0, head * DIGEST_LENGTH);
   for (let i = head; i < chunks.length - tail; i++) text += (chunks[i] as Chunk<V>).digest;
-  return former === undefined ? text : text + former.digests.slice((former.chunks.length - tail) * DIGEST);
+  return former === undefined ? text : text + former.digests.slice((former.chunks.length - tail) * DIGEST_LENGTH);
 }
 
 interface Edit<V> {
@@ -282,31 +285,32 @@ export function* treeDifferences<V>(
 ): IterableIterator<TreeDifference<V>> {
   if (before.digest === after.digest) return;
   const [head, tail] = commonEnds(before.chunks, after.chunks);
-  const left = new Cursor(before.chunks, head, before.chunks.length - tail);
-  const right = new Cursor(after.chunks, head, after.chunks.length - tail);
+  const oldCursor = new Cursor(before.chunks, head, before.chunks.length - tail);
+  const newCursor = new Cursor(after.chunks, head, after.chunks.length - tail);
   for (;;) {
-    if (left.chunk !== undefined && right.chunk !== undefined && left.at === 0 && right.at === 0) {
-      if (left.chunk === right.chunk || left.chunk.digest === right.chunk.digest) {
-        left.skipChunk();
-        right.skipChunk();
+    if (oldCursor.chunk !== undefined && newCursor.chunk !== undefined && oldCursor.at === 0 && newCursor.at === 0) {
+      if (oldCursor.chunk === newCursor.chunk || oldCursor.chunk.digest === newCursor.chunk.digest) {
+        oldCursor.skipChunk();
+        newCursor.skipChunk();
         continue;
       }
     }
-    const a = left.key();
-    const b = right.key();
-    if (a === undefined && b === undefined) return;
-    if (b === undefined || (a !== undefined && a < b)) {
-      yield { key: a as string, before: left.value(), after: undefined };
-      left.next();
-    } else if (a === undefined || b < a) {
-      yield { key: b, before: undefined, after: right.value() };
-      right.next();
+    const oldKey = oldCursor.key();
+    const newKey = newCursor.key();
+    if (oldKey === undefined && newKey === undefined) return;
+    if (newKey === undefined || (oldKey !== undefined && oldKey < newKey)) {
+      yield { key: oldKey as string, before: oldCursor.value(), after: undefined };
+      oldCursor.next();
+    } else if (oldKey === undefined || newKey < oldKey) {
+      yield { key: newKey, before: undefined, after: newCursor.value() };
+      newCursor.next();
     } else {
-      const old = left.value() as V;
-      const now = right.value() as V;
-      if (old !== now && digestOf(old) !== digestOf(now)) yield { key: a, before: old, after: now };
-      left.next();
-      right.next();
+      const oldValue = oldCursor.value() as V;
+      const newValue = newCursor.value() as V;
+      if (oldValue !== newValue && digestOf(oldValue) !== digestOf(newValue))
+        yield { key: oldKey, before: oldValue, after: newValue };
+      oldCursor.next();
+      newCursor.next();
     }
   }
 }

@@ -8,7 +8,7 @@ import type { RenderSource } from "./spec.ts";
 
 const MAIN = "haproxy.cfg";
 /** The minimum number of matching characters that identifies a template line. */
-const SHORTEST = 4;
+const MIN_MATCH_LENGTH = 4;
 const TAG = /\{\{.*?(?:\}\}|$)|\{%.*?(?:%\}|$)|\{#.*?(?:#\}|$)/;
 const LEADING_TAGS = /^(?:\s*\{[{%#].*?[}%#]\})+/;
 const STRING_LITERAL = /"((?:[^"\\]|\\.)*)"|`([^`]*)`/g;
@@ -22,48 +22,49 @@ interface TemplateLine {
 export class ConfigurationSource implements PlanConfiguration {
   readonly name: string;
   readonly #spec: unknown;
-  readonly #sources: readonly RenderSource[];
-  readonly #all: readonly RenderSource[];
+  readonly #configSources: readonly RenderSource[];
+  readonly #allSources: readonly RenderSource[];
   readonly #main: RenderSource | undefined;
   #id: Digest | undefined;
 
   constructor(spec: unknown, sources: readonly RenderSource[]) {
     this.#spec = spec;
     // Skip the templates of maps, files, certificates and Kubernetes objects, which write nothing to haproxy.cfg.
-    this.#sources = sources.filter(({ name }) => !/^(map|file|cert|k8s):/.test(name));
+    this.#configSources = sources.filter(({ name }) => !/^(map|file|cert|k8s):/.test(name));
     this.#main = sources.find(({ name }) => name === MAIN);
-    this.#all = sources;
+    this.#allSources = sources;
     this.name = this.#main?.configuration ?? this.#main?.origin?.object ?? "";
   }
 
   get id(): Digest {
-    return (this.#id ??= sha256(canonicalJson([this.#spec, this.#all.map(({ name, text }) => [name, text])])));
+    return (this.#id ??= sha256(canonicalJson([this.#spec, this.#allSources.map(({ name, text }) => [name, text])])));
   }
 
+  /** Tries the lines edited since `other`, then the section's lines and the snippets, and last the section's header. */
   locate(section: string, line?: string, other?: PlanConfiguration): TemplateLocation | undefined {
     if (this.#main === undefined) return undefined;
     const edited = other instanceof ConfigurationSource && other !== this ? this.#editedSince(other) : [];
-    const inEdited = findWriter(edited, line ?? section);
-    if (inEdited !== undefined) return { ...placeOf(inEdited.source, inEdited.number), isEdited: true };
+    const inEdited = findBestMatch(edited, line ?? section);
+    if (inEdited !== undefined) return { ...toLocation(inEdited.source, inEdited.number), isEdited: true };
     const main = linesOf(this.#main);
-    const start = main.findIndex(({ text }) => isHeader(text) && overlap(text, section) > 0);
+    const start = main.findIndex(({ text }) => isHeader(text) && matchLength(text, section) > 0);
     const end = main.findIndex(({ text }, index) => index > start && isHeader(text));
-    const own = start < 0 ? [] : main.slice(start, end < 0 ? undefined : end);
-    const snippets = this.#sources.filter((source) => source !== this.#main).flatMap(linesOf);
-    const found = line === undefined ? undefined : findWriter([...own, ...snippets], line, own);
+    const sectionLines = start < 0 ? [] : main.slice(start, end < 0 ? undefined : end);
+    const snippets = this.#configSources.filter((source) => source !== this.#main).flatMap(linesOf);
+    const found = line === undefined ? undefined : findBestMatch([...sectionLines, ...snippets], line, sectionLines);
     // No literal text matches. If only one template was edited, it probably wrote the line.
     if (found === undefined && edited.length > 0 && edited.every(({ source }) => source === edited[0]!.source)) {
-      return { ...placeOf(edited[0]!.source, edited[0]!.number), isEdited: true };
+      return { ...toLocation(edited[0]!.source, edited[0]!.number), isEdited: true };
     }
-    if (found !== undefined) return { ...placeOf(found.source, found.number), isExact: true };
-    const location = own[0] ?? findWriter(snippets, section);
-    return placeOf(location?.source ?? this.#main, location?.number);
+    if (found !== undefined) return { ...toLocation(found.source, found.number), isExact: true };
+    const location = sectionLines[0] ?? findBestMatch(snippets, section);
+    return toLocation(location?.source ?? this.#main, location?.number);
   }
 
   /** The lines that the other configuration's template of the same name does not have. */
   #editedSince(other: ConfigurationSource): TemplateLine[] {
-    const before = new Map(other.#sources.map(({ name, text }) => [name, text]));
-    return this.#sources
+    const before = new Map(other.#configSources.map(({ name, text }) => [name, text]));
+    return this.#configSources
       .filter(({ name, text }) => before.get(name) !== text)
       .flatMap((source) => {
         const old = new Set(before.get(source.name)?.split("\n"));
@@ -80,18 +81,22 @@ const isHeader = (text: string): boolean => sectionKeyword(text.replace(LEADING_
 const collapseSpaces = (text: string): string => text.replaceAll(/\s+/g, " ");
 
 /** How many characters of `line` the literal text of a template line accounts for; 0 if it cannot have written it. */
-function overlap(template: string, line: string): number {
+function matchLength(template: string, line: string): number {
   const parts = collapseSpaces(template).trim().split(TAG);
+  // An exact match gets an extra point, so that it wins over a line with tags.
   if (parts.length === 1 && parts[0] === line) return line.length + 1;
   const literals = parts.map((part) => part.trim());
   const first = literals.find((literal) => literal !== "") ?? "";
   if (parts.length > 1 && line.startsWith(first)) {
-    let at = 0;
+    let offset = 0;
     let length = 0;
     // Literal parts inside a conditional may be missing from the line.
     for (const literal of literals) {
-      const index = line.indexOf(literal, at);
-      if (index >= 0) [at, length] = [index + literal.length, length + literal.length];
+      const index = line.indexOf(literal, offset);
+      if (index >= 0) {
+        offset = index + literal.length;
+        length += literal.length;
+      }
     }
     if (length > 0) return length;
   }
@@ -101,7 +106,7 @@ function overlap(template: string, line: string): number {
 }
 
 /** The best match. A tie between two templates identifies neither, unless one of the lines is `preferred`. */
-function findWriter(
+function findBestMatch(
   candidates: readonly TemplateLine[],
   line: string,
   preferred: readonly TemplateLine[] = [],
@@ -109,14 +114,14 @@ function findWriter(
   const wanted = collapseSpaces(line).trim();
   // Scoring all lines of the bundled libraries would block the event loop, and few contain the start of the keyword.
   const start = wanted.split(" ")[0]!.slice(0, 3);
-  const scores = candidates.map(({ text }) => (text.includes(start) ? overlap(text, wanted) : 0));
-  const best = scores.reduce((most, score) => Math.max(most, score), SHORTEST);
+  const scores = candidates.map(({ text }) => (text.includes(start) ? matchLength(text, wanted) : 0));
+  const best = scores.reduce((most, score) => Math.max(most, score), MIN_MATCH_LENGTH);
   const winners = candidates.filter((_, index) => scores[index] === best);
   const isUnique = winners.every(({ source }) => source === winners[0]!.source);
   return winners.find((winner) => preferred.includes(winner)) ?? (isUnique ? winners[0] : undefined);
 }
 
-function placeOf({ name, origin }: RenderSource, line: number | undefined): TemplateLocation {
+function toLocation({ name, origin }: RenderSource, line: number | undefined): TemplateLocation {
   const fallback = name === MAIN ? "haproxyConfig.template" : `templateSnippets.${name}.template`;
   const field = origin?.field.replace(/^spec\./, "") ?? fallback;
   const position = origin?.file === undefined ? "" : ` at ${origin.file}:${(origin.line ?? 1) + (line ?? 1) - 1}`;

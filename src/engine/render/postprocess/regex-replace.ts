@@ -22,7 +22,7 @@ export function lineProcessor(pattern: string, replacement: string): LineProcess
   const pieces = parseReplacement(replacement);
   if (pieces.every((piece) => "text" in piece)) {
     const text = pieces.map((piece) => piece.text).join("");
-    const fast = borderRule(pattern, text) ?? plainRule(pattern, text);
+    const fast = whitespaceRule(pattern, text) ?? literalRule(pattern, text);
     if (fast !== undefined) return fast;
   }
   return { rule: (line) => replaceAll(expression, pieces, line), blanksOnly: false };
@@ -31,7 +31,7 @@ export function lineProcessor(pattern: string, replacement: string): LineProcess
 /** Applies the rules to each line. A trailing carriage return is removed first. */
 export function replaceLines(text: string, rules: readonly LineRule[]): string {
   let out = "";
-  let kept = 0;
+  let copiedUpTo = 0;
   for (let at = 0; at < text.length;) {
     const newline = text.indexOf("\n", at);
     const end = newline < 0 ? text.length : newline;
@@ -39,12 +39,12 @@ export function replaceLines(text: string, rules: readonly LineRule[]): string {
     let line = before.endsWith("\r") ? before.slice(0, -1) : before;
     for (const rule of rules) line = rule(line);
     if (line !== before) {
-      out += text.slice(kept, at) + line;
-      kept = end;
+      out += text.slice(copiedUpTo, at) + line;
+      copiedUpTo = end;
     }
     at = end + 1;
   }
-  return kept === 0 && out === "" ? text : out + text.slice(kept);
+  return copiedUpTo === 0 && out === "" ? text : out + text.slice(copiedUpTo);
 }
 
 // --- fast paths ------------------------------------------------------------------------------------------------------
@@ -64,33 +64,36 @@ const BLANKS: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** The fast path for `^BLANKS+`, `BLANKS+$`, `^BLANKS+$`, the same with `*`, and `^$`. */
-function borderRule(pattern: string, text: string): LineProcessor | undefined {
-  const bare = pattern.replace(/^\(\?m\)/, "");
+function whitespaceRule(pattern: string, text: string): LineProcessor | undefined {
+  const withoutFlag = pattern.replace(/^\(\?m\)/, "");
   const blanksOnly = /^[ \t]*$/.test(text);
-  if (bare === "^$") return { rule: (line) => (line === "" ? text : line), blanksOnly };
-  const shape = /^(\^?)(.*?)([+*])(\$?)$/s.exec(bare);
-  const set = BLANKS.get(shape?.[2] ?? "");
-  if (shape === null || set === undefined) return undefined;
-  const [, head, , quantifier, tail] = shape;
-  const least = quantifier === "+" ? 1 : 0;
-  if (head !== "" && tail !== "") {
-    return { rule: (line) => (line.length >= least && leading(line, set) === line.length ? text : line), blanksOnly };
+  if (withoutFlag === "^$") return { rule: (line) => (line === "" ? text : line), blanksOnly };
+  const shape = /^(\^?)(.*?)([+*])(\$?)$/s.exec(withoutFlag);
+  const blanks = BLANKS.get(shape?.[2] ?? "");
+  if (shape === null || blanks === undefined) return undefined;
+  const [, startAnchor, , quantifier, endAnchor] = shape;
+  const minLength = quantifier === "+" ? 1 : 0;
+  if (startAnchor !== "" && endAnchor !== "") {
+    return {
+      rule: (line) => (line.length >= minLength && countLeading(line, blanks) === line.length ? text : line),
+      blanksOnly,
+    };
   }
-  if (head !== "") {
+  if (startAnchor !== "") {
     return {
       rule: (line) => {
-        const length = leading(line, set);
-        return length < least ? line : replaced(line, 0, length, text);
+        const length = countLeading(line, blanks);
+        return length < minLength ? line : replaceRange(line, 0, length, text);
       },
       blanksOnly,
     };
   }
-  if (tail !== "") {
+  if (endAnchor !== "") {
     return {
       rule: (line) => {
         let start = line.length;
-        while (start > 0 && set.includes(line[start - 1]!)) start--;
-        return line.length - start < least ? line : replaced(line, start, line.length, text);
+        while (start > 0 && blanks.includes(line[start - 1]!)) start--;
+        return line.length - start < minLength ? line : replaceRange(line, start, line.length, text);
       },
       blanksOnly,
     };
@@ -98,20 +101,20 @@ function borderRule(pattern: string, text: string): LineProcessor | undefined {
   return undefined;
 }
 
-function leading(line: string, set: string): number {
+function countLeading(line: string, blanks: string): number {
   let length = 0;
-  while (length < line.length && set.includes(line[length]!)) length++;
+  while (length < line.length && blanks.includes(line[length]!)) length++;
   return length;
 }
 
-const replaced = (line: string, from: number, to: number, text: string): string =>
+const replaceRange = (line: string, from: number, to: number, text: string): string =>
   to - from === text.length && line.startsWith(text, from) ? line : line.slice(0, from) + text + line.slice(to);
 
 /** The fast path for a pattern without operators: a plain string search. */
-function plainRule(pattern: string, text: string): LineProcessor | undefined {
+function literalRule(pattern: string, text: string): LineProcessor | undefined {
   if (pattern === "" || !/^(?:[^\\.+*?()|[\]{}^$]|\\[.+*?()|[\]{}^$\\/_-])*$/.test(pattern)) return undefined;
-  const wanted = pattern.replace(/\\(.)/g, "$1");
-  return { rule: (line) => (line.includes(wanted) ? line.split(wanted).join(text) : line), blanksOnly: false };
+  const literal = pattern.replace(/\\(.)/g, "$1");
+  return { rule: (line) => (line.includes(literal) ? line.split(literal).join(text) : line), blanksOnly: false };
 }
 
 // --- the general case --------------------------------------------------------------------------------------------------
@@ -151,6 +154,7 @@ function replaceAll(expression: RE2JS, pieces: readonly Piece[], line: string): 
       for (const piece of pieces) out += "text" in piece ? piece.text : groupText(expression, matcher, piece.group);
     }
     copied = end;
+    // Advance by a whole code point after an empty match, which would otherwise repeat forever.
     const next = from + (line.codePointAt(from)! > 0xffff ? 2 : 1);
     from = end > from ? end : next;
     if (from > line.length || !matcher.find(from)) return out + line.slice(copied);

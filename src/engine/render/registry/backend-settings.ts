@@ -38,12 +38,13 @@ interface Reader {
   readonly value: (value: string, name: string) => string;
 }
 
-const NOTHING: SettledSettings = { rules: [], text: [], values: new Map() };
+const NO_SETTINGS: SettledSettings = { rules: [], text: [], values: new Map() };
 /** Bounds the reader cache. A typical configuration needs only a few entries. */
-const MAX_KNOWN = 1024;
+const MAX_CACHED_READERS = 1024;
 
 interface Rule {
   readonly text: string;
+  /** The rule needs HAProxy 3.4 or later. */
   readonly latest?: boolean;
   /** Validates a value and converts it to the rule's format. */
   readonly value: (value: string, name: string) => string;
@@ -52,7 +53,7 @@ interface Rule {
 /** Directives that an `http-request set-timeout` rule can replace (tested on HAProxy 3.0, 3.2 and 3.4). */
 const RULES: Readonly<Record<string, Rule>> = {
   "timeout server": { text: "http-request set-timeout server $value", value: milliseconds },
-  // The frontend's timeout is the minimum.
+  // The condition lets a backend only raise the frontend's timeout.
   "timeout client": {
     text: "http-request set-timeout client $value if { cur_client_timeout,sub(txn.haptic_timeout_client) lt 0 }",
     value: milliseconds,
@@ -82,12 +83,12 @@ function milliseconds(text: string, name: string): string {
 /** Converts a profile's settings to profile lines and map values. Throws TemplateFault for an invalid setting. */
 export function settleSettings(value: unknown, context: SettingsContext): SettledSettings {
   const settings = settingsOf(value);
-  if (settings.length === 0) return NOTHING;
+  if (settings.length === 0) return NO_SETTINGS;
   const rules: string[] = [];
   const text: string[] = [];
   const values = new Map<string, string>();
-  for (const [name, given] of settings) {
-    const setting = readSetting(name, given);
+  for (const [name, declaration] of settings) {
+    const setting = readSetting(name, declaration);
     const reader = readerOf(name, setting.rules, context);
     if (reader.lines === undefined) {
       if (setting.value !== "") text.push(`${name} ${reader.value(setting.value, name)}`);
@@ -100,10 +101,10 @@ export function settleSettings(value: unknown, context: SettingsContext): Settle
   return { rules, text, values };
 }
 
-function readerOf(name: string, own: string | undefined, context: SettingsContext): Reader {
+function readerOf(name: string, customRules: string | undefined, context: SettingsContext): Reader {
   const { known, mode, latest, mapPath } = context;
-  const identity = `${mode} ${latest} ${name}\n${own}`;
-  let reader = known.get(identity);
+  const cacheKey = `${mode} ${latest} ${name}\n${customRules}`;
+  let reader = known.get(cacheKey);
   if (reader !== undefined) return reader;
   if (!/^[a-z][a-z0-9]*([ -][a-z0-9]+)*$/.test(name) || name.length > 64) {
     throw new TemplateFault(
@@ -111,41 +112,44 @@ function readerOf(name: string, own: string | undefined, context: SettingsContex
       "names are lower-case words separated by spaces or dashes, such as timeout server",
     );
   }
-  const rule = own ?? knownRule(name, context);
+  const rule = customRules ?? builtInRule(name, context);
   const key = name.replaceAll(" ", "-");
   if (rule === undefined) {
+    // No rule can apply the setting, so it becomes a directive of the profile.
     reader = { key, value: textValue };
   } else if (rule === "") {
+    // With `mapOnly`, the profile's own lines read the map.
     reader = { key, lines: [], value: mapValue };
   } else {
     const variable = `txn.haptic_${key.replaceAll("-", "_")}`;
-    const read = settingLookup(variable, mapPath(key));
-    const value = own === undefined ? RULES[name]!.value : mapValue;
-    reader = { key, lines: [read, ...ruleLines(rule, variable)], value };
+    const lookupLine = settingLookup(variable, mapPath(key));
+    const value = customRules === undefined ? RULES[name]!.value : mapValue;
+    reader = { key, lines: [lookupLine, ...ruleLines(rule, variable)], value };
   }
-  if (known.size >= MAX_KNOWN) known.clear();
-  known.set(identity, reader);
+  if (known.size >= MAX_CACHED_READERS) known.clear();
+  known.set(cacheKey, reader);
   return reader;
 }
 
 function settingsOf(value: unknown): readonly (readonly [string, unknown])[] {
   if (value === undefined || value === null) return [];
-  if (value instanceof Map) return byName([...(value as Map<string, unknown>)]);
+  if (value instanceof Map) return sortByName([...(value as Map<string, unknown>)]);
   if (typeof value !== "object" || Array.isArray(value)) throw new TemplateFault("a profile's settings must be a map");
-  return byName(Object.entries(value));
+  return sortByName(Object.entries(value));
 }
 
 /** Sorts the settings, so that the profile does not depend on the order in which the template lists them. */
-function byName<V>(entries: readonly (readonly [string, V])[]): readonly (readonly [string, V])[] {
+function sortByName<V>(entries: readonly (readonly [string, V])[]): readonly (readonly [string, V])[] {
   return [...entries].sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
 const SETTING_KEYS = new Set(["value", "rules", "mapOnly"]);
 
 /** `rules` is "" for a setting whose map the profile's own lines read. */
-function readSetting(name: string, given: unknown): { readonly value: string; readonly rules?: string } {
-  if (given === undefined || given === null || typeof given === "string") return { value: (given ?? "").trim() };
-  const entries = typeof given === "object" && !Array.isArray(given) ? settingsOf(given) : undefined;
+function readSetting(name: string, declaration: unknown): { readonly value: string; readonly rules?: string } {
+  if (declaration === undefined || declaration === null || typeof declaration === "string")
+    return { value: (declaration ?? "").trim() };
+  const entries = typeof declaration === "object" && !Array.isArray(declaration) ? settingsOf(declaration) : undefined;
   const record = entries === undefined ? undefined : new Map(entries);
   const unknown = record === undefined ? undefined : [...record.keys()].find((key) => !SETTING_KEYS.has(key));
   if (record === undefined || unknown !== undefined) {
@@ -169,7 +173,7 @@ function readSetting(name: string, given: unknown): { readonly value: string; re
 }
 
 /** The rule that replaces a directive, or undefined if there is none for this proxy mode and HAProxy version. */
-function knownRule(name: string, { mode, latest }: SettingsContext): string | undefined {
+function builtInRule(name: string, { mode, latest }: SettingsContext): string | undefined {
   const rule = Object.hasOwn(RULES, name) ? RULES[name] : undefined;
   return rule !== undefined && mode === "http" && (latest || rule.latest !== true) ? rule.text : undefined;
 }
