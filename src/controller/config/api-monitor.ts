@@ -58,7 +58,7 @@ export function apiMonitorFeature({
   });
   const check = fromPromise<boolean, CrdNews>(async ({ input, signal }) => {
     if (await resolver.hasChanged(input, signal)) return true;
-    // Reloading cannot replace the active configuration while the newest one is invalid or missing.
+    // Rebuild the active configuration, because reloading cannot replace it while the newest one is invalid or missing.
     if (faults.count("config") > 0 && (await iterations.isOutdated(signal))) {
       bus.publish({ type: "ITERATION.OUTDATED" }, "apiMonitor");
     }

@@ -33,7 +33,7 @@ export function createCompiler(
     const { schemas, typings, documents } = await readResourceSchemas(kube, spec, signal);
     // The test process compiles at the same time. Tests see the configured paths, as under `haptic validate`.
     const tests = gate.check({ assembled: original, documents, haproxy }, signal);
-    // Nothing awaits the tests if the templates do not compile.
+    // Avoid an unhandled rejection: nothing awaits the tests if the templates do not compile.
     tests.catch(() => {});
     const { service, problems, warnings } = await compileConfiguration(
       { spec, schemas, strippedSnippets, sources: toTemplateSources(assembled) },

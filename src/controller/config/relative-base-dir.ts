@@ -12,7 +12,7 @@ const DIRECTIVE = String.raw`default-path\s+origin|stats\s+socket`;
  */
 export function withRelativeBaseDir(assembled: Assembled): Assembled {
   const { spec } = assembled;
-  // Paths that start with an environment variable relocate themselves.
+  // Skip paths that start with an environment variable, because they relocate themselves.
   const needed = new RegExp(String.raw`(?:${DIRECTIVE})\s+"?[/{]`);
   if (spec.haproxyConfig === undefined || !toTemplateSources(assembled).some(({ text }) => needed.test(text))) {
     return assembled;

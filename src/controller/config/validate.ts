@@ -92,7 +92,8 @@ export async function validateConfig(
     listUninstalledPolicies(loaded, config, deps.namespace),
   );
   const tryOnCluster = async (): Promise<TrialReply> => {
-    // A stale watch of the active configuration keeps its objects, and does not hold back an edit.
+    // Wait only for new watches. A stale one of the active configuration keeps its objects, and must not hold back an
+    // edit.
     const added = watches.filter(({ watch }) => history.changes?.tracks(watch.value) !== true);
     await waitForSync(added, object, stepSignal);
     iteration.changes.start(history.changes);

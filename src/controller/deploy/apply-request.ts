@@ -237,7 +237,7 @@ export function deltaDelivery(
   const changeInPlace = (own: DiffOptions): ReturnType<typeof inPlaceChange> =>
     inPlaceChange({ plan, baseline, diff: share(own).diff, options: own, workerOps: pod.workerOps, known });
   let inPlace: ReturnType<typeof inPlaceChange> | undefined;
-  // A worker that already waits for a reload has a state of its own.
+  // A worker that already waits for a reload has a state of its own, so it cannot share the other pods' changes.
   if (worker.length > 0 || known.length > 0) inPlace = reload ? changeInPlace(options) : undefined;
   else if (reload) inPlace = inPlaceChanges.get(plan, baseline, options, changeInPlace);
   const inPlaceOps = inPlace?.ops ?? [];

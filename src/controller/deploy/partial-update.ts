@@ -60,7 +60,8 @@ export function viewWithout(missed: readonly MissedOp[], change: WorkerChange): 
     if (overrides === undefined) entries.delete(path);
     else entries.set(path, overrides);
   }
-  // A rejected entry may be the guard of a route that is added later, and HAProxy may reject it again.
+  // Mark the state as assumed after a rejected entry: it may be the guard of a route that is added later, and HAProxy
+  // may reject it again.
   const isAssumed = after.isAssumed || missed.some((op) => isPattern(op) && !op.skipped);
   return { ...after, backends, files, entries, isAssumed };
 }

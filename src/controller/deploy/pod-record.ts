@@ -124,7 +124,7 @@ export class PodRecord {
     if (blobs.length === 0) blobs = await this.#readPublished(planId, state, signal);
     if (blobs.length === 0) return undefined;
     return decodeChain(planId, blobs, this.#pause).catch((error: unknown) => {
-      // The stored plan is damaged or has another format version.
+      // Treat a stored plan as absent if it is damaged or has another format version.
       if (error instanceof PlanBlobError) return undefined;
       throw error;
     });

@@ -364,7 +364,8 @@ export class PodSessions {
   ): Promise<ApplyReply | { kind: "missing" }> {
     const started = this.#deps.now();
     const response = await session.port.apply(manifest, parts, signal, blob).catch((error: unknown) => {
-      // The agent may have applied it, and this epoch on the pod is then no sign of a second leader.
+      // Record the epoch although the request failed. The agent may have applied it, and this epoch on the pod is then
+      // no sign of a second leader.
       this.#served = Math.max(this.#served, manifest.token.leader_epoch);
       throw error;
     });

@@ -110,7 +110,7 @@ export function retainedConfigFeature(deps: RetainedConfigDeps): Feature {
   let published: RenderPlan | undefined;
   bus.subscribe("retained", ["RETAINED.CHANGED"], (event) => report(deps, event));
   bus.subscribe("retained", ["TERM.ENDED"], () => {
-    // The next leader may publish newer plans.
+    // Forget the loaded plan, because the next leader may publish newer ones.
     published = undefined;
   });
   const restore = async (signal: AbortSignal): Promise<number> => {

@@ -64,7 +64,7 @@ export class FastLanePlanner {
     if (serving === undefined || snapshot === undefined) return NOTHING;
     const target = { snapshot, plan: candidate && plans.get(candidate.planId), rejected: undefined };
     const render = fastLaneBase(state);
-    // Another configuration's inputs come from other stores, and its templates are gone.
+    // Use only the active configuration's inputs. Those of another come from other stores, and its templates are gone.
     const context = render?.iteration === iterations.count ? render.inputs : undefined;
     const base = render && plans.get(render.planId);
     if (this.#isLaneChecked !== state.mustCheckExpedited) this.discardLane();
@@ -116,7 +116,8 @@ export class FastLanePlanner {
     const checkSignal = partial === undefined ? signal : AbortSignal.any([signal, interrupted]);
     try {
       checkSignal.throwIfAborted();
-      // A check that is queued behind one of the search notices its signal only when it starts.
+      // Stop waiting on abort, because a check that is queued behind one of the search notices its signal only when it
+      // starts.
       const { passed } = await unlessAborted(serving.checkChange(plan, checkSignal), checkSignal);
       signal.throwIfAborted();
       return passed ? this.#offerWhole(plan) : NOTHING;
@@ -134,7 +135,7 @@ export class FastLanePlanner {
   ): Promise<FastLaneResult | undefined> {
     const { service, inputs } = serving;
     const known = this.#lane;
-    // After a failed reload, the pods have returned to another plan.
+    // Do not continue the lane after a failed reload, because the pods have returned to another plan.
     const hasFailed = this.#deps.planState().expediteFailures.length > 0;
     if (known?.options.inherited !== undefined && known.options.service === service && !hasFailed) {
       const hasMore = await known.advance(target, signal);

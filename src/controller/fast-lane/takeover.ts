@@ -73,7 +73,7 @@ export async function findBase(
     if (result === undefined || isolated.length > 0) continue;
     const remaining = structuralDistance(result.plan, deployed);
     if (remaining === 0) return { plan: result.plan, context: trial };
-    // A change without an effect may be needed by a later one, as a Service is by its route.
+    // Keep a change without an effect too, because a later one may need it, as a route needs its Service.
     if (remaining > distance) continue;
     context = trial;
     distance = remaining;

@@ -93,7 +93,7 @@ export class AcceptedContent {
     await this.#preload(signal);
     const outcome = await renderFirst();
     const { accepted } = this.store;
-    // Bad objects may have kept candidates from being validated. They are quarantined now.
+    // Try the candidates again, because the bad objects that may have blocked them are quarantined now.
     if ("plan" in outcome) await this.promote(signal);
     return this.store.accepted === accepted ? outcome : renderFirst();
   }

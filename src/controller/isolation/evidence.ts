@@ -14,7 +14,7 @@ export const containsWord = (object: KubeObject, word: string): boolean =>
 export function lineText({ file, line }: Location): string {
   let remaining = line ?? 0;
   for (const { bytes } of remaining > 0 ? file.blocks : []) {
-    // Blocks end at line ends.
+    // No line spans two blocks, so each block can be split by itself.
     const lines = Buffer.from(bytes).toString().replace(/\n$/, "").split("\n");
     if (remaining <= lines.length) return lines[remaining - 1]!;
     remaining -= lines.length;

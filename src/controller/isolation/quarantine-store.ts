@@ -116,7 +116,7 @@ export class QuarantineStore {
       signal.throwIfAborted();
       if (error instanceof KubeError && error.status === 404) return NOTHING;
       if (error instanceof KubeError && error.status !== 403) throw error;
-      // A parser's message can quote the content.
+      // Log no parser's message, because it can quote the Secret's content.
       const cause = error instanceof KubeError ? error.message : "its content is damaged or of a newer format";
       this.#ports.log.warn(
         { event: "quarantine.read_failed", secret: this.#name, cause },

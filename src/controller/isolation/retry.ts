@@ -40,7 +40,7 @@ export async function retrySnippetFailures({
   for (const rejection of due) {
     const { key } = rejection.input;
     if (quarantine.get(key) !== rejection) continue;
-    // A change that was held back for breaking another object's snippet names that object as related.
+    // Check the related objects too, because a change may be held back for breaking another object's snippet.
     const keys = [key, ...rejection.related.map((other) => catalog.key(other))];
     const message = keys.map((each) => failing.get(each)).find((text) => text !== undefined);
     if (message === undefined) quarantine.release(key);

@@ -98,7 +98,8 @@ async function findSuspectsAcrossGaps(failure: Failure, options: SearchOptions):
   const suspects = await findSuspects(failure, options);
   if (suspects.length > 0 || baseline?.tracker?.hasWaited !== true) return suspects;
   return (await findSuspects(failure, { ...options, baseline: baseline.tracker.served })).map((suspect) => {
-    // The revision from before the wait may lack a guard that has been deployed since.
+    // Close the object if possible, because its revision from before the wait may lack a guard that has been deployed
+    // since.
     const at = suspect.input.fallback[0]!;
     const closed = catalog.isClosable(at) ? catalog.input(at, snapshot) : undefined;
     return Object.assign({}, suspect, { input: closed ?? suspect.input });

@@ -122,7 +122,8 @@ export class PreviousMapSource {
       return await readPublishedMap(kube, { namespace, configName, map }, signal);
     } catch (error) {
       signal.throwIfAborted();
-      // Only a new render can repair the publication, and a controller may run without the right to publish.
+      // Go on after these errors: only a new render can repair the publication, and a controller may run without the
+      // right to publish.
       const isPermanent = error instanceof PublishError || (error instanceof KubeError && error.status === 403);
       if (!isPermanent && !hasRendered) throw error;
       log.warn({ event: "render.deployed_state_unavailable", err: error }, "Failed to read a published map");

@@ -9,7 +9,7 @@ export function haveOnlyServersChanged(state: PlanState, getPlan: (id: string) =
   const { validated } = state;
   const candidate = candidateOf(state);
   if (validated === undefined || candidate === undefined) return false;
-  // Rendered Kubernetes objects are applied only after the check.
+  // A changed Kubernetes object counts as a further change, because it is applied only after the check.
   if (candidate.effects.resources.changesSince(validated.effects.resources).length > 0) return false;
   const before = getPlan(validated.planId);
   const after = getPlan(candidate.planId);

@@ -5,7 +5,7 @@ import type { AgentConnect } from "../../agent-port.ts";
 export function connectAgents(transport: AgentTransport): AgentConnect {
   const scheme = transport.tls === undefined ? "http" : "https";
   return (address) => {
-    // Callers limit each request with its signal.
+    // Turn off the client's timeout, because callers limit each request with its signal.
     const client = createAgentClient({ ...transport, responseTimeoutMs: 0, url: `${scheme}://${address}` });
     return {
       state: (options, signal) => client.state(options, signal),

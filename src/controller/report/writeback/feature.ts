@@ -98,7 +98,7 @@ export function writeBackFeature(deps: WriteBackDeps): Feature {
         refresh();
         return isComplete();
       },
-      // Resources come from the validated render, and statuses from the newest.
+      // Both renders count, because resources come from the validated one and statuses from the newest.
       withheld: () => [planState().validated, candidateOf(planState())].flatMap((render) => render?.withheld ?? []),
       pollIntervalMs: () => iterations.serving?.driftIntervalMs ?? 60_000,
     });

@@ -98,7 +98,7 @@ export class ResourceApplier implements WriteStrategy<RenderedResource> {
     // Keep the live endpoints. They are updated directly from the HAProxy pods, and are newer than those of a validated
     // render.
     if (object.metadata.labels?.[ENDPOINTS_LABEL] === HAPROXY_PODS) body = withLiveValue(body, live, "endpoints");
-    // Identity fields never appear in managedFields.
+    // Compare without the name and namespace, because they never appear in managedFields.
     const { name: _name, namespace: _namespace, ...metadata } = body.metadata;
     const { metadata: _metadata, ...content } = body;
     const compared = Object.keys(metadata).length === 0 ? content : { ...content, metadata };
@@ -169,7 +169,7 @@ export class ResourceApplier implements WriteStrategy<RenderedResource> {
       throw new ControllerError("not applied: the HAProxyTemplateConfig was deleted");
     }
     const labelled = withPath(object, ["metadata", "labels", MANAGED_BY], this.#deps.instance) as KubeObject;
-    // Kubernetes garbage-collects an object whose owner is in another namespace.
+    // Set no owner across namespaces, because Kubernetes would garbage-collect the object.
     if (object.metadata.namespace !== this.#deps.namespace) return labelled;
     const others = asList(object.metadata["ownerReferences"]).filter((owner) => getPath(owner, "uid") !== config.uid);
     const controller = !others.some((owner) => getPath(owner, "controller") === true);

@@ -175,8 +175,8 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
     fieldManager = this.#deps.fieldManager,
   ): Promise<KubeObject> {
     const { kube } = this.#deps;
-    // An apply of `status: {}` that removes a custom resource's last field yields `status: null`, which fails
-    // validation.
+    // Omit an empty status. An apply of `status: {}` that removes a custom resource's last field yields `status: null`,
+    // which fails validation.
     const status = sameJson(body["status"], {}) ? undefined : body["status"];
     return kube.apply(target, { ...body, status }, { subresource: "status", fieldManager, force: true, signal });
   }

@@ -209,7 +209,7 @@ export class Synchronizer<Desired> {
       if (live === undefined) continue;
       const address = addressIn(group, live);
       if (this.#entries.has(keyOf(address)) || !strategy.owns(live, group.scope)) continue;
-      // Any output may depend on a cluster-scoped object, such as a class.
+      // A withheld cluster-scoped object, such as a class, spares every output, because any may depend on it.
       if (withheld.some((source) => source.namespace === "" || strategy.mayComeFrom(live, source))) spared.push(id);
       else this.remove(address);
     }
