@@ -193,9 +193,11 @@ export class BackendHealth {
       const result = probes.get(name);
       const isAlive = result === "alive" || (result === "silent" && isSilenceNormal);
       if (server.phase.kind === "ejected") {
-        if (isAlive) this.#restore(server);
-        else if (now - server.phase.since >= trialWaitMs(server, server.phase.failsProbes))
+        if (isAlive) {
+          this.#restore(server);
+        } else if (now - server.phase.since >= trialWaitMs(server, server.phase.failsProbes)) {
           this.#startTrial(server, now);
+        }
         continue;
       }
       if (!this.#isInRotation(server) || failures(server) < SUSPECT_FAILURES) continue;
@@ -206,8 +208,9 @@ export class BackendHealth {
       }
       const failsProbe = result !== undefined && !isAlive;
       const isBlamed = this.#failsRequests(server) && this.#samples.blames(name, healthy, this.#enabled.length);
-      if ((failsProbe || isBlamed) && this.#remainingEjections > 0)
+      if ((failsProbe || isBlamed) && this.#remainingEjections > 0) {
         this.#eject(server, now, { failsProbes: failsProbe });
+      }
     }
   }
 

@@ -52,8 +52,9 @@ export class RouteCounts {
       const previousTotal = this.#successTotals.get(route) ?? 0;
       totals.set(route, total);
       // A lower total means that the table entry expired and restarted from zero, so all of it is new.
-      if (total !== previousTotal)
+      if (total !== previousTotal) {
         outcomes.set(route, { route, successes: total < previousTotal ? total : total - previousTotal });
+      }
     }
     const endings = [...(map?.text ?? "").matchAll(ENDING)];
     for (const match of endings) {

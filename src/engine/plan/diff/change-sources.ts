@@ -30,8 +30,14 @@ export class ChangeSources {
   get #changedConfiguration(): string {
     const oldConfig = this.#baseline.origins?.configuration;
     const newConfig = this.#next.origins?.configuration;
-    if (oldConfig === undefined || newConfig === undefined || oldConfig === newConfig || oldConfig.id === newConfig.id)
+    if (
+      oldConfig === undefined ||
+      newConfig === undefined ||
+      oldConfig === newConfig ||
+      oldConfig.id === newConfig.id
+    ) {
       return "";
+    }
     return newConfig.name === "" ? "the configuration" : newConfig.name;
   }
 

@@ -39,8 +39,9 @@ export function changedEntries(before: PlanFile, after: PlanFile): Map<string, E
   const newValues = firstValues(added);
   const changes = new Map<string, EntryChange>();
   for (const key of [...newValues.keys(), ...oldValues.keys()]) {
-    if (oldValues.get(key) !== newValues.get(key))
+    if (oldValues.get(key) !== newValues.get(key)) {
       changes.set(key, { was: oldValues.get(key), is: newValues.get(key) });
+    }
   }
   return changes;
 }
@@ -99,8 +100,9 @@ export function changedMap(
       oldValues = valuesOf(oldBlocks, key);
       newValues = valuesOf(newBlocks, key);
     }
-    if (oldValues.length === newValues.length && oldValues.every((value, index) => value === newValues[index]))
+    if (oldValues.length === newValues.length && oldValues.every((value, index) => value === newValues[index])) {
       continue;
+    }
     // The order of entries with the same key matters, and a single-entry command may change the wrong one.
     if (oldValues.length > 1 || newValues.length > 1 || !isLineSafe(key)) return replaceWholeMap();
     const value = newValues[0];

@@ -28,8 +28,9 @@ function groupBlock(block: Block, isFirst: boolean): Block | undefined {
       if (entry === undefined || (!isDefault && matchesAnyName(entry))) return undefined;
       if (!isDefault) entries.set(index, entry);
       isDefault = false;
-      for (const name of entry.filters)
+      for (const name of entry.filters) {
         countsByName.set(name.toLowerCase(), (countsByName.get(name.toLowerCase()) ?? 0) + 1);
+      }
     }
   }
   // Joining moves a name to an earlier line, which is safe only if no other line has that name.

@@ -307,8 +307,9 @@ export function* treeDifferences<V>(
     } else {
       const oldValue = oldCursor.value() as V;
       const newValue = newCursor.value() as V;
-      if (oldValue !== newValue && digestOf(oldValue) !== digestOf(newValue))
+      if (oldValue !== newValue && digestOf(oldValue) !== digestOf(newValue)) {
         yield { key: oldKey, before: oldValue, after: newValue };
+      }
       oldCursor.next();
       newCursor.next();
     }

@@ -147,8 +147,9 @@ const SETTING_KEYS = new Set(["value", "rules", "mapOnly"]);
 
 /** `rules` is "" for a setting whose map the profile's own lines read. */
 function readSetting(name: string, declaration: unknown): { readonly value: string; readonly rules?: string } {
-  if (declaration === undefined || declaration === null || typeof declaration === "string")
+  if (declaration === undefined || declaration === null || typeof declaration === "string") {
     return { value: (declaration ?? "").trim() };
+  }
   const entries = typeof declaration === "object" && !Array.isArray(declaration) ? settingsOf(declaration) : undefined;
   const record = entries === undefined ? undefined : new Map(entries);
   const unknown = record === undefined ? undefined : [...record.keys()].find((key) => !SETTING_KEYS.has(key));
