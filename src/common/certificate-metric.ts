@@ -1,10 +1,10 @@
 /**
  * The expiry metric of the certificate that secures the connection between controller and agent. Both sides export it.
  */
-import { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Gauge, type Registry } from "@prometheus-io/client";
+import { readExpirySeconds } from "./pem.ts";
 
 /**
  * Reads `tls.crt` in `directory` at each scrape, so that a renewal shows at once. An unreadable file gives no sample.
@@ -16,7 +16,7 @@ export function exportCertificateExpiry(registry: Registry, directory: string): 
     registers: [registry],
     async collect() {
       try {
-        gauge.set(new X509Certificate(await readFile(join(directory, "tls.crt"))).validToDate.getTime() / 1_000);
+        gauge.set(readExpirySeconds(await readFile(join(directory, "tls.crt"))));
       } catch {
         gauge.remove({});
       }

@@ -11,6 +11,16 @@ export interface RouteValue {
   readonly chain: string;
 }
 
+/** The parts of `KIND/NAMESPACE/NAME/POSITION`. Users' templates may choose an id that has only the first. */
+export interface RouteId {
+  /** In lower case. */
+  readonly kind: string;
+  readonly namespace: string | undefined;
+  readonly name: string | undefined;
+  /** Tells the object's routes apart. For Gateway API, it is the index of the rule. */
+  readonly position: string | undefined;
+}
+
 export interface DecodedStep {
   /** The encoded form. Like the values, it may hold credentials. */
   readonly text: string;
@@ -31,6 +41,14 @@ export function decodeRoute(value: string): RouteValue {
   const [, backend = "", id = "", flags = "", chain = ""] = value.split(":", 5);
   return { backend, id, flags, chain };
 }
+
+export function parseRouteId(id: string): RouteId {
+  const [kind = "", namespace, name, position] = id.split("/", 4);
+  return { kind, namespace, name, position };
+}
+
+/** Whether the route is a default backend, which takes the requests that match no rule. */
+export const isDefaultRouteId = (id: string): boolean => id.endsWith("/default");
 
 /** The routes in any text, such as a map file. */
 export const findRoutes = (text: string): RouteValue[] => (text.match(ROUTE) ?? []).map(decodeRoute);

@@ -3,6 +3,7 @@ import { X509Certificate } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { createSecureContext, type SecureContextOptions } from "node:tls";
+import { readExpirySeconds } from "../../common/pem.ts";
 import { ControllerError, messageOf } from "../../common/errors.ts";
 
 export class ServingCertificate {
@@ -32,7 +33,7 @@ export class ServingCertificate {
       createSecureContext(options);
       // OpenSSL accepts a CA file without a certificate, and then rejects every client.
       if (ca !== undefined) void new X509Certificate(ca);
-      this.expiresAt = new X509Certificate(cert!).validToDate.getTime() / 1_000;
+      this.expiresAt = readExpirySeconds(cert!);
       this.loads += 1;
       return options;
     } catch (cause) {

@@ -38,7 +38,7 @@ export {
 export { countIdleConnections, hasOnlyIdleConnections, oldWorkerDescriptors } from "./runtime/connections.ts";
 export { masterProcesses, masterReload, type ReloadVerdict } from "./runtime/master.ts";
 export { checkConfig } from "./binary/process.ts";
-export { getEntry, parseMapFile } from "./runtime/maps.ts";
+export { getEntry } from "./runtime/maps.ts";
 export { runOps } from "./runtime/ops.ts";
 export { isWord, type OpOutcome, safeWord } from "./runtime/protocol.ts";
 export { type Removal, removeBackend, removeServer, unpublishBackend } from "./runtime/removal.ts";

@@ -1,15 +1,9 @@
 /** Read-back: verifies that runtime operations had the intended effect, reading only the objects that they touched. */
-import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
+import { parseCertificates } from "../../common/pem.ts";
+import { parseMapText } from "../../common/map-file.ts";
 import { RuntimeError } from "../../common/errors.ts";
-import {
-  getEntry,
-  parseMapFile,
-  readServers,
-  type RuntimeSession,
-  type ServerRow,
-} from "../../adapters/haproxy/index.ts";
-import { pemBlocks } from "../../engine/plan/index.ts";
+import { getEntry, readServers, type RuntimeSession, type ServerRow } from "../../adapters/haproxy/index.ts";
 import type { Op } from "../../engine/plan/ops.ts";
 import type { Difference } from "../observe/events.ts";
 import type { StateStore } from "../state/state-store.ts";
@@ -162,7 +156,7 @@ async function mapDifference(
   for (const path of maps) {
     const content = await store.contentOf(path);
     if (content === undefined) continue;
-    const wanted = parseMapFile(content.toString("utf8")).length;
+    const wanted = parseMapText(content.toString("utf8")).length;
     const name = store.nameOf(path);
     const line = lines.find((each) => each.includes(`(${name})`));
     if (Number(/entry_cnt=(\d+)/.exec(line ?? "")?.[1]) === wanted) continue;
@@ -212,13 +206,7 @@ async function listDifference(
 
 /** The SHA-1 fingerprint of each certificate, in HAProxy's format. */
 function fingerprints(pem: Buffer): string[] {
-  try {
-    return pemBlocks(pem)
-      .filter(({ label }) => label === "CERTIFICATE")
-      .map(({ text }) => new X509Certificate(text).fingerprint.replaceAll(":", ""));
-  } catch {
-    return [];
-  }
+  return parseCertificates(pem).map(({ fingerprint }) => fingerprint.replaceAll(":", ""));
 }
 
 function expect(op: Op, { servers, entries, backends, maps, files, listed }: Expected): void {

@@ -1,6 +1,6 @@
 /** The entries of one map file across its versions. An update parses only the blocks that are new. */
 import type { PlanFile } from "../../engine/plan/types.ts";
-import { indexMap } from "../../engine/render/index.ts";
+import { indexMap } from "../../common/map-file.ts";
 
 type Entries = ReadonlyMap<string, string>;
 

@@ -5,11 +5,12 @@
  * A standby can derive another value than the leader, because it may see two changes in one render. So a published
  * value wins, unless this replica has had that value and replaced it: then the publication is merely late.
  */
+import { indexMap } from "../../common/map-file.ts";
 import { KubeError, PublishError } from "../../common/errors.ts";
 import { baseName, joinBlocks } from "../../engine/plan/index.ts";
 import type { PlanFile, RenderPlan } from "../../engine/plan/types.ts";
 import { readPublishedMap } from "../../adapters/publish/index.ts";
-import { indexMap, type MapKey, type PreviousMaps } from "../../engine/render/index.ts";
+import type { MapKey, PreviousMaps } from "../../engine/render/index.ts";
 import type { PublicationPorts } from "./deployed-state.ts";
 import { ParsedMap } from "./parsed-map.ts";
 

@@ -1,6 +1,7 @@
 /** The checks of RFC 5280, section 6.1.3, and RFC 9110, section 4.3.4, that need no trust store. */
 import { X509Certificate } from "node:crypto";
 import { isIP, SocketAddress } from "node:net";
+import { listDnsNames } from "../../common/pem.ts";
 import { adviceFor, type Finding } from "../findings/index.ts";
 import { findMissingIssuer } from "./issuer.ts";
 
@@ -41,12 +42,13 @@ export function readCertificate(pem: string | Uint8Array): CertificateDetails | 
     const certificate = new X509Certificate(pem);
     // Node.js returns undefined for an empty subject or issuer, although their types do not say so.
     const { subjectAltName = "", subject = "", issuer = "" } = certificate as Partial<X509Certificate>;
-    const list = (pattern: RegExp): string[] => Array.from(subjectAltName.matchAll(pattern), ([, value]) => value!);
-    const names = list(/DNS:([^\s,]+)/g).map((name) => name.toLowerCase());
+    const names = listDnsNames(certificate);
     return {
       names: names.length > 0 ? names : [...(subject.match(/(?<=^CN=)[\w*.-]+$/m) ?? [])],
       hasDnsNames: names.length > 0,
-      addresses: list(/IP Address:([^\s,]+)/g).map(normalizeAddress),
+      addresses: Array.from(subjectAltName.matchAll(/IP Address:([^\s,]+)/g), ([, address]) =>
+        normalizeAddress(address!),
+      ),
       notBefore: certificate.validFromDate.toISOString(),
       notAfter: certificate.validToDate.toISOString(),
       issuer: /^CN=(.*)/m.exec(issuer)?.[1],

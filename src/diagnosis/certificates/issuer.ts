@@ -1,23 +1,14 @@
 /** Notices a certificate that is served without the intermediate that issued it. */
-import { X509Certificate } from "node:crypto";
+import type { X509Certificate } from "node:crypto";
 import { rootCertificates } from "node:tls";
+import { parseCertificates } from "../../common/pem.ts";
 import type { KubeObject } from "../../engine/stores/index.ts";
 import type { Finding } from "../findings/index.ts";
 
 /** A hint that affects no health and no exit code, because the setup may be intended. */
 export type Note = Omit<Finding, "severity">;
 
-const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
-
-function listSubjects(pem: string): string[] {
-  return (pem.match(CERTIFICATE) ?? []).flatMap((block) => {
-    try {
-      return new X509Certificate(block).subject;
-    } catch {
-      return [];
-    }
-  });
-}
+const listSubjects = (pem: string): string[] => parseCertificates(pem).map(({ subject }) => subject);
 
 let publicRoots: ReadonlySet<string> | undefined;
 

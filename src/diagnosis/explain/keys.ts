@@ -1,6 +1,7 @@
 /** Replaces private keys with throwaway ones, so that the real keys are never written to disk. */
 import { X509Certificate } from "node:crypto";
 import { LRUCache } from "lru-cache";
+import { hasPrivateKey } from "../../common/pem.ts";
 import type { Authority } from "../../adapters/pki/index.ts";
 import { type CertificateDetails, readCertificate } from "../certificates/index.ts";
 
@@ -20,7 +21,7 @@ export async function replaceKeys(
   const replaced = new Map<string, Buffer | string>(files);
   const certificates = new Map<string, Certificate>();
   for (const [path, content] of files) {
-    if (!content.includes("PRIVATE KEY-----") || path.endsWith(".map") || path === "haproxy.cfg") continue;
+    if (path.endsWith(".map") || path === "haproxy.cfg" || !hasPrivateKey(content.toString())) continue;
     const real = readCertificate(content);
     // HAProxy may select a certificate by its names.
     const names = real?.names.length ? real.names : ["unnamed"];

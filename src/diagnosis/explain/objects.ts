@@ -1,4 +1,5 @@
 /** Finds the Kubernetes object that a route comes from, and the warnings about such objects. */
+import { parseRouteId } from "../../common/route-format.ts";
 import type { RenderOutcome } from "../../engine/render/index.ts";
 import type { KubeObject } from "../../engine/stores/index.ts";
 import { namesHost } from "./declared.ts";
@@ -16,9 +17,9 @@ const format = (kind: string, namespace: string | undefined, name: string): stri
 
 export const nameOf = ({ kind, metadata }: KubeObject): string => format(kind, metadata.namespace, metadata.name);
 
-/** A route id starts with KIND/NAMESPACE/NAME, the kind in lower case. */
+/** The object that declares the route. */
 export function findOwner(objects: readonly KubeObject[], routeId: string): KubeObject | undefined {
-  const [kind, namespace, name] = routeId.split("/");
+  const { kind, namespace, name } = parseRouteId(routeId);
   return objects.find(
     (each) => each.metadata.name === name && each.metadata.namespace === namespace && each.kind.toLowerCase() === kind,
   );

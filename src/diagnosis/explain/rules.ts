@@ -3,7 +3,7 @@
  * not win.
  */
 import { blockingSource, hostOfScope, type MapRoute, readMapRoutes } from "../route-maps/map-routes.ts";
-import { decodeRoute, isImplicitRoute } from "../../common/route-format.ts";
+import { decodeRoute, isImplicitRoute, isDefaultRouteId } from "../../common/route-format.ts";
 import { patternOf, type RouteData, type Step } from "../route-maps/route-data.ts";
 import type { Observation } from "./sandbox.ts";
 
@@ -19,7 +19,7 @@ const ANY_HOST = "any host";
 
 /** Whether a rule takes requests for hosts that its object does not name. */
 export const isCatchAll = ({ id, match }: Partial<Rule>): boolean =>
-  id?.endsWith("/default") === true || match?.startsWith(ANY_HOST) === true;
+  isDefaultRouteId(id ?? "") || match?.startsWith(ANY_HOST) === true;
 
 function describeEntry({ scope, path, match, value }: MapRoute): string {
   const host = hostOfScope(scope) || ANY_HOST;

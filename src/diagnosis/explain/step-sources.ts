@@ -3,6 +3,7 @@
  *
  * A step is one action of a route, such as checking a password or setting a header.
  */
+import { parseRouteId } from "../../common/route-format.ts";
 import type { RenderPlan } from "../../engine/plan/index.ts";
 import type { KubeObject } from "../../engine/stores/index.ts";
 import { nameOf } from "./objects.ts";
@@ -43,7 +44,7 @@ export interface RouteObjects {
 const NEUTRAL_POLICY = { backend: { maxConnections: 1 } };
 
 const specOf = ({ spec }: KubeObject): Spec => spec ?? {};
-const positionOf = (routeId: string): number => Number(routeId.split("/")[3]);
+const positionOf = (routeId: string): number => Number(parseRouteId(routeId).position);
 
 /** The policies that the route's rule names, or that target the rule, the route, its ListenerSets or the Gateway. */
 export function findPolicies(

@@ -2,6 +2,7 @@
  * Reads the routes from the maps that the bundled template libraries render. base/route/model.yaml has the format. A
  * route has a chain of steps separated by "!"; a step is one action or condition, such as setting a header.
  */
+import { indexMap } from "../../common/map-file.ts";
 import { decodeChain, findRoutes, parseStepFields, type StepField } from "../../common/route-format.ts";
 import { joinBlocks, type RenderPlan } from "../../engine/plan/index.ts";
 import { isPublicField } from "./step-descriptions.ts";
@@ -65,10 +66,7 @@ export class RouteData {
 
   /** Empty if the configuration has no such map. */
   readMap(name: string): ReadonlyMap<string, string> {
-    if (!this.#maps.has(name)) {
-      const entries = this.#read(`${name}.map`).matchAll(/^([^#\s]\S*) +(.*)/gm);
-      this.#maps.set(name, new Map(Array.from(entries, ([, key, value]) => [key!, value!])));
-    }
+    if (!this.#maps.has(name)) this.#maps.set(name, indexMap(this.#read(`${name}.map`)));
     return this.#maps.get(name)!;
   }
 

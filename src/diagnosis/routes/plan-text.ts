@@ -1,13 +1,7 @@
 /** Reads the rendered files inside the controller, without blocking its event loop. */
 import { setImmediate } from "node:timers/promises";
-import {
-  type CrtListLine,
-  type MapEntry,
-  parseMapText,
-  type PlanFile,
-  splitCrtList,
-  textOf,
-} from "../../engine/plan/index.ts";
+import { parseMapText } from "../../common/map-file.ts";
+import { type CrtListLine, type MapEntry, type PlanFile, splitCrtList, textOf } from "../../engine/plan/index.ts";
 
 const SLICE_MS = 4;
 

@@ -2,6 +2,7 @@
  * Strips the secrets from the rendered files, so that the sandboxed HAProxy cannot be used to test guessed credentials.
  */
 import { generateKeyPairSync, type KeyObject } from "node:crypto";
+import { findPemBlocks, hasPrivateKey } from "../../common/pem.ts";
 import {
   baseName,
   isJwtKey,
@@ -17,7 +18,7 @@ export interface PublicFile extends Pick<PlanFile, "path" | "kind"> {
   readonly chunks: readonly Uint8Array[];
 }
 
-const PUBLIC_PEM = /-----BEGIN (CERTIFICATE|X509 CRL)-----[^-]+-----END \1-----/g;
+const PUBLIC_LABELS = new Set(["CERTIFICATE", "X509 CRL"]);
 /** The sandbox gives a file with this text a throwaway certificate and key. */
 const KEY_PLACEHOLDER = "-----BEGIN PRIVATE KEY-----\n";
 
@@ -29,8 +30,12 @@ function withoutSecrets(file: PlanFile, verificationKey: () => KeyObject): strin
   if (file.kind === "map") return "";
   const text = joinBlocks(file.blocks).toString();
   if (text.includes("PUBLIC KEY-----")) return String(verificationKey().export({ type: "spki", format: "pem" }));
-  const kept = (text.match(PUBLIC_PEM) ?? []).map((block) => `${block}\n`).join("");
-  return text.includes("PRIVATE KEY-----") ? kept + KEY_PLACEHOLDER : kept;
+  // Only the body is copied, because the text of a truncated certificate may include a key that follows it.
+  const kept = findPemBlocks(text)
+    .filter(({ label }) => PUBLIC_LABELS.has(label))
+    .map(({ label, body }) => `-----BEGIN ${label}-----${body}-----END ${label}-----\n`)
+    .join("");
+  return hasPrivateKey(text) ? kept + KEY_PLACEHOLDER : kept;
 }
 
 /** Removes the users of userlists, and session ticket keys, whose file is emptied. */

@@ -4,7 +4,13 @@ import type { RenderPlan } from "../../engine/plan/index.ts";
 import type { RenderEffects } from "../../engine/render/types.ts";
 import { declaredHosts, declaredTlsHosts } from "../explain/declared.ts";
 import { fromWarning, UNUSABLE_SECRET } from "../findings/index.ts";
-import { decodeRoute, isEncodedRoute, isImplicitRoute } from "../../common/route-format.ts";
+import {
+  decodeRoute,
+  isEncodedRoute,
+  isImplicitRoute,
+  isDefaultRouteId,
+  parseRouteId,
+} from "../../common/route-format.ts";
 import { hasStepTrait } from "../route-maps/step-descriptions.ts";
 import { RouteData, type Step } from "../route-maps/route-data.ts";
 import { type HostCertificate, indexCertificates } from "./certificates.ts";
@@ -63,7 +69,7 @@ export function healthOf(plan: RenderPlan, name: string): BackendHealth | undefi
 
 /** `Kind namespace/name` for a route id. */
 export function ownerOf(id: string, { kinds }: ObjectWarnings): string | undefined {
-  const [kind = "", namespace, name] = id.split("/");
+  const { kind, namespace, name } = parseRouteId(id);
   return name === undefined ? undefined : `${kinds.get(kind) ?? kind} ${namespace ? `${namespace}/` : ""}${name}`;
 }
 
@@ -136,7 +142,9 @@ export async function buildTable(
 
   await forEachSliced(await listEntries(plan, data), ({ host, path, match, conditions, listener, value }) => {
     const isEncoded = isEncodedRoute(value);
-    const { backend, id, chain } = isEncoded ? decodeRoute(value) : { backend: value, id: "", chain: "" };
+    const { backend, id, flags, chain } = isEncoded
+      ? decodeRoute(value)
+      : { backend: value, id: "", flags: "", chain: "" };
     const steps = data.steps(chain);
     const object = ownerOf(id, warnings) ?? plan.backends.get(backend)?.origin ?? "";
     const offered = findCertificate(host, listener?.podPort);
@@ -148,12 +156,12 @@ export async function buildTable(
     add({
       host,
       path,
-      match: id.endsWith("/default") ? "default" : match,
+      match: isDefaultRouteId(id) ? "default" : match,
       conditions: conditions.map(describeCondition),
       port: listener?.port,
       object,
       routeId: id || undefined,
-      policies: listPolicies(value.split(":", 4)[3] ?? "", steps),
+      policies: listPolicies(flags, steps),
       steps: [...new Set(steps.map(({ name }) => name))],
       certificate: found && { ...found, daysLeft: Math.floor((Date.parse(found.notAfter) - now) / DAY_MS) },
       ...destination,

@@ -68,7 +68,7 @@ export { fewObjects, objectName } from "./diff/change-sources.ts";
 export { RELOAD_RULES } from "./reasons/reload-rules.ts";
 export { groupCrtList } from "./files/crt-list-groups.ts";
 export { splitCrtList, type CrtListLine } from "./files/crt-list.ts";
-export { isPayloadSafe, parseMapText, textOf } from "./files/maps.ts";
+export { isPayloadSafe, textOf } from "./files/maps.ts";
 export { isJwtKey, JWT_KEY_SUFFIX, wrapJwtKey } from "./files/jwt-keys.ts";
 export { baseName } from "./files/paths.ts";
 export { isNodeZonesMap, isServerHintsMap } from "./servers/hints.ts";

@@ -3,38 +3,14 @@
  * the controller. It is cut at section headers, so that a reload's reason can name the section. Only lines without
  * indentation are looked at; nothing is parsed further.
  */
+import { SECTION_KEYWORDS } from "../../common/section-keywords.ts";
 import { sha256 } from "./tree/digest.ts";
 import type { Digest } from "./types.ts";
-
-/** First words of lines that begin a section. */
-const HEADERS = new Set([
-  "acme",
-  "backend",
-  "cache",
-  "crt-store",
-  "defaults",
-  "dynamic-update",
-  "fcgi-app",
-  "frontend",
-  "global",
-  "healthcheck",
-  "http-errors",
-  "listen",
-  "log-forward",
-  "log-profile",
-  "mailers",
-  "peers",
-  "program",
-  "resolvers",
-  "ring",
-  "traces",
-  "userlist",
-]);
 
 /** The first word of a line that begins a section; undefined for any other line. */
 export function sectionKeyword(line: string): string | undefined {
   const word = /^[a-z-]+(?=\s|$)/.exec(line)?.[0];
-  return word !== undefined && HEADERS.has(word) ? word : undefined;
+  return word !== undefined && SECTION_KEYWORDS.has(word) ? word : undefined;
 }
 
 const SEPARATOR = "\t";

@@ -99,10 +99,7 @@ export interface PlanProfile {
   readonly digest: Digest;
 }
 
-export interface MapEntry {
-  readonly key: string;
-  readonly value: string;
-}
+export type { MapEntry } from "../../common/map-file.ts";
 
 /** RE2 patterns with one group each. Each is searched within the groups that the previous one found. */
 export type FieldPattern = readonly string[];

@@ -21,4 +21,4 @@ export {
   findErrorOrigins,
   traceOrigins,
 } from "./line-origins.ts";
-export { indexMap, type MapKey, type PreviousMaps } from "./globals/previous-maps.ts";
+export { type MapKey, type PreviousMaps } from "./globals/previous-maps.ts";

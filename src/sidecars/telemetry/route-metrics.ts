@@ -2,6 +2,7 @@
  * The Prometheus series of each route. They are not in a Registry, because that blocks the event loop while
  * it formats a whole scrape. The UDP socket that receives HAProxy's request records would overflow meanwhile.
  */
+import { parseRouteId } from "../../common/route-format.ts";
 import { readTermination } from "../../common/request-ending.ts";
 import type { RequestRecord } from "./record.ts";
 import { type Scraper, Scrapers } from "./scrapers.ts";
@@ -85,7 +86,7 @@ class RouteSeries {
   /** parseRecord admits no character that a label would have to escape. */
   constructor(route: string, service: string, serial: number) {
     this.serial = serial;
-    const [kind, namespace = "", name = ""] = route.split("/");
+    const { kind, namespace = "", name = "" } = parseRouteId(route);
     this.route = route;
     this.labels = `route_kind="${kind}",route_namespace="${namespace}",route_name="${name}",backend_service="${service}"`;
   }

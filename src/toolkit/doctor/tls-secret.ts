@@ -1,5 +1,6 @@
 /** Reads TLS Secrets. The results never contain a private key. */
-import { createPrivateKey, X509Certificate } from "node:crypto";
+import { createPrivateKey, type X509Certificate } from "node:crypto";
+import { parseCertificates } from "../../common/pem.ts";
 import type { Release } from "./release.ts";
 
 export interface TlsSecret {
@@ -9,20 +10,6 @@ export interface TlsSecret {
   readonly cas: readonly X509Certificate[];
   /** Why the Secret is unusable. */
   readonly problem?: string;
-}
-
-/** Skips blocks that cannot be parsed. */
-export function parseCertificates(pem: Uint8Array): X509Certificate[] {
-  const blocks = Buffer.from(pem)
-    .toString()
-    .match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g);
-  return (blocks ?? []).flatMap((block) => {
-    try {
-      return [new X509Certificate(block)];
-    } catch {
-      return [];
-    }
-  });
 }
 
 function matchesKey(certificate: X509Certificate, key: Buffer): boolean {

@@ -1,12 +1,8 @@
 /** Map commands of the runtime API. `add map` does not check for duplicates, and a lookup returns the first match. */
+import { type MapEntry, parseMapText } from "../../../common/map-file.ts";
 import type { Op } from "../../../engine/plan/ops.ts";
 import { LINE_LIMIT, safePayloadKey, safePayloadText, type OpOutcome, type RuntimeReply } from "./protocol.ts";
 import type { RuntimeSession } from "./runtime.ts";
-
-export interface Entry {
-  readonly key: string;
-  readonly value: string;
-}
 
 /** Bounds the deletion loop, because HAProxy 3.4 deletes only one duplicate per command. */
 const DELETE_LIMIT = 64;
@@ -15,7 +11,7 @@ const ok: OpOutcome = { ok: true, output: "" };
 const rejected = (reply: RuntimeReply): OpOutcome => ({ ok: false, output: reply.text });
 
 /** Splits entries into payloads below the runtime API's limit. */
-export function payloads(entries: readonly Entry[]): string[] {
+export function payloads(entries: readonly MapEntry[]): string[] {
   const chunks: string[] = [];
   let chunk = "";
   for (const { key, value } of entries) {
@@ -34,7 +30,7 @@ export function payloads(entries: readonly Entry[]): string[] {
 export async function addEntries(
   session: RuntimeSession,
   map: string,
-  entries: readonly Entry[],
+  entries: readonly MapEntry[],
   version = "",
 ): Promise<OpOutcome> {
   // HAProxy would take the next line's key as the missing value.
@@ -89,16 +85,12 @@ export async function deleteEntry(session: RuntimeSession, map: string, key: str
   return { ok: false, output: `${map}: a key is still there after ${2 * DELETE_LIMIT} deletions` };
 }
 
-/** Parses a map file with one `key value…` per line. Blank lines and `#` comments are skipped. */
-export function parseMapFile(text: string): Entry[] {
-  const entries: Entry[] = [];
-  for (const raw of text.split("\n")) {
-    const line = raw.trim();
-    if (line === "" || line.startsWith("#")) continue;
-    const match = /^(\S+)(?:\s+(.*))?$/.exec(line);
-    if (match !== null) {
-      entries.push({ key: safePayloadKey(match[1]), value: safePayloadText("value", match[2] ?? "") });
-    }
+/** @throws RuntimeTokenError for an entry that a payload cannot carry. */
+function readSendableEntries(content: Uint8Array): MapEntry[] {
+  const entries = parseMapText(Buffer.from(content).toString("utf8"));
+  for (const { key, value } of entries) {
+    safePayloadKey(key);
+    safePayloadText("value", value);
   }
   return entries;
 }
@@ -107,7 +99,7 @@ export function parseMapFile(text: string): Entry[] {
  * Applies `overrides`, which replace a key's value or, with null, leave the entry out. A replaced entry keeps its
  * position, and a key that is not in the file goes to the end.
  */
-function withOverrides(entries: Entry[], overrides: NonNullable<Op["overrides"]>): Entry[] {
+function withOverrides(entries: MapEntry[], overrides: NonNullable<Op["overrides"]>): MapEntry[] {
   if (overrides.length === 0) return entries;
   const values = new Map(overrides.map(({ key, value }) => [safePayloadKey(key), value]));
   const keys = new Set(entries.map(({ key }) => key));
@@ -125,7 +117,7 @@ export async function replaceMap(
   overrides: Op["overrides"] = [],
 ): Promise<OpOutcome> {
   if (content === undefined) return { ok: true, output: "superseded" };
-  const entries = withOverrides(parseMapFile(Buffer.from(content).toString("utf8")), overrides);
+  const entries = withOverrides(readSendableEntries(content), overrides);
   const prepared = await session.command(`prepare map ${map}`);
   const version = /New version created: (\d+)/.exec(prepared.text)?.[1];
   if (version === undefined) return rejected(prepared);

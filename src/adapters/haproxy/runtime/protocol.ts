@@ -37,7 +37,7 @@ export function safeWord(what: string, word: string | undefined): string {
  */
 export function safePayloadKey(key: string | undefined): string {
   // oxlint-disable-next-line no-control-regex
-  if (key === undefined || key === "" || /[\s\u0000-\u001f\u007f]/.test(key)) {
+  if (key === undefined || key === "" || /[ \u0000-\u001f\u007f]/.test(key)) {
     throw new RuntimeTokenError(`key ${JSON.stringify(key)} cannot be written in a payload`);
   }
   return key;

@@ -2,9 +2,9 @@
 import { yaml } from "@codemirror/lang-yaml";
 import { StreamLanguage, type StringStream } from "@codemirror/language";
 import type { Extension } from "@codemirror/state";
+import { SECTION_KEYWORDS } from "../../../common/section-keywords.ts";
 
-const SECTION =
-  /^(?:global|defaults|frontend|backend|listen|peers|resolvers|userlist|cache|ring|http-errors|crt-store|log-forward|mailers|traces)(?=\s|$)[^#]*/;
+const SECTION = new RegExp(String.raw`^(?:${[...SECTION_KEYWORDS].join("|")})(?=\s|$)[^#]*`);
 
 /** The tokens after a line's directive. The first pattern that matches wins. */
 const ARGUMENTS: readonly (readonly [pattern: RegExp, token: string | null])[] = [

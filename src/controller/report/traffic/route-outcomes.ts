@@ -1,4 +1,5 @@
 /** Keeps what the agents report about each route's requests. It adds the findings that a backend's counters lack. */
+import { parseRouteId } from "../../../common/route-format.ts";
 import type { RouteEnding, RouteOutcome } from "../../../agent/api.ts";
 import type { BackendFinding } from "../../../engine/config/index.ts";
 import type { PlanBackend } from "../../../engine/plan/types.ts";
@@ -18,7 +19,7 @@ const SERVER_FAILURES: ReadonlySet<string> = new Set(["connection", "response", 
 
 /** `Kind namespace/name` for a route id, which has the kind in lower case. */
 function objectOfRoute(id: string): string {
-  const [kind = "", namespace, name] = id.split("/");
+  const { kind, namespace, name } = parseRouteId(id);
   const known = kind
     .replace(/^ingress$/, "Ingress")
     .replace(/^(http|grpc)route$/, (_, protocol: string) => `${protocol.toUpperCase()}Route`);

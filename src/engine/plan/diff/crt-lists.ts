@@ -1,5 +1,6 @@
 /** Computes the runtime operations or reload reasons for a changed crt-list. */
 import { X509Certificate } from "node:crypto";
+import { listDnsNames } from "../../../common/pem.ts";
 import { joinBlocks } from "../tree/chunks.ts";
 import { affectedEntries } from "../files/crt-list-changes.ts";
 import { type CrtListEntry, selectingNames } from "../files/crt-list.ts";
@@ -238,9 +239,7 @@ function names(entry: CrtListEntry, next: RenderPlan): readonly string[] | undef
   if (file === undefined) return undefined;
   try {
     const certificate = new X509Certificate(joinBlocks(file.blocks));
-    const alternative = [...(certificate.subjectAltName ?? "").matchAll(/DNS:([^,\s]+)/g)].map((match) =>
-      (match[1] as string).toLowerCase(),
-    );
+    const alternative = listDnsNames(certificate);
     const common = /^CN=(.+)$/m.exec(certificate.subject)?.[1];
     return common === undefined ? alternative : [...alternative, common.toLowerCase()];
   } catch {

@@ -2,6 +2,7 @@
  * Computes the runtime operations that update a loaded map. A block is a run of whole lines of a file, identified by
  * its digest.
  */
+import { parseMapText } from "../../../common/map-file.ts";
 import { splices } from "../tree/chunks.ts";
 import type { DiffBuilder, Stage } from "./diff-builder.ts";
 import {
@@ -12,7 +13,6 @@ import {
   isPayloadSafe,
   mergeIndexes,
   ownEntries,
-  parseMapText,
   textOf,
   valuesIn,
   valuesOf,

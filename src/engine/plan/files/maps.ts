@@ -1,34 +1,7 @@
-/**
- * Map files as HAProxy reads them: one entry a line, key up to the first blank, the rest is the value; `#` begins a
- * comment line (configuration manual, section 11.1 and `show map`). A block is a run of whole lines of a file,
- * identified by its digest.
- */
+/** Indexes the entries of map files. A block is a run of whole lines of a file, identified by its digest. */
+import { parseMapLine, parseMapText } from "../../../common/map-file.ts";
 import { commonEnds } from "../tree/chunks.ts";
-import type { Block, MapEntry } from "../types.ts";
-
-/** Entries in the order of the text; blank lines and comments are left out. */
-export function parseMapText(text: string): MapEntry[] {
-  return parseMapLines(text.split("\n"));
-}
-
-function parseMapLines(lines: readonly string[]): MapEntry[] {
-  const entries: MapEntry[] = [];
-  for (const line of lines) {
-    const entry = parseMapLine(line);
-    if (entry !== undefined) entries.push(entry);
-  }
-  return entries;
-}
-
-function parseMapLine(raw: string): MapEntry | undefined {
-  const line = raw.trim();
-  if (line === "" || line.startsWith("#")) return undefined;
-  // Two indexOf calls are faster than a regular expression.
-  const space = line.indexOf(" ");
-  const tab = line.indexOf("\t");
-  const blank = space < 0 || (tab >= 0 && tab < space) ? tab : space;
-  return blank < 0 ? { key: line, value: "" } : { key: line.slice(0, blank), value: line.slice(blank).trim() };
-}
+import type { Block } from "../types.ts";
 
 /** Decodes a block as UTF-8, without copying its bytes first. */
 export function textOf({ bytes }: Block): string {
@@ -49,7 +22,10 @@ export function blockIndex(block: Block): BlockIndex {
 
 function indexOf(lines: readonly string[]): BlockIndex {
   const index = new Map<string, string[]>();
-  for (const { key, value } of parseMapLines(lines)) {
+  for (const line of lines) {
+    const entry = parseMapLine(line);
+    if (entry === undefined) continue;
+    const { key, value } = entry;
     const values = index.get(key);
     if (values === undefined) index.set(key, [value]);
     else values.push(value);

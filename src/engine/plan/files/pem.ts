@@ -1,12 +1,11 @@
 /** Splits PEM text into blocks in the form that the runtime API accepts. */
+import { findPemBlocks, hasPrivateKey } from "../../../common/pem.ts";
 import type { Block } from "../types.ts";
-
-const PEM_BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----[\s\S]*?-----END \1-----/g;
 
 /** The blocks of a PEM text, each ending in a line feed. Empty lines are removed, because they would end a payload. */
 export function pemBlocks(pem: Uint8Array): { readonly label: string; readonly text: string }[] {
   const text = Buffer.from(pem.buffer, pem.byteOffset, pem.length).toString("utf8");
-  return [...text.matchAll(PEM_BLOCK)].map(([block, label = ""]) => ({ label, text: withoutEmptyLines(block) }));
+  return findPemBlocks(text).map((block) => ({ label: block.label, text: withoutEmptyLines(block.text) }));
 }
 
 /** Trims each line, drops empty ones and ends the text with a line feed. */
@@ -27,7 +26,7 @@ export function containsPrivateKey(block: Block): boolean {
   let found = scanned.get(block);
   if (found === undefined) {
     const bytes = Buffer.from(block.bytes.buffer, block.bytes.byteOffset, block.bytes.length);
-    found = bytes.includes("PRIVATE KEY") && /-----BEGIN [A-Z0-9 ]{0,40}PRIVATE KEY/.test(bytes.toString("latin1"));
+    found = bytes.includes("PRIVATE KEY") && hasPrivateKey(bytes.toString("latin1"));
     scanned.set(block, found);
   }
   return found;

@@ -2,8 +2,9 @@
  * Combines the haproxy.cfg and files of one plan with the maps of a newer one. The entries are those that a worker with
  * the older plan would get while its reload is pending, if it could load no backend, certificate or key.
  */
+import { parseMapText } from "../../../common/map-file.ts";
 import type { DiffOptions } from "../diff/diff.ts";
-import { blockIndex, parseMapText, textOf } from "../files/maps.ts";
+import { blockIndex, textOf } from "../files/maps.ts";
 import { assemblePlan, fileDigest, planFile, type PlanTrees } from "../plan.ts";
 import { isServerHintsMap } from "../servers/hints.ts";
 import { cutBlocks } from "../tree/chunks.ts";

@@ -1,4 +1,5 @@
 /** The data behind the template function `previousMapValue`. */
+import { indexMap } from "../../../common/map-file.ts";
 import type { DeployedState } from "./deployed-state.ts";
 
 export type MapKey = readonly [map: string, key: string];
@@ -9,12 +10,6 @@ export interface PreviousMaps {
   load(map: string, signal: AbortSignal): Promise<void>;
   /** The keys whose values differ from those that `earlier` gave. Undefined if any may. */
   changesSince?(earlier: PreviousMaps): readonly MapKey[] | undefined;
-}
-
-/** The first line with a key wins, as in HAProxy. */
-export function indexMap(text: string): ReadonlyMap<string, string> {
-  const lines = [...text.matchAll(/^[ \t]*([^\s#]\S*)[ \t]+(.*)$/gm)];
-  return new Map(lines.toReversed().map(([, key, value]) => [key!, value!.trimEnd()]));
 }
 
 /** For commands and validation tests, whose previous render is `currentFiles`. */

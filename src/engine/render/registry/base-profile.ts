@@ -2,11 +2,12 @@
  * Makes the generated `defaults` sections (profiles) inherit from `defaults haptic-base`, if haproxy.cfg has that
  * section before the profile group, which is the place where they are all printed.
  */
+import { SECTION_KEYWORDS } from "../../../common/section-keywords.ts";
 import { meaningfulLines, planProfile } from "../../plan/index.ts";
 import type { PlanProfile } from "../../plan/types.ts";
 
 const BASE_HEADER = /^[ \t]*defaults[ \t]+haptic-base(?![^\s#]).*/m;
-const NEXT_SECTION = /^[ \t]*(?:defaults|frontend|backend|listen|peers|ring|global)(?!\S)/m;
+const NEXT_SECTION = new RegExp(String.raw`^[ \t]*(?:${[...SECTION_KEYWORDS].join("|")})(?!\S)`, "m");
 /**
  * Directives that are copied from the base section into each profile. Servers added at runtime inherit nothing, so the
  * controller needs to find these in the profile's own text.

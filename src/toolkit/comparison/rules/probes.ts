@@ -1,4 +1,5 @@
 /** Generates the requests for a rule. */
+import { parseRouteId } from "../../../common/route-format.ts";
 import { OUTSIDER, type Probe, type Sensitivities, varyProbe } from "../traffic/probe.ts";
 import {
   encodePath,
@@ -30,7 +31,7 @@ function toPair(condition: Setting): [name: string, value: string] {
 /** A request from an unknown client that meets the rule's conditions. */
 export function plainProbe(rule: Rule, path = pathsOf(rule)[0]!): Probe {
   const { conditions, listener, passesThrough } = rule;
-  const isGrpc = rule.id.startsWith("grpcroute/");
+  const isGrpc = parseRouteId(rule.id).kind === "grpcroute";
   const query = new URLSearchParams(ofKind(conditions, /^if_query$/).map(toPair)).toString();
   const hostPattern = valueOf(ofKind(conditions, /^if_unclaimed_host$/)[0], "pattern");
   return {

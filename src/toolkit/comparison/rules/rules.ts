@@ -1,5 +1,5 @@
 /** Lists the rules of a render: one for each host, path and listener, with its settings. */
-import { decodeRoute, isEncodedRoute, isImplicitRoute } from "../../../common/route-format.ts";
+import { decodeRoute, isEncodedRoute, isImplicitRoute, parseRouteId } from "../../../common/route-format.ts";
 import { type Observation, nameOf } from "../../../diagnosis/explain/index.ts";
 import { gatewayOfServer, RouteData } from "../../../diagnosis/route-maps/index.ts";
 import { describeCondition, listEntries, type RouteEntry } from "../../../diagnosis/routes/index.ts";
@@ -80,7 +80,8 @@ export async function listRules(version: Version, gateways: ReadonlyMap<number, 
   return (await listEntries(plan, data)).flatMap((entry) => {
     const { host, path, match, value, listener: own } = entry;
     const route = isEncodedRoute(value) ? decodeRoute(value) : { backend: value, id: value, flags: "", chain: "" };
-    const owner = owners.get(route.id.split("/", 3).join("/"));
+    const source = parseRouteId(route.id);
+    const owner = owners.get(`${source.kind}/${source.namespace}/${source.name}`);
     const settings = reader.ofRoute(route);
     const kinds = new Set(data.steps(route.chain).map(({ name }) => name));
     const reply = settings.find(({ kind }) => kinds.has(kind) && catalog[kind]?.alwaysAnswers);
@@ -92,11 +93,11 @@ export async function listRules(version: Version, gateways: ReadonlyMap<number, 
       ...snippets.flatMap(([, text]) => snippetPaths(text)),
       ...directivesOf(settings).flatMap(pathsOfDirective),
     ];
-    const isGrpc = route.id.startsWith("grpcroute/");
+    const isGrpc = source.kind === "grpcroute";
     const matcher = JSON.stringify([host, match, path, isGrpc, entry.conditions.map(({ text }) => text).sort()]);
     // On the shared address, only the port tells a listener's protocol.
     const endsTls = own?.server === undefined ? own?.isTls : own.port === publicPort(extraContext, "https");
-    const scheme = endsTls || route.id.startsWith("tlsroute/") ? "https" : "http";
+    const scheme = endsTls || source.kind === "tlsroute" ? "https" : "http";
     const listeners: Listener[] = own ? [{ scheme, port: own.port, gateway: gateways.get(own.podPort ?? 0) }] : shared;
     return listeners.map((listener): Rule => {
       const isTls = listener.scheme === "https";

@@ -1,9 +1,10 @@
 /** Checks that the API server can call the admission webhook. */
+import { parseCertificates } from "../../../common/pem.ts";
 import type { KubeObject } from "../../../engine/stores/index.ts";
 import { error, type Finding, nameOf, warning } from "../../../diagnosis/findings/index.ts";
 import { INSTANCE_LABEL, type Release } from "../release.ts";
 import { type EndpointSlice, hasReadyEndpoint, SERVICE_NAME_LABEL } from "../services.ts";
-import { isTrusted, parseCertificates, readTlsSecret } from "../tls-secret.ts";
+import { isTrusted, readTlsSecret } from "../tls-secret.ts";
 import { controllerFlag, mountedSecret } from "../workloads.ts";
 
 const REGISTRATIONS = { apiVersion: "admissionregistration.k8s.io/v1", resource: "validatingwebhookconfigurations" };

@@ -3,7 +3,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { PreviousMapSource } from "../../../../src/controller/plans/previous-maps.ts";
 import { cutBytes, planFile, sha256 } from "../../../../src/engine/plan/index.ts";
-import { indexMap } from "../../../../src/engine/render/index.ts";
+import { indexMap } from "../../../../src/common/map-file.ts";
 import { context, never, route, text as textOf } from "../../engine/render/fixture.ts";
 import { cluster, serviceOf } from "../../engine/render/graph/configuration.ts";
 

@@ -1,11 +1,11 @@
 /** The fast lane's plan for templates other than the bundled ones. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
+import { parseMapText } from "../../../../src/common/map-file.ts";
 import {
   assemblePlan,
   cutBlocks,
   followMaps,
-  parseMapText,
   planFile,
   textOf,
   withMapsOf,

@@ -3,6 +3,7 @@
  */
 import { createPrivateKey, createPublicKey, hash, X509Certificate, type KeyObject } from "node:crypto";
 import { LRUCache } from "lru-cache";
+import { findPemBlocks, replacePemBlocks } from "../../../../common/pem.ts";
 import { TemplateFault } from "../../runtime/faults.ts";
 import type { Runtime } from "../../runtime/runtime.ts";
 import { define, type TemplateFunction } from "../define.ts";
@@ -37,7 +38,6 @@ interface CertificateInfo {
 /** The object identifier 1.3.6.1.5.5.7.1.24 in DER. Node.js does not list a certificate's extensions. */
 const TLS_FEATURE_OID = Buffer.from("06082b06010505070118", "hex");
 
-const BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----[\s\S]*?-----END \1-----/g;
 /**
  * The minimum sizes of OpenSSL's security level 2, which distributions use. A smaller key makes HAProxy reject its
  * configuration.
@@ -54,8 +54,12 @@ const CURVE_BITS: Readonly<Record<string, number>> = {
   secp128r1: 128,
 };
 
+const textOutsideBlocks = (pem: string): string => replacePemBlocks(pem, () => "");
+
 function blocks(text: string, label: (name: string) => boolean): string[] {
-  return [...text.matchAll(BLOCK)].filter((found) => label(found[1]!)).map((found) => found[0]);
+  return findPemBlocks(text)
+    .filter((found) => label(found.label))
+    .map((found) => found.text);
 }
 
 /**
@@ -63,10 +67,10 @@ function blocks(text: string, label: (name: string) => boolean): string[] {
  * in the middle of a line, or one of the wrong type, such as a certificate in the key text. Returns the reason, or "".
  */
 function strayBlock(what: string, text: string, kinds: RegExp): string {
-  if (text.replaceAll(BLOCK, "").includes("-----")) return `the ${what} text contains a truncated PEM block`;
-  for (const found of text.matchAll(BLOCK)) {
-    if (!kinds.test(found[1]!)) return `the ${what} text contains a PEM block of type ${found[1]}`;
-    if (found.index > 0 && text[found.index - 1] !== "\n") {
+  if (textOutsideBlocks(text).includes("-----")) return `the ${what} text contains a truncated PEM block`;
+  for (const found of findPemBlocks(text)) {
+    if (!kinds.test(found.label)) return `the ${what} text contains a PEM block of type ${found.label}`;
+    if (found.offset > 0 && text[found.offset - 1] !== "\n") {
       return `the ${what} text contains a PEM block that does not begin its line`;
     }
   }
@@ -221,15 +225,15 @@ function publicKeyInfo(pem: string): Record<string, unknown> {
   const reject = (why: string): never => {
     throw new TemplateFault(`public_key_info: ${why}`);
   };
-  const found = [...pem.matchAll(BLOCK)];
-  if (found.some((block) => block[1]!.endsWith("PRIVATE KEY"))) reject("the text contains a private key");
+  const found = findPemBlocks(pem);
+  if (found.some((block) => block.label.endsWith("PRIVATE KEY"))) reject("the text contains a private key");
   if (found.length === 0) reject("the text contains no PEM block");
-  if (found.length > 1 || pem.replace(BLOCK, "").trim() !== "") reject("the text contains more than one PEM block");
+  if (found.length > 1 || textOutsideBlocks(pem).trim() !== "") reject("the text contains more than one PEM block");
   const [block] = found;
-  if (block![1] !== "PUBLIC KEY" && block![1] !== "RSA PUBLIC KEY") {
-    reject(`the text contains a PEM block of type ${block![1]}, not PUBLIC KEY`);
+  if (block!.label !== "PUBLIC KEY" && block!.label !== "RSA PUBLIC KEY") {
+    reject(`the text contains a PEM block of type ${block!.label}, not PUBLIC KEY`);
   }
-  const key = attempt(() => createPublicKey(block![0])) ?? reject("the public key cannot be read");
+  const key = attempt(() => createPublicKey(block!.text)) ?? reject("the public key cannot be read");
   const type = key.asymmetricKeyType ?? "";
   const [algorithm, bits] = Object.hasOwn(ALGORITHMS, type) ? ALGORITHMS[type]! : [type, 0];
   const { modulusLength, namedCurve = "" } = key.asymmetricKeyDetails ?? {};

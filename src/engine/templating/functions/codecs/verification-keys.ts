@@ -1,11 +1,12 @@
 /** Reads the public keys that verify JSON Web Tokens, in the forms in which identity providers publish them. */
 import { createPublicKey, type KeyObject, X509Certificate } from "node:crypto";
+import { findPemBlocks } from "../../../../common/pem.ts";
 import { isMap } from "../../runtime/matching.ts";
 import type { Runtime } from "../../runtime/runtime.ts";
 import { define, type TemplateFunction } from "../define.ts";
 import { canVerify, isStrong, type Jwk, MAX_KEYS } from "./jwt.ts";
 
-const PEM_BLOCK = /-----BEGIN (CERTIFICATE|(?:RSA )?PUBLIC KEY)-----[^-]+-----END \1-----/g;
+const KEY_LABELS = new Set(["CERTIFICATE", "PUBLIC KEY", "RSA PUBLIC KEY"]);
 /** A larger key makes each verification slow, and its certificate may not fit HAProxy's runtime API. */
 const MAX_RSA_BITS = 8192;
 
@@ -38,9 +39,11 @@ function readKeySet(runtime: Runtime, document: string, algorithm: string): Foun
 }
 
 function readPem(runtime: Runtime, text: string, algorithm: string): FoundKey[] {
-  const blocks = [...text.matchAll(PEM_BLOCK)].slice(0, MAX_KEYS);
+  const blocks = findPemBlocks(text)
+    .filter(({ label }) => KEY_LABELS.has(label))
+    .slice(0, MAX_KEYS);
   runtime.charge(5000 * blocks.length);
-  const parsed = blocks.flatMap(([block, label]) =>
+  const parsed = blocks.flatMap(({ text: block, label }) =>
     attempt(() => ({
       key: createPublicKey(block),
       certificate: label === "CERTIFICATE" ? new X509Certificate(block) : undefined,
