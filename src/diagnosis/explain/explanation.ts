@@ -11,12 +11,12 @@ import type { Endpoint, Protocol } from "./isolate.ts";
 import type { Certificate } from "./keys.ts";
 import type { Listener } from "./listeners.ts";
 import { findMentions, findOwner, listWarnings, nameOf, needsCluster, type Warning } from "./objects.ts";
-import { decodeRoute } from "../../common/route-format.ts";
-import { RouteData, type Step, stepsOfFlags } from "../route-maps/route-data.ts";
+import { decodeRoute, isDefaultRouteId } from "../../common/route-format.ts";
+import { RouteData } from "../route-maps/route-data.ts";
 import { listRules, type Rule } from "./rules.ts";
 import type { Observation, Probe, Sandbox } from "./sandbox.ts";
 import { gatewayOfServer } from "../route-maps/shared-hosts.ts";
-import { stepDescription } from "../route-maps/step-descriptions.ts";
+import { type ExplainedStep, explainSteps, type StepSources } from "./explained-steps.ts";
 import { findPolicies, findStepSources, type RenderWith } from "./step-sources.ts";
 
 /** A successful render and its inputs. */
@@ -29,15 +29,8 @@ export interface Subject {
   readonly locate: (line: number) => Promise<string | undefined>;
 }
 
-interface ExplainedStep extends Omit<Step, "text"> {
-  readonly description: string | undefined;
-  /** The HTTP status, if this step sent the response. */
-  readonly answered: number | undefined;
-  /**
-   * The annotations, filters and policy sections that added the step. Empty if it comes from another field or a
-   * default.
-   */
-  readonly sources: readonly string[];
+interface OwnedRule extends Rule {
+  readonly object: string;
 }
 
 interface ExplainedEndpoint extends Endpoint {
@@ -79,7 +72,7 @@ export interface Explanation extends Partial<Pick<Facts, "basis" | "notChecked">
     readonly isProxyTrusted: boolean;
   };
   readonly certificate: Certificate | undefined;
-  readonly rule: (Rule & { readonly object: string }) | undefined;
+  readonly rule: OwnedRule | undefined;
   readonly lostRules: readonly (Partial<Rule> & { readonly object: string })[];
   readonly steps: readonly ExplainedStep[];
   readonly forwarded: Observation["forwarded"];
@@ -87,24 +80,9 @@ export interface Explanation extends Partial<Pick<Facts, "basis" | "notChecked">
   readonly events: readonly Warning[];
 }
 
-/** The route's steps, after the guards that ran because the path can also be read as that of another route. */
-function listSteps(data: RouteData, { log, steps: ran }: Observation): ReturnType<RouteData["steps"]> {
-  // Each line has a reading and its route.
-  const lines = Buffer.from(log.other_routes ?? "", "base64")
-    .toString()
-    .split("\n")
-    .filter(Boolean);
-  const others = lines.map((line) => decodeRoute(line.split(" ")[1] ?? ""));
-  return [
-    ...others.flatMap(({ chain }) => data.steps(chain)).filter(({ text }) => ran.has(text)),
-    ...data.steps(log.policy ?? ""),
-    ...data.steps(log.filters ?? ""),
-  ];
-}
-
 /** The route's own backend. Skips the internal backends that only send fixed responses or error pages. */
 function routeBackendOf({ backend, backend_name: chosen, path_match: route }: Observation["log"]): string | undefined {
-  if (backend === "annotation_response" || backend === "error_page_reply") return route?.split(":")[1];
+  if (backend === "annotation_response" || backend === "error_page_reply") return route && decodeRoute(route).backend;
   return backend === "error_pages" ? (chosen ?? backend) : backend;
 }
 
@@ -118,11 +96,13 @@ const OFFLOADED = "This port takes plain HTTP and treats it as HTTPS. The result
 /** Caches the parsed maps for further requests to the same render. */
 const routeData = new WeakMap<RenderPlan, RouteData>();
 
+const RELEVANCE = { unknownHost: 1, knownHost: 2, served: 3, matched: 4 };
+
 /** Scores a listener's result: highest if it has a rule for the request, then if it knows the host. */
 function relevance({ log, forwarded }: Observation): number {
-  if (log.route_id !== undefined) return log.route_id.endsWith("/default") ? 3 : 4;
-  if (forwarded !== undefined) return 3;
-  return (log.host_match ?? log.gateway_scope) === undefined ? 1 : 2;
+  if (log.route_id !== undefined) return isDefaultRouteId(log.route_id) ? RELEVANCE.served : RELEVANCE.matched;
+  if (forwarded !== undefined) return RELEVANCE.served;
+  return (log.host_match ?? log.gateway_scope) === undefined ? RELEVANCE.unknownHost : RELEVANCE.knownHost;
 }
 
 function outcomeOf({ forwarded, status }: Observation, cause: Cause | undefined): Explanation["outcome"] {
@@ -140,99 +120,135 @@ function describeInactive(object: string, hostServer: string | undefined): strin
   return "it names the host, but none of its rules was considered on this listener";
 }
 
-export async function explain(
-  { outcome, objects, facts, renderWith, locate }: Subject,
-  sandbox: Sandbox,
-  listeners: readonly Listener[],
-  probe: Probe,
-): Promise<Explanation> {
-  const trials: (Listener & { observed: Observation })[] = [];
+/** What one listener did with the request. */
+interface Trial extends Listener {
+  readonly observed: Observation;
+}
+
+/** Sends the request to each listener. The most relevant result comes first. */
+async function tryListeners(sandbox: Sandbox, listeners: readonly Listener[], probe: Probe): Promise<Trial[]> {
+  const trials: Trial[] = [];
   for (const listener of listeners) {
     const observed = await sandbox.send(listener.bind, probe);
     const owner = gatewayOfServer(observed.log.host_server);
     trials.push({ ...listener, ...(owner !== undefined && { owner }), observed });
   }
-  trials.sort((a, b) => relevance(b.observed) - relevance(a.observed));
-  const { bind, owner: listenerOwner, observed } = trials[0]!;
-  const { log } = observed;
-  const { plan } = outcome.result!;
-  const data = routeData.get(plan) ?? new RouteData(plan);
-  routeData.set(plan, data);
+  return trials.sort((a, b) => relevance(b.observed) - relevance(a.observed));
+}
 
-  const withObject = (rule: Rule): Rule & { object: string } => {
+/** The rules that HAProxy considered, and the one that took the request. Each of the others has a `reason`. */
+function findRules(
+  { objects }: Subject,
+  data: RouteData,
+  { observed, owner }: Trial,
+): { considered: OwnedRule[]; winner: OwnedRule | undefined } {
+  const withObject = (rule: Rule): OwnedRule => {
     const object = findOwner(objects, rule.id);
     return { ...rule, object: object === undefined ? rule.id : nameOf(object) };
   };
-  const rules = listRules(data, observed, listenerOwner !== undefined).map(withObject);
-  const id = log.route_id;
-  const rule =
-    id === undefined ? undefined : (rules.find(({ reason }) => reason === undefined) ?? withObject({ id, match: "" }));
-  const mentions = findMentions(objects, log.host ?? probe.hostname);
-  const active = new Set([rule?.object, listenerOwner, ...rules.map(({ object }) => object)]);
+  const considered = listRules(data, observed, owner !== undefined).map(withObject);
+  const id = observed.log.route_id;
+  if (id === undefined) return { considered, winner: undefined };
+  return { considered, winner: considered.find(({ reason }) => reason === undefined) ?? withObject({ id, match: "" }) };
+}
+
+/** The policies of the matched route, and the sources of its steps. `mentions` are the objects that name the host. */
+async function traceRoute(
+  { objects, renderWith }: Subject,
+  trial: Trial,
+  mentions: readonly KubeObject[],
+): Promise<{ policies: readonly KubeObject[]; sources: StepSources }> {
+  const id = trial.observed.log.route_id ?? "";
+  const owner = findOwner(objects, id);
+  if (owner === undefined) return { policies: [], sources: new Map() };
+  const givesHostDefaults = (object: KubeObject): boolean =>
+    mentions.includes(object) && object.metadata.annotations?.["haproxy-haptic.org/host-defaults"] === "true";
+  const layers = objects.filter((each) => each === owner || nameOf(each) === trial.owner || givesHostDefaults(each));
+  const policies = findPolicies(objects, id, owner, trial.owner);
+  return { policies, sources: await findStepSources({ id, owner, layers, policies }, renderWith) };
+}
+
+async function explainBackend(
+  { outcome, locate }: Subject,
+  sandbox: Sandbox,
+  data: RouteData,
+  name: string,
+  { log, forwarded }: Observation,
+): Promise<ExplainedBackend | undefined> {
+  const section = sandbox.config.backends.get(name);
+  if (section === undefined) return undefined;
+  const wentDirectly = forwarded !== undefined && log.backend === name;
+  return {
+    name,
+    source: data.hasRouteModel ? outcome.result!.plan.backends.get(name)?.origin : await locate(section.line),
+    endpoints: section.endpoints.map((each) => withHints(data, name, each)),
+    protocol: section.protocol,
+    serverTimeoutMs: wentDirectly ? Number(log.server_timeout) || undefined : undefined,
+  };
+}
+
+function explainClient({ log }: Observation, probe: Probe, steps: readonly ExplainedStep[]): Explanation["client"] {
+  return {
+    address: log.policy_client ?? log.client ?? probe.client,
+    header: log.policy_client && steps.find(({ name }) => name === "client_header")?.fields["name"],
+    scheme: log.scheme,
+    isProxyTrusted: log.proxy_address !== undefined,
+  };
+}
+
+function listEvents({ outcome, facts }: Subject, objectNames: readonly (string | undefined)[]): Warning[] {
+  const warnings = listWarnings(outcome, new Set(objectNames.filter((name) => name !== undefined)));
+  return facts?.basis.source === "files" ? warnings.filter((each) => !needsCluster(each)) : warnings;
+}
+
+export async function explain(
+  subject: Subject,
+  sandbox: Sandbox,
+  listeners: readonly Listener[],
+  probe: Probe,
+): Promise<Explanation> {
+  const trials = await tryListeners(sandbox, listeners, probe);
+  const best = trials[0]!;
+  const { bind, observed } = best;
+  const { log } = observed;
+  const { plan } = subject.outcome.result!;
+  const data = routeData.get(plan) ?? new RouteData(plan);
+  routeData.set(plan, data);
+
+  const { considered, winner } = findRules(subject, data, best);
+  const mentions = findMentions(subject.objects, log.host ?? probe.hostname);
+  const active = new Set([winner?.object, best.owner, ...considered.map(({ object }) => object)]);
   const inactive = mentions
     .map(nameOf)
     .filter((object) => !active.has(object) && !object.startsWith("ListenerSet "))
     .map((object) => ({ object, reason: describeInactive(object, log.host_server) }));
 
-  const name = data.podBackend(routeBackendOf(log) ?? "");
-  const section = sandbox.config.backends.get(name);
-  const cause = findCause(observed, probe, section, rules.length > 0);
-  const origin = plan.backends.get(name)?.origin;
-  const isCustom = !data.hasRouteModel;
-  const source = section !== undefined && isCustom ? await locate(section.line) : origin;
+  const backendName = data.podBackend(routeBackendOf(log) ?? "");
+  const backendOrigin = plan.backends.get(backendName)?.origin;
+  const backend = await explainBackend(subject, sandbox, data, backendName, observed);
+  const cause = findCause(observed, probe, sandbox.config.backends.get(backendName), considered.length > 0);
+  const { policies, sources } = await traceRoute(subject, best, mentions);
+  const steps = explainSteps(data, observed, sources);
+  const related = [winner?.object, ...policies.map(nameOf), backendOrigin, ...active, ...mentions.map(nameOf)];
 
-  const owner = findOwner(objects, id ?? "");
-  const layers = objects.filter(
-    (each) =>
-      each === owner ||
-      nameOf(each) === listenerOwner ||
-      (mentions.includes(each) && each.metadata.annotations?.["haproxy-haptic.org/host-defaults"] === "true"),
-  );
-  const isRedirected =
-    observed.location !== undefined && log.scheme === "http" && (log.reason ?? "https_redirect") === "https_redirect";
-  const ofFlags = isRedirected && observed.forwarded === undefined ? stepsOfFlags(log.route_flags ?? "") : [];
-  const steps = [...ofFlags, ...listSteps(data, observed)];
-  const policies = owner === undefined ? [] : findPolicies(objects, id!, owner, listenerOwner);
-  const sources = owner && (await findStepSources({ id: id!, owner, layers, policies }, renderWith));
-
-  const related = [rule?.object, ...policies.map(nameOf), origin, ...active, ...mentions.map(nameOf)].filter(
-    (each) => each !== undefined,
-  );
-  const isFromFiles = facts?.basis.source === "files";
   const explanation: Explanation = {
     outcome: outcomeOf(observed, cause),
     status: observed.forwarded === undefined ? observed.status : undefined,
     cause,
     conditions: [...listConditions(observed), ...(bind.isOffloaded === true ? [OFFLOADED] : [])],
-    listener: { frontend: log.frontend ?? bind.frontend, podPort: bind.port, owner: listenerOwner },
+    listener: { frontend: log.frontend ?? bind.frontend, podPort: bind.port, owner: best.owner },
     alsoServedBy: trials
       .slice(1)
-      .filter((trial) => relevance(trial.observed) >= 3)
+      .filter((trial) => relevance(trial.observed) >= RELEVANCE.served)
       .map((trial) => trial.owner ?? `frontend ${trial.bind.frontend}`),
-    client: {
-      address: log.policy_client ?? log.client ?? probe.client,
-      header: log.policy_client && steps.find(({ name: step }) => step === "client_header")?.fields["name"],
-      scheme: log.scheme,
-      isProxyTrusted: log.proxy_address !== undefined,
-    },
+    client: explainClient(observed, probe, steps),
     certificate: observed.certificate,
-    rule,
-    lostRules: [...rules.filter(({ reason }) => reason !== undefined), ...(isCustom ? [] : inactive)],
-    steps: steps.map(({ text, ...step }) => ({
-      ...step,
-      description: stepDescription(step.name),
-      answered: ofFlags[0]?.text === text ? observed.status : observed.steps.get(text) || undefined,
-      sources: sources?.get(text) ?? [],
-    })),
+    rule: winner,
+    lostRules: [...considered.filter(({ reason }) => reason !== undefined), ...(data.hasRouteModel ? inactive : [])],
+    steps,
     forwarded: observed.forwarded,
-    backend: section && {
-      name,
-      source,
-      endpoints: section.endpoints.map((each) => withHints(data, name, each)),
-      protocol: section.protocol,
-      serverTimeoutMs: (observed.forwarded && log.backend === name && Number(log.server_timeout)) || undefined,
-    },
-    events: listWarnings(outcome, new Set(related)).filter((each) => !isFromFiles || !needsCluster(each)),
+    backend,
+    events: listEvents(subject, related),
   };
-  return facts === undefined ? explanation : withFacts(explanation, facts);
+  return subject.facts === undefined ? explanation : withFacts(explanation, subject.facts);
 }
