@@ -18,6 +18,8 @@ const KEPT_PER_SERVER = 32;
 /** Reads `STATE,METHOD,CLIENT,PATH,REQUEST`. Undefined unless the server responded or failed. */
 export function parseSample(server: string, text: string): Sample | undefined {
   const [state = "", method, client = "", path = "", request] = text.split(",");
+  // HAProxy's termination state: the server aborted (S) or timed out (s) before the connection (C) or the response
+  // headers (H) were complete, or HAProxy blocked its response (PH).
   const hasFailed = /^([Ss][CH]|PH)/.test(state);
   if (!hasFailed && state !== "--") return undefined;
   return { server, hasFailed, client, path, request: method === "GET" || method === "HEAD" ? request : undefined };
@@ -34,7 +36,7 @@ function remember(samples: Sample[], sample: Sample): void {
   if (samples.push(sample) > KEPT_PER_SERVER) samples.shift();
 }
 
-const distinct = (samples: readonly Sample[], field: "client" | "path"): number =>
+const countDistinct = (samples: readonly Sample[], field: "client" | "path"): number =>
   new Set(samples.map((sample) => sample[field])).size;
 
 export class Samples {
@@ -65,15 +67,15 @@ export class Samples {
     const failures = this.#histories.get(server)?.streak ?? [];
     if (failures.length === 0) return false;
     const histories = [...this.#histories.values()];
-    const own = failures.filter(
-      ({ path }) =>
-        histories.filter(({ failed }) => failed.some((each) => each.path === path)).length <= serverCount / 2,
-    );
+    const countServersFailing = (path: string): number =>
+      histories.filter(({ failed }) => failed.some((each) => each.path === path)).length;
+    const serverFailures = failures.filter(({ path }) => countServersFailing(path) <= serverCount / 2);
     const answered = healthyPeers.flatMap((peer) => this.#histories.get(peer)?.answered ?? []);
-    const requests = new Set(answered.map(({ request }) => request));
-    return (
-      own.some(({ request }) => request !== undefined && requests.has(request)) ||
-      (answered.length > 0 && distinct(own, "client") > 1 && distinct(own, "path") > 1)
+    const answeredRequests = new Set(answered.map(({ request }) => request));
+    const peerAnsweredSameRequest = serverFailures.some(
+      ({ request }) => request !== undefined && answeredRequests.has(request),
     );
+    const failsBroadly = countDistinct(serverFailures, "client") > 1 && countDistinct(serverFailures, "path") > 1;
+    return peerAnsweredSameRequest || (failsBroadly && answered.length > 0);
   }
 }

@@ -6,26 +6,26 @@ import { linkSync, lstatSync, mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { ManifestFile } from "../api.ts";
 
-/** When each path may go, in Unix milliseconds. Null while the worker may still name it. */
+/** When each path may be deleted, in Unix milliseconds. Null while the worker may still name it. */
 export type RetiredFiles = Map<string, number | null>;
 
-/** For requests that were routed before the last entry with the file's name went away. */
-const KEPT_MS = 60_000;
+/** A file stays this long, for requests that were routed before the last map entry with its name was removed. */
+const RETENTION_MS = 60_000;
 /** One tenant's edits must not fill the volume, so the largest files go early. */
-const KEPT_BYTES = 16 * 1024 * 1024;
+const MAX_RETIRED_BYTES = 16 * 1024 * 1024;
 
 /** HAProxy does not read such a file, or else a change would need a reload. */
 export const isSidecarFile = (file: Pick<ManifestFile, "kind" | "reload_on_change"> | null | undefined): boolean =>
   file?.kind === "general" && !file.reload_on_change;
 
 export const hasExpired = (retired: RetiredFiles, now: number): boolean =>
-  retired.values().some((until) => until !== null && until <= now);
+  retired.values().some((expiresAt) => expiresAt !== null && expiresAt <= now);
 
 /** Drops the files whose time is over, and starts the time of the others once the worker is up to date. */
 export function expire(retired: RetiredFiles, now: number, isWorkerUpToDate: boolean): void {
-  for (const [path, until] of retired) {
-    if (until === null && isWorkerUpToDate) retired.set(path, now + KEPT_MS);
-    else if (until !== null && until <= now) retired.delete(path);
+  for (const [path, expiresAt] of retired) {
+    if (expiresAt === null && isWorkerUpToDate) retired.set(path, now + RETENTION_MS);
+    else if (expiresAt !== null && expiresAt <= now) retired.delete(path);
   }
 }
 
@@ -38,7 +38,7 @@ export function carryOver(paths: Iterable<string>, from: string, to: string): st
   // Among files of one size, the newest come first.
   for (const { path, bytes } of files.toReversed().toSorted((a, b) => a.bytes - b.bytes)) {
     total += bytes;
-    if (total > KEPT_BYTES) break;
+    if (total > MAX_RETIRED_BYTES) break;
     unlessReplaced(() => {
       mkdirSync(dirname(join(to, path)), { recursive: true, mode: 0o755 });
       linkSync(join(from, path), join(to, path));

@@ -21,8 +21,8 @@ export async function reconcile(store: StateStore): Promise<boolean> {
   const { model } = store;
   const checkpoint = store.tree.lastCheckpoint;
   if (model.planId === "" || checkpoint === undefined) return false;
-  const same = store.sameWorker;
-  if (!same) {
+  const isSameWorker = store.sameWorker;
+  if (!isSameWorker) {
     if (store.worker.startMicros <= checkpoint.createdAt + MARGIN_MICROS) {
       return requireReload(store, "the worker's configuration is unknown");
     }
@@ -37,10 +37,10 @@ export async function reconcile(store: StateStore): Promise<boolean> {
     }
   }
   if (model.pendingReload !== null) return isReloadWanted(model);
-  const entries = same
+  const entriesToReplay = isSameWorker
     ? store.pendingEntries.filter((entry) => store.doneBy(entry.seq) === undefined)
     : store.pendingEntries;
-  for (const entry of entries) {
+  for (const entry of entriesToReplay) {
     const { ok, outcomes } = await operateEntry(store, entry, undefined, true);
     if (!ok) {
       const output = outcomes.find((outcome) => !outcome.ok)?.output ?? "an operation was rejected";
@@ -49,10 +49,10 @@ export async function reconcile(store: StateStore): Promise<boolean> {
     const { pid, startMicros } = store.worker;
     store.append({ type: "done", seq: store.nextSeq(), entry: entry.seq, worker: { pid, startMicros } });
   }
-  if (entries.length === 0) return false;
+  if (entriesToReplay.length === 0) return false;
   const difference = await differsFrom(
     store,
-    entries.flatMap((entry) => entry.ops),
+    entriesToReplay.flatMap((entry) => entry.ops),
   );
   if (difference === undefined) return false;
   store.note({ what: "divergence", ...difference });

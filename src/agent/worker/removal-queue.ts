@@ -108,11 +108,12 @@ export class RemovalSchedule {
     const entry = this.#entries.get(name);
     if (entry === undefined) return false;
     const now = this.#now();
-    const age = now - entry.since;
-    const left = this.#graceMs - age;
-    const retryMs = Math.max(SETTLE_MS, Math.min(MAX_RETRY_MS, (left > 0 ? age : -left) / 4));
-    entry.dueAt = now + (left > 0 ? Math.min(left, retryMs) : retryMs);
-    return left <= 0;
+    const ageMs = now - entry.since;
+    const graceLeftMs = this.#graceMs - ageMs;
+    // Wait a quarter of the time since the removal. The backoff restarts when the grace period ends.
+    const retryMs = Math.max(SETTLE_MS, Math.min(MAX_RETRY_MS, (graceLeftMs > 0 ? ageMs : -graceLeftMs) / 4));
+    entry.dueAt = now + (graceLeftMs > 0 ? Math.min(graceLeftMs, retryMs) : retryMs);
+    return graceLeftMs <= 0;
   }
 
   /** Milliseconds until the next attempt; undefined if nothing is draining. */

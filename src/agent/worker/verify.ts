@@ -26,8 +26,8 @@ interface Expected {
   readonly backends: Map<string, boolean>;
   /** Maps that were replaced, and files that were loaded or unloaded, by path. */
   readonly maps: Set<string>;
-  readonly files: Map<string, { readonly noun: "cert" | "ca-file"; readonly held: boolean }>;
-  readonly listed: Map<string, { path: string; cert: string; held: boolean }>;
+  readonly files: Map<string, { readonly noun: "cert" | "ca-file"; readonly present: boolean }>;
+  readonly crtListEntries: Map<string, { path: string; cert: string; present: boolean }>;
 }
 
 /** The first difference between the worker and the expected result of `ops`; undefined if there is none. */
@@ -40,20 +40,20 @@ export async function differsFrom(store: StateStore, ops: readonly Op[]): Promis
     backends: new Map(),
     maps: new Set(),
     files: new Map(),
-    listed: new Map(),
+    crtListEntries: new Map(),
   };
-  for (const op of ops) expect(op, expected);
+  for (const op of ops) recordExpectation(op, expected);
   return (
     (await backendDifference(session, store, expected)) ??
     (await serverDifference(session, store, expected)) ??
     (await mapDifference(session, store, expected)) ??
     (await fileDifference(session, store, expected.files)) ??
-    (await listDifference(session, store, expected.listed))
+    (await crtListDifference(session, store, expected.crtListEntries))
   );
 }
 
 /** Only this many of the latest operations are verified, to limit the load on HAProxy. */
-const READ_OPS = 1_000;
+const MAX_VERIFIED_OPS = 1_000;
 
 /**
  * Verifies the operations since the last read-back. On a difference, marks a reload as pending and returns true. If
@@ -64,7 +64,7 @@ export async function readBack(store: StateStore): Promise<boolean> {
   const { operated, model } = store;
   if (operated.length === 0) return false;
   const { generation } = model;
-  const isMoving = (): boolean =>
+  const isWorkerChanging = (): boolean =>
     store.isOperating ||
     store.model.generation !== generation ||
     store.model !== model ||
@@ -75,9 +75,9 @@ export async function readBack(store: StateStore): Promise<boolean> {
     store.operated = [];
     return false;
   }
-  if (isMoving()) return false;
-  const difference = await differsFrom(store, operated.slice(-READ_OPS));
-  if (isMoving()) return false;
+  if (isWorkerChanging()) return false;
+  const difference = await differsFrom(store, operated.slice(-MAX_VERIFIED_OPS));
+  if (isWorkerChanging()) return false;
   store.operated = [];
   if (difference === undefined) return false;
   store.note({ what: "divergence", ...difference });
@@ -115,18 +115,19 @@ async function serverDifference(
       group
         .map(([name, expected]) => {
           const row = rows?.get(serverOf(name));
+          // The worker may raise the default weight of its local servers by itself, which is no difference.
           const isRaised =
             expected.weight === 1 && row !== undefined && row.weight > 1 && weighsServers(store.inventory);
           return compareServer(name, expected, isRaised ? { ...row, weight: 1 } : row);
         })
         .find((text) => text !== undefined);
-    const some = await reader.readSome(
+    const touchedRows = await reader.readSome(
       session,
       backend,
       group.map(([name]) => serverOf(name)),
     );
     // A difference causes a reload, so only the full table, which is more exact, can establish one.
-    const isConfirmed = some !== undefined && findDifference(some) === undefined;
+    const isConfirmed = touchedRows !== undefined && findDifference(touchedRows) === undefined;
     const text = isConfirmed ? undefined : findDifference(await reader.readAll(session, backend));
     if (text !== undefined) return { object: "server", text };
     for (const [name, { present }] of group) if (!present) reader.forget(backend, serverOf(name));
@@ -134,8 +135,8 @@ async function serverDifference(
   return undefined;
 }
 
-function describeMismatch(held: string | undefined, wanted: string | undefined): string {
-  if (held === undefined) return "is absent";
+function describeMismatch(actual: string | undefined, wanted: string | undefined): string {
+  if (actual === undefined) return "is absent";
   return wanted === undefined ? "is still there" : "has another value";
 }
 
@@ -145,9 +146,9 @@ async function mapDifference(
   { entries, maps }: Expected,
 ): Promise<Difference | undefined> {
   for (const { path, key, value } of entries.values()) {
-    const held = await getEntry(session, store.nameOf(path), key);
-    if (held === value) continue;
-    const how = describeMismatch(held, value);
+    const actual = await getEntry(session, store.nameOf(path), key);
+    if (actual === value) continue;
+    const how = describeMismatch(actual, value);
     // The key is left out: this text is logged, and the keys of a sensitive map are secrets.
     return { object: "map", text: `map ${path}: an entry ${how}` };
   }
@@ -172,9 +173,9 @@ async function fileDifference(
   store: StateStore,
   files: Expected["files"],
 ): Promise<Difference | undefined> {
-  for (const [path, { noun, held }] of files) {
+  for (const [path, { noun, present }] of files) {
     // A deleted file stays loaded while it is in use.
-    if (!held) continue;
+    if (!present) continue;
     const object = noun === "cert" ? ("certificate" as const) : ("ca" as const);
     const shown = (await session.command(`show ssl ${noun} ${store.nameOf(path)}`)).text;
     if (!/^Filename: /m.test(shown)) return { object, text: `${path} is not loaded` };
@@ -186,19 +187,19 @@ async function fileDifference(
   return undefined;
 }
 
-async function listDifference(
+async function crtListDifference(
   session: RuntimeSession,
   store: StateStore,
-  listed: Expected["listed"],
+  crtListEntries: Expected["crtListEntries"],
 ): Promise<Difference | undefined> {
   const lists = new Map<string, Set<string>>();
-  for (const { path, cert, held } of listed.values()) {
+  for (const { path, cert, present } of crtListEntries.values()) {
     if (!lists.has(path)) {
       const { text } = await session.command(`show ssl crt-list ${store.nameOf(path)}`);
       lists.set(path, new Set(text.split("\n").map((line) => line.split(" ", 1)[0] ?? "")));
     }
-    if (lists.get(path)!.has(store.nameOf(cert)) !== held) {
-      return { object: "crt-list", text: `crt-list ${path} ${held ? "lacks" : "still has"} ${cert}` };
+    if (lists.get(path)!.has(store.nameOf(cert)) !== present) {
+      return { object: "crt-list", text: `crt-list ${path} ${present ? "lacks" : "still has"} ${cert}` };
     }
   }
   return undefined;
@@ -209,7 +210,7 @@ function fingerprints(pem: Buffer): string[] {
   return parseCertificates(pem).map(({ fingerprint }) => fingerprint.replaceAll(":", ""));
 }
 
-function expect(op: Op, { servers, entries, backends, maps, files, listed }: Expected): void {
+function recordExpectation(op: Op, { servers, entries, backends, maps, files, crtListEntries }: Expected): void {
   const name = `${op.backend}/${op.server}`;
   const server = servers.get(name) ?? { present: true };
   switch (op.kind) {
@@ -238,7 +239,7 @@ function expect(op: Op, { servers, entries, backends, maps, files, listed }: Exp
       break;
     case "backend_del":
       backends.set(String(op.backend), false);
-      for (const known of servers.keys()) if (known.startsWith(`${op.backend}/`)) servers.delete(known);
+      for (const id of servers.keys()) if (id.startsWith(`${op.backend}/`)) servers.delete(id);
       break;
     case "map_add":
     case "map_set":
@@ -248,23 +249,27 @@ function expect(op: Op, { servers, entries, backends, maps, files, listed }: Exp
       entries.set(`${op.path}\n${op.key}`, { path: op.path!, key: op.key!, value: undefined });
       break;
     case "map_replace":
-      for (const known of entries.keys()) if (known.startsWith(`${op.path}\n`)) entries.delete(known);
+      for (const id of entries.keys()) if (id.startsWith(`${op.path}\n`)) entries.delete(id);
       maps.add(op.path!);
       break;
     case "cert_set":
     case "cert_new":
     case "cert_del":
-      files.set(op.path!, { noun: "cert", held: op.kind !== "cert_del" });
+      files.set(op.path!, { noun: "cert", present: op.kind !== "cert_del" });
       break;
     case "ca_set":
     case "ca_new":
     case "ca_del":
-      files.set(op.path!, { noun: "ca-file", held: op.kind !== "ca_del" });
+      files.set(op.path!, { noun: "ca-file", present: op.kind !== "ca_del" });
       break;
     case "crtlist_add":
     case "crtlist_set":
     case "crtlist_del":
-      listed.set(`${op.path}\n${op.cert}`, { path: op.path!, cert: op.cert!, held: op.kind !== "crtlist_del" });
+      crtListEntries.set(`${op.path}\n${op.cert}`, {
+        path: op.path!,
+        cert: op.cert!,
+        present: op.kind !== "crtlist_del",
+      });
       break;
     default:
   }
@@ -279,6 +284,7 @@ function compareServer(name: string, expected: ExpectedServer, row: ServerRow | 
   if (expected.port !== undefined && row.port !== expected.port) {
     return `server ${name} has the port ${row.port}, not ${expected.port}`;
   }
+  // An `agent-check` may change the weight and the state, so they are not compared.
   if (row.hasAgent) return undefined;
   if (expected.weight !== undefined && row.weight !== expected.weight) {
     return `server ${name} has the weight ${row.weight}, not ${expected.weight}`;

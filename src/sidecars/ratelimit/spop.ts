@@ -27,6 +27,7 @@ class Reader {
     return this.#bytes.readUInt8(this.#offset++);
   }
 
+  /** SPOP's variable-length integer: it continues after a first byte from 240 up, and after later ones from 128 up. */
   varint(): number {
     let value = this.byte();
     for (let scale = 16, hasMore = value >= 240; hasMore; scale *= 128) {
@@ -44,6 +45,7 @@ class Reader {
 
   value(): Value {
     const header = this.byte();
+    // The low four bits hold the type. The high four are flags, which hold the value of a boolean.
     const type = header & 15;
     if (type === TYPE.null) return undefined;
     if (type === TYPE.boolean) return header > 15;
@@ -59,7 +61,7 @@ class Reader {
   }
 }
 
-function varint(value: number): number[] {
+function encodeVarint(value: number): number[] {
   if (value < 240) return [value];
   const bytes = [(value % 16) + 240];
   let rest = Math.floor((value - 240) / 16);
@@ -67,36 +69,38 @@ function varint(value: number): number[] {
   return [...bytes, rest];
 }
 
-const string = (text: string): number[] => [...varint(text.length), ...Buffer.from(text, "latin1")];
+const encodeString = (text: string): number[] => [...encodeVarint(text.length), ...Buffer.from(text, "latin1")];
 
-const pairs = (values: Record<string, string | number>): number[] =>
+const encodePairs = (values: Record<string, string | number>): number[] =>
   Object.entries(values).flatMap(([name, value]) => [
-    ...string(name),
-    ...(typeof value === "string" ? [TYPE.string, ...string(value)] : [TYPE.uint32, ...varint(value)]),
+    ...encodeString(name),
+    ...(typeof value === "string" ? [TYPE.string, ...encodeString(value)] : [TYPE.uint32, ...encodeVarint(value)]),
   ]);
 
 /** Serves one connection. The result of `decide`, which must not reject, becomes the variable `verdict`. */
 export function serveSpop(socket: Socket, decide: (message: Arguments) => Promise<string>): void {
   function receive(reader: Reader): void {
     const type = reader.byte();
+    // Skip the flags, and keep the stream and frame IDs, which the reply must repeat.
     for (let i = 0; i < FINAL_FRAGMENT.length; i++) reader.byte();
-    const streamAndFrame = [...varint(reader.varint()), ...varint(reader.varint())];
+    const streamAndFrame = [...encodeVarint(reader.varint()), ...encodeVarint(reader.varint())];
     const reply = (replyType: number, payload: number[]): void => {
+      // The first four bytes are filled with the length of the rest.
       const frame = Buffer.from([0, 0, 0, 0, replyType, ...FINAL_FRAGMENT, ...streamAndFrame, ...payload]);
       frame.writeUInt32BE(frame.length - 4);
       if (socket.writable) socket.write(frame);
     };
     if (type === FRAME.haproxyHello) {
       const size = Math.min(Number(reader.pairs().get("max-frame-size")), MAX_FRAME_BYTES);
-      reply(FRAME.agentHello, pairs({ version: "2.0", "max-frame-size": size, capabilities: "pipelining" }));
+      reply(FRAME.agentHello, encodePairs({ version: "2.0", "max-frame-size": size, capabilities: "pipelining" }));
     } else if (type === FRAME.notify) {
-      // The message's name.
+      // Skip the message's name. The number of its arguments follows.
       reader.string();
       void decide(reader.pairs(reader.byte())).then((verdict) =>
-        reply(FRAME.ack, [...SET_TRANSACTION_VARIABLE, ...pairs({ verdict })]),
+        reply(FRAME.ack, [...SET_TRANSACTION_VARIABLE, ...encodePairs({ verdict })]),
       );
     } else {
-      reply(FRAME.agentDisconnect, pairs({ "status-code": 0, message: "" }));
+      reply(FRAME.agentDisconnect, encodePairs({ "status-code": 0, message: "" }));
       socket.end();
     }
   }

@@ -13,7 +13,7 @@ const SOCKET_OPTIONS = /^bind\s+"?(quic)?\S*|\s(?:name\s+\S+|accept-proxy|v4v6|v
 /** Global directives that can affect how a certificate is loaded, including conditionals and variables. */
 const TLS_DIRECTIVE = /^(?:\.|(?:no\s+)?\S*(?:ssl|tls|crt|ca-|key|issuers|ocsp|quic|acme|env|default-path))/;
 
-/** Finding a kind blocks the event loop for about half a millisecond. HAProxy gets any further entries. */
+/** `kindOfEntry` blocks the event loop for about half a millisecond, so only this many entries are classified. */
 const MAX_KINDS = 64;
 
 /** The lines of haproxy.cfg that name the crt-list, and the conditionals (`.if`) of their sections. */
@@ -56,6 +56,7 @@ export interface CrtListSelection {
   readonly digests: readonly string[];
 }
 
+/** Selects the entries that are new or name a changed file, unless they have passed an earlier check. */
 export function selectCertificates(
   { list, before, settings, needsEntry, changedFiles, byKind }: CrtListChange,
   files: FileIndex,
@@ -70,14 +71,14 @@ export function selectCertificates(
   const digests: string[] = [];
   const changed = new Map([...newEntries(list, before), ...renewed].map((piece) => [piece.line, piece]));
   for (const [position, piece] of [...changed.values()].entries()) {
-    const named = files.named(wordsOf(piece.text));
-    const exact = sha256([settings, piece.text, ...named.map(({ digest }) => digest)].join(" "));
-    if (hasPassed(exact)) continue;
-    const kind = byKind && position < MAX_KINDS ? kindOfEntry(piece.text, named) : undefined;
-    const similar = kind === undefined ? [] : [sha256(`${settings} ${kind}`)];
-    if (similar.some(hasPassed)) continue;
+    const entryFiles = files.named(wordsOf(piece.text));
+    const entryDigest = sha256([settings, piece.text, ...entryFiles.map(({ digest }) => digest)].join(" "));
+    if (hasPassed(entryDigest)) continue;
+    const kind = byKind && position < MAX_KINDS ? kindOfEntry(piece.text, entryFiles) : undefined;
+    const kindDigests = kind === undefined ? [] : [sha256(`${settings} ${kind}`)];
+    if (kindDigests.some(hasPassed)) continue;
     pieces.set(piece.line, piece);
-    digests.push(exact, ...similar);
+    digests.push(entryDigest, ...kindDigests);
   }
   const first = needsEntry && pieces.size === 0 ? firstEntry(list) : undefined;
   if (first !== undefined) pieces.set(first.line, first);

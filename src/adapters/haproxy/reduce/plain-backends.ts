@@ -1,5 +1,5 @@
 /**
- * Finds the backends in which HAProxy has nothing to judge but their profile: they have only a GUID and servers with
+ * Finds the backends in which only the profile can be invalid: they have only a GUID and servers with
  * literal addresses, their names are valid and unique, and no other section refers to them.
  */
 import { isIPv4, isIPv6 } from "node:net";
@@ -30,7 +30,8 @@ const shapeOf = cached((section: Section): string | undefined => {
     if (name === undefined || names.has(name) || Number(port) > MAX_PORT || Number(weight) > MAX_WEIGHT) {
       return undefined;
     }
-    if (ipv6 === undefined ? !isIPv4(ipv4) : !isIPv6(ipv6) || ipv6.includes("%")) return undefined;
+    const isLiteralAddress = ipv6 === undefined ? isIPv4(ipv4) : isIPv6(ipv6) && !ipv6.includes("%");
+    if (!isLiteralAddress) return undefined;
     names.add(name);
     families.add(ipv6 === undefined ? "ipv4" : "ipv6");
   }
@@ -44,12 +45,12 @@ export function findPlainBackends(
   wordsInFiles: (words: ReadonlySet<string>) => ReadonlySet<string>,
 ): Map<Section, string> {
   const candidates = [...sections].filter((section) => shapeOf(section) !== undefined);
-  const others = [...sections].filter((section) => shapeOf(section) === undefined).map(referencesOf);
-  others.push(...others.map(wordsInFiles));
+  const wordsElsewhere = [...sections].filter((section) => shapeOf(section) === undefined).map(referencesOf);
+  wordsElsewhere.push(...wordsElsewhere.map(wordsInFiles));
   const identifiersOf = (section: Section): string[] => [section.name, ...findClaims(section)];
   const uses = Map.groupBy(candidates.flatMap(identifiersOf), (identifier) => identifier);
   const isUnique = (identifier: string): boolean =>
-    uses.get(identifier)!.length === 1 && !others.some((words) => words.has(identifier));
+    uses.get(identifier)!.length === 1 && !wordsElsewhere.some((words) => words.has(identifier));
   return new Map(
     candidates
       .filter((section) => identifiersOf(section).every(isUnique))

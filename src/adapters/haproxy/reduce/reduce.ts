@@ -37,7 +37,7 @@ interface Reduction {
   /** Padded with empty lines, so that HAProxy's alerts name the lines of the real files. */
   paddedFiles(): PlanFile[];
   /**
-   * A digest of what HAProxy has to judge in these files. It leaves out the entries of plain maps, and the names and
+   * A digest of what HAProxy has to validate in these files. It leaves out the entries of plain maps, and the names and
    * addresses of plain backends, so changes that differ only in those get the same verdict.
    */
   essence(): string;
@@ -58,6 +58,7 @@ export async function reducePlan(
 ): Promise<Reduction | undefined> {
   const config = plan.files.get("haproxy.cfg");
   if (baseline === undefined || config === undefined || plan.backends.size + plan.profiles.size === 0) return undefined;
+  // Changed templates can affect any section, so only plans of one configuration are compared.
   if (plan.origins === undefined || plan.origins.configuration.id !== baseline.origins?.configuration.id) {
     return undefined;
   }
@@ -70,13 +71,16 @@ export async function reducePlan(
   const changedFiles = baseNames(changed.filter((file) => !isEditedMap(file)));
   const replacedFiles = changedFiles.intersection(baseNames(differences.flatMap(({ before }) => before ?? [])));
 
+  // Select the sections of haproxy.cfg that the change can affect.
   const before = await indexSections(baseline, pause);
   const after = await indexSections(plan, pause);
   const added = sectionsNotIn(after, before);
   const removed = sectionsNotIn(before, after);
   const index = new FileIndex(plan);
   const maps = baseNames(changed.filter(isEditedMap));
-  const mapWords = new Set(differences.flatMap(({ before: old, after: now }) => wordsOfChangedEntries(old, now)));
+  const mapWords = new Set(
+    differences.flatMap(({ before: oldFile, after: newFile }) => wordsOfChangedEntries(oldFile, newFile)),
+  );
   const sections = selectSections(
     after,
     { added, removed, files: changedFiles, replacedFiles, maps, mapWords },
@@ -84,6 +88,7 @@ export async function reducePlan(
   );
 
   await pause();
+  // Collect the files that those sections name, directly or through another file.
   const referenced = [...sections].flatMap((section) => {
     const direct = index.named(referencesOf(section));
     return [...direct, ...index.named(wordsInFiles(direct))];
@@ -95,6 +100,7 @@ export async function reducePlan(
   const excerpts: Excerpt[] = [{ file: config, pieces: toPieces(after, sections, textOf) }];
   const certificates: string[] = [];
   const byKind = certificatesByKind && !index.others.some(isCompanion);
+  // Cut maps and crt-lists down to the entries that need a check.
   for (const file of index.others) {
     const previous = baseline.files.get(file.path);
     if (file.kind === "map" && isNameable(file) && !newlyNamed.has(baseName(file.path))) {
@@ -117,8 +123,8 @@ export async function reducePlan(
     for (const { text } of pieces) referenced.push(...index.named(wordsOf(text)));
   }
 
-  const whole = loadsDirectory(sections, index) ? [...plan.files.values()] : [...index.others, ...referenced];
-  const files = new Map(whole.map((file) => [file.path, file]));
+  const neededFiles = loadsDirectory(sections, index) ? [...plan.files.values()] : [...index.others, ...referenced];
+  const files = new Map(neededFiles.map((file) => [file.path, file]));
   const withExcerpts = (reduced: readonly PlanFile[]): PlanFile[] => [
     ...new Map([...files, ...reduced.map((file) => [file.path, file] as const)]).values(),
   ];
@@ -127,9 +133,11 @@ export async function reducePlan(
     essence() {
       const plain = findPlainBackends(sections, (names) => wordsInFiles(index.named(names)));
       const pieces = toPieces(after, sections, (section) => plain.get(section) ?? textOf(section));
-      const judged = excerpts.slice(1).map((each) => compact({ ...each, pieces: judgedEntries(each, plan) }, ""));
+      const relevantExcerpts = excerpts
+        .slice(1)
+        .map((each) => compact({ ...each, pieces: entriesThatMayFail(each, plan) }, ""));
       const texts = pieces.map(({ text }) => text).filter((text, i, all) => !isRepeatedShape(text, all[i - 1]));
-      const others = withExcerpts(judged).filter(({ path }) => path !== config.path);
+      const others = withExcerpts(relevantExcerpts).filter(({ path }) => path !== config.path);
       return sha256(JSON.stringify([texts, others.map(({ path, digest }) => [path, digest])]));
     },
     compactFiles: () =>
@@ -145,7 +153,7 @@ export async function reducePlan(
 }
 
 /** A settings map has a backend's name as its key, so only the value can be invalid. */
-function judgedEntries({ file, pieces }: Excerpt, plan: RenderPlan): readonly Piece[] {
+function entriesThatMayFail({ file, pieces }: Excerpt, plan: RenderPlan): readonly Piece[] {
   if (file.kind === "map" && isSettingsMap(file.path)) {
     return pieces.map(({ line, text }) => ({ line, text: text.replace(/^[\w.:-]{1,127} /, "- ") }));
   }

@@ -41,6 +41,7 @@ export function selectSections(
   // count too, so that the reverse comparison shows that the baseline has the same fault.
   for (const section of findNamed(index, changes.mapWords)) selected.add(section);
 
+  // Follow references until every section that a selected one names is selected too.
   for (let pending = [...selected]; pending.length > 0;) {
     const references = pending.map(referencesOf);
     const names = new Set<string>();
@@ -58,13 +59,16 @@ function affectsAll({ added, removed, replacedFiles }: SectionChanges, required:
   const isGlobal = ({ keyword }: Section): boolean => keyword === "global";
   const setsContext = ({ keyword, text, isDeclared }: Section): boolean =>
     !isDeclared && (keyword === "" || keyword === "defaults" || !closesConditionals(text));
-  const [before, after] = [removed, added].map((sections) => new Set(sections.filter(isGlobal).flatMap(linesOf)));
-  return (
-    [...added, ...removed].some(setsContext) ||
-    [...before!.difference(after!)].some((line) => !INDEPENDENT.test(line)) ||
-    [...after!.difference(before!)].some((line) => !INDEPENDENT.test(line) && !line.startsWith("lua-load")) ||
-    required.some((section) => isGlobal(section) && intersects(referencesOf(section), replacedFiles))
+  if ([...added, ...removed].some(setsContext)) return true;
+
+  const oldGlobals = new Set(removed.filter(isGlobal).flatMap(linesOf));
+  const newGlobals = new Set(added.filter(isGlobal).flatMap(linesOf));
+  const losesSetting = [...oldGlobals.difference(newGlobals)].some((line) => !INDEPENDENT.test(line));
+  const gainsSetting = [...newGlobals.difference(oldGlobals)].some(
+    (line) => !INDEPENDENT.test(line) && !line.startsWith("lua-load"),
   );
+  const namesReplacedFile = (section: Section): boolean => intersects(referencesOf(section), replacedFiles);
+  return losesSetting || gainsSetting || required.filter(isGlobal).some(namesReplacedFile);
 }
 
 function changedNames({ added, removed, files }: SectionChanges): Set<string> {

@@ -13,19 +13,21 @@ export function wholeLines(parts: readonly Block[]): readonly Block[] {
   const last = parts.at(-1);
   if (last !== undefined && parts.every(endsLine)) return parts;
   const blocks: Block[] = [];
-  let open: Uint8Array[] = [];
+  let unfinishedLine: Uint8Array[] = [];
   for (const block of parts) {
-    if (open.length === 0 && endsLine(block)) {
+    if (unfinishedLine.length === 0 && endsLine(block)) {
       blocks.push(block);
       continue;
     }
-    open.push(block.bytes);
+    unfinishedLine.push(block.bytes);
     if (endsLine(block)) {
-      blocks.push(blockOf(Buffer.concat(open)));
-      open = [];
+      blocks.push(blockOf(Buffer.concat(unfinishedLine)));
+      unfinishedLine = [];
     }
   }
-  if (open.length > 0 || parts.length === 0) blocks.push(blockOf(Buffer.concat([...open, Buffer.from("\n")])));
+  if (unfinishedLine.length > 0 || parts.length === 0) {
+    blocks.push(blockOf(Buffer.concat([...unfinishedLine, Buffer.from("\n")])));
+  }
   return blocks;
 }
 

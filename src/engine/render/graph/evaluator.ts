@@ -39,7 +39,7 @@ interface StageInputs {
   readonly changed: ReadonlyMap<string, readonly NonNullable<NodeId["source"]>[]>;
 }
 
-const derives = ({ effects }: Component): boolean => effects.has("deriveResource");
+const derivesResources = ({ effects }: Component): boolean => effects.has("deriveResource");
 
 export class Evaluator {
   readonly work: Worklist;
@@ -71,7 +71,7 @@ export class Evaluator {
     this.#invalidateContext(rawViews);
 
     let views: Views = rawViews;
-    const derivers = [...program.components.values()].filter(derives);
+    const derivers = [...program.components.values()].filter(derivesResources);
     if (derivers.length > 0) {
       const raw = await this.#invalidateStores(graph.rawViews, rawViews, true);
       await this.#runComponents(derivers, raw);
@@ -80,28 +80,34 @@ export class Evaluator {
     const stage = await this.#invalidateStores(graph.views, views, false);
     graph.rawViews = rawViews;
     graph.views = views;
-    const remaining = new Set(program.groups.keys());
-    const functions = new Set(program.functions.values());
+
+    const unfinishedGroups = new Set(program.groups.keys());
+    const pendingFunctions = new Set(program.functions.values());
     for (const [group, members] of program.groups) {
-      for (const each of functions) {
-        if (each.consumes.isDisjointFrom(remaining) && functions.delete(each)) await this.#updateFunction(each, views);
+      for (const each of pendingFunctions) {
+        if (each.consumes.isDisjointFrom(unfinishedGroups) && pendingFunctions.delete(each)) {
+          await this.#updateFunction(each, views);
+        }
       }
       await this.#runComponents(
-        members.filter((member) => !derives(member)),
+        members.filter((member) => !derivesResources(member)),
         stage,
       );
-      remaining.delete(group);
+      unfinishedGroups.delete(group);
     }
     for (const _ of this.work.removeUncalled()) if (this.#slices.due()) await this.#slices.turn();
     await this.#settleWinners();
+
+    // A root template that lacks an input stays queued. `round` counts the loads since one of them last completed.
     for (let round = 0; this.work.templates.size > 0; round++) {
       const pending = this.work.templates.size;
       await runRoots(this.#scope, this.work, this.#executor);
       if (this.work.templates.size < pending) round = 0;
-      await this.#load(round);
+      await this.#loadMissingInputs(round);
     }
   }
 
+  /** Queues the readers of changed inputs other than objects. New capabilities or API versions queue everything. */
   #invalidateContext(views: Views): void {
     const { program, graph, inputs } = this.#scope;
     const { capabilities, external } = inputs.context;
@@ -125,11 +131,12 @@ export class Evaluator {
     }
   }
 
+  /** Queues the readers of changed objects. `raw` is true for the stores as they are before `deriveResource`. */
   async #invalidateStores(before: Views, views: Views, raw: boolean): Promise<StageInputs> {
     const changed = new Map<string, NonNullable<NodeId["source"]>[]>();
-    // On the first render there is nothing to invalidate, and `#addAll` queues every object.
+    // On the first render there is nothing to invalidate, and `#queueAllInstances` queues every object.
     if (this.#previous === undefined) return { views, changed };
-    const note = ({ alias, id }: Pick<StoreChange, "alias" | "id">): string => {
+    const recordChange = ({ alias, id }: Pick<StoreChange, "alias" | "id">): string => {
       const kind = (views.get(alias)?.get(id) ?? before.get(alias)?.get(id))?.kind ?? alias;
       if (!changed.has(alias)) changed.set(alias, []);
       changed.get(alias)!.push({ alias, id, kind });
@@ -138,13 +145,13 @@ export class Evaluator {
     for (const [alias, view] of views) {
       for (const found of changesBetween(before.get(alias), view)) {
         const change = { ...found, alias };
-        const cause = note(change);
+        const cause = recordChange(change);
         for (const key of changedDependencies(raw, change)) this.work.invalidate(key, cause);
         if (this.#slices.due()) await this.#slices.turn();
       }
     }
     for (const { subjects = NONE } of [this.#previous, this.#scope.inputs.context]) {
-      for (const each of subjects) note(each);
+      for (const each of subjects) recordChange(each);
     }
     return { views, changed };
   }
@@ -188,13 +195,16 @@ export class Evaluator {
     const { revision } = this.work;
     for (const component of components) {
       const { name, source, bindings } = component;
-      if (bindings !== undefined && this.work.templates.delete(bindings)) await this.#rebind(component, stage.views);
-      else if (source !== undefined && this.#previous === undefined) await this.#addAll(name, source, stage.views);
+      if (bindings !== undefined && this.work.templates.delete(bindings)) {
+        await this.#rebind(component, stage.views);
+      } else if (source !== undefined && this.#previous === undefined) {
+        await this.#queueAllInstances(name, source, stage.views);
+      }
       for (const alias of source === undefined ? activeBindings(this.#scope.graph, component).keys() : [source]) {
         for (const object of stage.changed.get(alias) ?? NONE) this.work.add(instanceId(name, object));
       }
       const pending = this.work.takeInstances(name);
-      if (pending !== NONE) await this.#runJobs(await this.#prepare(component, pending, stage.views));
+      if (pending !== NONE) await this.#runJobs(await this.#prepareJobs(component, pending, stage.views));
     }
     if (this.work.revision > revision) await this.#settleWinners();
   }
@@ -209,13 +219,13 @@ export class Evaluator {
     await this.#runJobs([{ id: component.bindings!, component, views }]);
     const after = activeBindings(graph, component);
     for (const [alias, props] of after) {
-      if (!sameJson(before.get(alias), props)) await this.#addAll(component.name, alias, views);
+      if (!sameJson(before.get(alias), props)) await this.#queueAllInstances(component.name, alias, views);
     }
     if ([...before.keys()].every((alias) => after.has(alias))) return;
     for (const { id } of graph.instances(component.name)) if (!after.has(id.source!.alias)) this.work.add(id);
   }
 
-  async #addAll(snippet: string, alias: string, views: Views): Promise<void> {
+  async #queueAllInstances(snippet: string, alias: string, views: Views): Promise<void> {
     for (const object of views.get(alias)?.list() ?? NONE) {
       this.work.add(instanceId(snippet, { alias, id: objectId(object), kind: object.kind }));
       if (this.#slices.due()) await this.#slices.turn();
@@ -223,7 +233,7 @@ export class Evaluator {
   }
 
   /** Returns jobs for the pending instances that should run, and removes the others from the graph. */
-  async #prepare(component: Component, pending: Iterable<NodeId>, views: Views): Promise<Job[]> {
+  async #prepareJobs(component: Component, pending: Iterable<NodeId>, views: Views): Promise<Job[]> {
     const { graph, inputs } = this.#scope;
     const { triggers, runsWhenRejected } = component;
     const bindings = activeBindings(graph, component);
@@ -235,6 +245,7 @@ export class Evaluator {
       const stub = props && view?.get(id.source!.id);
       const isHidden = stub === undefined || (!runsWhenRejected && isClosedForm(stub));
       const item = isHidden ? null : inputs.object(view!, stub);
+      // `item` is undefined until the full object is loaded, and null if the object is deleted or hidden.
       if (item === undefined) {
         unloaded.push(id);
       } else if (
@@ -248,10 +259,11 @@ export class Evaluator {
       if (this.#slices.due()) await this.#slices.turn();
     }
     if (unloaded.length === 0) return jobs;
-    await this.#load(0);
-    return jobs.concat(await this.#prepare(component, unloaded, views));
+    await this.#loadMissingInputs(0);
+    return jobs.concat(await this.#prepareJobs(component, unloaded, views));
   }
 
+  /** A job that lacks an input is suspended, and runs again after that input has been loaded. */
   async #runJobs(jobs: readonly Job[], round = 0): Promise<void> {
     const suspended: Job[] = [];
     await this.#executor.execute(jobs, (completion) => {
@@ -263,15 +275,16 @@ export class Evaluator {
       if (result.uniques.length > 0 || result.conditions !== undefined) this.#contested.set(id.order, id);
     });
     if (suspended.length === 0) return;
-    await this.#load(round);
+    await this.#loadMissingInputs(round);
     await this.#runJobs(suspended, round + 1);
   }
 
-  async #load(round: number): Promise<void> {
+  async #loadMissingInputs(round: number): Promise<void> {
     const { inputs } = this.#scope;
     if (inputs.hasMisses) await this.#slices.wait((signal) => inputs.load(round, signal));
   }
 
+  /** Decides which instance wins each published key, and updates the output of those that won or lost one. */
   async #settleWinners(): Promise<void> {
     const { graph } = this.#scope;
     for (const { key, before, after, invalidates } of graph.publications.settle()) {

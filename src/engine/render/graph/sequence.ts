@@ -14,7 +14,7 @@ export class GroupSequence {
   readonly #program: Program;
   readonly #completedInMain: (group: string) => boolean;
   /** The number of members rendered so far, for each group that is partly rendered. */
-  readonly #open = new Map<string, number>();
+  readonly #partlyRendered = new Map<string, number>();
   readonly #usage = { mounted: new Set<string>(), completedGroups: new Set<string>(), readGroups: new Set<string>() };
 
   constructor(program: Program, completedInMain: (group: string) => boolean) {
@@ -22,6 +22,7 @@ export class GroupSequence {
     this.#completedInMain = completedInMain;
   }
 
+  /** Records that the root template renders this snippet. Throws if the snippet is out of sequence. */
   mount(snippet: string): void {
     const { components, functions, groups } = this.#program;
     if (functions.has(snippet)) {
@@ -32,10 +33,12 @@ export class GroupSequence {
     }
     const { group, consumes } = components.get(snippet)!;
     const members = groups.get(group)!;
-    const position = this.#open.get(group) ?? 0;
+    const position = this.#partlyRendered.get(group) ?? 0;
     if (members[position]!.name !== snippet) throw this.#outOfSequence(group, `${snippet} is rendered`);
     for (const producer of consumes) {
-      if (this.#open.has(producer)) throw this.#outOfSequence(producer, `its consumer ${snippet} is rendered`);
+      if (this.#partlyRendered.has(producer)) {
+        throw this.#outOfSequence(producer, `its consumer ${snippet} is rendered`);
+      }
       if (groups.has(producer) && !this.#usage.completedGroups.has(producer) && !this.#completedInMain(producer)) {
         throw new TemplateFault(
           `${snippet} is rendered before group "${producer}", which it consumes`,
@@ -44,19 +47,19 @@ export class GroupSequence {
       }
     }
     this.#usage.mounted.add(snippet);
-    this.#open.set(group, position + 1);
+    this.#partlyRendered.set(group, position + 1);
     if (position + 1 < members.length) return;
-    this.#open.delete(group);
+    this.#partlyRendered.delete(group);
     this.#usage.completedGroups.add(group);
   }
 
   read(group: string): void {
-    if (this.#open.has(group)) throw this.#outOfSequence(group, "its values are read");
+    if (this.#partlyRendered.has(group)) throw this.#outOfSequence(group, "its values are read");
     this.#usage.readGroups.add(group);
   }
 
   finish(): SnippetUsage {
-    const [group] = this.#open.keys();
+    const [group] = this.#partlyRendered.keys();
     if (group !== undefined) throw this.#outOfSequence(group, "the template ends");
     return this.#usage;
   }
@@ -64,7 +67,7 @@ export class GroupSequence {
   #outOfSequence(group: string, event: string): TemplateFault {
     const names = this.#program.groups.get(group)!.map(({ name }) => name);
     return new TemplateFault(
-      `group "${group}" expects ${names[this.#open.get(group) ?? 0]} next, but ${event}`,
+      `group "${group}" expects ${names[this.#partlyRendered.get(group) ?? 0]} next, but ${event}`,
       describeGroupFix(group, names),
     );
   }

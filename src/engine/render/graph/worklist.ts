@@ -35,7 +35,7 @@ export class Worklist {
    */
   readonly #invalidated = new Set<string>();
   /** The functions that may have no caller, by `NodeId.order`. */
-  readonly #released = new Set<string>();
+  readonly #maybeUncalled = new Set<string>();
   readonly #graph: Graph;
 
   constructor(graph: Graph) {
@@ -100,17 +100,19 @@ export class Worklist {
     if (id.kind === "instance" && !sameList(outputOf(before).segments, outputOf(after).segments)) {
       this.invalidate(Dependency.snippetText + id.template, sourceName(id));
     }
-    for (const key of before?.reads ?? NONE) if (key.startsWith(Dependency.returned)) this.#released.add(key.slice(1));
+    for (const key of before?.reads ?? NONE) {
+      if (key.startsWith(Dependency.returned)) this.#maybeUncalled.add(key.slice(1));
+    }
     if (id.kind !== "function" || after === undefined) return;
-    // The run that called it first may have been discarded.
-    if (before === undefined) this.#released.add(id.order);
+    // Even a new function may have no caller, because the run that called it may have been discarded.
+    if (before === undefined) this.#maybeUncalled.add(id.order);
     else if (!sameJson(before.result.returned, after.result.returned)) this.invalidate(Dependency.returned + id.order);
   }
 
   /** Removes the functions that nothing calls any more, yielding after each. */
   *removeUncalled(): Generator<void> {
-    for (const order of this.#released) {
-      this.#released.delete(order);
+    for (const order of this.#maybeUncalled) {
+      this.#maybeUncalled.delete(order);
       if (!this.#graph.dependencies.hasReaders(Dependency.returned + order)) {
         this.replace(this.#graph.node({ order }), undefined);
       }
