@@ -8,6 +8,10 @@ import { FLOAT, isFloat, VOID, type FunctionType, type Type } from "./types.ts";
 
 export type Call = Expression & { kind: "call" };
 
+/** Whether the function's results are `(value, error)`. */
+export const returnsError = ({ results }: FunctionType): boolean =>
+  results.length === 2 && results[1]!.kind === "error";
+
 export abstract class Arguments extends Rendering {
   protected notUsed(name: string, at: number): never {
     this.fail(at, `${name}(…) evaluated but not used`, "show it with {{ }} or assign it");

@@ -1,29 +1,14 @@
 /** Checks variable declarations and assignments, and emits their code. */
 import { commas, literal, type Code } from "../emit/code.ts";
 import type { Expression, Statement } from "../syntax/tree.ts";
-import { Calls } from "./calls.ts";
+import { Targets } from "./targets.ts";
 import { isRecordType } from "./records.ts";
 import type { Symbol_, Value } from "./scope.ts";
-import { ANY, BOOL, isString, isValueType, typeKey, typeName, type Type, isNil, sameType } from "./types.ts";
+import { ANY, BOOL, isValueType, typeKey, type Type } from "./types.ts";
 import { EXPORTS_PREFIX } from "./unit.ts";
 
-export abstract class Assignments extends Calls {
-  /**
-   * A snippet rendered with `inherit_context` gets copies of the caller's variables that it assigns. These are the
-   * copies.
-   */
-  protected readonly inheritedCopies = new Set<Symbol_>();
-
-  private warnIfInherited(symbol: Symbol_, at: number): void {
-    if (this.inheritedCopies.has(symbol)) {
-      this.host.warn(
-        this.location(at),
-        `assignment to ${symbol.name} does not reach the caller`,
-        "inherit_context passes copies; store the value in a map that the caller declared",
-      );
-    }
-  }
-
+export abstract class Assignments extends Targets {
+  /** Emits a variable's declaration. Its end is printed lazily, because a later statement can set `appended`. */
   protected bind(symbol: Symbol_, code: Code): Code {
     if (symbol.name === "_") return [code, ";\n"];
     const keyword = symbol.js.startsWith(EXPORTS_PREFIX) ? "" : "let ";
@@ -88,6 +73,7 @@ export abstract class Assignments extends Calls {
     ];
   }
 
+  /** Reads a value back from the JavaScript variable `js`, keeping whether it can be nil. */
   private temporary(js: string, { type, nullable, stored }: Value): Value {
     const nil = { optional: nullable !== undefined, keepsNil: stored !== undefined };
     return this.variable({ name: js, kind: "var", js, type, appended: false, ...nil }, false);
@@ -104,6 +90,7 @@ export abstract class Assignments extends Calls {
     return "";
   }
 
+  /** Emits result `i` of the array variable `from`, converted to the declared type `to`, if there is one. */
   protected part(from: string, i: number, type: Type, to: Type | undefined, at: number): Code {
     const value: Value = { code: `${from}[${i}]`, type };
     return to === undefined ? value.code : this.convert(value, to, at, "assignment");
@@ -154,6 +141,7 @@ export abstract class Assignments extends Calls {
     this.fail(x.at, `assignment mismatch: ${count} variables but 1 value`);
   }
 
+  /** Checks `a, b := …`. A name that this scope already has is assigned instead of declared. */
   protected definition(n: Statement & { kind: "assign" }): Code {
     const names = n.left.map((left) => {
       if (left.kind !== "name") this.fail(left.at, "non-name on left side of :=", "assign with =");
@@ -198,8 +186,8 @@ export abstract class Assignments extends Calls {
       const left = n.left[0]!;
       const right = n.right[0]!;
       if (left.kind === "name" && left.name === "_" && right.kind === "render") this.warnOfDiscardedText(right);
-      const own = this.selfAppend(left, right);
-      if (own !== undefined) return own;
+      const push = this.selfAppend(left, right);
+      if (push !== undefined) return push;
       return this.store(left, this.expression(right, this.targetType(left)), n.at);
     }
     return this.evaluatedOnce(n.left, (left) => this.assignSeveral(n, left));
@@ -243,58 +231,6 @@ export abstract class Assignments extends Calls {
       }),
       "}\n",
     ];
-  }
-
-  /**
-   * Evaluates the operands of assignment targets once, before anything is assigned. `l[f()] += 1` calls f once, and in
-   * `i, l[i] = 1, 2` the index is the old i.
-   */
-  protected evaluatedOnce(
-    destinations: readonly Expression[],
-    work: (destinations: readonly Expression[]) => Code,
-  ): Code {
-    const fixed = (x: Expression): boolean =>
-      x.kind === "string" || x.kind === "int" || x.kind === "rune" || (destinations.length === 1 && steady(x));
-    const needed = (x: Expression): boolean =>
-      (x.kind === "index" && !(fixed(x.index) && steady(x.x))) || (x.kind === "selector" && !steady(x.x));
-    const bare = destinations.map((x) => {
-      let inner = x;
-      while (inner.kind === "paren") inner = inner.x;
-      return inner;
-    });
-    if (!bare.some(needed)) return work(destinations);
-    return this.inScope(() => {
-      const before: Code[] = [];
-      const held = (x: Expression): Expression => {
-        if (fixed(x) || (x.kind === "name" && steady(x) && this.scope.lookup(x.name) === undefined)) return x;
-        const value = this.borrowed(x);
-        if (value.constant !== undefined) return x;
-        const name = this.fresh("$held");
-        before.push([`const ${this.hold(name, value).js} = `, value.code, ";\n"]);
-        return { kind: "name", name, at: x.at };
-      };
-      const mapped = bare.map((x): Expression => {
-        if (x.kind === "index" && needed(x)) {
-          return { ...x, x: steady(x.x) ? x.x : held(x.x), index: fixed(x.index) ? x.index : held(x.index) };
-        }
-        return x.kind === "selector" && needed(x) ? { ...x, x: held(x.x) } : x;
-      });
-      return ["{\n", before, work(mapped), "}\n"];
-    });
-  }
-
-  /** Declares a temporary variable under a name that templates cannot spell. A struct is not copied into it. */
-  private hold(name: string, value: Value): Symbol_ {
-    const symbol: Symbol_ = {
-      name,
-      kind: "var",
-      js: this.fresh("h"),
-      type: value.type,
-      appended: false,
-      imported: true,
-    };
-    this.scope.names.set(name, symbol);
-    return symbol;
   }
 
   /** The type of the assignment target, as a hint for literals that have no type of their own. */
@@ -344,136 +280,5 @@ export abstract class Assignments extends Calls {
       items,
       `]${this.appendTag(symbol.type)}); ${js}$o = $.owned(${js}); }\n`,
     ];
-  }
-
-  /** Assigns a value to a variable, map entry, slice element or member. */
-  protected store(left: Expression, value: Value, at: number): Code {
-    switch (left.kind) {
-      case "paren":
-        return this.store(left.x, value, at);
-      case "name": {
-        if (left.name === "_") return [this.settled(value, at).code, ";\n"];
-        const symbol = this.scope.lookup(left.name);
-        if (symbol === undefined) {
-          if (this.host.lookup.global(left.name) !== undefined || this.host.natives.has(left.name)) {
-            this.fail(left.at, `cannot assign to ${left.name}`, "declare a variable with var");
-          }
-          return this.undefinedName(left.name, left.at);
-        }
-        if (symbol.kind !== "var") {
-          this.fail(
-            left.at,
-            `cannot assign to ${left.name}`,
-            `${left.name} is a ${symbol.kind === "const" ? "constant" : symbol.kind}`,
-          );
-        }
-        this.warnIfInherited(symbol, left.at);
-        const keepsNil = symbol.optional === true && (isNil(value.type) || sameType(value.type, symbol.type));
-        const code = keepsNil
-          ? (value.nullable ?? value.code)
-          : this.convert(value, this.visible(symbol.type), at, "assignment");
-        return [`${symbol.js} = `, code, ";", () => (symbol.appended ? ` ${symbol.js}$o = false;\n` : "\n")];
-      }
-      case "unary": {
-        if (left.op !== "*") this.fail(left.at, "cannot assign to this expression");
-        const pointer = this.borrowed(left.x);
-        if (pointer.type.kind !== "pointer" && pointer.type.kind !== "any") {
-          this.fail(left.at, `invalid operation: cannot indirect a value of type ${typeName(pointer.type)}`);
-        }
-        const element = pointer.type.kind === "pointer" ? pointer.type.element : ANY;
-        return [
-          this.site(at),
-          "$.setTarget(",
-          pointer.code,
-          ", ",
-          this.convert(value, element, at, "assignment"),
-          ");\n",
-        ];
-      }
-      case "index": {
-        const object = this.structOf(this.borrowed(left.x), left.at);
-        const { type } = object;
-        if (isRecordType(type) && left.index.kind === "string") {
-          return this.store({ kind: "selector", x: left.x, name: left.index.text, at: left.at }, value, at);
-        }
-        if (isString(type)) this.fail(left.at, "cannot assign to a byte of a string");
-        if (type.kind !== "map" && type.kind !== "slice" && type.kind !== "array" && type.kind !== "any") {
-          this.fail(left.at, `cannot assign to an element of ${typeName(type)}`);
-        }
-        const key =
-          type.kind === "map"
-            ? this.convert(this.expression(left.index), type.key, left.at, "map index")
-            : this.expression(left.index).code;
-        const element = type.kind === "map" || type.kind === "slice" || type.kind === "array" ? type.element : ANY;
-        return [
-          this.site(at),
-          "$.set(",
-          object.code,
-          ", ",
-          key,
-          ", ",
-          this.convert(value, element, at, "assignment"),
-          ");\n",
-        ];
-      }
-      case "selector": {
-        const module = left.x.kind === "name" ? this.scope.lookup(left.x.name) : undefined;
-        if (module?.kind === "module") {
-          const symbol = module.exports!.get(left.name);
-          if (symbol?.kind !== "var") this.fail(left.at, `cannot assign to ${module.name}.${left.name}`);
-          return [`${symbol.js} = `, this.convert(value, symbol.type, at, "assignment"), ";\n"];
-        }
-        const object = this.structOf(this.borrowed(left.x), left.at);
-        const { type } = object;
-        if (type.kind === "struct") {
-          const field = this.field(type, left.name, left.at);
-          if (left.x.kind === "index" && isValueType(type) && this.isMapEntry(left.x)) {
-            this.fail(left.at, "cannot assign to a field of a map entry", "change a copy and store it again");
-          }
-          const code = this.convert(value, field, at, "assignment");
-          return [this.site(at), "$.setField(", object.code, `, ${literal(left.name)}, `, code, ");\n"];
-        }
-        if (type.kind !== "any" && !(type.kind === "map" && (isString(type.key) || type.key.kind === "any"))) {
-          this.fail(left.at, `cannot assign to a member of ${typeName(type)}`);
-        }
-        return [
-          this.site(at),
-          "$.set(",
-          object.code,
-          `, ${literal(left.name)}, `,
-          isRecordType(type)
-            ? this.fieldValue(value, this.field(type.record, left.name, left.at), at)
-            : this.convert(value, type.kind === "map" ? type.element : ANY, at, "assignment"),
-          ");\n",
-        ];
-      }
-      default:
-        this.fail(left.at, "cannot assign to this expression");
-    }
-  }
-
-  private isMapEntry(x: Expression & { kind: "index" }): boolean {
-    return this.borrowed(x.x).type.kind === "map";
-  }
-}
-
-/** Whether the expression has no side effects, so that it can safely be evaluated twice. */
-function steady(x: Expression): boolean {
-  switch (x.kind) {
-    case "name":
-    case "string":
-    case "int":
-    case "rune":
-      return true;
-    case "paren":
-      return steady(x.x);
-    case "selector":
-      return steady(x.x);
-    case "index":
-      return steady(x.x) && steady(x.index);
-    case "unary":
-      return x.op === "*" && steady(x.x);
-    default:
-      return false;
   }
 }

@@ -5,32 +5,16 @@
  * that the program using this engine passes to templates.
  */
 import { commas, literal, type Code } from "../emit/code.ts";
-import { byteLength } from "../runtime/text.ts";
-import { namedType } from "../syntax/expressions.ts";
 import type { Expression } from "../syntax/tree.ts";
 import { CheckFault } from "./unit.ts";
 import type { InlineMacro } from "./inline-macros.ts";
 import { substituteLiterals } from "./inline-macros.ts";
-import { Scope, type MacroInfo, type Value } from "./scope.ts";
-import {
-  ANY,
-  ANY_SLICE,
-  basicType,
-  INT,
-  isNil,
-  isString,
-  STRING,
-  typeName,
-  VOID,
-  type FunctionType,
-  type Type,
-  DURATION,
-  typeKey,
-} from "./types.ts";
-import type { Call } from "./arguments.ts";
-import { NativeCalls } from "./native-calls.ts";
+import { Scope, type MacroInfo, type Symbol_, type Value } from "./scope.ts";
+import { ANY, basicType, isString, STRING, typeName, type FunctionType, type Type, DURATION } from "./types.ts";
+import { type Call, returnsError } from "./arguments.ts";
+import { Builtins } from "./builtins.ts";
 
-export abstract class Calls extends NativeCalls {
+export abstract class Calls extends Builtins {
   /** Emits the string that `{{ x }}` writes. */
   protected abstract shownText(x: Expression): Code;
 
@@ -46,40 +30,52 @@ export abstract class Calls extends NativeCalls {
       }
     }
     if (fn.kind === "type") return this.convertCall(this.type(fn.type), x);
-    if (fn.kind === "name") {
-      const symbol = this.scope.lookup(fn.name);
-      if (symbol?.macro !== undefined) return this.macroCall(fn.name, symbol.macro, x);
-      if (symbol?.kind === "type") return this.convertCall(symbol.type, x);
-      if (symbol === undefined) {
-        const builtin = this.builtin(fn.name, x, wanted);
-        if (builtin !== undefined) return builtin;
-        const global = this.host.lookup.global(fn.name);
-        if (global?.kind === "func") {
-          if (wanted === 0 && this.host.lookup.ask("pure", fn.name)) this.notUsed(fn.name, x.at);
-          const args = this.args(fn.name, global, x, true);
-          return this.hostCall(global, this.global(fn.name), args, x, wanted);
-        }
-        if (global === undefined && this.host.natives.has(fn.name)) return this.nativeCall(fn.name, x, wanted, hint);
-        if (global === undefined && fn.name === "Duration") return this.convertCall(DURATION, x);
-        const basic = global === undefined ? basicType(fn.name) : undefined;
-        if (basic !== undefined) return this.convertCall(basic, x);
-      }
+    if (fn.kind === "name") return this.namedCall(fn.name, x, wanted, hint);
+    if (fn.kind === "selector") return this.memberCall(fn, x, wanted);
+    return this.valueCall(x, wanted);
+  }
+
+  /** Checks `name(…)`. The first match wins: the template's names, builtins, globals, native functions, type names. */
+  private namedCall(name: string, x: Call, wanted: number, hint: Type | undefined): Value {
+    const symbol = this.scope.lookup(name);
+    if (symbol !== undefined) return this.symbolCall(name, symbol, x, wanted);
+
+    const builtin = this.builtin(name, x, wanted);
+    if (builtin !== undefined) return builtin;
+
+    const global = this.host.lookup.global(name);
+    if (global?.kind === "func") {
+      if (wanted === 0 && this.host.lookup.ask("pure", name)) this.notUsed(name, x.at);
+      const args = this.args(name, global, x, true);
+      return this.hostCall(global, this.global(name), args, x, wanted);
     }
-    if (fn.kind === "selector") {
-      const module = fn.x.kind === "name" ? this.scope.lookup(fn.x.name) : undefined;
-      if (module?.kind === "module") {
-        const symbol = module.exports!.get(fn.name);
-        if (symbol === undefined) this.fail(fn.at, `undefined: ${module.name}.${fn.name}`);
-        if (symbol.macro !== undefined) return this.macroCall(fn.name, symbol.macro, x);
-        if (symbol.kind === "type") return this.convertCall(symbol.type, x);
-        return this.valueCall(x, wanted);
-      }
-      const object = this.borrowed(fn.x);
-      if (object.type.kind === "error" && fn.name === "Error" && x.args.length === 0) {
-        return { code: [this.site(x.at), "$.errorText(", object.code, ")"], type: STRING };
-      }
-      if (object.type.kind === "host") return this.methodCall(object, object.type.name, fn, x, wanted);
+    if (global !== undefined) return this.valueCall(x, wanted);
+
+    if (this.host.natives.has(name)) return this.nativeCall(name, x, wanted, hint);
+    const type = name === "Duration" ? DURATION : basicType(name);
+    return type === undefined ? this.valueCall(x, wanted) : this.convertCall(type, x);
+  }
+
+  /** Checks `a.name(…)`: an export of an imported template, a method, or a member that holds a function. */
+  private memberCall(fn: Expression & { kind: "selector" }, x: Call, wanted: number): Value {
+    const module = fn.x.kind === "name" ? this.scope.lookup(fn.x.name) : undefined;
+    if (module?.kind === "module") {
+      const symbol = module.exports!.get(fn.name);
+      if (symbol === undefined) this.fail(fn.at, `undefined: ${module.name}.${fn.name}`);
+      return this.symbolCall(fn.name, symbol, x, wanted);
     }
+    const object = this.borrowed(fn.x);
+    if (object.type.kind === "error" && fn.name === "Error" && x.args.length === 0) {
+      return { code: [this.site(x.at), "$.errorText(", object.code, ")"], type: STRING };
+    }
+    if (object.type.kind === "host") return this.methodCall(object, object.type.name, fn, x, wanted);
+    return this.valueCall(x, wanted);
+  }
+
+  /** Calls a macro, type or variable that a template declared. */
+  private symbolCall(name: string, symbol: Symbol_, x: Call, wanted: number): Value {
+    if (symbol.macro !== undefined) return this.macroCall(name, symbol.macro, x);
+    if (symbol.kind === "type") return this.convertCall(symbol.type, x);
     return this.valueCall(x, wanted);
   }
 
@@ -91,7 +87,7 @@ export abstract class Calls extends NativeCalls {
   }
 
   private hostCall(type: FunctionType, target: string, args: Code[], x: Call, wanted: number): Value {
-    const withError = type.results.length === 2 && type.results[1]!.kind === "error";
+    const withError = returnsError(type);
     const plain: Code = [this.site(x.at), `$.value(${target}(`, commas(args), "))"];
     const pair: Code = withError
       ? [this.site(x.at), `$.attempt(${target}, [`, commas(args), "], ", this.zero(type.results[0]!), ")"]
@@ -119,7 +115,7 @@ export abstract class Calls extends NativeCalls {
     const { type } = method;
     const name = `${hostName}.${fn.name}`;
     const args = this.args(name, type, x, true);
-    const withError = type.results.length === 2 && type.results[1]!.kind === "error";
+    const withError = returnsError(type);
     const named: Code = [object.code, `, ${literal(hostName)}, ${literal(fn.name)}`];
     const target: Code = [named, ", [", commas(args), "]"];
     const plain = this.methodOf(object, fn.name, named, args, x.at);
@@ -230,148 +226,5 @@ export abstract class Calls extends NativeCalls {
       };
     }
     return { code, type: ANY };
-  }
-
-  // --- builtins ----------------------------------------------------------------------------------------------------
-
-  private builtin(name: string, x: Call, wanted: number): Value | undefined {
-    const count = (least: number, most: number): void => {
-      if (x.args.length < least) {
-        this.arity(name, most === Infinity ? `at least ${least}` : String(least), x.args.length, true, x.at);
-      }
-      if (x.args.length > most) this.arity(name, String(most), x.args.length, false, x.at);
-    };
-    const used = (): void => {
-      if (wanted === 0) this.notUsed(name, x.at);
-    };
-    switch (name) {
-      case "len":
-      case "cap": {
-        count(1, 1);
-        used();
-        const value = this.listed(this.borrowed(x.args[0]!), x.at);
-        const { type } = value;
-        if (name === "cap") {
-          if (type.kind === "array") return this.constantValue(BigInt(type.length), INT);
-          if (type.kind !== "slice" && type.kind !== "any") {
-            this.fail(x.args[0]!.at, `invalid argument for cap: ${typeName(type)} has no capacity`);
-          }
-          return { code: [this.site(x.at), "$.cap(", value.code, ")"], type: INT };
-        }
-        if (typeof value.constant === "string") return this.constantValue(BigInt(byteLength(value.constant)), INT);
-        if (type.kind === "array") return this.constantValue(BigInt(type.length), INT);
-        if (!isString(type) && type.kind !== "slice" && type.kind !== "map" && type.kind !== "any") {
-          this.fail(x.args[0]!.at, `invalid argument for ${name}: ${typeName(type)} has no length`);
-        }
-        if (type.kind === "slice") return { code: ["($r = ", value.code, ", $r === null ? 0 : $r.length)"], type: INT };
-        return { code: [this.site(x.at), "$.len(", value.code, ")"], type: INT };
-      }
-      case "append": {
-        count(1, Infinity);
-        used();
-        const list = x.args[0]!.kind === "name" ? this.borrowed(x.args[0]) : this.expression(x.args[0]!);
-        const { type: target } = this.appendTypes(list.type, x.args[0]!.at);
-        const items = this.appended(x, target);
-        return {
-          code: [this.site(x.at), "$.append(", list.code, ", [", commas(items), `]${this.appendTag(list.type)})`],
-          type: target,
-        };
-      }
-      case "delete": {
-        count(2, 2);
-        const map = this.borrowed(x.args[0]!);
-        if (map.type.kind !== "map" && map.type.kind !== "any") {
-          this.fail(x.args[0]!.at, `invalid argument for delete: ${typeName(map.type)} is not a map`);
-        }
-        const key = this.convert(
-          this.expression(x.args[1]!),
-          map.type.kind === "map" ? map.type.key : ANY,
-          x.args[1]!.at,
-          "map key",
-        );
-        return { code: [this.site(x.at), "$.remove(", map.code, ", ", key, ")"], type: VOID };
-      }
-      case "make": {
-        count(1, 3);
-        used();
-        const type = this.typeArgument(x.args[0]!, "make needs a slice or map type");
-        const sizes = x.args.slice(1).map((arg) => this.convert(this.expression(arg), INT, arg.at, "make"));
-        if (type.kind === "map") return this.tagged(isString(type.key) ? "{}" : "$.map([])", type);
-        if (type.kind !== "slice") this.fail(x.args[0]!.at, `cannot make type ${typeName(type)}`);
-        if (sizes.length === 0) this.fail(x.at, "make of a slice needs its length", `[]${typeName(type.element)}{}`);
-        const code: Code = [this.site(x.at), "$.make(() => (", this.zero(type.element), "), ", commas(sizes), ")"];
-        return this.tagged(code, type);
-      }
-      case "new": {
-        count(1, 1);
-        used();
-        const type = this.typeArgument(x.args[0]!, "new needs a type");
-        return { code: ["$.cell(", this.zero(type), ")"], type: { kind: "pointer", element: type } };
-      }
-      case "copy": {
-        count(2, 2);
-        const target = this.borrowed(x.args[0]!);
-        const from = this.borrowed(x.args[1]!);
-        if (target.type.kind !== "slice" && target.type.kind !== "any") {
-          this.fail(x.args[0]!.at, `invalid argument for copy: ${typeName(target.type)} is not a slice`);
-        }
-        if (from.type.kind !== "slice" && from.type.kind !== "any" && !isString(from.type)) {
-          this.fail(x.args[1]!.at, `invalid argument for copy: ${typeName(from.type)} is not a slice`);
-        }
-        return { code: [this.site(x.at), "$.copyItems(", target.code, ", ", from.code, ")"], type: INT };
-      }
-      case "panic": {
-        count(1, 1);
-        const value = this.convert(this.expression(x.args[0]!), ANY, x.at, "panic");
-        return { code: [this.site(x.at), "$.panic(", value, ")"], type: VOID };
-      }
-      case "recover":
-        this.fail(x.at, "recover is not supported", "handle the error: v, err := f()");
-      // eslint-disable-next-line no-fallthrough -- fail never returns
-      case "print":
-      case "println":
-        this.fail(x.at, `${name} is not supported`, "show the values, or use debug()");
-      // eslint-disable-next-line no-fallthrough -- fail never returns
-      case "complex":
-      case "real":
-      case "imag":
-        this.fail(x.at, "complex numbers are not supported");
-      // eslint-disable-next-line no-fallthrough -- fail never returns
-      default:
-        return undefined;
-    }
-  }
-
-  /** Resolves a type that is passed as an argument: `make([]int, 3)`, `new(T)`. */
-  private typeArgument(x: Expression, problem: string): Type {
-    const node = x.kind === "type" ? x.type : namedType(x);
-    if (node === undefined) this.fail(x.at, problem);
-    return this.type(node);
-  }
-
-  /**
-   * The extra argument of the runtime's `append` that records the result's type, for type assertions. "" if it is
-   * unknown.
-   */
-  protected appendTag(list: Type): string {
-    return list.kind === "slice" ? `, ${literal(typeKey(list))}` : "";
-  }
-
-  /** The result type of append: the slice's own type, or []any for nil and `any`. */
-  protected appendTypes(list: Type, at: number): { type: Type & { kind: "slice" } } {
-    if (list.kind === "slice") return { type: list };
-    if (list.kind !== "any" && !isNil(list)) {
-      this.fail(at, `first argument to append must be a slice, not ${typeName(list)}`);
-    }
-    return { type: ANY_SLICE as Type & { kind: "slice" } };
-  }
-
-  protected appended(x: Call, target: Type & { kind: "slice" }): Code[] {
-    return x.args.slice(1).map((arg, i) => {
-      if (x.spread && i === x.args.length - 2) {
-        return ["...$.list(", this.convert(this.borrowed(arg), target, arg.at, "argument to append"), ")"];
-      }
-      return this.convert(this.expression(arg, target.element), target.element, arg.at, "argument to append");
-    });
   }
 }

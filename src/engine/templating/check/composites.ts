@@ -3,7 +3,7 @@ import { commas, literal, type Code } from "../emit/code.ts";
 import { nearestName } from "../../../common/spelling.ts";
 import type { Expression } from "../syntax/tree.ts";
 import { Fraction } from "./constants.ts";
-import { Operators } from "./operators.ts";
+import { Comparisons } from "./comparisons.ts";
 import { isRecordType } from "./records.ts";
 import type { Symbol_, Value } from "./scope.ts";
 import {
@@ -29,7 +29,7 @@ function property(key: Code): Code {
   return name ? [key, ": "] : ["[", key, "]: "];
 }
 
-export abstract class Composites extends Operators {
+export abstract class Composites extends Comparisons {
   protected abstract expression(x: Expression, hint?: Type): Value;
   protected abstract borrowed(x: Expression): Value;
   protected abstract variable(symbol: Symbol_, aliases: boolean): Value;

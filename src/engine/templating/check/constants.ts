@@ -161,3 +161,6 @@ export function constantCode(value: Constant): string {
 export function constantText(value: Constant): string {
   return value instanceof Fraction ? String(value.toNumber()) : String(value);
 }
+
+export const isNumericConstant = (constant: Constant | undefined): constant is bigint | Fraction =>
+  typeof constant === "bigint" || constant instanceof Fraction;

@@ -35,7 +35,7 @@ import {
  * Whether emitted code can read `x["name"]` directly: the name is neither a built-in prototype member nor like an
  * index.
  */
-function plainName(name: string): boolean {
+export function isPlainProperty(name: string): boolean {
   return !unsafeNames.has(name) && !/^\d/.test(name);
 }
 
@@ -102,42 +102,14 @@ export abstract class Expressions extends Composites {
         return this.index(x);
       case "slice":
         return this.sliced(x);
-      case "assert": {
-        if (x.type === undefined) this.fail(x.at, "syntax error: use of .(type) outside type switch");
-        const type = this.type(x.type);
-        const code: Code = [
-          this.site(x.at),
-          "$.assert(",
-          this.assertedOperand(x, type),
-          `, ${literal(typeKey(type))})`,
-        ];
-        return { code: isFloat(type) ? ["$.asFloat(", code, ")"] : code, type };
-      }
+      case "assert":
+        return this.typeAssertion(x);
       case "composite":
         return this.composite(x, hint);
-      case "func": {
-        const params = x.params.map((p) => ({
-          name: p.name,
-          type: p.type === undefined ? ANY : this.type(p.type),
-          at: p.at,
-        }));
-        const type: FunctionType = {
-          kind: "func",
-          params: params.map((p) => p.type),
-          variadic: x.params.at(-1)?.variadic ?? false,
-          results: x.results.map((r) => this.type(r)),
-        };
-        if (type.results.length > 0 && !terminates(x.body)) {
-          this.fail(x.at, "missing return", "every code path must end with return");
-        }
-        return { code: this.functionLiteral(params, type, x.body, x.resultNames), type };
-      }
-      case "lambda": {
-        const wanted = hint?.kind === "func" ? hint.params[0] : undefined;
-        const param = { name: x.param, type: wanted ?? ANY, at: x.at };
-        const type: FunctionType = { kind: "func", params: [param.type], variadic: false, results: [ANY] };
-        return { code: this.functionLiteral([param], type, [{ kind: "return", values: [x.body], at: x.at }]), type };
-      }
+      case "func":
+        return this.functionExpression(x);
+      case "lambda":
+        return this.lambdaExpression(x, hint);
       case "type":
         this.fail(x.at, "type is not an expression");
       // eslint-disable-next-line no-fallthrough -- fail never returns
@@ -146,6 +118,38 @@ export abstract class Expressions extends Composites {
       case "default":
         return this.defaulted(x);
     }
+  }
+
+  private typeAssertion(x: Expression & { kind: "assert" }): Value {
+    if (x.type === undefined) this.fail(x.at, "syntax error: use of .(type) outside type switch");
+    const type = this.type(x.type);
+    const code: Code = [this.site(x.at), "$.assert(", this.assertedOperand(x, type), `, ${literal(typeKey(type))})`];
+    return { code: isFloat(type) ? ["$.asFloat(", code, ")"] : code, type };
+  }
+
+  private functionExpression(x: Expression & { kind: "func" }): Value {
+    const params = x.params.map((p) => ({
+      name: p.name,
+      type: p.type === undefined ? ANY : this.type(p.type),
+      at: p.at,
+    }));
+    const type: FunctionType = {
+      kind: "func",
+      params: params.map((p) => p.type),
+      variadic: x.params.at(-1)?.variadic ?? false,
+      results: x.results.map((r) => this.type(r)),
+    };
+    if (type.results.length > 0 && !terminates(x.body)) {
+      this.fail(x.at, "missing return", "every code path must end with return");
+    }
+    return { code: this.functionLiteral(params, type, x.body, x.resultNames), type };
+  }
+
+  private lambdaExpression(x: Expression & { kind: "lambda" }, hint: Type | undefined): Value {
+    const wanted = hint?.kind === "func" ? hint.params[0] : undefined;
+    const param = { name: x.param, type: wanted ?? ANY, at: x.at };
+    const type: FunctionType = { kind: "func", params: [param.type], variadic: false, results: [ANY] };
+    return { code: this.functionLiteral([param], type, [{ kind: "return", values: [x.body], at: x.at }]), type };
   }
 
   /**
@@ -376,7 +380,8 @@ export abstract class Expressions extends Composites {
       ];
       return { code, type: element };
     }
-    if (plainObject && plainName(name)) return { code: this.plainMember(object.code, name, zero, at), type: element };
+    if (plainObject && isPlainProperty(name))
+      return { code: this.plainMember(object.code, name, zero, at), type: element };
     return { code: [this.site(at), "$.get(", object.code, `, ${literal(name)}, `, zero, ")"], type: element };
   }
 

@@ -1,85 +1,164 @@
 /**
  * Checks calls of native functions (the built-in template functions, written in TypeScript in functions/), and inlines
- * the most frequent ones.
+ * the most frequent ones. In emitted code, `F_name` is such a function, `$` the runtime and `$r` a scratch variable.
  */
-import { Arguments, type Call } from "./arguments.ts";
+import { type Call, returnsError } from "./arguments.ts";
 import { commas, literal, type Code } from "../emit/code.ts";
-import { unsafeNames } from "../runtime/guards.ts";
 import type { Expression } from "../syntax/tree.ts";
 import { CheckFault } from "./unit.ts";
 import { eraseRecords } from "./records.ts";
 import { type Value } from "./scope.ts";
-import {
-  ANY,
-  isString,
-  STRING,
-  typeName,
-  type ObjectField,
-  type ObjectType,
-  type Type,
-  typeKey,
-  isBool,
-} from "./types.ts";
+import { ANY, STRING, typeName, type Type, typeKey, isBool } from "./types.ts";
 import { rootName, visitNodes } from "../syntax/names.ts";
 import { describeShape } from "../functions/codecs/unmarshal.ts";
 import { IN_PLACE_SUFFIX } from "../functions/define.ts";
+import { Dig } from "./dig.ts";
 
-/** Whether evaluating the expression has no side effects and cannot fail. */
-function isPure(x: Expression): boolean {
-  if (x.kind === "paren") return isPure(x.x);
-  if (x.kind === "composite") {
-    return x.elements.every(({ key, value }) => (key === undefined || isPure(key)) && isPure(value));
-  }
-  return x.kind === "string" || x.kind === "int" || x.kind === "float" || x.kind === "rune" || x.kind === "name";
-}
-
-const IS_LIST = "R_isArray($r = ";
-/** Functions with an inlined fast path. The value starts the JavaScript test that the argument needs no conversion. */
-const IN_PLACE: ReadonlyMap<string, string> = new Map([
-  ["dig", ""],
-  ["toSlice", IS_LIST],
-  ["tostring", "typeof ($r = "],
-  ["toint", "typeof ($r = "],
-]);
-/** The end of each test that `IN_PLACE` starts. */
-const TESTS: Readonly<Record<string, string>> = {
-  toSlice: ")",
-  tostring: ') === "string"',
+/**
+ * Conversion functions whose argument usually has the right type already. Each entry emits a test for that, which also
+ * stores the argument in `$r`. The test is inlined because V8 does not inline every call in a large function.
+ */
+const ALREADY_CONVERTED_TESTS = new Map<string, (argument: Code) => Code>([
+  ["toSlice", (argument) => ["R_isArray($r = ", argument, ")"]],
+  ["tostring", (argument) => ["typeof ($r = ", argument, ') === "string"']],
   // Only 32-bit integers take the fast path.
-  toint: ') === "number" && ($r | 0) === $r',
-};
+  ["toint", (argument) => ["typeof ($r = ", argument, ') === "number" && ($r | 0) === $r']],
+]);
 
-/** Whether emitted code can read the key as a plain JavaScript property. */
-const plainKey = (key: string): boolean => !unsafeNames.has(key) && !/^\d/.test(key);
+export abstract class NativeCalls extends Dig {
+  /** `wanted` is the number of values that the context expects (0 for a statement), and `hint` their type. */
+  protected nativeCall(name: string, x: Call, wanted: number, hint: Type | undefined): Value {
+    const { fn, type } = this.host.natives.get(name)!;
+    if (fn.clock === true && this.kind === "component") this.rejectInIncrementalSnippet(name, x.at);
+    const special = this.specialForm(name, x);
+    if (special !== undefined) return special;
 
-export abstract class NativeCalls extends Arguments {
-  /** Inlines `dig` on a resource with a schema. An empty optional string or object counts as absent. */
-  private digTyped(object: Value, type: ObjectType, keys: readonly string[]): Value {
-    let { code } = object;
-    let at: Type = type;
-    let optional = false;
-    for (const key of keys) {
-      const field: ObjectField | undefined = at.kind === "object" ? this.host.lookup.field(at, key) : undefined;
-      const name = field?.json ?? key;
-      code = plainKey(name) ? [code, `?.[${literal(name)}]`] : ["R_dug($, ", code, `, ${literal(name)})`];
-      optional = field?.optional ?? false;
-      at = field?.type ?? (at.kind === "map" ? at.element : ANY);
+    const isInlined = !x.spread && (name === "dig" || ALREADY_CONVERTED_TESTS.has(name));
+    const { args, types } = this.nativeArguments(name, x, { isInlined });
+    // As a statement, such a function modifies its argument instead of returning a copy.
+    if (fn.runInPlace !== undefined && (wanted === 0 || setsPathInVariable(name, x, hint))) {
+      this.natives.add(name + IN_PLACE_SUFFIX);
+      return { code: [this.site(x.at), `F_${name}${IN_PLACE_SUFFIX}($, `, commas(args), ")"], type: ANY };
     }
-    const zeroable = optional && (isString(at) || at.kind === "object");
-    return { code: zeroable ? ["$.nonZero(", code, ")"] : ["(", code, " ?? null)"], type: ANY };
+    if (wanted === 0 && fn.effect !== true) this.notUsed(name, x.at);
+    if (!isInlined) return this.ordinaryCall(name, x, wanted, args, types);
+
+    const emit = (): Code => (name === "dig" ? this.digDynamic(x, args) : this.inlineConversion(name, args[0]!, x.at));
+    return this.outcome(type.results, wanted, emit, emit, x.at, name);
   }
 
-  /** Inlines `dig` as optional chaining. Only computed keys and prototype member names need a helper call. */
-  private inlineDig(x: Call, args: readonly Code[]): Code {
-    const [, first] = x.args;
-    let code: Code = first?.kind === "string" && plainKey(first.text) ? args[0]! : ["$.plain(", args[0]!, ")"];
-    x.args.slice(1).forEach((arg, i) => {
-      code =
-        arg.kind === "string" && plainKey(arg.text)
-          ? [code, `?.[${literal(arg.text)}]`]
-          : [this.site(x.at), "R_dug($, ", code, ", ", args[i + 1]!, ")"];
+  private rejectInIncrementalSnippet(name: string, at: number): never {
+    const hint = /rand/i.test(name)
+      ? "its output is cached, so it cannot depend on randomness"
+      : "its output is cached; use timeHasPassed(timestamp), which runs it again at that time";
+    this.fail(at, `${name} is not available in an incremental snippet`, hint);
+  }
+
+  /** Emits the calls that have code of their own for certain forms of arguments. Returns undefined for all others. */
+  private specialForm(name: string, x: Call): Value | undefined {
+    switch (name) {
+      case "dig":
+        return this.digLiteralKeys(x);
+      case "fallback":
+      case "coalesce":
+        return this.inlineFallback(name, x);
+      case "on_own_lines":
+        return this.snippetsOnOwnLines(x);
+      case "join_tokens":
+        return this.joinTokensOfSnippets(x);
+      default:
+        return undefined;
+    }
+  }
+
+  /** Emits `a ?? b`. That can skip `b`, so `b` must have no side effects. */
+  private inlineFallback(name: string, x: Call): Value | undefined {
+    if (x.args.length !== 2 || x.spread || !isPure(x.args[1]!)) return undefined;
+    const { args } = this.nativeArguments(name, x, { isInlined: true });
+    return { code: ["(", args[0]!, " ?? ", args[1]!, ")"], type: ANY };
+  }
+
+  /** Emits `on_own_lines(render …)`, which needs the output of each snippet separately. */
+  private snippetsOnOwnLines({ args, at }: Call): Value | undefined {
+    const [text] = args;
+    if (args.length !== 1 || text?.kind !== "render") return undefined;
+    return { code: [this.site(at), "$.ownLines([", commas(this.renderedParts(text)), "])"], type: STRING };
+  }
+
+  /** Emits `join_tokens` for each snippet of a render, if the render and the other arguments are constant. */
+  private joinTokensOfSnippets({ args: [text, ...others], spread }: Call): Value | undefined {
+    if (text?.kind !== "render" || text.path === undefined || others.length !== 2 || spread) return undefined;
+    const constants = others.map((arg) => this.expression(arg).constant);
+    if (!constants.every((constant) => typeof constant === "string")) return undefined;
+    this.natives.add("join_tokens");
+    const rest = constants.map((constant) => `, ${literal(constant)}`);
+    const code = this.renderedThrough(text, text.path, (output) => ["F_join_tokens($, ", output, rest, ")"]);
+    return { code, type: STRING };
+  }
+
+  /** Calls a conversion function only if its argument has another type than its result. */
+  private inlineConversion(name: string, argument: Code, at: number): Code {
+    this.natives.add(name);
+    const isAlreadyConverted = ALREADY_CONVERTED_TESTS.get(name)!(argument);
+    return ["(", isAlreadyConverted, " ? $r : ", this.site(at), `F_${name}($, $.plain($r)))`];
+  }
+
+  private ordinaryCall(name: string, x: Call, wanted: number, args: Code[], argumentTypes: Type[]): Value {
+    const { fn, type } = this.host.natives.get(name)!;
+    this.natives.add(name);
+    const results =
+      fn.resultType === undefined || x.spread ? type.results : [fn.resultType(argumentTypes), ...type.results.slice(1)];
+    const argumentList = commas(["$", ...args]);
+    const call: Code = [this.site(x.at), `F_${name}(`, argumentList, ")"];
+    // A native function throws its error. These runtime helpers catch it, and use the zero value as the result.
+    const callThrough = (helper: "piped" | "attempt"): Code => [
+      this.site(x.at),
+      `$.${helper}(F_${name}, [`,
+      argumentList,
+      "], ",
+      this.zero(results[0]!),
+      ")",
+    ];
+    const emitFirstResult = (): Code => {
+      if (returnsError(type)) return x.piped ? callThrough("piped") : call;
+      if (results.length > 1) return [call, "[0]"];
+      // A JavaScript array has no element type, so record it for type assertions.
+      const returnsStrings = type.results.some((result) => typeKey(result) === "[]string");
+      return returnsStrings ? this.tagged(call, results[0]!).code : call;
+    };
+    const emitAllResults = (): Code => (returnsError(type) ? callThrough("attempt") : call);
+    return this.outcome(results, wanted, emitFirstResult, emitAllResults, x.at, name);
+  }
+
+  /** Emits the arguments, and returns their types before the conversion to the parameter types. */
+  private nativeArguments(
+    name: string,
+    x: Call,
+    { isInlined }: { isInlined: boolean },
+  ): { args: Code[]; types: Type[] } {
+    const { fn, type } = this.host.natives.get(name)!;
+    const needsPlainValue = ({ kind }: Type): boolean => {
+      if (kind === "slice" || kind === "map") return true;
+      // A formatting function must tell 1.0 from 1, so floats stay boxed.
+      if (fn.formats === true) return kind === "pointer";
+      // Inlined code unboxes a value itself where it has to.
+      return !isInlined;
+    };
+    const types: Type[] = [];
+    const args = this.eachArgument(name, type, x, (arg, to) => {
+      const isFirst = types.length === 0;
+      if (fn.decodes === true && !isFirst) return this.decodeTarget(arg);
+      // In `filter(list, x => …)`, x has the type of the list's elements.
+      const element = types[0]?.kind === "slice" ? types[0].element : ANY;
+      const value =
+        arg.kind === "lambda" && element.kind !== "any"
+          ? this.elementLambda(arg, element)
+          : this.listed(this.expression(arg, to), arg.at);
+      types.push(value.type);
+      if (fn.testsNil === true && isFirst && value.nullable !== undefined) return value.nullable;
+      return this.argument(name, value, to, arg.at, needsPlainValue(value.type));
     });
-    return ["(", code, " ?? null)"];
+    return { args, types };
   }
 
   /** A lambda over the elements of a typed list. Its result type is inferred. */
@@ -120,125 +199,19 @@ export abstract class NativeCalls extends Arguments {
     }
     return [code, `, ${JSON.stringify(describeShape(type.kind === "pointer" ? type.element : type))}`];
   }
+}
 
-  private nativeArguments(name: string, x: Call, plain: boolean): { args: Code[]; types: Type[] } {
-    const { fn, type } = this.host.natives.get(name)!;
-    const types: Type[] = [];
-    const args = this.eachArgument(name, type, x, (arg, to) => {
-      const [first] = types;
-      if (fn.decodes === true && first !== undefined) return this.decodeTarget(arg);
-      const element = first?.kind === "slice" ? first.element : ANY;
-      const value =
-        arg.kind === "lambda" && element.kind !== "any"
-          ? this.elementLambda(arg, element)
-          : this.listed(this.expression(arg, to), arg.at);
-      types.push(value.type);
-      if (fn.testsNil === true && first === undefined && value.nullable !== undefined) return value.nullable;
-      const { kind } = value.type;
-      const unboxed = kind === "slice" || kind === "map" || (fn.formats === true ? kind === "pointer" : plain);
-      return this.argument(name, value, to, arg.at, unboxed);
-    });
-    return { args, types };
-  }
+/** jsonpathSet on a variable modifies it and returns a success flag, unless the context expects another type. */
+function setsPathInVariable(name: string, x: Call, hint: Type | undefined): boolean {
+  if (name !== "jsonpathSet" || x.piped) return false;
+  return rootName(x.args[0]) !== undefined && (hint === undefined || isBool(hint));
+}
 
-  /** Emits `join_tokens` for each snippet of a render, if the render and the other arguments are constant. */
-  private joinTokensOfSnippets({ args: [text, ...others], spread }: Call): Code | undefined {
-    if (text?.kind !== "render" || text.path === undefined || others.length !== 2 || spread) return undefined;
-    const constants = others.map((arg) => this.expression(arg).constant);
-    if (!constants.every((constant) => typeof constant === "string")) return undefined;
-    this.natives.add("join_tokens");
-    const rest = constants.map((constant) => `, ${literal(constant)}`);
-    return this.renderedThrough(text, text.path, (output) => ["F_join_tokens($, ", output, rest, ")"]);
+/** Whether evaluating the expression has no side effects and cannot fail. */
+function isPure(x: Expression): boolean {
+  if (x.kind === "paren") return isPure(x.x);
+  if (x.kind === "composite") {
+    return x.elements.every(({ key, value }) => (key === undefined || isPure(key)) && isPure(value));
   }
-
-  protected nativeCall(name: string, x: Call, wanted: number, hint: Type | undefined): Value {
-    const { fn, type } = this.host.natives.get(name)!;
-    if (name === "dig" && !x.spread && x.args.length > 1) {
-      const keys = x.args.slice(1).map((arg) => (arg.kind === "string" ? arg.text : undefined));
-      if (keys.every((key) => key !== undefined)) {
-        const object = this.borrowed(x.args[0]!);
-        if (object.type.kind === "host") {
-          this.fail(x.at, `cannot use ${typeName(object.type)} as a plain value in argument to dig`);
-        }
-        if (object.type.kind === "object") return this.digTyped(object, object.type, keys);
-        if (object.type.kind !== "pointer" && keys.every(plainKey)) {
-          return {
-            code: ["(", object.code, keys.map((key) => `?.[${literal(key)}]`).join(""), " ?? null)"],
-            type: ANY,
-          };
-        }
-      }
-    }
-    if (fn.clock === true && this.kind === "component") {
-      this.fail(
-        x.at,
-        `${name} is not available in an incremental snippet`,
-        /rand/i.test(name)
-          ? "its output is cached, so it cannot depend on randomness"
-          : "its output is cached; use timeHasPassed(timestamp), which runs it again at that time",
-      );
-    }
-    // `??` skips its right operand, so inline fallback() only if that operand has no side effects.
-    const passes =
-      (name === "fallback" || name === "coalesce") && x.args.length === 2 && !x.spread && isPure(x.args[1]!);
-    const [only] = x.args;
-    if (name === "on_own_lines" && x.args.length === 1 && only!.kind === "render") {
-      return { code: [this.site(x.at), "$.ownLines([", commas(this.renderedParts(only)), "])"], type: STRING };
-    }
-    const located = name === "join_tokens" ? this.joinTokensOfSnippets(x) : undefined;
-    if (located !== undefined) return { code: located, type: STRING };
-    const { args, types } = this.nativeArguments(name, x, !passes && (x.spread || !IN_PLACE.has(name)));
-    // jsonpathSet on a variable modifies it and returns a success flag, unless the context expects another type.
-    const setsVariable =
-      name === "jsonpathSet" && !x.piped && rootName(only) !== undefined && (hint === undefined || isBool(hint));
-    if (fn.runInPlace !== undefined && (wanted === 0 || setsVariable)) {
-      this.natives.add(name + IN_PLACE_SUFFIX);
-      return { code: [this.site(x.at), `F_${name}${IN_PLACE_SUFFIX}($, `, commas(args), ")"], type: ANY };
-    }
-    if (passes) return { code: ["(", args[0]!, " ?? ", args[1]!, ")"], type: ANY };
-    if (wanted === 0 && fn.effect !== true) this.notUsed(name, x.at);
-    const withError = type.results.length === 2 && type.results[1]!.kind === "error";
-    const inner = args.length === 0 ? [] : [", ", commas(args)];
-    if (name === "dig" && !x.spread) {
-      return this.outcome(
-        type.results,
-        wanted,
-        () => this.inlineDig(x, args),
-        () => "",
-        x.at,
-        name,
-      );
-    }
-    this.natives.add(name);
-    const known = IN_PLACE.get(name);
-    if (known !== undefined && !x.spread) {
-      // Inline the test for the common case, because V8 does not inline every call in a large function.
-      const site = this.site(x.at);
-      return this.outcome(
-        type.results,
-        wanted,
-        () => ["(", known, args[0]!, TESTS[name]!, " ? $r : ", site, `F_${name}($, $.plain($r)))`],
-        () => "",
-        x.at,
-        name,
-      );
-    }
-    const results =
-      fn.resultType === undefined || x.spread ? type.results : [fn.resultType(types), ...type.results.slice(1)];
-    const guarded = (helper: string): Code => [
-      this.site(x.at),
-      `$.${helper}(F_${name}, [$`,
-      inner,
-      "], ",
-      this.zero(results[0]!),
-      ")",
-    ];
-    const call: Code = [this.site(x.at), `F_${name}($`, inner, ")"];
-    const single = (): Code => {
-      if (withError) return x.piped ? guarded("piped") : call;
-      if (results.length > 1) return [call, "[0]"];
-      return type.results.some((result) => typeKey(result) === "[]string") ? this.tagged(call, results[0]!).code : call;
-    };
-    return this.outcome(results, wanted, single, () => (withError ? guarded("attempt") : call), x.at, name);
-  }
+  return x.kind === "string" || x.kind === "int" || x.kind === "float" || x.kind === "rune" || x.kind === "name";
 }

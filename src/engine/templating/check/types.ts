@@ -234,28 +234,36 @@ export function zeroOf(t: Type): string {
 
 /** Whether a `from` value can be used as a `to` value: directly, after a run-time check, or not at all. */
 export function assignable(from: Type, to: Type): "yes" | "check" | "no" {
-  if (to.kind === "any") return from.kind === "void" || from.kind === "host" ? "no" : "yes";
-  if (from.kind === "any") return "check";
-  if (isNil(from)) return to.kind === "basic" || isValueType(to) ? "no" : "yes";
+  if (from.kind === "any" && to.kind !== "any") return "check";
+  return isDirectlyAssignable(from, to) ? "yes" : "no";
+}
+
+function isDirectlyAssignable(from: Type, to: Type): boolean {
+  if (to.kind === "any") return from.kind !== "void" && from.kind !== "host";
+  if (isNil(from)) return to.kind !== "basic" && !isValueType(to);
   if (from.kind === "untyped") {
-    if (isString(from)) return isString(to) ? "yes" : "no";
-    if (isBool(from)) return isBool(to) ? "yes" : "no";
-    return isNumber(to) ? "yes" : "no";
+    if (isString(from)) return isString(to);
+    return isBool(from) ? isBool(to) : isNumber(to);
   }
-  if (isNumber(from) && isNumber(to)) return sameType(from, to) || (isInteger(from) && isInteger(to)) ? "yes" : "no";
-  if (from.kind === "slice" && to.kind === "slice") return "yes";
-  if (from.kind === "map" && to.kind === "map" && from.record !== undefined && to.record !== undefined) {
-    return to.record.fields.keys().every((name) => from.record!.fields.has(name)) ? "yes" : "no";
-  }
-  if (from.kind === "map" && to.kind === "map") {
-    return sameType(from.key, to.key) || from.key.kind === "any" || to.key.kind === "any" ? "yes" : "no";
-  }
-  if (from.kind === "func" && to.kind === "func") return "yes";
-  if (from.kind === "host" && to.kind === "host") return isHostSubtype(from.name, to.name) ? "yes" : "no";
+  // Unlike in Go, integer sizes, element types and signatures need not agree.
+  if (isInteger(from) && isInteger(to)) return true;
+  if (from.kind === "slice" && to.kind === "slice") return true;
+  if (from.kind === "func" && to.kind === "func") return true;
+  if (from.kind === "map" && to.kind === "map") return isMapAssignable(from, to);
+  if (from.kind === "host" && to.kind === "host") return isHostSubtype(from.name, to.name);
   // Resource objects are plain maps at run time, so they convert to and from string-keyed maps.
-  if (from.kind === "object" && to.kind === "map") return isString(to.key) ? "yes" : "no";
-  if (from.kind === "map" && to.kind === "object") return isString(from.key) ? "yes" : "no";
-  return sameType(from, to) ? "yes" : "no";
+  if (from.kind === "object" && to.kind === "map") return isString(to.key);
+  if (from.kind === "map" && to.kind === "object") return isString(from.key);
+  return sameType(from, to);
+}
+
+/** A record must have all fields of the target record. Other maps only need compatible keys. */
+function isMapAssignable(from: Type & { kind: "map" }, to: Type & { kind: "map" }): boolean {
+  if (from.record !== undefined && to.record !== undefined) {
+    const { fields } = from.record;
+    return to.record.fields.keys().every((name) => fields.has(name));
+  }
+  return sameType(from.key, to.key) || from.key.kind === "any" || to.key.kind === "any";
 }
 
 /** The callbacks with which `resolveType` looks up names and reports errors. */

@@ -168,58 +168,67 @@ function compileLayout(layout: string): CompiledLayout {
   return { pattern: new RegExp(`^${pattern}$`, "u"), tokens };
 }
 
+/** Converts an offset such as `-07`, `+0530` or `+05:30:15` to seconds east of UTC. */
+function parseZoneOffset(text: string): number {
+  const digits = text.slice(1).replaceAll(":", "");
+  const hours = Number(digits.slice(0, 2));
+  const minutes = Number(digits.slice(2, 4));
+  const seconds = Number(digits.slice(4, 6));
+  const total = hours * 3600 + minutes * 60 + seconds;
+  return text.startsWith("-") ? -total : total;
+}
+
 /** Parses a time with a Go layout. Missing parts default to January 1 of year 0, midnight, UTC. */
 export function parseLayout(layout: string, text: string): Omit<Civil, "weekday" | "yearDay"> {
   const { pattern, tokens } = compiledLayouts.memo(layout);
   const match = pattern.exec(text);
-  const wrong = (why: string): never => {
+  const reject = (why: string): never => {
     throw new TemplateFault(`parseTime: cannot parse ${JSON.stringify(text)} as ${JSON.stringify(layout)}${why}`);
   };
-  if (match === null) return wrong("");
-  const t = { year: 0, month: 1, day: 1, hour: 0, minute: 0, second: 0, nanosecond: 0, offset: 0, zone: "UTC" };
-  let afternoon: boolean | undefined;
+  if (match === null) return reject("");
+  const time = { year: 0, month: 1, day: 1, hour: 0, minute: 0, second: 0, nanosecond: 0, offset: 0, zone: "UTC" };
+  let isAfternoon: boolean | undefined;
   tokens.forEach((token, i) => {
     const part = match[i + 1] ?? "";
-    const n = Number(part);
+    const number = Number(part);
     if (token === "2006") {
-      t.year = n;
+      time.year = number;
     } else if (token === "06") {
-      t.year = n + (n >= 69 ? 1900 : 2000);
+      time.year = number + (number >= 69 ? 1900 : 2000);
     } else if (token === "January") {
-      t.month = MONTHS.indexOf(part) + 1;
+      time.month = MONTHS.indexOf(part) + 1;
     } else if (token === "Jan") {
-      t.month = MONTHS.findIndex((name) => name.startsWith(part)) + 1;
+      time.month = MONTHS.findIndex((name) => name.startsWith(part)) + 1;
     } else if (token === "01" || token === "1") {
-      t.month = n;
+      time.month = number;
     } else if (token === "02" || token === "2" || token === "_2") {
-      t.day = n;
+      time.day = number;
     } else if (token === "002" || token === "__2") {
-      [t.month, t.day] = [1, n];
+      // A day of the year is kept as a day of January, which overflows into its month.
+      time.month = 1;
+      time.day = number;
     } else if (token === "15" || token === "03" || token === "3") {
-      t.hour = n;
+      time.hour = number;
     } else if (token === "04" || token === "4") {
-      t.minute = n;
+      time.minute = number;
     } else if (token === "05" || token === "5") {
-      t.second = n;
+      time.second = number;
     } else if (token === "PM" || token === "pm") {
-      afternoon = part.toUpperCase() === "PM";
+      isAfternoon = part.toUpperCase() === "PM";
     } else if (token === "MST") {
-      t.zone = part;
+      time.zone = part;
     } else if (/^[.,]/.test(token)) {
-      t.nanosecond = Number(part.slice(1).padEnd(9, "0").slice(0, 9));
+      time.nanosecond = Number(part.slice(1).padEnd(9, "0").slice(0, 9));
     } else if (/^[-Z]07/.test(token) && part !== "Z") {
-      const digits = part.slice(1).replaceAll(":", "");
-      const seconds =
-        Number(digits.slice(0, 2)) * 3600 + Number(digits.slice(2, 4) || 0) * 60 + Number(digits.slice(4, 6) || 0);
-      t.offset = part.startsWith("-") ? -seconds : seconds;
-      t.zone = t.offset === 0 ? "UTC" : part;
+      time.offset = parseZoneOffset(part);
+      time.zone = time.offset === 0 ? "UTC" : part;
     }
   });
-  if (afternoon !== undefined) t.hour = (t.hour % 12) + (afternoon ? 12 : 0);
-  const days = new Date(Date.UTC(t.year, t.month, 0)).getUTCDate();
-  const whole = tokens.includes("002") || tokens.includes("__2");
-  if (t.month < 1 || t.month > 12) return wrong(": month out of range");
-  if (t.day < 1 || t.day > (whole ? 366 : days)) return wrong(": day out of range");
-  if (t.hour > 23 || t.minute > 59 || t.second > 59) return wrong(": time out of range");
-  return t;
+  if (isAfternoon !== undefined) time.hour = (time.hour % 12) + (isAfternoon ? 12 : 0);
+  const daysInMonth = new Date(Date.UTC(time.year, time.month, 0)).getUTCDate();
+  const hasDayOfYear = tokens.includes("002") || tokens.includes("__2");
+  if (time.month < 1 || time.month > 12) return reject(": month out of range");
+  if (time.day < 1 || time.day > (hasDayOfYear ? 366 : daysInMonth)) return reject(": day out of range");
+  if (time.hour > 23 || time.minute > 59 || time.second > 59) return reject(": time out of range");
+  return time;
 }
