@@ -6,7 +6,6 @@ import { findInheritedAccesses, listAssignedSettings } from "./own-annotations/a
 import type { ConfigProblem } from "./problems.ts";
 import { readRouteCatalog } from "./route-catalog.ts";
 import { type ConfigTemplate, toTemplateSources } from "./sources.ts";
-import { blankComments } from "./template-comments.ts";
 
 const HOOK_PREFIX = "annotation-";
 
@@ -38,7 +37,7 @@ export function checkAnnotationReads(assembled: Assembled, skipped: ReadonlySet<
   }
   const settings = listSettings(assembled, sources);
   return hooks.flatMap(({ text, origin: { object, field } }) => {
-    return findInheritedAccesses(blankComments(text))
+    return findInheritedAccesses(text)
       .filter(({ setting }) => !settings.includes(setting))
       .map(({ setting, offset }): ConfigProblem => {
         const advice = describeChoices(setting, settings, "a setting that extraContext.annotationDialects declares");

@@ -51,3 +51,4 @@ export type {
 } from "./types.ts";
 export { parseTemplate } from "./syntax/parser.ts";
 export type { Expression, Statement } from "./syntax/tree.ts";
+export { type SyntaxNode, visitNodes } from "./syntax/names.ts";

@@ -1,61 +1,94 @@
-/** Finds and renames the uses of annotation settings in a template's text. */
+/**
+ * Finds and renames the uses of annotation settings in a template's code. A hook inherits the annotation context `a`.
+ * Its maps `a.settings` and `a.sources` have the settings' names as keys, and `s` is short for `a.settings`.
+ */
+import type { Expression, SyntaxNode } from "../../templating/index.ts";
+import { listPathNames, type LiteralKey, parseNodes, readKeyAccess, readQuotedKey } from "./literal-keys.ts";
+import { listHidingVariables, listVariablesOfOtherMaps } from "./local-variables.ts";
 
-const STRING = String.raw`"(?:[^"\\\n]|\\.)*"|\x60[^\x60]*\x60`;
-/** `s.name` or `s["name"]`, also on `settings` and `a.settings`. Strings match too, so that their text is skipped. */
-const ACCESS = new RegExp(
-  String.raw`(?<![\w.])(?<variable>s|settings|a\.settings)(?:\.(?<field>\w+)|\["(?<key>[^"\n]*)"\])` +
-    String.raw`(?<assignment>\s*=(?!=))?|${STRING}`,
-  "g",
-);
-const DERIVED = /(?<=\bDerive\([^,]+,[^,]+,\s*")[^"]+/g;
-/** A setting's name in an access, in `a.sources`, or as the argument after the context, as in `Invalid(a, "name", …)`. */
-const NAME = /(?<=(?:(?<![\w.])s|\bsettings|\bsources)\["|\(a,\s*")[\w-]+(?=")/g;
-const FIELD = /(?<=(?:(?<![\w./-])s|\bsettings|\bsources)\.)\w+/g;
-const CONTEXT_KEY = /(?<=\bextraContext(?:\.\w+)*\.(?:settings|sources)(?:\.|\["))[\w-]+/g;
+const SETTINGS_VARIABLES: ReadonlySet<string> = new Set(["s", "settings", "a.settings"]);
 
+/** `s.name` or `s["name"]`, on any of `SETTINGS_VARIABLES`. */
 interface Access {
   readonly variable: string;
   readonly setting: string;
-  readonly isAssignment: boolean;
   readonly offset: number;
 }
 
-const findAccesses = (code: string): Access[] =>
-  [...code.matchAll(ACCESS)].flatMap(({ groups: { variable, field, key, assignment } = {}, index }) =>
-    variable === undefined
-      ? []
-      : { variable, setting: field ?? key!, isAssignment: assignment !== undefined, offset: index },
-  );
+function findAccesses(nodes: readonly SyntaxNode[], text: string): Access[] {
+  return nodes
+    .flatMap((node) => readKeyAccess(node, text) ?? [])
+    .map(({ map, key, offset }) => ({ variable: listPathNames(map).join("."), setting: key, offset }))
+    .filter(({ variable }) => SETTINGS_VARIABLES.has(variable))
+    .sort((a, b) => a.offset - b.offset);
+}
 
-/** Whether the snippet has a variable of this name, which hides the inherited one. */
-const declares = (code: string, variable: string): boolean =>
-  new RegExp(String.raw`(?:\b(?:var|for) +|func\(|, *)${variable} +\w|\b${variable}(?:, *\w+)* *(?::=|=>)`).test(code);
-
-export const findInheritedAccesses = (code: string): Access[] =>
-  findAccesses(code).filter(({ variable }) => !declares(code, variable));
-
-/** Whether the variable gets a loop's items, a part of `extraContext`, or a value that is not made from settings. */
-function holdsOtherMap(code: string, variable: string): boolean {
-  const asItem = String.raw`\bfor +(?:\w+, *)?${variable}\b|\b${variable} *=>`;
-  const declaration = String.raw`(?:\bvar +${variable} *=|\b${variable} *:=) *`;
-  return new RegExp(String.raw`${asItem}|${declaration}(?:extraContext|(?![^\n;%]*(?:[sS]ettings|\bs\b)))`).test(code);
+/** The accesses to the settings that a hook inherits, as opposed to a variable of its own with the same name. */
+export function findInheritedAccesses(text: string): Access[] {
+  const nodes = parseNodes(text);
+  const hidden = new Set(nodes.flatMap(listHidingVariables));
+  return findAccesses(nodes, text).filter(({ variable }) => !hidden.has(variable));
 }
 
 /** The keys of other maps that `renameSettings` would take for settings, as after `settings := extraContext.shop`. */
-export const listOtherKeys = (code: string): string[] => [
-  ...findAccesses(code).flatMap(({ variable, setting }) => (holdsOtherMap(code, variable) ? setting : [])),
-  ...(code.match(CONTEXT_KEY) ?? []),
-];
+export function listOtherKeys(text: string): string[] {
+  const nodes = parseNodes(text);
+  const otherMaps = new Set(nodes.flatMap((node) => listVariablesOfOtherMaps(node, text)));
+  const inVariables = findAccesses(nodes, text).filter(({ variable }) => otherMaps.has(variable));
+  const inExtraContext = nodes
+    .flatMap((node) => readKeyAccess(node, text) ?? [])
+    .filter(({ map }) => looksKeyedBySetting(map) && listPathNames(map).includes("extraContext"));
+  return [...inVariables.map(({ setting }) => setting), ...inExtraContext.map(({ key }) => key)];
+}
 
-export const listAssignedSettings = (code: string): string[] => [
-  ...findAccesses(code).flatMap(({ setting, isAssignment }) => (isAssignment ? setting : [])),
-  ...(code.match(DERIVED) ?? []),
-];
+/** Every bundled template is searched for assignments, and few have one. This test saves parsing the others. */
+const MAY_ASSIGN_SETTING = /\b(?:s|settings)(?:\.\w+|\["[^"\n]*"\])\s*=[^=]|\bDerive\(/;
+
+/** The settings that a template sets with `s["name"] = …` or `Derive(…, …, "name", …)`. */
+export function listAssignedSettings(text: string): string[] {
+  if (!MAY_ASSIGN_SETTING.test(text)) return [];
+  const nodes = parseNodes(text);
+  const lastTargets = nodes.flatMap((node) => (node.kind === "assign" ? node.left.slice(-1) : []));
+  const assigned = findAccesses(lastTargets, text).map(({ setting }) => setting);
+  const derived = nodes.flatMap((node) => readDerivedSetting(node, text)?.key ?? []);
+  return [...assigned, ...derived];
+}
+
+function readDerivedSetting(node: SyntaxNode, text: string): LiteralKey | undefined {
+  const isDerive = node.kind === "call" && !node.piped && listPathNames(node.fn).at(-1) === "Derive";
+  return isDerive ? readQuotedKey(node.args[2], text) : undefined;
+}
 
 /** The name under which a user's setting is kept apart. It has the same length, so positions in templates stay. */
 export const toOwnSetting = (name: string): string => name.toUpperCase();
 
+/** Replaces each of `names` with its `toOwnSetting`, wherever the code uses it as the name of a setting. */
 export function renameSettings(text: string, names: readonly string[]): string {
-  const rename = (name: string): string => (names.includes(name) ? toOwnSetting(name) : name);
-  return text.replaceAll(NAME, rename).replaceAll(FIELD, rename);
+  if (!names.some((name) => text.includes(name))) return text;
+  const uses = parseNodes(text).flatMap((node) => readSettingName(node, text) ?? []);
+  let renamed = text;
+  for (const { key, offset } of uses) {
+    if (names.includes(key)) {
+      renamed = renamed.slice(0, offset) + toOwnSetting(key) + renamed.slice(offset + key.length);
+    }
+  }
+  return renamed;
+}
+
+/** A setting's name as a key, or as the argument after the context, as in `Invalid(a, "name", …)`. */
+function readSettingName(node: SyntaxNode, text: string): LiteralKey | undefined {
+  if (node.kind === "call") {
+    const [first, second] = node.piped ? node.args.slice(1) : node.args;
+    const startsWithContext = first?.kind === "name" && first.name === "a";
+    return startsWithContext ? readQuotedKey(second, text) : undefined;
+  }
+  const access = readKeyAccess(node, text);
+  return access !== undefined && looksKeyedBySetting(access.map) ? access : undefined;
+}
+
+/** A function can receive the context under any name, so every `settings` and `sources` counts. */
+function looksKeyedBySetting(map: Expression): boolean {
+  if (map.kind === "name" && map.name === "s") return true;
+  const name = listPathNames(map).at(-1);
+  return name === "settings" || name === "sources";
 }

@@ -5,7 +5,6 @@
 import { deepMerge, isMap, type Json, type JsonMap } from "../merge.ts";
 import { type ConfigProblem, fieldPath } from "../problems.ts";
 import { type Annotation, readRouteCatalog } from "../route-catalog.ts";
-import { blankComments } from "../template-comments.ts";
 import { findInheritedAccesses, listAssignedSettings, listOtherKeys, toOwnSetting } from "./accesses.ts";
 import { IMPLICIT_SETTINGS } from "./implicit-settings.ts";
 
@@ -91,7 +90,7 @@ export function separateOwnAnnotations(
     bundled.every((member) => valueAt(member.spec, "templateSnippets", name) === undefined),
   );
   const texts = snippets.map((name) => valueAt(spec, "templateSnippets", name, "template"));
-  const code = texts.filter((text) => typeof text === "string").map(blankComments);
+  const code = texts.filter((text) => typeof text === "string");
   const read = new Set(code.flatMap(findInheritedAccesses).map(({ setting }) => setting));
   const assigned = new Set(code.flatMap(listAssignedSettings));
   const otherKeys = new Set(code.flatMap(listOtherKeys));

@@ -1,12 +1,12 @@
 /** Syntactic queries for the names that code reads and assigns. */
 import type { Expression, Statement } from "./tree.ts";
 
-type Node = Expression | Statement;
+export type SyntaxNode = Expression | Statement;
 
 /** Visits every expression and statement of a tree. */
-export function visitNodes(tree: unknown, visit: (node: Node) => void): void {
+export function visitNodes(tree: unknown, visit: (node: SyntaxNode) => void): void {
   if (typeof tree !== "object" || tree === null) return;
-  if ("kind" in tree) visit(tree as Node);
+  if ("kind" in tree) visit(tree as SyntaxNode);
   for (const child of Object.values(tree)) visitNodes(child, visit);
 }
 
@@ -16,7 +16,7 @@ export function rootName(x: Expression | undefined): string | undefined {
   return x?.kind === "name" ? x.name : undefined;
 }
 
-function assignedBy(node: Node): string[] {
+function assignedBy(node: SyntaxNode): string[] {
   let targets: readonly (Expression | undefined)[] = [];
   if (node.kind === "assign") targets = node.left;
   else if (node.kind === "range") targets = [node.key, node.value];
@@ -24,7 +24,7 @@ function assignedBy(node: Node): string[] {
   return targets.flatMap((x) => rootName(x) ?? []);
 }
 
-function isSelfAppend(node: Node): boolean {
+function isSelfAppend(node: SyntaxNode): boolean {
   if (node.kind !== "assign" || node.left.length !== 1) return false;
   const left = node.left[0];
   const right = node.right[0];
@@ -45,7 +45,7 @@ export function assignedNames(body: readonly Statement[]): Set<string> {
   return names;
 }
 
-export function declaredBy(node: Node): string[] {
+export function declaredBy(node: SyntaxNode): string[] {
   if (node.kind === "using") return declaredBy(node.statement);
   if (node.kind === "var") return node.names.map(({ name }) => name);
   if (node.kind === "macro") return [node.name];
