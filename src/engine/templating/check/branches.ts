@@ -1,10 +1,21 @@
 /** Checks loops, switches, `break` and `continue`, and emits their code. */
 import { literal, type Code } from "../emit/code.ts";
 import type { Case, Expression, Statement } from "../syntax/tree.ts";
+import { containedType } from "./operands.ts";
 import { Output } from "./output.ts";
 import type { Value } from "./scope.ts";
-import { ANY, INT, isBool, isNumber, isString, RUNE, typeKey, typeName, type Type } from "./types.ts";
+import { ANY, INT, isBool, isNil, isNumber, isString, RUNE, typeKey, typeName, type Type } from "./types.ts";
 import { CheckFault, type Steps } from "./unit.ts";
+
+/** The emitted parts of a `range` loop that depend on the type of its subject. */
+interface Iteration {
+  readonly source: Code;
+  /** A statement that turns the source into an array, if it is none. */
+  readonly conversion: Code;
+  readonly length: string;
+  readonly key: Value;
+  readonly value: Value & { readonly code: string };
+}
 
 export abstract class Branches extends Output {
   protected abstract list(statements: readonly Statement[]): Steps<Code[]>;
@@ -106,85 +117,77 @@ export abstract class Branches extends Output {
   protected *rangeLoop(n: Statement & { kind: "range" }): Steps<Code> {
     const subject = this.structOf(this.listed(this.guardedValue(n.subject), n.subject.at), n.subject.at);
     const { type } = subject;
-    if (
-      isNumber(type) ||
-      isBool(type) ||
-      type.kind === "func" ||
-      type.kind === "host" ||
-      type.kind === "struct" ||
-      type.kind === "object" ||
-      (type.kind === "untyped" && type.name === "nil") ||
-      type.kind === "void"
-    ) {
+    if (!isIterable(type)) {
       this.fail(
         n.subject.at,
         `cannot range over a value of type ${typeName(type)}`,
         isNumber(type) ? "range over seq(n)" : undefined,
       );
     }
-    const js = this.fresh("loop");
+    const label = this.fresh("loop");
     const list = this.fresh("a");
     const i = this.fresh("i");
-    let keyType: Type = INT;
-    let valueType: Type = ANY;
-    let source: Code;
-    let checked: Code = "";
-    let key: Code = i;
-    let value: Code = `${list}[${i}]`;
-    const named = (x: Expression | undefined): boolean => x !== undefined && !(x.kind === "name" && x.name === "_");
-    const forIn = n.key === undefined;
-    if ((type.kind === "map" && !forIn) || isString(type) || (type.kind === "any" && named(n.key))) {
-      // `$.pairs` returns keys and values: the sorted keys of a map, or the byte offsets and runes of a string.
-      [keyType, valueType] = pairTypes(type);
-      source = [this.site(n.subject.at), "$.pairs(", subject.code, ")"];
-      key = `$.keyAt(${list}, ${i})`;
-      value = `${list}.values[${i}]`;
-    } else {
-      if (type.kind === "slice" || type.kind === "array") valueType = type.element;
-      else if (type.kind === "map") valueType = type.key;
-      // As in Go, ranging over an array iterates over a copy.
-      const copied: Code = type.kind === "array" && named(n.value) ? ["$.copy(", subject.code, ")"] : subject.code;
-      source = copied;
-      checked = [
-        `if (!R_isArray(${list})) `,
-        this.site(n.subject.at),
-        `${list} = $.${forIn ? "iterated" : "list"}(${list});\n`,
-      ];
-    }
-    const length = key === i ? `${list}.length` : `${list}.values.length`;
+    const { source, conversion, length, key, value } = this.iteration(n, subject, list, i);
     // The loop variables are not in scope in the else block.
     const otherwise = n.otherwise === undefined ? undefined : yield* this.block(n.otherwise);
     const outer = this.enterScope();
     try {
-      const bind = (x: Expression | undefined, code: Code, as: Type): Code => {
-        if (x === undefined || !named(x)) return "";
-        if (!n.define) return this.store(x, { code, type: as }, x.at);
+      const bind = (x: Expression | undefined, item: Value): Code => {
+        if (x === undefined || !isUsed(x)) return "";
+        if (!n.define) return this.store(x, item, x.at);
         if (x.kind !== "name") this.fail(x.at, "non-name on left side of :=");
-        return this.bind(this.addName(x.name, as, x.at), this.settled({ code, type: as }, x.at).code);
+        return this.bind(this.addName(x.name, item.type, x.at), this.settled(item, x.at).code);
       };
-      const open = this.host.piece === undefined ? undefined : this.fresh("depth");
-      const bindings = [bind(n.key, key, keyType), bind(n.value, value, valueType)];
-      const body = yield* this.inLoop(n.label, true, js, this.block(n.body));
+      // When output is traced to its origin, the runtime tracks the current item of each enclosing loop.
+      const tracedDepth = this.host.piece === undefined ? undefined : this.fresh("depth");
+      const bindings = [bind(n.key, key), bind(n.value, value)];
+      const body = yield* this.inLoop(n.label, true, label, this.block(n.body));
       return [
         "{\n",
         `let ${list} = `,
         source,
         ";\n",
-        checked,
-        open === undefined ? "" : `const ${open} = $.loops();\n`,
-        `${js}: for (let ${i} = 0, ${i}$n = ${length}; ${i} < ${i}$n; ${i}++) {\n`,
+        conversion,
+        tracedDepth === undefined ? "" : `const ${tracedDepth} = $.loops();\n`,
+        `${label}: for (let ${i} = 0, ${i}$n = ${length}; ${i} < ${i}$n; ${i}++) {\n`,
         this.tick(n.at, body),
-        open === undefined ? "" : `$.turn(${open}, ${value});\n`,
+        tracedDepth === undefined ? "" : `$.turn(${tracedDepth}, ${value.code});\n`,
         bindings,
         body,
         "}\n",
-        open === undefined ? "" : `$.leave(${open});\n`,
+        tracedDepth === undefined ? "" : `$.leave(${tracedDepth});\n`,
         otherwise === undefined ? "" : [`if (${length} === 0) {\n`, otherwise, "}\n"],
         "}\n",
       ];
     } finally {
       this.scope = outer;
     }
+  }
+
+  /** `list` and `i` name the JavaScript variables that hold the items and the position. */
+  private iteration(n: Statement & { kind: "range" }, { code, type }: Value, list: string, i: string): Iteration {
+    const site = this.site(n.subject.at);
+    const isForIn = n.key === undefined;
+    const needsPairs = (type.kind === "map" && !isForIn) || isString(type) || (type.kind === "any" && isUsed(n.key));
+    if (needsPairs) {
+      // `$.pairs` returns keys and values: the sorted keys of a map, or the byte offsets and runes of a string.
+      const [keyType, valueType] = pairTypes(type);
+      return {
+        source: [site, "$.pairs(", code, ")"],
+        conversion: "",
+        length: `${list}.values.length`,
+        key: { code: `$.keyAt(${list}, ${i})`, type: keyType },
+        value: { code: `${list}.values[${i}]`, type: valueType },
+      };
+    }
+    return {
+      // As in Go, ranging over an array iterates over a copy.
+      source: type.kind === "array" && isUsed(n.value) ? ["$.copy(", code, ")"] : code,
+      conversion: [`if (!R_isArray(${list})) `, site, `${list} = $.${isForIn ? "iterated" : "list"}(${list});\n`],
+      length: `${list}.length`,
+      key: { code: i, type: INT },
+      value: { code: `${list}[${i}]`, type: containedType(type) },
+    };
   }
 
   protected *switchStatement(n: Statement & { kind: "switch" }): Steps<Code> {
@@ -275,3 +278,11 @@ function pairTypes(type: Type): [key: Type, value: Type] {
   if (isString(type)) return [INT, RUNE];
   return [ANY, ANY];
 }
+
+function isIterable(type: Type): boolean {
+  if (isNumber(type) || isBool(type) || isNil(type)) return false;
+  return !["func", "host", "struct", "object", "void"].includes(type.kind);
+}
+
+/** Whether a loop variable is present and not `_`. */
+const isUsed = (x: Expression | undefined): boolean => x !== undefined && !(x.kind === "name" && x.name === "_");

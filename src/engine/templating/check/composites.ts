@@ -29,6 +29,12 @@ function property(key: Code): Code {
   return name ? [key, ": "] : ["[", key, "]: "];
 }
 
+/** An `any` and a host object are references already, so a pointer to one has the same type. */
+function pointerTo(code: Code, element: Type): Value {
+  const isReference = element.kind === "any" || element.kind === "host";
+  return { code, type: isReference ? element : { kind: "pointer", element } };
+}
+
 export abstract class Composites extends Comparisons {
   protected abstract expression(x: Expression, hint?: Type): Value;
   protected abstract borrowed(x: Expression): Value;
@@ -58,44 +64,51 @@ export abstract class Composites extends Comparisons {
   protected address(x: Expression & { kind: "unary" }, hint: Type | undefined): Value {
     let inner = x.x;
     while (inner.kind === "paren") inner = inner.x;
-    const pointer = (code: Code, element: Type): Value =>
-      element.kind === "any" || element.kind === "host"
-        ? { code, type: element }
-        : { code, type: { kind: "pointer", element } };
-
     if (inner.kind === "composite") {
       const wanted = hint?.kind === "pointer" ? hint.element : hint;
       const value = this.expression(inner, wanted);
       // Maps and slices are references already.
       if (!isValueType(value.type)) return value;
-      return pointer(["$.cell(", value.code, ")"], value.type);
+      return pointerTo(["$.cell(", value.code, ")"], value.type);
     }
-    const module =
-      inner.kind === "selector" && inner.x.kind === "name" ? this.scope.lookup(inner.x.name)?.exports : undefined;
-    if (inner.kind === "name" || (inner.kind === "selector" && module !== undefined)) {
-      const symbol = module === undefined ? this.scope.lookup(inner.name) : module.get(inner.name);
-      if (symbol?.kind === "macro" || symbol?.lazy !== undefined) {
-        const value = this.expression(inner);
-        return pointer(["$.cell(", value.code, ")"], value.type);
-      }
-      if (symbol?.kind !== "var") this.fail(x.at, `invalid operation: cannot take address of ${inner.name}`);
-      if (symbol.type.kind === "map" || symbol.type.kind === "any") return this.variable(symbol, true);
-      return this.variablePointer(inner, symbol);
+    if (inner.kind === "name") return this.addressOfSymbol(inner, this.scope.lookup(inner.name), x.at);
+    if (inner.kind === "selector" && inner.x.kind === "name") {
+      const exported = this.scope.lookup(inner.x.name)?.exports;
+      if (exported !== undefined) return this.addressOfSymbol(inner, exported.get(inner.name), x.at);
     }
-    if (inner.kind === "index" || inner.kind === "selector") {
-      const object = this.borrowed(inner.x);
-      const base = this.structOf(object, inner.at);
-      const { type } = base;
-      const key: Code = inner.kind === "selector" ? literal(inner.name) : this.expression(inner.index).code;
-      if (inner.kind === "selector" && type.kind === "struct") {
-        return pointer(["$.place(", base.code, ", ", key, ")"], this.field(type, inner.name, inner.at));
-      }
-      if (inner.kind === "index" && (type.kind === "slice" || type.kind === "array")) {
-        return pointer([this.site(x.at), "$.place(", base.code, ", ", key, ")"], type.element);
-      }
-      if (type.kind === "any") return this.expression(inner);
+    const part = inner.kind === "index" || inner.kind === "selector" ? this.addressOfPart(inner, x.at) : undefined;
+    return part ?? this.fail(x.at, "invalid operation: cannot take address of this expression");
+  }
+
+  /** Emits `&name` or `&module.name`. */
+  private addressOfSymbol(
+    x: Expression & { kind: "name" | "selector" },
+    symbol: Symbol_ | undefined,
+    at: number,
+  ): Value {
+    if (symbol?.kind === "macro" || symbol?.lazy !== undefined) {
+      const value = this.expression(x);
+      return pointerTo(["$.cell(", value.code, ")"], value.type);
     }
-    this.fail(x.at, "invalid operation: cannot take address of this expression");
+    if (symbol?.kind !== "var") this.fail(at, `invalid operation: cannot take address of ${x.name}`);
+    if (symbol.type.kind === "map" || symbol.type.kind === "any") return this.variable(symbol, true);
+    return this.variablePointer(x, symbol);
+  }
+
+  /** Emits `&list[i]` or `&s.field`. Returns undefined for a part without an address, such as a map's entry. */
+  private addressOfPart(x: Expression & { kind: "index" | "selector" }, at: number): Value | undefined {
+    const object = this.borrowed(x.x);
+    const base = this.structOf(object, x.at);
+    const { type } = base;
+    const key: Code = x.kind === "selector" ? literal(x.name) : this.expression(x.index).code;
+    if (x.kind === "selector" && type.kind === "struct") {
+      return pointerTo(["$.place(", base.code, ", ", key, ")"], this.field(type, x.name, x.at));
+    }
+    if (x.kind === "index" && (type.kind === "slice" || type.kind === "array")) {
+      return pointerTo([this.site(at), "$.place(", base.code, ", ", key, ")"], type.element);
+    }
+    if (type.kind === "any") return this.expression(x);
+    return undefined;
   }
 
   protected variablePointer(x: Expression, symbol: Symbol_): Value {
@@ -161,36 +174,38 @@ export abstract class Composites extends Comparisons {
     }
     if (type?.kind === "struct") return this.structLiteral(x, type);
     if (type !== undefined && isRecordType(type)) return this.recordLiteral(x, type);
-    if (type?.kind === "map") {
-      const { key: keyType, element: elementType } = type;
-      const seen = new Set<unknown>();
-      const pairs = x.elements.map((element) => {
-        if (element.key === undefined) this.fail(element.value.at, "missing key in map literal");
-        const key = this.expression(element.key, keyType);
-        if (key.constant !== undefined) {
-          const id = key.constant instanceof Fraction ? key.constant.toNumber() : key.constant;
-          if (seen.has(id)) this.fail(element.key.at, `duplicate key ${JSON.stringify(String(id))} in map literal`);
-          seen.add(id);
-        }
-        return [
-          this.convert(key, keyType, element.key.at, "map key"),
-          this.convert(this.expression(element.value, elementType), elementType, element.value.at, "map literal"),
-        ] as const;
-      });
-      if (isString(keyType) && pairs.length === 0 && elementType.kind !== "any") {
-        return this.tagged("R_dictionary()", type);
-      }
-      // A computed key makes even "__proto__" an own property.
-      if (isString(keyType)) {
-        return this.tagged(["{", commas(pairs.map(([key, value]): Code => [property(key), value])), "}"], type);
-      }
-      const entries = commas(pairs.map(([key, value]): Code => ["[", key, ", ", value, "]"]));
-      return this.tagged([this.site(x.at), "$.map([", entries, "])"], type);
-    }
+    if (type?.kind === "map") return this.mapLiteral(x, type);
     this.fail(
       x.at,
       type === undefined ? "missing type in composite literal" : `invalid composite literal type ${typeName(type)}`,
     );
+  }
+
+  private mapLiteral(x: Expression & { kind: "composite" }, type: Type & { kind: "map" }): Value {
+    const { key: keyType, element: elementType } = type;
+    const seen = new Set<unknown>();
+    const pairs = x.elements.map((element) => {
+      if (element.key === undefined) this.fail(element.value.at, "missing key in map literal");
+      const key = this.expression(element.key, keyType);
+      if (key.constant !== undefined) {
+        const id = key.constant instanceof Fraction ? key.constant.toNumber() : key.constant;
+        if (seen.has(id)) this.fail(element.key.at, `duplicate key ${JSON.stringify(String(id))} in map literal`);
+        seen.add(id);
+      }
+      return [
+        this.convert(key, keyType, element.key.at, "map key"),
+        this.convert(this.expression(element.value, elementType), elementType, element.value.at, "map literal"),
+      ] as const;
+    });
+    if (isString(keyType) && pairs.length === 0 && elementType.kind !== "any") {
+      return this.tagged("R_dictionary()", type);
+    }
+    // A computed key makes even "__proto__" an own property.
+    if (isString(keyType)) {
+      return this.tagged(["{", commas(pairs.map(([key, value]): Code => [property(key), value])), "}"], type);
+    }
+    const entries = commas(pairs.map(([key, value]): Code => ["[", key, ", ", value, "]"]));
+    return this.tagged([this.site(x.at), "$.map([", entries, "])"], type);
   }
 
   /**

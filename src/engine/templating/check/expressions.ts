@@ -380,8 +380,9 @@ export abstract class Expressions extends Composites {
       ];
       return { code, type: element };
     }
-    if (plainObject && isPlainProperty(name))
+    if (plainObject && isPlainProperty(name)) {
       return { code: this.plainMember(object.code, name, zero, at), type: element };
+    }
     return { code: [this.site(at), "$.get(", object.code, `, ${literal(name)}, `, zero, ")"], type: element };
   }
 

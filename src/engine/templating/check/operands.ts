@@ -25,7 +25,7 @@ export const asNanoseconds = (value: Value): Value =>
 
 export const asDuration = (value: Value): Value => ({ code: ["$.duration(", value.code, ")"], type: DURATION });
 
-/** The type of the items that `contains` looks for in a container. */
+/** The type of the items that `contains` looks for in a container, and that `for x in` yields. */
 export function containedType(container: Type): Type {
   if (container.kind === "map") return container.key;
   if (container.kind === "slice" || container.kind === "array") return container.element;

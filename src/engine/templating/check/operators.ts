@@ -218,8 +218,9 @@ export abstract class Operators extends Conversions {
     // A float variable may be divided by zero, which yields an infinity or NaN.
     const rejectsZero = (op === "/" || op === "%") && (isInteger(type) || left !== undefined);
     if (isRightZero && rejectsZero) this.fail(at, "invalid operation: division by zero");
-    if (isShift(op) && typeof right === "bigint" && right < 0n)
+    if (isShift(op) && typeof right === "bigint" && right < 0n) {
       this.fail(at, "invalid operation: negative shift count");
+    }
   }
 
   /** Computes an operation on two constants. */

@@ -44,9 +44,11 @@ function applyTrimMarkers(segments: readonly Segment[]): Ranges {
   return ranges;
 }
 
+/** Collects the tags of each line. If there is only one, and only whitespace around it, the line can be removed. */
 function applyLineRule(source: string, segments: readonly Segment[], ranges: Ranges): void {
   let scanned = 0;
   let lines = 1;
+  // Offsets only grow, so each character is scanned once.
   const lineAt = (offset: number): number => {
     for (; scanned < offset; scanned++) if (source.charCodeAt(scanned) === 10) lines++;
     return lines;
@@ -57,8 +59,9 @@ function applyLineRule(source: string, segments: readonly Segment[], ranges: Ran
   for (const segment of segments) {
     const text = segment.kind === "text" ? segment : undefined;
     // Text and comments belong to the line on which they end.
-    const here = lineAt(text !== undefined || segment.kind === "comment" ? segment.end : segment.at);
-    if (line < here || text?.end === source.length) {
+    const segmentLine = lineAt(text !== undefined || segment.kind === "comment" ? segment.end : segment.at);
+    const endsLine = line < segmentLine || text?.end === source.length;
+    if (endsLine) {
       const exempt = tags[0] === segments[0] && startsWithTrimmedLoop(segments);
       if (tags.length === 1 && !exempt && removesLine(tags[0]!)) removeLine(before, text, ranges);
       before = text;
@@ -82,7 +85,8 @@ function startsWithTrimmedLoop(segments: readonly Segment[]): boolean {
   for (const segment of segments) {
     if (segment.kind !== "statement") continue;
     const { tokens } = segment;
-    const word = tokens[tokens[1]?.text === ":" ? 2 : 0]?.text ?? "";
+    const hasLabel = tokens[1]?.text === ":";
+    const word = tokens[hasLabel ? 2 : 0]?.text ?? "";
     if (OPENS_BLOCK.has(word) || StatementParser.usingAt(tokens) >= 0) depth++;
     else if (word === "end" && --depth === 0) return segment.trimLeft;
   }
@@ -133,7 +137,9 @@ class LineProbe extends StatementParser {
 function removesLine({ kind, tokens, at, closeAt }: TagSegment): boolean {
   if (tokens.length === 0) return kind === "comment" || kind === "block";
   if (kind !== "show" && !keepsLine(tokens[0])) return true;
-  if (kind !== "block" && !tokens.some(({ text }) => text === "render" || text === "func")) return false;
+  // The first word has not decided. A render or a further statement still can, and finding those takes the parser.
+  const needsParsing = kind === "block" || tokens.some(({ text }) => text === "render" || text === "func");
+  if (!needsParsing) return false;
   const probe = new LineProbe(
     kind === "show" ? [{ kind: "keyword", text: "show", at, end: at }, ...tokens] : tokens,
     closeAt,

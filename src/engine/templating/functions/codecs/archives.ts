@@ -73,11 +73,29 @@ function safePath(name: string): string {
   return parts.join("/");
 }
 
+// The type flags of tar entries.
+const FILE_TYPES: ReadonlySet<string> = new Set(["0", "\0"]);
+const DIRECTORY = "5";
+const PAX_HEADER = "x";
+const PAX_GLOBAL_HEADER = "g";
+const GNU_LONG_NAME = "L";
+const GNU_LONG_LINK = "K";
+const METADATA_TYPES: ReadonlySet<string> = new Set([PAX_HEADER, PAX_GLOBAL_HEADER, GNU_LONG_NAME, GNU_LONG_LINK]);
+
+/** The ustar format keeps the directories of a long name in a second field. */
+function readEntryName(header: Buffer): string {
+  const name = field(header, 0, 100);
+  const isUstar = field(header, 257, 5) === "ustar";
+  const prefix = isUstar ? field(header, 345, 155) : "";
+  return prefix === "" ? name : `${prefix}/${name}`;
+}
+
 function untar(stream: Buffer): Map<string, string> {
   const files = new Map<string, string>();
   let entries = 0;
-  let total = 0;
-  let next: { path?: string | undefined; size?: number | undefined } = {};
+  let totalBytes = 0;
+  // Metadata entries describe the next file, whose own header has no room for a long name or a large size.
+  let overrides: { path?: string | undefined; size?: number | undefined } = {};
   let at = 0;
   for (;;) {
     if (at + BLOCK > stream.length) reject("the archive is truncated");
@@ -86,27 +104,29 @@ function untar(stream: Buffer): Map<string, string> {
     if (!hasValidChecksum(header)) reject("invalid tar archive");
     if (++entries > MAX_ENTRIES) reject(`the archive has more than ${MAX_ENTRIES} entries`);
     const type = String.fromCharCode(header[156]!);
-    const own = octal(header, 124, 12);
-    const size = "xgLK".includes(type) ? own : (next.size ?? own);
+    const headerSize = octal(header, 124, 12);
+    const size = METADATA_TYPES.has(type) ? headerSize : (overrides.size ?? headerSize);
     const body = stream.subarray(at + BLOCK, at + BLOCK + size);
     if (body.length < size) reject("the archive is truncated");
     at += BLOCK + Math.ceil(size / BLOCK) * BLOCK;
-    if (type === "x") {
-      Object.assign(next, paxRecords(body));
+    if (type === PAX_HEADER) {
+      Object.assign(overrides, paxRecords(body));
       continue;
     }
-    if (type === "L") {
-      next.path = field(body, 0, body.length);
+    if (type === GNU_LONG_NAME) {
+      overrides.path = field(body, 0, body.length);
       continue;
     }
-    if (type === "g" || type === "K") continue;
-    const prefix = field(header, 257, 5) === "ustar" ? field(header, 345, 155) : "";
-    const name = next.path ?? (prefix === "" ? field(header, 0, 100) : `${prefix}/${field(header, 0, 100)}`);
-    next = {};
-    if (type === "5" || ((type === "0" || type === "\0") && name.endsWith("/"))) continue;
-    if (type !== "0" && type !== "\0") reject(`the entry ${JSON.stringify(name)} is neither a file nor a directory`);
+    if (METADATA_TYPES.has(type)) continue;
+    const name = overrides.path ?? readEntryName(header);
+    overrides = {};
+    const isFile = FILE_TYPES.has(type);
+    const isDirectory = type === DIRECTORY || (isFile && name.endsWith("/"));
+    if (isDirectory) continue;
+    if (!isFile) reject(`the entry ${JSON.stringify(name)} is neither a file nor a directory`);
     if (size > MAX_FILE_BYTES) reject(`the file ${JSON.stringify(name)} is larger than ${MAX_FILE_BYTES} bytes`);
-    if ((total += size) > MAX_TOTAL_BYTES) reject(`the files are larger than ${MAX_TOTAL_BYTES} bytes in total`);
+    totalBytes += size;
+    if (totalBytes > MAX_TOTAL_BYTES) reject(`the files are larger than ${MAX_TOTAL_BYTES} bytes in totalBytes`);
     files.set(safePath(name), textOfBytes(body));
   }
 }

@@ -9,6 +9,7 @@ import { format, kindOf } from "../../runtime/text.ts";
 import { TypeTag } from "../../runtime/type-tags.ts";
 import { FloatValue, numberIn } from "../../runtime/values.ts";
 
+/** The groups are the flags, width, precision, argument index and verb. `*` takes a size from the arguments. */
 const DIRECTIVE = /%([-+# 0]*)([1-9]\d*|(?:\[\d+\])?\*)?(?:\.((?:\[\d+\])?\*|\d*))?(\[\d+\])?([a-zA-Z%])/g;
 
 interface Directive {
@@ -47,31 +48,38 @@ export function sprintf(runtime: Runtime, text: string, values: readonly unknown
   if (plain !== undefined) return plain;
   let next = 0;
   let reordered = false;
-  const take = (spec: string | undefined): unknown => {
+  // An explicit index, as in `%[2]d`, also moves the position for the directives after it.
+  const takeValue = (spec: string | undefined): unknown => {
     if (spec?.startsWith("[") === true) {
       next = Number.parseInt(spec.slice(1), 10) - 1;
       reordered = true;
     }
     return values[next++];
   };
-  const size = (spec: string): number => (spec.endsWith("*") ? Number(numberIn(take(spec))) : Number(spec));
+  const readSize = (spec: string): number => (spec.endsWith("*") ? Number(numberIn(takeValue(spec))) : Number(spec));
   const out = text.replace(
     DIRECTIVE,
     (
       _: string,
       flags: string,
-      w: string | undefined,
-      p: string | undefined,
+      widthSpec: string | undefined,
+      precisionSpec: string | undefined,
       index: string | undefined,
       verb: string,
     ) => {
       if (verb === "%") return "%";
-      let width = size(w ?? "0");
-      let precision = size(p ?? "-1");
+      let width = readSize(widthSpec ?? "0");
+      let precision = readSize(precisionSpec ?? "-1");
       let errors = "";
-      if (!Number.isInteger(width)) [width, errors] = [0, "%!(BADWIDTH)"];
-      if (!Number.isInteger(precision)) [precision, errors] = [-1, `${errors}%!(BADPREC)`];
-      const value = take(index);
+      if (!Number.isInteger(width)) {
+        width = 0;
+        errors += "%!(BADWIDTH)";
+      }
+      if (!Number.isInteger(precision)) {
+        precision = -1;
+        errors += "%!(BADPREC)";
+      }
+      const value = takeValue(index);
       if (value === undefined) return `${errors}%!${verb}(${index === undefined ? "MISSING" : "BADINDEX"})`;
       return errors + formatValue(runtime, value, { verb, flags, width, precision }, 0);
     },
@@ -101,6 +109,7 @@ function pad(runtime: Runtime, body: string, { verb, flags, width }: Directive):
   runtime.chargeText(missing);
   if (width < 0 || flags.includes("-")) return body + " ".repeat(missing);
   if (!flags.includes("0")) return " ".repeat(missing) + body;
+  // Zeros go between the sign or "0x" and the digits.
   const prefix = verb === "s" ? "" : /^[-+ ]?(?:0[xX])?/.exec(body)![0];
   return prefix + "0".repeat(missing) + body.slice(prefix.length);
 }
@@ -153,8 +162,11 @@ function formatInteger(n: bigint, { verb, flags, precision }: Directive): string
   if (verb === "U") return `U+${n.toString(16).toUpperCase().padStart(4, "0")}`;
   const base = BASES[verb];
   if (base === undefined) return undefined;
-  const digits = (n < 0n ? -n : n).toString(base[0]).padStart(Math.min(precision, 100), "0");
-  const text = (n < 0n ? "-" : plusSign(flags)) + (flags.includes("#") || verb === "O" ? base[1] : "") + digits;
+  const [radix, prefix] = base;
+  const sign = n < 0n ? "-" : plusSign(flags);
+  const hasPrefix = flags.includes("#") || verb === "O";
+  const digits = (n < 0n ? -n : n).toString(radix).padStart(Math.min(precision, 100), "0");
+  const text = sign + (hasPrefix ? prefix : "") + digits;
   return verb === "X" ? text.toUpperCase() : text;
 }
 
@@ -173,10 +185,13 @@ function quote(text: string, mark: string, flags: string): string {
   const escaped = text.replace(/["'\\]|[^ -~]/gu, (c) => {
     if (c === mark || c === "\\") return `\\${c}`;
     const point = c.codePointAt(0)!;
-    if (!/[\p{C}\p{Z}]/u.test(c) && (point < 0x80 || !flags.includes("+"))) return c;
+    const isPrintable = !/[\p{C}\p{Z}]/u.test(c);
+    if (isPrintable && (point < 0x80 || !flags.includes("+"))) return c;
+    // The control characters 7 to 13 have escapes of one letter.
     if (point >= 7 && point <= 13) return `\\${"abtnvfr"[point - 7]!}`;
     const hex = point.toString(16).padStart(8, "0");
-    if (point < 0x80 || (point >= 0xdc80 && point <= 0xdcff)) return `\\x${hex.slice(6)}`;
+    const isInvalidUtf8Byte = point >= 0xdc80 && point <= 0xdcff;
+    if (point < 0x80 || isInvalidUtf8Byte) return `\\x${hex.slice(6)}`;
     return point > 0xffff ? `\\U${hex}` : `\\u${hex.slice(4)}`;
   });
   return mark + escaped + mark;
