@@ -81,6 +81,8 @@ const ROUTES = {
   ),
   InvalidBackend: fails("Use a Service as the backend."),
   UnsupportedService: fails("Use a Service with endpoints, or an ExternalName that the settings allow."),
+  InvalidMiddleware: warns("Correct the field that the message names, or delete the Middleware if no route uses it."),
+  MiddlewareUnavailable: fails("Create or correct what the message names, or remove the Middleware from the route."),
   InvalidTimeout: warns("Use a duration such as 500ms, 30s or 5m."),
   TopologyIgnored: warns("Remove the setting that conflicts with zone-aware routing."),
   CanaryUnused: warns("Give the canary the host and path of a main Ingress, and another Service."),

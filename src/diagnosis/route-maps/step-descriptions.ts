@@ -1,5 +1,5 @@
-/** Describes route actions (steps) for operators, from the step catalog of the base library. */
-import { readFileSync } from "node:fs";
+/** Describes route actions (steps) for operators, from the step catalogs of the bundled libraries. */
+import { globSync, readFileSync } from "node:fs";
 import { packagePath } from "../../common/package-path.ts";
 import { parseYaml } from "../../engine/manifest/index.ts";
 
@@ -34,14 +34,21 @@ interface Catalog {
   readonly routeMaps: string;
 }
 
-const CATALOG = "charts/haptic/charts/libraries/base/route/step-catalog.yaml";
+const LIBRARIES = "charts/haptic/charts/libraries";
 
 let catalog: Catalog | undefined;
 
+function readCatalogFile(path: string): Catalog {
+  const [file] = parseYaml(readFileSync(packagePath(`${LIBRARIES}/${path}`), "utf8"));
+  return (file as { templatingSettings: { extraContext: Catalog } }).templatingSettings.extraContext;
+}
+
 function readCatalog(): Catalog {
   if (catalog === undefined) {
-    const [file] = parseYaml(readFileSync(packagePath(CATALOG), "utf8"));
-    catalog = (file as { templatingSettings: { extraContext: Catalog } }).templatingSettings.extraContext;
+    const base = readCatalogFile("base/route/step-catalog.yaml");
+    const optional = globSync("traefik/**/step-catalog.yaml", { cwd: packagePath(LIBRARIES) }).map(readCatalogFile);
+    const steps = [base, ...optional].flatMap(({ routeSteps }) => Object.entries(routeSteps));
+    catalog = { ...base, routeSteps: Object.fromEntries(steps) };
   }
   return catalog;
 }

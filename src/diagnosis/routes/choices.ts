@@ -46,7 +46,7 @@ function readStep({ name, values }: DecodedStep): { own: Fields; choices: Fields
 
 /** The last step that sets the backend decides. */
 function listShares(backend: string, steps: readonly DecodedStep[]): Share[] {
-  const step = steps.findLast(({ name }) => name === "backend" || stepFormat(name).choice !== undefined);
+  const step = steps.findLast(({ name }) => name === "backend" || namesOf(stepFormat(name).choice).includes("weight"));
   if (step === undefined) return [[backend, 1]];
   const { own, choices } = readStep(step);
   if (step.name === "backend") return [[own["name"] ?? backend, 1]];

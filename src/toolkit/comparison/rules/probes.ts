@@ -65,10 +65,10 @@ export function authorize(rule: Rule, probe: Probe): Probe {
   };
 }
 
-export const originOf = (rule: Rule): string => exampleOrigin(wordsOf(rule, /cors$/, "origins")[0]);
+export const originOf = (rule: Rule): string => exampleOrigin(wordsOf(rule, /cors$|^allow_origin$/, "origins")[0]);
 
 export const networksOf = ({ settings }: Rule): Network[] =>
-  ofKind(settings, /^(allow|deny)$/).flatMap(({ fields }) => fields["list"]?.networks ?? []);
+  ofKind(settings, /^(allow(_hop)?|deny)$/).flatMap(({ fields }) => fields["list"]?.networks ?? []);
 
 function sensitivitiesOf(rule: Rule): Sensitivities {
   const headersOf = (step: RegExp, directive: RegExp): string[] => [
@@ -84,7 +84,7 @@ function sensitivitiesOf(rule: Rule): Sensitivities {
     origin: originOf(rule),
     requestHeaders: headersOf(/_request_header$/, /^(more_input_headers|proxy_set_header)$/),
     responseHeaders: headersOf(/_response_header$/, /^(proxy_hide_header|more_headers|add_header)$/),
-    statuses: wordsOf(rule, /^error_pages$/, "statuses")
+    statuses: wordsOf(rule, /^(error|status)_pages$/, "statuses")
       .map(Number)
       .filter((status) => status >= 200),
     clients: networksOf(rule)

@@ -10,6 +10,8 @@ import { type Field, hidden, ifSet, type Setting, shown, valueOf } from "./setti
 /** These follow from other settings. */
 const IMPLIED_FLAG = /^(|hsts|implicit|external-auth|nginx-snippet|waf[-=].*)$/;
 const IMPLIED_STEP = /^(authorize|service|groups|grpc_backend)$/;
+/** These only hold the steps for the HTTP port, or for the HTTPS port. */
+const PORT_STEP = /^port_(guards|filters)$/;
 /** A template may check any other flag in a rule of its own. */
 const HARMLESS_FLAG = /^(silent|nginx|nginx-underscores)$/;
 
@@ -67,6 +69,11 @@ export class RouteSettings {
     const settings: Setting[] = [];
     let checks: string[] = [];
     for (const step of this.#data.steps(chain)) {
+      if (PORT_STEP.test(step.name)) {
+        const [port, steps = ""] = decodeStep(step.text).values;
+        settings.push(...this.#ofChain(steps).map((each) => ({ ...each, label: `${each.label} on port ${port}` })));
+        continue;
+      }
       const own = this.ofStep(step);
       if (!IMPLIED_STEP.test(step.name)) settings.push(...own);
       if (this.#catalog[step.name]?.check) checks.push(own[0].label);

@@ -10,8 +10,17 @@ templateSnippets:
       {%- import "util-route-access" for BodySizeWarning -%}
       {%- import "util-route-filters" for IsHeaderValue, IsModifiableHeader -%}
       {%%
+        // The library traefik checks and translates these among a rule's own filters.
+        var isMiddleware = func(each RouteFilter) bool {
+          if each["type"] != "ExtensionRef" {
+            return false
+          }
+          kinds := render "traefik-extension-kinds" default ""
+          return split(kinds, " ") contains each.extensionRef.group + "/" + each.extensionRef.kind
+        }
+
         var allFilters = func(rule RouteRule) []RouteFilter {
-          filters := rule.filters
+          filters := rule.filters | reject(each => isMiddleware(each))
           for _, ref := range rule.backendRefs {
             filters = append(filters, ref.filters...)
           }

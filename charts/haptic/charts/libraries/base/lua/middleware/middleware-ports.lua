@@ -1,0 +1,17 @@
+-- Runs steps only for the requests of the HTTP port, or of the HTTPS port.
+
+local R = Routes
+
+-- Returns "http" or "https". Unlike txn.scheme, no proxy's header changes it.
+function R.client_port(txn)
+  local is_https = R.is_true(txn.f:ssl_fc()) or txn.sf:so_name():find("offload", 1, true) or R.is_subrequest(txn)
+  return is_https and "https" or "http"
+end
+
+for _, handlers in ipairs({ R.prepare, R.request, R.response }) do
+  function handlers.port_guards(context, step)
+    local port, steps = table.unpack(step.choices)
+    return port == R.client_port(context.txn) and R.run(handlers, context, R.decode_chain(steps))
+  end
+  handlers.port_filters = handlers.port_guards
+end

@@ -1,0 +1,71 @@
+templateSnippets:
+  util-traefik-errors:
+    template: |
+      {%- import "util-route-backends" for ErrorPages, ErrorPagesSteps -%}
+      {%- import "util-route-filters" for Filter -%}
+      {%- import "util-service-backend" for UseService -%}
+      {%- import "util-traefik-middleware" -%}
+      {%%
+        // The error statuses in a text such as 404 or 500-599.
+        var readRange = func(m Middleware, field string, text string) []string {
+          if not regex_search(text, `^[1-9]\d\d(-[1-9]\d\d)?$`) {
+            Invalid(m, field, "must list statuses or ranges, such as 404 and 500-599")
+            return nil
+          }
+          first, last, statuses := toint(text[:3]), toint(text[len(text) - 3:]), []string{}
+          if first < 400 {
+            Ignore(m, field + " below 400")
+          }
+          for status := max(first, 400); status <= min(last, 599); status++ {
+            statuses = append(statuses, tostring(status))
+          }
+          return statuses
+        }
+
+        var ReadErrors = func(m Middleware, settings any) {
+          service, rewrites := settings.service, []string{}
+          statuses := unique(toStringSlice(settings.status) | flat_map(text => readRange(m, "status", text)))
+          for text in keys(settings.statusRewrites) {
+            replacement := tostring(settings.statusRewrites[text])
+            if not regex_search(replacement, `^[2-5]\d\d$`) {
+              Invalid(m, "statusRewrites", "must have values from 200 to 599")
+            }
+            for status in readRange(m, "statusRewrites", text) {
+              rewrites = append(rewrites, status + "=" + replacement)
+            }
+          }
+          namespace, target := m.namespace, "/" + trimPrefix(strip(tostring(settings.query)), "/")
+          if service.namespace {
+            namespace = service.namespace
+          }
+          switch {
+          case not service.name:
+            Invalid(m, "service.name", "is required")
+          case service.kind and service.kind != "Service":
+            Unsupported(m, "service.kind", "must be Service")
+          case service.scheme and service.scheme != "http":
+            Unsupported(m, "service.scheme", "must be http. Set the Service port's appProtocol instead")
+          case namespace != m.namespace and extraContext.traefik.allowCrossNamespace != true:
+            Unsupported(m, "service.namespace", "needs extraContext.traefik.allowCrossNamespace")
+          case not regex_search(target, `^[!"$-~]+$`):
+            Unsupported(m, "query", "must be a percent-encoded path with an optional query")
+          }
+          m.settings = map[string]any{
+            "namespace": namespace, "service": service.name, "port": tostring(service.port), "target": target,
+            "statuses": join(statuses, " "), "rewrites": join(unique(rewrites), " "),
+            "forwarded": join(fallback(settings.errorRequestHeaders, []any{"*"}), " "),
+          }
+        }
+
+        // Returns the steps, or else a problem.
+        var ErrorsSteps = func(m Middleware) (string, string) {
+          pages := m.settings
+          backend := UseService(pages.namespace, pages.service, pages.port, nil)
+          if backend.Reason != "" {
+            return "", "spec.errors.service: " + backend.Message
+          }
+          // This adds the rules of the hop that replaces responses.
+          _ = ErrorPagesSteps(ErrorPages{Backend: backend.Name})
+          return Filter("status_pages", backend.Name, pages.statuses, pages.target, pages.rewrites, pages.forwarded), ""
+        }
+      %%}

@@ -1,0 +1,179 @@
+/** The Middlewares that reject requests, and those of entry points, compared with the real Traefik. */
+import { createHash } from "node:crypto";
+import * as assert from "uvu/assert";
+import { opaque } from "../../annotations/fixtures.ts";
+import { ingress, issue, startBackend, workload } from "../../harness/index.ts";
+import { basic, BCRYPT } from "../../routes/site.ts";
+import { differentialSuite, routing } from "../differential.ts";
+import { middleware } from "../objects.ts";
+import { headersLike, requestsFor, sites, using } from "./sites.ts";
+
+function answer({ headers }, response) {
+  response.statusCode = Number(headers["x-verdict"] ?? 200);
+  response.setHeader("x-user", "ann").setHeader("x-auth-group", ["a", "b"]).setHeader("set-cookie", ["a=1", "b=2"]);
+  response.setHeader("location", "/login?a=1").setHeader("content-type", "text/plain").end("verdict");
+}
+const identity = await issue(["localhost", "secure.default.svc"]);
+const web = await startBackend("web");
+const auth = await startBackend("auth", { handle: answer });
+const secure = await startBackend("secure", { handle: answer, tls: { cert: identity.certificate, key: identity.key } });
+
+/** Traefik cannot resolve a Service's name here, and HAPTIC calls no loopback address, so each gets its own URLs. */
+function authTable(address, secureAddress) {
+  const asking = (more) => ({ forwardAuth: { address: `${address}/check?a=$host`, ...more } });
+  const changes = { headers: { customRequestHeaders: { "X-A": "set" }, customResponseHeaders: { "X-A": "set" } } };
+  const strip = { stripPrefix: { prefixes: ["/api"] } };
+  return {
+    plain: asking({}),
+    ordered: [strip, changes, asking({ authResponseHeaders: ["X-User", "X-Role"], trustForwardHeader: true })],
+    first: [asking({ authResponseHeadersRegex: "^X-(Auth-|Role)", headerField: "X-User" }), strip, changes],
+    distrust: [strip, asking({ trustForwardHeader: false })],
+    listed: [strip, asking({ authRequestHeaders: ["X-Verdict"], trustForwardHeader: true })],
+    cookies: asking({ addAuthCookiesToResponse: ["b"], preserveLocationHeader: true }),
+    body: asking({ forwardBody: true, maxBodySize: 100, preserveRequestMethod: true }),
+    signin: asking({ authSigninURL: "https://login.test/" }),
+    verified: asking({ address: secureAddress, tls: { caSecret: "ca" } }),
+    unverified: asking({ address: secureAddress, tls: { insecureSkipVerify: true } }),
+    untrusted: asking({ address: secureAddress }),
+  };
+}
+const AUTH = authTable("http://auth.default.svc", "https://secure.default.svc:80");
+const TRAEFIK_AUTH = authTable(`http://localhost:${auth.port}`, `https://localhost:${secure.port}`);
+
+const PROXY = "127.0.0.9";
+const sourceRange = ["127.0.0.2", "192.0.2.0/25", "2001:db8::/33"];
+const ADDRESSES = {
+  allow: { ipAllowList: { sourceRange } },
+  white: { ipWhiteList: { sourceRange } },
+  status: { ipAllowList: { sourceRange, rejectStatusCode: 404 } },
+};
+const STRATEGIES = {
+  last: { ipAllowList: { sourceRange, ipStrategy: { depth: 1 } } },
+  second: { ipAllowList: { sourceRange, ipStrategy: { depth: 2 } } },
+  skipping: { ipAllowList: { sourceRange, ipStrategy: { excludedIPs: ["10.0.0.0/8"] } } },
+};
+const PASSWORDS = {
+  file: { basicAuth: { secret: "file" } },
+  typed: { basicAuth: { secret: "typed", realm: "Staff only", headerField: "X-User", removeHeader: true } },
+};
+const limit = (sourceCriterion) => ({ rateLimit: { average: 1, period: "1h", burst: 3, sourceCriterion } });
+const LIMITS = {
+  rate: limit(),
+  keyed: limit({ requestHeaderName: "X-Key" }),
+  hostwide: limit({ requestHost: true }),
+  unlimited: { rateLimit: { average: 0 } },
+};
+
+const sha = createHash("sha1").update("secret").digest("base64");
+const guardOptions = {
+  objects: [
+    [web, auth, secure].map((backend) => workload(backend)),
+    opaque("file", { users: `ann:${BCRYPT}\n\nbob:{SHA}${sha}\n` }),
+    { ...opaque("typed", { username: "bob", password: "secret" }), type: "kubernetes.io/basic-auth" },
+    opaque("ca", { "tls.ca": identity.ca }),
+    sites({ ...ADDRESSES, ...STRATEGIES, ...PASSWORDS, ...LIMITS }),
+    sites({
+      size: { buffering: { maxRequestBodyBytes: 50_000 } },
+      hosts: { headers: { allowedHosts: ["hosts.test"], hostsProxyHeaders: ["X-Site"] } },
+    }),
+    middleware("team-a/office.only", ADDRESSES.allow),
+    using("foreign", "team-a-office-only@kubernetescrd"),
+  ],
+  hapticOnly: sites(AUTH),
+  traefikOnly: sites(TRAEFIK_AUTH),
+  extraContext: { trustedProxies: [PROXY] },
+  flags: ["web", "websecure"].map((name) => `--entryPoints.${name}.forwardedHeaders.trustedIPs=${PROXY}`),
+};
+
+differentialSuite("Middlewares that guard", guardOptions, (test) => {
+  test("forwardAuth asks the same question, and passes on the same answer", async ({ same }) => {
+    const spoofed = { "x-role": "admin", "x-forwarded-uri": "/open", "x-forwarded-host": "open.test", "x-a": "client" };
+    const variants = [
+      ...[200, 204, 302, 401, 403].map((status) => ({ path: "/api/a?b", headers: { "x-verdict": status, ...spoofed } })),
+      { method: "POST", body: "text" },
+    ];
+    const described = /^x-(a|real-ip|forwarded-(for|host|method|prefix|proto|uri))$/;
+    await same(requestsFor(AUTH, variants), ({ outcome, echo, headers, body }) => [
+      auth.requests.splice(0).map((each) => [each.method, each.url, each.body, headersLike(described, each.headers)]),
+      [outcome, echo?.url, echo?.body, headersLike(/^x-(a|user|role|auth-.*)$/, echo?.headers)],
+      [body === "verdict", headersLike(/^(x-(a|user)|set-cookie)$/, headers)],
+      headers.location?.replace(/(localhost|\w+\.default\.svc)(:\d+)?/, "AUTH"),
+    ]);
+  });
+
+  test("an allow list admits the same clients, also from another namespace", async ({ same }) => {
+    const variants = ["127.0.0.2", "127.0.0.3"].map((from) => ({ from, headers: { "x-forwarded-for": "192.0.2.1" } }));
+    const answers = await same(requestsFor({ foreign: 1, ...ADDRESSES, ...STRATEGIES }, variants));
+    assert.equal([answers[0].outcome, answers[2].outcome], ["web", 403]);
+  });
+
+  test("ipStrategy picks the same address from a trusted proxy's list", async ({ same }) => {
+    const lists = ["192.0.2.1", "192.0.2.1, 10.0.0.1", "10.0.0.1,192.0.2.200", "2001:db8::1", "2001:db8:8000::", "bad"];
+    const variants = lists.map((list) => ({ from: PROXY, headers: { "x-forwarded-for": list } }));
+    await same(requestsFor(STRATEGIES, [{ from: PROXY }, ...variants]));
+  });
+
+  test("basicAuth admits the same users", async ({ same }) => {
+    const logins = [{}, basic("ann"), basic("ann", "wrong"), basic("bob", "secret"), basic("bob", "secret")];
+    const variants = logins.map(({ headers }) => ({ headers: { ...headers, "x-user": "root" } }));
+    await same(requestsFor(PASSWORDS, variants), ({ outcome, headers, echo }) => [
+      outcome,
+      headers["www-authenticate"],
+      headersLike(/^(x-user|authorization)$/, echo?.headers),
+    ]);
+  });
+
+  test("rateLimit admits one burst for each source", async ({ same }) => {
+    const clients = [{}, {}, {}, {}, { from: "127.0.0.2" }, { headers: { "x-key": "a" } }];
+    const answers = await same(requestsFor(LIMITS, clients).map((each) => ({ ...each, tls: each.host < "l" })));
+    assert.is(answers[3].outcome, 429);
+  });
+
+  test("buffering limits bodies, also those of unknown length", async ({ same }) => {
+    const variants = [50_000, 50_001].flatMap((size) =>
+      [{}, { "transfer-encoding": "chunked" }].map((headers) => ({ method: "POST", headers, body: "a".repeat(size) })),
+    );
+    assert.is((await same(requestsFor({ size: 1 }, variants))).at(-1).outcome, 413);
+  });
+
+  test("allowedHosts serves the same hosts", async ({ same }) => {
+    const requests = ["hosts.test", "hosts.test:81", { host: "hosts.test", headers: { "x-site": "a.test" } }];
+    assert.equal(await same(requests, ({ outcome }) => outcome === "web"), [true, true, false, false, false, false]);
+  });
+});
+
+const marking = (value) => ({
+  headers: { customRequestHeaders: { "X-A": value }, customResponseHeaders: { "X-A": value } },
+});
+const ENTRY_POINTS = {
+  web: { middlewares: ["edge-prefix@kubernetescrd"] },
+  websecure: { middlewares: ["edge-mark@kubernetescrd", "default-pages@kubernetescrd", "edge-office@kubernetescrd"] },
+};
+const failing = await startBackend("failing", { handle: (_, response) => (response.statusCode = 500) });
+const entryPointOptions = {
+  objects: [
+    [web, failing].map((backend) => workload(backend)),
+    middleware("edge/prefix", { addPrefix: { prefix: "/plain" } }),
+    middleware("edge/mark", marking("edge")),
+    middleware("edge/office", ADDRESSES.allow),
+    middleware("pages", { errors: { status: ["403", "500"], query: "/{status}", service: { name: "web", port: 80 } } }),
+    sites({ own: [marking("own"), { stripPrefix: { prefixes: ["/plain"] } }] }),
+    ingress("bare", { "bare.test/": "web", "failing.test/": "failing" }),
+  ],
+  settings: { entryPoints: ENTRY_POINTS },
+  flags: Object.entries(ENTRY_POINTS).map(
+    ([name, { middlewares }]) => `--entryPoints.${name}.http.middlewares=${middlewares.join(",")}`,
+  ),
+};
+
+differentialSuite("Middlewares of entry points", entryPointOptions, (test) => {
+  test("they run on their own port, around those of the route", async ({ same }) => {
+    const variants = ["127.0.0.2", "127.0.0.3"].map((from) => ({ from, path: "/a" }));
+    await same(requestsFor({ own: 1, bare: 1, failing: 1 }, variants), (response) => [
+      response.status,
+      routing(response),
+      response.headers["x-a"],
+      response.echo?.headers["x-a"],
+    ]);
+  });
+});
