@@ -98,6 +98,14 @@ test("with nodeAddresses enabled, the controller's ClusterRole grants access to 
   assert.deepEqual([watched.has("nodes"), watched.has("pods")], [true, false]);
 });
 
+test("with traefik enabled, the controller may read and validates the Middlewares of both API groups", async () => {
+  const { get } = await render({ controller: { templateLibraries: { traefik: { enabled: true } } } });
+  for (const { rules } of [get("ClusterRole"), get("ValidatingWebhookConfiguration").webhooks[0]]) {
+    const groups = rules.filter(({ resources }) => resources.includes("middlewares")).flatMap((rule) => rule.apiGroups);
+    assert.deepEqual(groups.sort(), ["traefik.containo.us", "traefik.io"]);
+  }
+});
+
 test("Helm values for probes and annotations apply separately to the controller Deployment and the HAProxy Deployment", async () => {
   const postStart = { exec: { command: ["true"] } };
   const preStop = { exec: { command: ["sh", "-c", 'echo "$0"; exit 1', "a b; $HOME"] } };

@@ -74,7 +74,7 @@ podSuite("Middlewares", options, (test) => {
       [allow("192.0.2.1"), 403],
       [allow("127.0.0.0/8"), "web"],
       [{ basicAuth: { secret: "users" } }, 401],
-      [asking("http://auth"), 418],
+      [asking("http://auth"), "auth"],
       [{ redirectScheme: { scheme: "https" } }, 302],
       [{ redirectRegex: { regex: "admin", replacement: "a", permanent: true } }, 301],
       [{ headers: { allowedHosts: ["a.test"] } }, 403],
