@@ -44,7 +44,8 @@ const wasRefused = (status = "", rule: Rule | undefined): boolean =>
 /** Examples cannot show that an expression or a condition still matches all that the former rule did. */
 function mayEscapeGuards(before: Rule, after: Rule): boolean {
   if (before.conditions.length > 0 || before.match === "regex" || after.match === "regex") return isGuarded(before);
-  const selectsClients = ({ kind, isGuard }: Setting): boolean => isGuard && !/^(hsts|(https|scheme)_redirect)$/.test(kind);
+  const selectsClients = ({ kind, isGuard }: Setting): boolean =>
+    isGuard && !/^(hsts|(https|scheme)_redirect)$/.test(kind);
   return after.conditions.length > 0 && before.settings.some(selectsClients);
 }
 

@@ -85,7 +85,9 @@ const UNRELATED = {
 
 test("the table has every resource that a bundled library watches", () => {
   // test/libraries/traefik/ covers Traefik's kinds.
-  const watched = Object.values(readLibraries(ROOT).watchedResources).filter(({ apiVersions }) => !apiVersions?.[0].startsWith("traefik.")).map(({ resources }) => resources);
+  const watched = Object.values(readLibraries(ROOT).watchedResources)
+    .filter(({ apiVersions }) => !apiVersions?.[0].startsWith("traefik."))
+    .map(({ resources }) => resources);
   assert.equal([...new Set(watched)].sort(), [...ROUTES, ...Object.keys(UNRELATED)].sort());
 });
 

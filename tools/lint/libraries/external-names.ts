@@ -21,8 +21,8 @@ export const EXTERNAL_FIELDS: readonly string[] = [
   ...words("clears_cors ignores_client request_edits set_uri users"),
   // For snippets that were written for 0.2.0.
   ...words("JWT limitScope metadataPath"),
-  // A key of a Secret, and NGINX's units of time.
-  ...words("auth M y"),
+  // Keys of Secrets, and NGINX's units of time.
+  ...words("auth password username M y"),
 ];
 
 export const EXTERNAL_LUA_FIELDS: readonly string[] = [

@@ -49,7 +49,8 @@ async function outcomes(pod) {
   return [await pod.outcome("shop.test", options), await pod.outcome("shop.gateway.test", options)];
 }
 
-const options = { libraries: ["traefik"], extraContext: { traefik: { ignoredPlugins: ["theme"] } } };
+// Both libraries need the hop that counts bodies.
+const options = { libraries: ["traefik", "nginx-ingress"], extraContext: { traefik: { ignoredPlugins: ["theme"] } } };
 
 podSuite("Middlewares", options, (test) => {
   test("a missing Middleware closes its routes, which fall to no wider rule", async (pod) => {
@@ -66,7 +67,10 @@ podSuite("Middlewares", options, (test) => {
     );
     assert.deepEqual([...(await outcomes(pod)), await pod.outcome("shop.test")], [503, 503, "web"]);
     const [{ conditions }] = statusOf(await pod.libraries.render(), "HTTPRoute", "shop").parents;
-    assert.deepEqual(conditions.map(({ reason }) => reason), ["Accepted", "MiddlewareUnavailable"]);
+    assert.deepEqual(
+      conditions.map(({ reason }) => reason),
+      ["Accepted", "MiddlewareUnavailable"],
+    );
   });
 
   test("edits take effect without a reload", async (pod, version) => {
@@ -97,7 +101,11 @@ podSuite("Middlewares", options, (test) => {
       await pod.apply(rendered);
       assert.deepEqual([...(await outcomes(pod)), await pod.outcome("shop.test")], [503, 503, "web"], part);
       const events = rendered.events.filter((event) => event.startsWith("MiddlewareUnavailable"));
-      assert.deepEqual(events.map((event) => event.includes(part)), [true, true], `${part}\n${events.join("\n")}`);
+      assert.deepEqual(
+        events.map((event) => event.includes(part)),
+        [true, true],
+        `${part}\n${events.join("\n")}`,
+      );
       assert.doesNotMatch(rendered.events.join("\n"), /hunter2/);
     }
   });
@@ -117,7 +125,14 @@ podSuite("Middlewares", options, (test) => {
 
   test("the webhook denies only what Traefik could not run either", async ({ libraries }) => {
     const objects = [allow("office"), { plugin: { bouncer: {} } }].map((spec, i) => middleware(`new-${i}`, spec));
-    const decisions = await libraries.review(...objects, using("early", "later@kubernetescrd"), routeUsing("early", "a"));
-    assert.deepEqual(decisions.map(({ allowed }) => allowed), [false, true, true, true]);
+    const decisions = await libraries.review(
+      ...objects,
+      using("early", "later@kubernetescrd"),
+      routeUsing("early", "a"),
+    );
+    assert.deepEqual(
+      decisions.map(({ result }) => result),
+      ["denied", "allowed", "allowed", "allowed"],
+    );
   });
 });

@@ -176,6 +176,9 @@ differentialSuite("Middlewares that change traffic", { objects }, (test) => {
     const variants = ["text/html", "text/css"].flatMap((type) =>
       ["gzip", "identity"].map((encoding) => ({ headers: { "x-type": type, "accept-encoding": encoding } })),
     );
-    assert.is((await same(requestsFor(COMPRESSION, variants), ({ headers }) => headers["content-encoding"]))[0], "gzip");
+    assert.is(
+      (await same(requestsFor(COMPRESSION, variants), ({ headers }) => headers["content-encoding"]))[0],
+      "gzip",
+    );
   });
 });

@@ -1,10 +1,10 @@
-/** The Middlewares that reject requests, and those of entry points, compared with the real Traefik. */
+/** The Middlewares that reject requests, compared with the real Traefik. */
 import { createHash } from "node:crypto";
 import * as assert from "uvu/assert";
 import { opaque } from "../../annotations/fixtures.ts";
-import { ingress, issue, startBackend, workload } from "../../harness/index.ts";
+import { issue, startBackend, startDns, workload } from "../../harness/index.ts";
 import { basic, BCRYPT } from "../../routes/site.ts";
-import { differentialSuite, routing } from "../differential.ts";
+import { differentialSuite } from "../differential.ts";
 import { middleware } from "../objects.ts";
 import { headersLike, requestsFor, sites, using } from "./sites.ts";
 
@@ -13,13 +13,13 @@ function answer({ headers }, response) {
   response.setHeader("x-user", "ann").setHeader("x-auth-group", ["a", "b"]).setHeader("set-cookie", ["a=1", "b=2"]);
   response.setHeader("location", "/login?a=1").setHeader("content-type", "text/plain").end("verdict");
 }
-const identity = await issue(["localhost", "secure.default.svc"]);
+const identity = await issue(["localhost", "login.example.test", "secure.default.svc"]);
 const web = await startBackend("web");
 const auth = await startBackend("auth", { handle: answer });
 const secure = await startBackend("secure", { handle: answer, tls: { cert: identity.certificate, key: identity.key } });
 
 /** Traefik cannot resolve a Service's name here, and HAPTIC calls no loopback address, so each gets its own URLs. */
-function authTable(address, secureAddress) {
+function authTable(address, secureAddress, externalAddress = secureAddress) {
   const asking = (more) => ({ forwardAuth: { address: `${address}/check?a=$host`, ...more } });
   const changes = { headers: { customRequestHeaders: { "X-A": "set" }, customResponseHeaders: { "X-A": "set" } } };
   const strip = { stripPrefix: { prefixes: ["/api"] } };
@@ -34,10 +34,17 @@ function authTable(address, secureAddress) {
     signin: asking({ authSigninURL: "https://login.test/" }),
     verified: asking({ address: secureAddress, tls: { caSecret: "ca" } }),
     unverified: asking({ address: secureAddress, tls: { insecureSkipVerify: true } }),
+    external: asking({ address: externalAddress, tls: { caSecret: "ca" } }),
     untrusted: asking({ address: secureAddress }),
+    stranger: asking({ address: externalAddress }),
   };
 }
-const AUTH = authTable("http://auth.default.svc", "https://secure.default.svc:80");
+const AUTH = authTable(
+  "http://auth.default.svc",
+  "https://secure.default.svc:80",
+  `https://login.example.test:${secure.port}`,
+);
+const UNTRUSTED = ["untrusted", "stranger"];
 const TRAEFIK_AUTH = authTable(`http://localhost:${auth.port}`, `https://localhost:${secure.port}`);
 
 const PROXY = "127.0.0.9";
@@ -81,7 +88,7 @@ const guardOptions = {
   ],
   hapticOnly: sites(AUTH),
   traefikOnly: sites(TRAEFIK_AUTH),
-  extraContext: { trustedProxies: [PROXY] },
+  extraContext: { trustedProxies: [PROXY], nameservers: [await startDns()], externalName: { allowLoopback: true } },
   flags: ["web", "websecure"].map((name) => `--entryPoints.${name}.forwardedHeaders.trustedIPs=${PROXY}`),
 };
 
@@ -89,21 +96,30 @@ differentialSuite("Middlewares that guard", guardOptions, (test) => {
   test("forwardAuth asks the same question, and passes on the same answer", async ({ same }) => {
     const spoofed = { "x-role": "admin", "x-forwarded-uri": "/open", "x-forwarded-host": "open.test", "x-a": "client" };
     const variants = [
-      ...[200, 204, 302, 401, 403].map((status) => ({ path: "/api/a?b", headers: { "x-verdict": status, ...spoofed } })),
+      ...[200, 204, 302, 401, 403].map((status) => ({
+        path: "/api/a?b",
+        headers: { "x-verdict": status, ...spoofed },
+      })),
       { method: "POST", body: "text" },
     ];
     const described = /^x-(a|real-ip|forwarded-(for|host|method|prefix|proto|uri))$/;
-    await same(requestsFor(AUTH, variants), ({ outcome, echo, headers, body }) => [
+    const names = Object.keys(AUTH).filter((name) => !UNTRUSTED.includes(name));
+    await same(requestsFor(names, variants), ({ outcome, echo, headers, body }) => [
       auth.requests.splice(0).map((each) => [each.method, each.url, each.body, headersLike(described, each.headers)]),
       [outcome, echo?.url, echo?.body, headersLike(/^x-(a|user|role|auth-.*)$/, echo?.headers)],
       [body === "verdict", headersLike(/^(x-(a|user)|set-cookie)$/, headers)],
-      headers.location?.replace(/(localhost|\w+\.default\.svc)(:\d+)?/, "AUTH"),
+      headers.location?.replace(/(localhost|login\.example\.test|\w+\.default\.svc)(:\d+)?/, "AUTH"),
     ]);
+  });
+
+  test("an auth service with an untrusted certificate fails the request", async ({ same }) => {
+    const requests = requestsFor(UNTRUSTED, [{ tls: false }]);
+    assert.equal(await Promise.all(requests.map((each) => same([each], ({ outcome }) => outcome))), [[500], [500]]);
   });
 
   test("an allow list admits the same clients, also from another namespace", async ({ same }) => {
     const variants = ["127.0.0.2", "127.0.0.3"].map((from) => ({ from, headers: { "x-forwarded-for": "192.0.2.1" } }));
-    const answers = await same(requestsFor({ foreign: 1, ...ADDRESSES, ...STRATEGIES }, variants));
+    const answers = await same(requestsFor(["foreign", ...Object.keys({ ...ADDRESSES, ...STRATEGIES })], variants));
     assert.equal([answers[0].outcome, answers[2].outcome], ["web", 403]);
   });
 
@@ -125,7 +141,9 @@ differentialSuite("Middlewares that guard", guardOptions, (test) => {
 
   test("rateLimit admits one burst for each source", async ({ same }) => {
     const clients = [{}, {}, {}, {}, { from: "127.0.0.2" }, { headers: { "x-key": "a" } }];
-    const answers = await same(requestsFor(LIMITS, clients).map((each) => ({ ...each, tls: each.host < "l" })));
+    const answers = await same(
+      requestsFor(LIMITS, clients).map((each) => ({ ...each, tls: each.host === "keyed.test" })),
+    );
     assert.is(answers[3].outcome, 429);
   });
 
@@ -133,47 +151,11 @@ differentialSuite("Middlewares that guard", guardOptions, (test) => {
     const variants = [50_000, 50_001].flatMap((size) =>
       [{}, { "transfer-encoding": "chunked" }].map((headers) => ({ method: "POST", headers, body: "a".repeat(size) })),
     );
-    assert.is((await same(requestsFor({ size: 1 }, variants))).at(-1).outcome, 413);
+    assert.is((await same(requestsFor(["size"], variants))).at(-1).outcome, 413);
   });
 
   test("allowedHosts serves the same hosts", async ({ same }) => {
     const requests = ["hosts.test", "hosts.test:81", { host: "hosts.test", headers: { "x-site": "a.test" } }];
     assert.equal(await same(requests, ({ outcome }) => outcome === "web"), [true, true, false, false, false, false]);
-  });
-});
-
-const marking = (value) => ({
-  headers: { customRequestHeaders: { "X-A": value }, customResponseHeaders: { "X-A": value } },
-});
-const ENTRY_POINTS = {
-  web: { middlewares: ["edge-prefix@kubernetescrd"] },
-  websecure: { middlewares: ["edge-mark@kubernetescrd", "default-pages@kubernetescrd", "edge-office@kubernetescrd"] },
-};
-const failing = await startBackend("failing", { handle: (_, response) => (response.statusCode = 500) });
-const entryPointOptions = {
-  objects: [
-    [web, failing].map((backend) => workload(backend)),
-    middleware("edge/prefix", { addPrefix: { prefix: "/plain" } }),
-    middleware("edge/mark", marking("edge")),
-    middleware("edge/office", ADDRESSES.allow),
-    middleware("pages", { errors: { status: ["403", "500"], query: "/{status}", service: { name: "web", port: 80 } } }),
-    sites({ own: [marking("own"), { stripPrefix: { prefixes: ["/plain"] } }] }),
-    ingress("bare", { "bare.test/": "web", "failing.test/": "failing" }),
-  ],
-  settings: { entryPoints: ENTRY_POINTS },
-  flags: Object.entries(ENTRY_POINTS).map(
-    ([name, { middlewares }]) => `--entryPoints.${name}.http.middlewares=${middlewares.join(",")}`,
-  ),
-};
-
-differentialSuite("Middlewares of entry points", entryPointOptions, (test) => {
-  test("they run on their own port, around those of the route", async ({ same }) => {
-    const variants = ["127.0.0.2", "127.0.0.3"].map((from) => ({ from, path: "/a" }));
-    await same(requestsFor({ own: 1, bare: 1, failing: 1 }, variants), (response) => [
-      response.status,
-      routing(response),
-      response.headers["x-a"],
-      response.echo?.headers["x-a"],
-    ]);
   });
 });

@@ -1,6 +1,5 @@
 import { ingress } from "../../harness/index.ts";
-import { httpRoute } from "../../routes/site.ts";
-import { backendRef } from "../../gateway/objects.ts";
+import { route, rule } from "../../gateway/objects.ts";
 import { middleware, traefikAnnotations } from "../objects.ts";
 
 /** An Ingress for NAME.test with this text as its annotation router.middlewares. */
@@ -21,12 +20,17 @@ export function routeUsing(name, ...names) {
     type: "ExtensionRef",
     extensionRef: { group: "traefik.io", kind: "Middleware", name: each },
   }));
-  return httpRoute(name, `${name}.gateway.test`, [{ filters, backendRefs: [backendRef("web")] }]);
+  // Traefik expects the defaults that an API server adds.
+  const parentRefs = [{ group: "gateway.networking.k8s.io", kind: "Gateway", name: "edge" }];
+  const rules = [rule({ path: { type: "PathPrefix", value: "/" } }, "web", { filters })];
+  return route(name, rules, { parentRefs, hostnames: [`${name}.gateway.test`] });
 }
 
-/** Each variant of a request for the host of each name. */
-export const requestsFor = (table, variants) =>
-  Object.keys(table).flatMap((name) => variants.map((variant) => ({ host: `${name}.test`, ...variant })));
+/** Each variant of a request for the host of each name, or of each key of a table. */
+export const requestsFor = (names, variants) =>
+  (Array.isArray(names) ? names : Object.keys(names)).flatMap((name) =>
+    variants.map((variant) => ({ host: `${name}.test`, ...variant })),
+  );
 
 export const headersLike = (pattern, headers = {}) =>
   Object.fromEntries(Object.entries(headers).filter(([name]) => pattern.test(name)));

@@ -76,7 +76,6 @@ test("haptic explain follows Middlewares of both API groups, from files without 
     input: JSON.stringify({ apiVersion: "v1", kind: "List", items }),
     encoding: "utf8",
   });
-  console.log(stdout,stderr)
   assert.match(stdout + stderr, /Removes the first prefix[^]*Asks an auth service/);
   assert.doesNotMatch(stdout, /hunter2/);
 });

@@ -100,11 +100,13 @@ templateSnippets:
   traefik-watch-traefikIngressRoutes: {requires: [traefikIngressRoutes], template: traefikIngressRoutes}
   traefik-watch-containousIngressRoutes: {requires: [containousIngressRoutes], template: containousIngressRoutes}
   traefik-watch-traefikIngressRouteTCPs: {requires: [traefikIngressRouteTCPs], template: traefikIngressRouteTCPs}
-  traefik-watch-containousIngressRouteTCPs: {requires: [containousIngressRouteTCPs], template: containousIngressRouteTCPs}
+  traefik-watch-containousIngressRouteTCPs:
+    {requires: [containousIngressRouteTCPs], template: containousIngressRouteTCPs}
   traefik-watch-traefikMiddlewareTCPs: {requires: [traefikMiddlewareTCPs], template: traefikMiddlewareTCPs}
   traefik-watch-containousMiddlewareTCPs: {requires: [containousMiddlewareTCPs], template: containousMiddlewareTCPs}
   traefik-watch-traefikServersTransports: {requires: [traefikServersTransports], template: traefikServersTransports}
-  traefik-watch-containousServersTransports: {requires: [containousServersTransports], template: containousServersTransports}
+  traefik-watch-containousServersTransports:
+    {requires: [containousServersTransports], template: containousServersTransports}
   traefik-watch-traefikTLSOptions: {requires: [traefikTLSOptions], template: traefikTLSOptions}
   traefik-watch-containousTLSOptions: {requires: [containousTLSOptions], template: containousTLSOptions}
   traefik-watch-traefikTLSStores: {requires: [traefikTLSStores], template: traefikTLSStores}

@@ -42,41 +42,6 @@ templateSnippets:
       {%- import "util-route-filters" for IsHeaderValue -%}
       {%- import "util-traefik-middleware" -%}
       {%%
-        const allowList = `sourceRange:list rejectStatusCode:number ipStrategy:object ipStrategy.depth:number
-          ipStrategy.excludedIPs:list`
-
-        // The fields of each supported kind, as PATH:TYPE. A field of the type `tuning` is ignored.
-        var KnownFields = map[string]string{
-          "addPrefix": "prefix:text",
-          "basicAuth": "secret:text realm:text removeHeader:bool headerField:name",
-          "buffering": "maxRequestBodyBytes:number",
-          "chain": "middlewares:references",
-          "compress": "excludedContentTypes:list includedContentTypes:list encodings:list",
-          "errors": `status:list statusRewrites:map query:text errorRequestHeaders:names service:object
-            service.name:text service.namespace:text service.port:text service.kind:text service.scheme:text`,
-          "forwardAuth": `address:text trustForwardHeader:bool authResponseHeaders:names authResponseHeadersRegex:text
-            authRequestHeaders:names addAuthCookiesToResponse:names headerField:name forwardBody:bool
-            maxBodySize:number preserveLocationHeader:bool preserveRequestMethod:bool authSigninURL:text
-            maxResponseBodySize:tuning tls:object tls.caSecret:text tls.insecureSkipVerify:bool tls.caOptional:tuning`,
-          "headers": `customRequestHeaders:map customResponseHeaders:map accessControlAllowCredentials:bool
-            accessControlAllowHeaders:list accessControlAllowMethods:list accessControlAllowOriginList:list
-            accessControlAllowOriginListRegex:list accessControlExposeHeaders:list accessControlMaxAge:number
-            addVaryHeader:bool allowedHosts:list hostsProxyHeaders:names sslProxyHeaders:map stsSeconds:number
-            stsIncludeSubdomains:bool stsPreload:bool forceSTSHeader:bool frameDeny:bool customFrameOptionsValue:lines
-            contentTypeNosniff:bool browserXssFilter:bool customBrowserXSSValue:lines contentSecurityPolicy:lines
-            contentSecurityPolicyReportOnly:lines publicKey:lines referrerPolicy:lines permissionsPolicy:lines
-            isDevelopment:bool`,
-          "ipAllowList": allowList,
-          "ipWhiteList": allowList,
-          "rateLimit": `average:number period:text burst:number redis:tuning sourceCriterion:object
-            sourceCriterion.requestHeaderName:name sourceCriterion.requestHost:bool sourceCriterion.ipStrategy:tuning`,
-          "redirectRegex": "regex:text replacement:text permanent:bool",
-          "redirectScheme": "scheme:text port:text permanent:bool",
-          "replacePath": "path:text",
-          "replacePathRegex": "regex:text replacement:text",
-          "stripPrefix": "prefixes:list forceSlash:bool",
-        }
-
         // An unknown field of these kinds could be a restriction.
         var guards = []string{"basicAuth", "chain", "forwardAuth", "ipAllowList", "ipWhiteList", "rateLimit"}
 
@@ -135,19 +100,15 @@ templateSnippets:
 
         // Reports the fields that are unknown or have another type. Messages leave out values, which may be secret.
         var CheckFields = func(m Middleware, settings any) {
-          types := map[string]string{}
-          for entry in regexp(`(\S+):(\w+)`).FindAllSubmatch(KnownFields[m.kind], -1) {
-            types[entry[1]] = entry[2]
-          }
-          check := func(field string, value any) {
+          check := func(field string, value any, kind string) {
             switch {
             case isNil(value):
-            case types[field] == "" and guards contains m.kind:
+            case kind == "" and guards contains m.kind:
               Unsupported(m, field, "is not supported. Remove it")
-            case types[field] == "" or types[field] == "tuning":
+            case kind == "" or kind == "tuning":
               Ignore(m, field)
-            case not hasType(value, types[field]):
-              Unsupported(m, field, "must be " + expectations[types[field]])
+            case not hasType(value, kind):
+              Unsupported(m, field, "must be " + expectations[kind])
             }
           }
           if not hasType(settings, "object") {
@@ -155,10 +116,14 @@ templateSnippets:
             return
           }
           for field in keys(settings) {
-            check(field, settings[field])
-            if types[field] == "object" and m.problem == "" {
-              for inner in keys(settings[field]) {
-                check(field + "." + inner, settings[field][inner])
+            value, known := settings[field], extraContext.traefikMiddlewareFields[m.kind][field]
+            if not hasType(known, "object") {
+              check(field, value, tostring(known))
+            } else if not hasType(value, "object") {
+              check(field, value, "object")
+            } else {
+              for inner in keys(value) {
+                check(field + "." + inner, value[inner], tostring(known[inner]))
               }
             }
           }

@@ -36,7 +36,7 @@ templateSnippets:
       {%- import "util-traefik-forward-auth" for ReadForwardAuth -%}
       {%- import "util-traefik-headers" for ReadHeaders -%}
       {%- import "util-traefik-middleware" -%}
-      {%- import "util-traefik-middleware-fields" for CheckFields, KnownFields -%}
+      {%- import "util-traefik-middleware-fields" for CheckFields -%}
       {%- import "util-traefik-paths" for ReadRedirect, ReadRewrite -%}
       {%%
         const maxBytes = 65536
@@ -98,7 +98,7 @@ templateSnippets:
             readPlugins(m, settings)
           case tuningKinds contains m.kind:
             Ignore(m, "")
-          case KnownFields not contains m.kind:
+          case extraContext.traefikMiddlewareFields not contains m.kind:
             Unsupported(m, "", "is not supported. Remove the Middleware from its routes")
           case len(toJSON(settings)) > maxBytes:
             Unsupported(m, "", "is larger than 64 KiB. Shorten it")

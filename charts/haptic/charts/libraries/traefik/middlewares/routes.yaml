@@ -1,5 +1,6 @@
 # Gives Ingresses and Gateway API routes their Middlewares. These run after the steps of annotations and policies.
 templateSnippets:
+  # Inherits: ingress, options, rank
   ingress-options-600-traefik-middlewares:
     template: |
       {%%-
@@ -10,6 +11,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: annotation, ingress, options, rank, written
   traefik-ingress-middlewares:
     template: |
       {%- import "util-traefik-middlewares" for MiddlewareUse, UseMiddlewares -%}
@@ -24,6 +26,7 @@ templateSnippets:
         options["compressedTypes"] = chain.CompressedTypes
       -%%}
 
+  # Inherits: options, route
   ingress-route-600-traefik-middlewares:
     template: |
       {%- import "util-route-backends" for RespondStep, Response -%}
@@ -36,6 +39,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: options, serverOpts
   backend-directives-600-traefik-compression:
     template: |
       {%- import "util-traefik-compression" for Compress -%}
@@ -46,6 +50,7 @@ templateSnippets:
     template: traefik.io/Middleware traefik.containo.us/Middleware
 
   # A listener counts as the entry points of its protocol.
+  # Inherits: attachment, object, route, rule
   gateway-route-600-traefik-middlewares:
     template: |
       {%- import "util-names" for AgeRank -%}
@@ -81,6 +86,7 @@ templateSnippets:
         }
       -%%}
 
+  # Inherits: hop, serverOpts, settings
   gateway-backend-700-traefik-compression:
     template: |
       {%- import "util-traefik-compression" for Compress -%}

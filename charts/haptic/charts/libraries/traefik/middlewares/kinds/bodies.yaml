@@ -3,7 +3,7 @@ templatingSettings:
   extraContext:
     routeSteps:
       # Its script is always loaded with this library.
-      count_body: {feature: ""}
+      count_body: {fields: "limit:int", feature: ""}
 
 templateSnippets:
   util-traefik-bodies:
