@@ -16,11 +16,13 @@ import type { BusEventOf } from "./events.ts";
 export const httpContentReads = ["PLAN.RENDERED", "GRAPH.WARMED", "ITERATION.ACCEPTED", "TERM.ENDED"] as const;
 
 interface HttpContentInput {
+  /** Whether there is content to validate or to drop. Promotion makes validated content visible to renders. */
   readonly isPromotionDue: () => boolean;
+  /** Whether a template calls `http.KeySet`, which fetches the keys that verify JWTs. */
   readonly usesKeySets: () => boolean;
 }
 
-const providedMs = fromPromise<number>(() => Promise.reject(new Error("this actor is provided by the wiring")));
+const providedByWiring = fromPromise<number>(() => Promise.reject(new Error("this actor is provided by the wiring")));
 const outputMs = ({ event }: { event: { output: number } }) => ({ ms: event.output });
 const logError = { type: "logError", params: ({ event }: { event: { error: unknown } }) => event } as const;
 
@@ -30,11 +32,19 @@ export const httpContentMachine = setup({
     events: {} as BusEventOf<(typeof httpContentReads)[number]> | { readonly type: "SOURCES.CHANGED" },
     input: {} as HttpContentInput,
   },
-  actors: { sources: fromCallback(() => {}), schedule: providedMs, promote: providedMs },
+  actors: {
+    /** Sends SOURCES.CHANGED. */
+    sources: fromCallback(() => {}),
+    /** Starts the downloads that are due. Resolves to the milliseconds until the next one, or Infinity. */
+    schedule: providedByWiring,
+    /** Validates new content, and accepts it if it passes. Resolves to the milliseconds that this took. */
+    promote: providedByWiring,
+  },
   actions: {
     // Wait at most a day, because timers overflow after 24 days.
     storeNextFetchDelay: assign((_, { ms }: { ms: number }) => ({ dueMs: Math.min(Math.ceil(ms), 86_400_000) })),
     storeDuration: assign((_, { ms }: { ms: number }) => ({ tookMs: ms })),
+    /** Asks the agents for the key sets in which HAProxy has missed a key. */
     pollRefreshRequests: () => {},
     disconnectAgents: () => {},
     logError: (_args, _params: { error: unknown }) => {},

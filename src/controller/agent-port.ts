@@ -1,6 +1,6 @@
 /**
- * The part of the agent's HTTP API that the controller uses. `connection.ts` implements it, and tests use fakes. An
- * apply is the request that updates a pod to a plan, which is the output of one render.
+ * The part of the agent's HTTP API that the controller uses. `deploy/agents/connection.ts` implements it, and tests use
+ * fakes. An apply is the request that updates a pod to a plan, which is the output of one render.
  */
 import type { AgentState, ApplyResult, Conflict, FailingServer, Manifest, OutcomeReport } from "../agent/api.ts";
 

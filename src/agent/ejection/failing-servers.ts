@@ -20,8 +20,9 @@ export interface FailingServersDeps {
   readonly watched: () => ReadonlyMap<string, readonly string[]>;
 }
 
-interface Tracked {
+interface TrackedServer {
   readonly stats: ServerStats;
+  /** "down" and "ejected" come from HAProxy's stats, the others from a probe. Undefined if no failure is known. */
   state: FailingServer["state"] | undefined;
   needsProbe: boolean;
   probedAt: number;
@@ -30,7 +31,7 @@ interface Tracked {
 export class FailingServers {
   readonly #deps: FailingServersDeps;
   /** The servers of the backends that have had a problem, least recently read first. */
-  readonly #backends = new Map<string, Map<string, Tracked>>();
+  readonly #backends = new Map<string, Map<string, TrackedServer>>();
   #nextScanAt = -Infinity;
   #refreshing: Promise<void> | undefined;
 
@@ -40,6 +41,7 @@ export class FailingServers {
 
   /** Rejects while HAProxy does not respond. */
   async list(): Promise<FailingServer[]> {
+    // Concurrent requests share one refresh.
     this.#refreshing ??= this.#read()
       .then(() => this.#probe())
       .finally(() => (this.#refreshing = undefined));
@@ -49,10 +51,11 @@ export class FailingServers {
     );
   }
 
-  get #tracked(): Tracked[] {
+  get #tracked(): TrackedServer[] {
     return [...this.#backends.values()].flatMap((servers) => Array.from(servers.values()));
   }
 
+  /** Reads all servers if a scan is due, and otherwise only the backends that are watched or have a failing server. */
   async #read(): Promise<void> {
     const { connect, monotonic } = this.#deps;
     const session = await connect();
@@ -90,16 +93,20 @@ export class FailingServers {
     const hasNewFailure = enabled.some(
       ({ name, connectionFailures: count }) => count > 0 && count !== before?.get(name)?.stats.connectionFailures,
     );
-    const track = (stats: ServerStats): Tracked => {
+    const track = (stats: ServerStats): TrackedServer => {
       if (stats.isDown) {
         return { stats, state: ejected.includes(stats.name) ? "ejected" : "down", needsProbe: false, probedAt: 0 };
       }
       const previous = before?.get(stats.name);
+      // A server with a new address is another pod, so it inherits nothing.
       const { state, needsProbe = false, probedAt = 0 } = previous?.stats.address === stats.address ? previous : {};
+      // HAProxy counts this server as up, so only the next probe can clear a failed one.
+      const hasFailedProbe = state === "refusing" || state === "unreachable";
+      const wasFailing = state !== undefined;
       return {
         stats,
-        state: state === "refusing" || state === "unreachable" ? state : undefined,
-        needsProbe: hasNewFailure || needsProbe || state !== undefined,
+        state: hasFailedProbe ? state : undefined,
+        needsProbe: hasNewFailure || needsProbe || wasFailing,
         probedAt,
       };
     };

@@ -33,7 +33,9 @@ interface InPlaceRequest {
   readonly baseline: RenderPlan;
   readonly diff: PlanDiff;
   readonly options: DiffOptions;
+  /** The agent's `worker_ops_plan_id`: the worker's state, or "" from a failed operation until the reload. */
   readonly workerOps: string;
+  /** The states that the worker may be in. */
   readonly known: readonly KnownWorker[];
 }
 
@@ -63,42 +65,59 @@ const fitsOneUpdate = (ops: readonly Op[]): boolean =>
   ops.filter(({ kind }) => kind === "backend_add").length <= MAX_NEW_BACKENDS &&
   JSON.stringify(ops).length <= MAX_OPS_BYTES;
 
-/**
- * Returns the operations and the worker states that can result. After a failed operation, `workerOps` is "" until the
- * reload. That worker still gets changes, but its state is marked as assumed unless its agent reported it.
- */
-export function inPlaceChange({ plan, baseline, diff, options, workerOps, known }: InPlaceRequest): InPlaceChange {
-  const serverOps = workerOps !== "" && diff.inPlaceOps.length <= LIMITS.opsPerBatch ? diff.inPlaceOps : [];
+/** The worker's state before this change. After a failed operation it is only assumed, unless the agent reported it. */
+function findCurrentView({ baseline, workerOps, known }: InPlaceRequest): WorkerView {
+  const hasFailedOp = workerOps === "";
+  const worker = hasFailedOp ? known[0] : known.find(({ id }) => id === workerOps);
+  const view = worker?.view ?? workerView(baseline, workerOps !== baseline.id);
+  const isUnconfirmed = hasFailedOp && worker?.isReported !== true;
+  return { ...view, isAssumed: view.isAssumed || isUnconfirmed };
+}
+
+/** The change from `view` to the plan, without the new backends if need be. Undefined if even that is too large. */
+function diffWithinLimits({ plan, diff, options }: InPlaceRequest, view: WorkerView): InPlaceDiff | undefined {
+  const isLarge = diff.reloads.some(({ rule }) => rule === "many-operations" || rule === "many-backends");
+  const withoutNewBackends = { ...options, agentOps: options.agentOps.difference(new Set(["backend_add"])) };
+  const attempts = isLarge ? [withoutNewBackends] : [options, withoutNewBackends];
+  for (const attempt of attempts) {
+    const change = diffInPlace(plan, view, attempt);
+    if (fitsOneUpdate(change.ops)) return change;
+  }
+  return undefined;
+}
+
+/** Returns the operations and the worker states that can result. */
+export function inPlaceChange(request: InPlaceRequest): InPlaceChange {
+  const { plan, baseline, diff, options, workerOps, known } = request;
+  const hasFailedOp = workerOps === "";
+  const serverOps = !hasFailedOp && diff.inPlaceOps.length <= LIMITS.opsPerBatch ? diff.inPlaceOps : [];
+  const idAfter = (ops: readonly Op[]): string => (ops.length > 0 ? partialId(plan) : workerOps);
+
+  // An older agent changes only servers in place.
   if (options.features?.has("in_place_files") !== true) {
     return { ops: serverOps, definitions: definitionsBetween(serverOps, baseline, plan), workers: [] };
   }
 
-  const isLarge = diff.reloads.some(({ rule }) => rule === "many-operations" || rule === "many-backends");
-  const withoutNewBackends = { ...options, agentOps: options.agentOps.difference(new Set(["backend_add"])) };
-  const diffFrom = (view: WorkerView): InPlaceDiff | undefined =>
-    (isLarge ? [withoutNewBackends] : [options, withoutNewBackends])
-      .values()
-      .map((each) => diffInPlace(plan, view, each))
-      .find(({ ops }) => fitsOneUpdate(ops));
-  const idAfter = (ops: readonly Op[]): string => (ops.length > 0 ? partialId(plan) : workerOps);
-
-  const found = workerOps === "" ? known[0] : known.find(({ id }) => id === workerOps);
-  const last = found?.view ?? workerView(baseline, workerOps !== baseline.id);
-  const before = { ...last, isAssumed: last.isAssumed || (workerOps === "" && found?.isReported !== true) };
-  const change = diffFrom(before);
-  if (change !== undefined && !known.some(({ mayLackGuards }) => mayLackGuards)) {
+  // The usual case: one update takes the worker from its current state as close to the plan as it can get.
+  const currentView = findCurrentView(request);
+  const catchUp = diffWithinLimits(request, currentView);
+  const hasMissedChange = known.some(({ mayLackGuards }) => mayLackGuards);
+  if (catchUp !== undefined && !hasMissedChange) {
     const workers = [
-      { id: idAfter(change.ops), view: change.view },
-      { id: workerOps, view: before },
+      { id: idAfter(catchUp.ops), view: catchUp.view },
+      { id: workerOps, view: currentView },
     ];
-    return { ops: change.ops, definitions: change.definitions, workers };
+    return { ops: catchUp.ops, definitions: catchUp.definitions, workers };
   }
-  // A worker that is too far behind to catch up still gets the newest change, except for its new servers.
-  const newest = change ?? (last.base.id === baseline.id ? undefined : diffFrom(workerView(baseline, true)));
-  const ops = (newest?.ops ?? serverOps).filter((op) => !startsServer(op));
+
+  // A worker that is too far behind to catch up still gets the change since the baseline, or else that of the servers.
+  const isBehindBaseline = currentView.base.id !== baseline.id;
+  const partial = catchUp ?? (isBehindBaseline ? diffWithinLimits(request, workerView(baseline, true)) : undefined);
+  // The missed change may have added a guard, such as a password check, so no new server may get requests.
+  const ops = (partial?.ops ?? serverOps).filter((op) => !startsServer(op));
   return {
     ops,
-    definitions: newest?.definitions ?? definitionsBetween(ops, baseline, plan),
-    workers: [{ id: idAfter(ops), view: newest?.view ?? workerView(plan, true), mayLackGuards: true }],
+    definitions: partial?.definitions ?? definitionsBetween(ops, baseline, plan),
+    workers: [{ id: idAfter(ops), view: partial?.view ?? workerView(plan, true), mayLackGuards: true }],
   };
 }

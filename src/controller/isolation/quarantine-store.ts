@@ -69,8 +69,13 @@ const sortBySize = <T>(items: readonly T[]): { item: T; size: number }[] =>
   items.map((item) => ({ item, size: Buffer.byteLength(JSON.stringify(item)) })).sort((a, b) => a.size - b.size);
 
 function fittingKeySets(keySets: readonly StoredKeySet[]): StoredKeySet[] {
-  let total = 0;
-  return sortBySize(keySets).flatMap(({ item, size }) => ((total += size) <= MAX_KEY_SET_BYTES ? [item] : []));
+  const kept: StoredKeySet[] = [];
+  let totalBytes = 0;
+  for (const { item, size } of sortBySize(keySets)) {
+    totalBytes += size;
+    if (totalBytes <= MAX_KEY_SET_BYTES) kept.push(item);
+  }
+  return kept;
 }
 
 /** Earlier releases stored HAProxy's messages with the input that they quote. */
@@ -84,7 +89,7 @@ export class QuarantineStore {
   readonly #target: ResourceTarget;
   readonly #name: string;
   /** Digest of the content that was last read or written. */
-  #stored = "";
+  #storedDigest = "";
 
   constructor(ports: Ports) {
     this.#ports = ports;
@@ -103,14 +108,14 @@ export class QuarantineStore {
 
   /** A missing, forbidden or damaged Secret counts as empty. Rejects when the API server cannot be reached. */
   async read(signal: AbortSignal): Promise<StoredQuarantine> {
-    this.#stored = "";
+    this.#storedDigest = "";
     try {
       const { data } = await this.#ports.kube.get(this.#target, this.#name, signal);
       const packed = Buffer.from(isRecord(data) ? String(data[KEY]) : "", "base64");
       const text = (await promisify(gunzip)(packed)).toString();
       const stored = JSON.parse(text) as StoredQuarantine & { readonly format: unknown };
       if (stored.format !== FORMAT || !Array.isArray(stored.records)) throw new TypeError("unknown format");
-      this.#stored = sha256(text);
+      this.#storedDigest = sha256(text);
       return { ...stored, records: stored.records.map(maskRecord) };
     } catch (error) {
       signal.throwIfAborted();
@@ -126,23 +131,30 @@ export class QuarantineStore {
     }
   }
 
-  /** Returns how many records and key sets did not fit. */
+  /** Writes the Secret unless it is unchanged. Returns how many records and key sets did not fit. */
   async write(
     { validated, records, keySets = [], watches, unreadable }: StoredQuarantine,
     configUid: string,
     signal: AbortSignal,
   ): Promise<number> {
-    const sorted = sortBySize(records).map(({ item }) => item);
-    const fitting = fittingKeySets(keySets);
-    for (let count = sorted.length; ; count = Math.floor(count * 0.75)) {
-      const text = serialize({ validated, records: sorted.slice(0, count), keySets: fitting, watches, unreadable });
-      if (sha256(text) !== this.#stored) {
+    const smallestFirst = sortBySize(records).map(({ item }) => item);
+    const keptKeySets = fittingKeySets(keySets);
+    // The size is known only after compression, so drop the largest quarter of the records until the rest fits.
+    for (let keptCount = smallestFirst.length; ; keptCount = Math.floor(keptCount * 0.75)) {
+      const text = serialize({
+        validated,
+        records: smallestFirst.slice(0, keptCount),
+        keySets: keptKeySets,
+        watches,
+        unreadable,
+      });
+      if (sha256(text) !== this.#storedDigest) {
         const packed = await promisify(gzip)(text);
         if (packed.length > MAX_BYTES) continue;
         await this.#apply(packed, configUid, signal);
-        this.#stored = sha256(text);
+        this.#storedDigest = sha256(text);
       }
-      return sorted.length - count + keySets.length - fitting.length;
+      return smallestFirst.length - keptCount + keySets.length - keptKeySets.length;
     }
   }
 

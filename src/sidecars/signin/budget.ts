@@ -15,20 +15,26 @@ const isForDomain = (name: string): boolean => name.startsWith("__Secure-");
 export function withinBudget({ cookies, details, host }: ClientRequest, setCookies: readonly string[]): string[] {
   const changes = setCookies.map((line) => line.split(/[=;]/, 2) as [string, string]);
   const cookiesAfterResponse = new Map([...cookies, ...changes]);
-  let names = [...cookiesAfterResponse.keys()].filter(
+  // An empty value deletes a cookie. One session can span several cookies.
+  let keptNames = [...cookiesAfterResponse.keys()].filter(
     (name) => cookiesAfterResponse.get(name) !== "" && sessionIdIn(name) !== undefined,
   );
   const sizeOf = (list: readonly string[]): number =>
     list.reduce((sum, name) => sum + `${name}=${cookiesAfterResponse.get(name)}; `.length, 0);
 
   const newSessionIds = new Set(changes.filter(([, value]) => value !== "").map(([name]) => sessionIdIn(name)));
-  const evictionOrder = new Set([...details.getAll("unknown"), ...names.map(sessionIdIn)]).difference(newSessionIds);
+  // route-sign-in.lua lists the sessions whose client is not configured.
+  const orphanedIds = details.getAll("unknown");
+  // Browsers send older cookies first.
+  const evictionOrder = new Set([...orphanedIds, ...keptNames.map(sessionIdIn)]).difference(newSessionIds);
   const deletions: string[] = [];
   for (const id of evictionOrder) {
-    const isDomainFull = sizeOf(names.filter(isForDomain)) > MAX_DOMAIN_BYTES || sizeOf(names) > MAX_TOTAL_BYTES;
-    const isHostFull = sizeOf(names) > MAX_HOST_BYTES;
-    const evicted = names.filter((name) => sessionIdIn(name) === id && (isForDomain(name) ? isDomainFull : isHostFull));
-    names = names.filter((name) => !evicted.includes(name));
+    const isDomainFull =
+      sizeOf(keptNames.filter(isForDomain)) > MAX_DOMAIN_BYTES || sizeOf(keptNames) > MAX_TOTAL_BYTES;
+    const isHostFull = sizeOf(keptNames) > MAX_HOST_BYTES;
+    const isOverBudget = (name: string): boolean => (isForDomain(name) ? isDomainFull : isHostFull);
+    const evicted = keptNames.filter((name) => sessionIdIn(name) === id && isOverBudget(name));
+    keptNames = keptNames.filter((name) => !evicted.includes(name));
     deletions.push(...evicted.flatMap((name) => deleteCookie(name, host)));
   }
   return [...setCookies, ...deletions];

@@ -29,10 +29,12 @@ export class WorkQueue {
   readonly #ready = new Map<string, Task>();
   readonly #delayed = new Map<string, { readonly task: Task; readonly dueAt: number }>();
   readonly #running = new Set<string>();
-  readonly #attempts = new Map<string, number>();
+  readonly #failureCounts = new Map<string, number>();
+  /** No delayed task is due before this time. */
   #nextDueAt = Infinity;
-  #wake = (): void => {};
-  /** Called when the next task is due earlier than before. */
+  /** Makes a running `drain` look for tasks again, because one was added or has ended. */
+  #resumeDrain = (): void => {};
+  /** Called when the next task is due earlier than before, so that the machine can reset its timer. */
   onQueued = (): void => {};
 
   constructor(options: WorkQueueOptions) {
@@ -55,20 +57,22 @@ export class WorkQueue {
       if (dueAt >= this.#nextDueAt) return;
       this.#nextDueAt = dueAt;
     }
-    this.#wake();
+    this.#resumeDrain();
     if (!hadReady) this.onQueued();
   }
 
+  /** The time until `drain` should be called. Infinity if nothing is scheduled. */
   dueInMs(): number {
     return this.#ready.size > 0 ? 0 : Math.max(0, Math.ceil(this.#nextDueAt - this.#options.now()));
   }
 
+  /** Runs the due tasks, including those added meanwhile, and resolves when none is running. Later ones stay queued. */
   async drain(signal: AbortSignal): Promise<void> {
     for (;;) {
       await this.#options.pause();
       if (signal.aborted) return;
       const { promise: woken, resolve } = Promise.withResolvers<void>();
-      this.#wake = resolve;
+      this.#resumeDrain = resolve;
       this.#promoteDueTasks();
       for (const [key, task] of this.#ready) {
         if (this.#running.size >= this.#options.concurrency) break;
@@ -94,22 +98,24 @@ export class WorkQueue {
     this.#running.add(key);
     try {
       await task(signal);
-      if (this.#attempts.delete(key)) this.#options.onError(key, undefined);
+      const hasRecovered = this.#failureCounts.delete(key);
+      if (hasRecovered) this.#options.onError(key, undefined);
     } catch (error) {
       if (!signal.aborted) this.#retry(key, task, error);
     } finally {
       this.#running.delete(key);
-      this.#wake();
+      this.#resumeDrain();
     }
   }
 
   #retry(key: string, task: Task, error: unknown): void {
-    const attempt = (this.#attempts.get(key) ?? 0) + 1;
-    this.#attempts.set(key, attempt);
+    const attempt = (this.#failureCounts.get(key) ?? 0) + 1;
+    this.#failureCounts.set(key, attempt);
     const { status, retryAfterMs = 0 } = error instanceof KubeError ? error : {};
     const isStale = status === 404 || status === 409;
     if (!isStale || attempt > SILENT_ATTEMPTS) this.#options.onError(key, toError(error));
-    const spacingMs = attempt > 1 ? this.#attempts.size * RETRY_SPACING_MS : 0;
+    const spacingMs = attempt > 1 ? this.#failureCounts.size * RETRY_SPACING_MS : 0;
+    // A task that became ready while this one ran replaces the retry.
     if (!this.#ready.has(key)) this.add(key, task, Math.max(this.#options.backoffMs(attempt), retryAfterMs, spacingMs));
   }
 }

@@ -50,7 +50,7 @@ const VALUES = new Set(
 );
 
 /** Keywords of later versions: argument count and first version. */
-const LATER: Readonly<Record<string, { readonly args: 0 | 1; readonly since: VersionNumber }>> = {
+const LATER_KEYWORDS: Readonly<Record<string, { readonly args: 0 | 1; readonly since: VersionNumber }>> = {
   "init-state": { args: 1, since: 3002 },
   "idle-ping": { args: 1, since: 3002 },
   "strict-maxconn": { args: 0, since: 3002 },
@@ -66,7 +66,7 @@ const LATER: Readonly<Record<string, { readonly args: 0 | 1; readonly since: Ver
 function argumentCount(name: string, version: VersionNumber): number | undefined {
   if (FLAGS.has(name)) return 0;
   if (VALUES.has(name)) return 1;
-  const later = LATER[name];
+  const later = LATER_KEYWORDS[name];
   return later !== undefined && later.since <= version ? later.args : undefined;
 }
 
@@ -91,13 +91,13 @@ export function parseKeywords(text: string, version: VersionNumber): Keyword[] |
 
 /** Cache for `directiveLines`, because thousands of servers query the same few `defaults` sections. */
 const directives = new Map<string, Map<string, readonly string[]>>();
-const MOST_TEXTS = 64;
+const MAX_CACHED_TEXTS = 64;
 
 /** The arguments of each line in `text` that begins with this directive. */
 export function directiveLines(text: string, directive: string): readonly string[] {
   let ofText = directives.get(text);
   if (ofText === undefined) {
-    if (directives.size >= MOST_TEXTS) directives.clear();
+    if (directives.size >= MAX_CACHED_TEXTS) directives.clear();
     directives.set(text, (ofText = new Map()));
   }
   let lines = ofText.get(directive);
@@ -175,21 +175,10 @@ export function addServerOps(
     balanceReloadCause(record, profileText) ?? (socket === undefined ? addressReloadCause(server) : undefined);
   if (cause !== undefined) return cause;
   const defaults = [...directiveLines(profileText, "default-server"), record.defaultServer ?? ""];
-  const keywords: Keyword[] = [];
-  let weight = server.weight;
-  for (const text of [...defaults, server.extra ?? ""]) {
-    const parsed = parseKeywords(
-      stripWeight(text, (value) => (weight = server.weight ?? value)),
-      version,
-    );
-    if (typeof parsed === "string") return { what: parsed, rule: "server-keyword", key: "extra" };
-    for (const keyword of parsed) {
-      const at = keywords.findIndex((known) => known.name === keyword.name);
-      if (at >= 0) keywords.splice(at, 1);
-      keywords.push(keyword);
-    }
-  }
-  keywords.push(...impliedByCheck(keywords));
+  const merged = mergeKeywords([...defaults, server.extra ?? ""], version);
+  if (typeof merged === "string") return { what: merged, rule: "server-keyword", key: "extra" };
+  const keywords = [...merged.keywords, ...impliedByCheck(merged.keywords)];
+  const weight = server.weight ?? merged.weight;
   const disabled = server.disabled === true || keywords.some((keyword) => keyword.name === "disabled");
   const health = keywords.some((keyword) => keyword.name === "check");
   const add: Op = {
@@ -219,12 +208,25 @@ function impliedByCheck(keywords: readonly Keyword[]): Keyword[] {
   return implied;
 }
 
-/** Removes `weight N` from a keyword list, because operations have a separate field for it. */
-function stripWeight(text: string, found: (weight: number) => void): string {
-  return text.replace(/(^|\s)weight\s+(\d+)(?=\s|$)/g, (_all, lead: string, value: string) => {
-    found(Number(value));
-    return lead;
-  });
+const WEIGHT = /(?<=^|\s)weight\s+(\d+)(?=\s|$)/g;
+
+/**
+ * Merges keyword lists so that the last use of a keyword wins, or returns why they cannot be used at run time. The
+ * weight is returned apart, because operations have a separate field for it.
+ */
+function mergeKeywords(
+  texts: readonly string[],
+  version: VersionNumber,
+): { keywords: Keyword[]; weight: number | undefined } | string {
+  let keywords: Keyword[] = [];
+  let weight: number | undefined;
+  for (const text of texts) {
+    for (const [, value] of text.matchAll(WEIGHT)) weight = Number(value);
+    const parsed = parseKeywords(text.replace(WEIGHT, ""), version);
+    if (typeof parsed === "string") return parsed;
+    for (const keyword of parsed) keywords = [...keywords.filter(({ name }) => name !== keyword.name), keyword];
+  }
+  return { keywords, weight };
 }
 
 /** The operations that disable a server at once and delete it after its last request. */

@@ -1,4 +1,10 @@
-/** Compiles `dig(object, keys…)` to optional chaining instead of a call. */
+/**
+ * Compiles `dig(object, keys…)` to optional chaining instead of a call: `dig(x, "a", "b")` becomes
+ * `(x?.["a"]?.["b"] ?? null)`.
+ *
+ * In the emitted code, `$` is the template runtime. `R_dug` reads one key that `?.[…]` cannot read safely, such as a
+ * computed one or `constructor`.
+ */
 import { Arguments, type Call } from "./arguments.ts";
 import { literal, type Code } from "../emit/code.ts";
 import { type Value } from "./scope.ts";
@@ -7,12 +13,13 @@ import { isPlainProperty } from "./expressions.ts";
 
 export abstract class Dig extends Arguments {
   /** Inlines `dig` if all keys are string literals. Returns undefined if the call needs `digDynamic`. */
-  protected digLiteralKeys(x: Call): Value | undefined {
-    const keys = x.args.slice(1).map((arg) => (arg.kind === "string" ? arg.text : undefined));
-    if (x.spread || keys.length === 0 || !keys.every((key) => key !== undefined)) return undefined;
-    const object = this.borrowed(x.args[0]!);
+  protected digLiteralKeys(call: Call): Value | undefined {
+    const keys = call.args.slice(1).map((arg) => (arg.kind === "string" ? arg.text : undefined));
+    if (call.spread || keys.length === 0 || !keys.every((key) => key !== undefined)) return undefined;
+    // The object is only read, not stored.
+    const object = this.borrowed(call.args[0]!);
     if (object.type.kind === "host") {
-      this.fail(x.at, `cannot use ${typeName(object.type)} as a plain value in argument to dig`);
+      this.fail(call.at, `cannot use ${typeName(object.type)} as a plain value in argument to dig`);
     }
     if (object.type.kind === "object") return this.digTyped(object, object.type, keys);
     if (object.type.kind === "pointer" || !keys.every(isPlainProperty)) return undefined;
@@ -23,28 +30,29 @@ export abstract class Dig extends Arguments {
   /** Inlines `dig` on a resource with a schema. An empty optional string or object counts as absent. */
   private digTyped(object: Value, type: ObjectType, keys: readonly string[]): Value {
     let { code } = object;
-    let current: Type = type;
-    let optional = false;
+    let currentType: Type = type;
+    let isOptional = false;
     for (const key of keys) {
       const field: ObjectField | undefined =
-        current.kind === "object" ? this.host.lookup.field(current, key) : undefined;
+        currentType.kind === "object" ? this.host.lookup.field(currentType, key) : undefined;
       const name = field?.json ?? key;
       code = isPlainProperty(name) ? [code, `?.[${literal(name)}]`] : ["R_dug($, ", code, `, ${literal(name)})`];
-      optional = field?.optional ?? false;
-      current = field?.type ?? (current.kind === "map" ? current.element : ANY);
+      isOptional = field?.optional ?? false;
+      currentType = field?.type ?? (currentType.kind === "map" ? currentType.element : ANY);
     }
-    const isAbsentIfEmpty = optional && (isString(current) || current.kind === "object");
+    const isAbsentIfEmpty = isOptional && (isString(currentType) || currentType.kind === "object");
     return { code: isAbsentIfEmpty ? ["$.nonZero(", code, ")"] : ["(", code, " ?? null)"], type: ANY };
   }
 
   /** Inlines `dig`, given its emitted arguments. Only computed keys and prototype member names need a helper call. */
-  protected digDynamic(x: Call, [object, ...keys]: readonly Code[]): Code {
-    const properties = x.args
+  protected digDynamic(call: Call, [object, ...keys]: readonly Code[]): Code {
+    const properties = call.args
       .slice(1)
       .map((key) => (key.kind === "string" && isPlainProperty(key.text) ? key.text : undefined));
+    // `$.plain` follows a pointer, and `site` gives a run-time error the location of this call.
     let code: Code = properties[0] === undefined ? ["$.plain(", object!, ")"] : object!;
     for (const [i, property] of properties.entries()) {
-      if (property === undefined) code = [this.site(x.at), "R_dug($, ", code, ", ", keys[i]!, ")"];
+      if (property === undefined) code = [this.site(call.at), "R_dug($, ", code, ", ", keys[i]!, ")"];
       else code = [code, `?.[${literal(property)}]`];
     }
     return ["(", code, " ?? null)"];

@@ -1,7 +1,7 @@
 /** Template functions for numbers. */
 import { TemplateFault } from "../runtime/faults.ts";
 import type { Runtime } from "../runtime/runtime.ts";
-import { type Integer, short } from "../runtime/numbers.ts";
+import { type Integer, normalizeInteger } from "../runtime/numbers.ts";
 import { numberIn } from "../runtime/values.ts";
 import { INT, isFloat, FLOAT, type Type } from "../check/types.ts";
 import { kindOf } from "../runtime/text.ts";
@@ -54,7 +54,7 @@ export const numberFunctions: readonly TemplateFunction[] = [
     run: (_: Runtime, given: unknown) => {
       const x = numberOf(given, "abs");
       if (typeof x === "number") return Math.abs(x);
-      return x < 0n ? short(BigInt.asIntN(64, -x)) : x;
+      return x < 0n ? normalizeInteger(BigInt.asIntN(64, -x)) : x;
     },
   }),
   define({
@@ -123,7 +123,7 @@ export const numberFunctions: readonly TemplateFunction[] = [
       if (BigInt.asIntN(64, value) !== value) {
         throw new TemplateFault(`parseInt: ${JSON.stringify(text)} overflows 64 bits`);
       }
-      return short(value);
+      return normalizeInteger(value);
     },
   }),
   define({

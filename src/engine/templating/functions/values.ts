@@ -5,7 +5,7 @@ import { isMap } from "../runtime/matching.ts";
 import { ErrorValue, FunctionValue, HostObject } from "../runtime/host.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { entryOf, kindOf, show, sortedKeys, textOf } from "../runtime/text.ts";
-import { type Integer, short } from "../runtime/numbers.ts";
+import { type Integer, normalizeInteger } from "../runtime/numbers.ts";
 import { FloatValue, numberIn, PointerValue, StructValue } from "../runtime/values.ts";
 import { define, type TemplateFunction } from "./define.ts";
 import { memberOf } from "./paths.ts";
@@ -28,11 +28,11 @@ export function integerOf(v: unknown): Integer {
   if (typeof v === "number" && Number.isSafeInteger(v)) return v;
   const number = numberIn(v);
   if (typeof number === "bigint") return number;
-  if (number !== undefined) return Math.abs(number) < 2 ** 63 ? short(BigInt(Math.trunc(number))) : 0;
+  if (number !== undefined) return Math.abs(number) < 2 ** 63 ? normalizeInteger(BigInt(Math.trunc(number))) : 0;
   if (typeof v !== "string" || !/^[+-]?\d+$/.test(v)) return 0;
   if (v.length < 16) return Number(v) + 0;
   const value = BigInt(v.startsWith("+") ? v.slice(1) : v);
-  return BigInt.asIntN(64, value) === value ? short(value) : 0;
+  return BigInt.asIntN(64, value) === value ? normalizeInteger(value) : 0;
 }
 
 const MAX_JSON_DEPTH = 100;

@@ -1,5 +1,5 @@
 /** Implicit conversion of an `any` to the type of the other operand, a variable or a parameter. */
-import { short } from "./numbers.ts";
+import { normalizeInteger } from "./numbers.ts";
 import { show } from "./text.ts";
 import { numberIn } from "./values.ts";
 
@@ -14,7 +14,7 @@ export function coerce(value: unknown, kind: ScalarKind): unknown {
     case "string":
       return value === null || number !== undefined || typeof value === "boolean" ? show(value) : value;
     case "int":
-      if (typeof value === "string" && /^[+-]?\d{1,18}$/.test(value)) return short(BigInt(value));
+      if (typeof value === "string" && /^[+-]?\d{1,18}$/.test(value)) return normalizeInteger(BigInt(value));
       // A fraction is kept: truncating it would silently turn `0.25 * 100` into 0.
       return Number.isSafeInteger(number) ? number : (value ?? 0);
     case "float":

@@ -11,11 +11,11 @@ export type Integer = number | bigint;
 const MAX_SAFE = Number.MAX_SAFE_INTEGER;
 
 /** Normalizes an integer: a number if that is exact, otherwise a BigInt. */
-export function short(v: bigint): Integer {
+export function normalizeInteger(v: bigint): Integer {
   return v <= MAX_SAFE && v >= -MAX_SAFE ? Number(v) : v;
 }
 
-const wrap = (v: bigint): Integer => short(BigInt.asIntN(64, v));
+const wrapToInt64 = (v: bigint): Integer => normalizeInteger(BigInt.asIntN(64, v));
 
 /** A JavaScript number beyond 2^53 is a float, because integers of that size are BigInts. */
 export const isInteger = (v: unknown): v is Integer => typeof v === "bigint" || Number.isSafeInteger(v);
@@ -25,7 +25,7 @@ export function plus(a: Integer, b: Integer): Integer {
     const sum = a + b;
     if (sum <= MAX_SAFE && sum >= -MAX_SAFE) return sum;
   }
-  return wrap(BigInt(a) + BigInt(b));
+  return wrapToInt64(BigInt(a) + BigInt(b));
 }
 
 export function minus(a: Integer, b: Integer): Integer {
@@ -33,7 +33,7 @@ export function minus(a: Integer, b: Integer): Integer {
     const difference = a - b;
     if (difference <= MAX_SAFE && difference >= -MAX_SAFE) return difference;
   }
-  return wrap(BigInt(a) - BigInt(b));
+  return wrapToInt64(BigInt(a) - BigInt(b));
 }
 
 export function multiply(a: Integer, b: Integer): Integer {
@@ -41,24 +41,25 @@ export function multiply(a: Integer, b: Integer): Integer {
     const product = a * b;
     if (product <= MAX_SAFE && product >= -MAX_SAFE) return product;
   }
-  return wrap(BigInt(a) * BigInt(b));
+  return wrapToInt64(BigInt(a) * BigInt(b));
 }
 
-const byZero = (): never => {
+const throwDivideByZero = (): never => {
   throw new TemplateFault("integer divide by zero");
 };
 
 export function divide(a: Integer, b: Integer): Integer {
-  if (typeof a === "number" && typeof b === "number") return b === 0 ? byZero() : Math.trunc(a / b);
-  return b === 0 ? byZero() : wrap(BigInt(a) / BigInt(b));
+  if (typeof a === "number" && typeof b === "number") return b === 0 ? throwDivideByZero() : Math.trunc(a / b);
+  return b === 0 ? throwDivideByZero() : wrapToInt64(BigInt(a) / BigInt(b));
 }
 
 export function modulo(a: Integer, b: Integer): Integer {
-  if (typeof a === "number" && typeof b === "number") return b === 0 ? byZero() : a % b;
-  return b === 0 ? byZero() : short(BigInt(a) % BigInt(b));
+  if (typeof a === "number" && typeof b === "number") return b === 0 ? throwDivideByZero() : a % b;
+  return b === 0 ? throwDivideByZero() : normalizeInteger(BigInt(a) % BigInt(b));
 }
 
-function exact(op: string, x: bigint, y: bigint): bigint {
+/** The result is not wrapped yet. `&^` is Go's "and not". */
+function applyToBigInts(op: string, x: bigint, y: bigint): bigint {
   switch (op) {
     case "+":
       return x + y;
@@ -86,6 +87,7 @@ function exact(op: string, x: bigint, y: bigint): bigint {
   }
 }
 
+/** Applies a bitwise operator or a shift to int64 operands. */
 export function bits(op: string, a: Integer, b: Integer): Integer {
   // Fast path: JavaScript's bitwise operators are correct for 32-bit operands.
   if (typeof a === "number" && typeof b === "number" && a === (a | 0) && b === (b | 0)) {
@@ -93,10 +95,11 @@ export function bits(op: string, a: Integer, b: Integer): Integer {
     if (op === "|") return a | b;
     if (op === "^") return a ^ b;
     if (op === "&^") return a & ~b;
+    // 32 bits shifted by at most 21 fit in the 53 bits that a number holds exactly.
     if (op === "<<" && b >= 0 && b < 22) return a * 2 ** b;
     if (op === ">>" && b >= 0 && b < 32) return a >> b;
   }
-  return wrap(exact(op, BigInt(a), BigInt(b)));
+  return wrapToInt64(applyToBigInts(op, BigInt(a), BigInt(b)));
 }
 
 /** Width in bits, negative for signed types. */
@@ -116,7 +119,7 @@ const WIDTHS: Readonly<Record<string, number>> = {
 /** Wraps an integer into the range of its type. */
 export function fit(type: string, v: bigint): Integer {
   const width = WIDTHS[type] ?? -64;
-  return short(width < 0 ? BigInt.asIntN(-width, v) : BigInt.asUintN(width, v));
+  return normalizeInteger(width < 0 ? BigInt.asIntN(-width, v) : BigInt.asUintN(width, v));
 }
 
 /** Whether an integer is in its type's range. */
@@ -126,7 +129,7 @@ export function fits(type: string, v: Integer): boolean {
 
 /** Applies an operator to integers of a type other than int and int64. */
 export function sized(type: string, op: string, a: Integer, b: Integer): Integer {
-  return fit(type, exact(op, BigInt(a), BigInt(b)));
+  return fit(type, applyToBigInts(op, BigInt(a), BigInt(b)));
 }
 
 /** Implements conversions such as `int(x)`: floats are truncated, and integers wrap. */
@@ -166,10 +169,10 @@ export function arithmetic(op: string, a: unknown, b: unknown): unknown {
       "convert with toint() or tofloat()",
     );
   }
-  return FloatValue.of(floats(op, Number(x), Number(y)));
+  return FloatValue.of(applyToFloats(op, Number(x), Number(y)));
 }
 
-function floats(op: string, x: number, y: number): number {
+function applyToFloats(op: string, x: number, y: number): number {
   switch (op) {
     case "+":
       return x + y;
@@ -184,6 +187,7 @@ function floats(op: string, x: number, y: number): number {
   }
 }
 
+/** Applies `+`, `-` or `^`, which is Go's bitwise complement, to an `any` operand. */
 export function unary(op: string, x: unknown): unknown {
   if (isInteger(x)) {
     if (op === "-") return minus(0, x);

@@ -168,7 +168,7 @@ export abstract class Operations extends Budget {
   }
 
   nanoseconds(duration: unknown): numbers.Integer {
-    return numbers.short(nanosecondsOf(duration));
+    return numbers.normalizeInteger(nanosecondsOf(duration));
   }
 
   errorText(error: unknown): string {

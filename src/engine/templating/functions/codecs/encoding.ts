@@ -4,7 +4,7 @@ import { parseDocument, visit } from "yaml";
 import { bytesOfText, textOfBytes } from "../../runtime/bytes.ts";
 import { TemplateFault } from "../../runtime/faults.ts";
 
-import { short } from "../../runtime/numbers.ts";
+import { normalizeInteger } from "../../runtime/numbers.ts";
 import type { Runtime } from "../../runtime/runtime.ts";
 import { define, type TemplateFunction } from "../define.ts";
 
@@ -271,7 +271,7 @@ const forWeb = (json: string): string =>
   json.replace(/[<>&\u2028\u2029]/g, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, "0")}`);
 
 /** Converts an integer to an int if it fits in 64 bits, otherwise to a float. */
-const exactly = (v: bigint): number | bigint => (BigInt.asIntN(64, v) === v ? short(v) : Number(v));
+const exactly = (v: bigint): number | bigint => (BigInt.asIntN(64, v) === v ? normalizeInteger(v) : Number(v));
 
 /** Parses JSON without losing the precision of 64-bit integers. */
 function exactJson(text: string): unknown {
