@@ -103,9 +103,9 @@ test("admission accepts a route that an outdated copy closes, and a cluster defa
   await libraries.put(site("own", routeDefaults)).render({ alias: "ingresses", id: "default/own" });
 });
 
-function check(snippets, templatingSettings = {}) {
+function check(snippets, templatingSettings = {}, names: string[] = []) {
   const spec = { templateSnippets: toSnippets(snippets), templatingSettings };
-  const bundled = withBundledLibraries([], { ...EMPTY_CONFIG, spec });
+  const bundled = withBundledLibraries(names, { ...EMPTY_CONFIG, spec });
   const libraries = bundled.libraries.map(({ object }) => object);
   const { assembled, warnings } = assembleAndCheck(bundled.config, libraries);
   const closed = Object.keys(assembled.spec.templatingSettings.extraContext.unenforcedSettings ?? {});
@@ -130,6 +130,12 @@ test("a replacement that is empty, current, or reads a setting in another way ge
     {{- render "route-jwt-check" inherit_context -}}{% end %}`;
   for (const snippets of [{ [JWT]: "{# off #}" }, { [JWT]: computed }, v5(JWT, "{%%-", "{%%- // mine")]) {
     assert.equal(check(snippets), { closed: [], warnings: "" });
+  }
+});
+
+test("a copy is not outdated because its table has moved to another snippet", () => {
+  for (const name of ["util-nginx-advice", "util-nginx-directives"]) {
+    assert.equal(check(v5(name), {}, ["nginx-ingress"]), { closed: [], warnings: "" }, name);
   }
 });
 

@@ -7,7 +7,14 @@ import { isMap, type JsonMap } from "../merge.ts";
 import { settingAt } from "../renamed-settings.ts";
 import { readRouteCatalog } from "../route-catalog.ts";
 import type { HAProxyTemplateConfigSpec } from "../types.ts";
-import { type Code, findContextPaths, findRouteSettings, linkKey, SnippetGraph } from "./snippet-graph.ts";
+import {
+  type Code,
+  findContextPaths,
+  findRouteSettings,
+  linkKey,
+  seesSettings,
+  SnippetGraph,
+} from "./snippet-graph.ts";
 import { findRelease } from "./stable-names.ts";
 
 export interface OutdatedCopy {
@@ -56,7 +63,10 @@ export function findOutdatedCopies(
   function findLacking(original: Code, copy: Code, named: ReadonlySet<string>): string[] {
     const kept = new Set(copy.links.map(linkKey));
     const lost = original.links.filter((link) => !kept.has(linkKey(link)));
-    const delegated = read(graph.reach(lost, () => true)).difference(named);
+    const helpers = graph.reach(lost, () => true);
+    // Without a route's settings, a helper can only list their names, as a table that several snippets share does.
+    const canDelegate = [original, ...helpers].some(seesSettings);
+    const delegated = read(canDelegate ? helpers : []).difference(named);
     const unreached = delegated.size === 0 ? delegated : delegated.difference(read(graph.reach(copy.links)));
     return [...read([original]).difference(named).union(unreached)];
   }

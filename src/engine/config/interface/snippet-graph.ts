@@ -18,8 +18,12 @@ export const linkKey = ({ snippet, member, isGlob }: Link): string => `${snippet
 const listTerms = (x: Expression): Expression[] =>
   x.kind === "binary" && x.op === "+" ? [...listTerms(x.left), x.right] : [x];
 
-const holdsSettings = (x: Expression): boolean =>
+const holdsSettings = (x: SyntaxNode): boolean =>
   (x.kind === "name" || x.kind === "selector") && SETTINGS_VARIABLE.test(x.name);
+
+/** Whether the code has a route's settings at hand, or the context `a` that holds them. */
+export const seesSettings = ({ nodes }: Code): boolean =>
+  nodes.some((node) => holdsSettings(node) || (node.kind === "name" && node.name === "a"));
 
 /** The keys of `extraContext.a["b"]`, or undefined for another expression. */
 function readPath(x: SyntaxNode): string[] | undefined {
