@@ -3,6 +3,7 @@ import type { DeployedRender, Problem, Problems } from "../../controller/index.t
 import { checkOffered } from "../routes/certificates.ts";
 import { forEachSliced } from "../routes/plan-text.ts";
 import { buildTable } from "../routes/table.ts";
+import { withoutIdleBackends } from "./idle-backends.ts";
 import { assessRow, type RouteRow } from "./routes.ts";
 
 const TIME_LIMIT_MS = 30_000;
@@ -28,7 +29,7 @@ export async function findProblems(render: DeployedRender, now: number): Promise
   const { rows } = await buildTable(render, effects, now);
   const routes = new Map<string, Problem>();
   await forEachSliced(rows, (row) => {
-    const route = assessRow(row, render);
+    const route = assessRow(withoutIdleBackends(row, render), render);
     if (route.health !== "failing") return;
     const known = routes.get(row.object);
     routes.set(row.object, known === undefined ? describe(route) : { ...known, count: known.count + 1 });

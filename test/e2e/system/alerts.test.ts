@@ -37,9 +37,11 @@ const seriesOf = (metrics: string): string[] =>
     ([, labels, value]) => `${labels.replaceAll(/\w+=|"/g, "")} ${value}`,
   ).sort();
 const events = () => system.api.objects.list("v1", "Event").filter(({ reason }) => reason === "RouteFailing");
-const request = (namespace: string) =>
+const request = (namespace: string, path = "/") =>
   Promise.all(
-    [...system.pods, ...system.pods].map(({ address }) => send(address, { host: `${namespace}.test`, port: 8080 })),
+    [...system.pods, ...system.pods].map(({ address }) =>
+      send(address, { host: `${namespace}.test`, port: 8080, path }),
+    ),
   );
 
 async function awaitSeries(expected: string[]): Promise<string> {
@@ -69,7 +71,7 @@ test("each failing route and each due certificate has a series on the leader, an
     endpoints("resting", undefined, "canary"),
     ingress("resting", "canary", ["/"], { canary: "true", "canary-weight": "0" }, { service: "canary" }),
   ]);
-  await Promise.all([request("errors"), request("resting")]);
+  await Promise.all([request("errors"), request("resting"), request("empty", "/a")]);
   const metrics = await awaitSeries([
     "Ingress,empty,site,NoEndpoints 2",
     "Ingress,errors,site,PodErrors 1",
@@ -128,6 +130,23 @@ test("the series and alerts end after the repair, without a further Event", asyn
   });
   await checkAlerts(system.root, await awaitSeries([]), ALERTS, []);
   assert.equal(events(), written);
+});
+
+test("an application that is scaled to zero is reported once a request fails, or a pod is not ready", async () => {
+  const withPod = (namespace: string, conditions: object) => ({
+    ...endpoints(namespace, "blue"),
+    endpoints: [{ addresses: ["127.0.0.1"], conditions }],
+  });
+  system.put(endpoints("works", undefined), withPod("gone", { ready: false, serving: false, terminating: true }));
+  system.put(withPod("expiring", { ready: false }));
+  await awaitSeries(["Ingress,expiring,site,NoEndpoints 1"]);
+  const hasEvent = (namespace: string) => events().some(({ metadata }) => metadata.namespace === namespace);
+  await eventually("the Event for the unready pod", () => hasEvent("expiring"));
+  assert.equal(["works", "gone"].filter(hasEvent), []);
+
+  assert.is((await send(system.pods[0].address, { host: "works.test", port: 8080 })).status, 503);
+  await awaitSeries(["Ingress,expiring,site,NoEndpoints 1", "Ingress,works,site,NoEndpoints 1"]);
+  await eventually("the Event for the failed request", () => hasEvent("works"));
 });
 
 test.run();

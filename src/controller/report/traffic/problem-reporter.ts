@@ -114,9 +114,10 @@ export class ProblemReporter {
 
   async #assess(render: DeployedRender, signal: AbortSignal): Promise<void> {
     const { findProblems, now, wallClock } = this.#deps;
-    const { plan, inputs, faults, failing, requestFindings } = render;
+    const { plan, inputs, faults, failing, requestFindings, traffic } = render;
     // Certificates age while nothing else changes.
-    const basis = [plan.id, inputs, faults.length, failing, requestFindings, Math.floor(wallClock() / HOUR_MS)];
+    const hour = Math.floor(wallClock() / HOUR_MS);
+    const basis = [plan.id, inputs, faults.length, failing, requestFindings, traffic?.undelivered, hour];
     const startedAt = now();
     if (findProblems === undefined || startedAt < this.#dueAt) return;
     if (basis.every((part, index) => part === this.#basis[index])) return;

@@ -107,6 +107,8 @@ export class RequestHistory {
   answeredAt = -Infinity;
   /** How many did in that reading. */
   lastAnswered = 0;
+  /** When a request last failed without reaching a pod. */
+  undeliveredAt = -Infinity;
   /** The current minute first. */
   #minutes: Minute[] = [];
   #minute = 0;
@@ -140,6 +142,7 @@ export class RequestHistory {
         if (haveMostWaited) each.abandoned = 0;
       }
     }
+    if (tally.connection + tally.rule > 0) this.undeliveredAt = Math.max(this.undeliveredAt, at);
     const hasFailures = failuresOf(tally) > 0;
     if (hasFailures) {
       for (const ending of this.#lastEndings ?? []) tally.endings.add(ending);

@@ -20,6 +20,8 @@ export interface Traffic {
   readonly backends: Evidence;
   /** By route id. Undefined unless all reporting pods count by route. */
   readonly routes: Evidence | undefined;
+  /** The backends and routes with a request in the last 15 minutes that reached no pod, and no success since. */
+  readonly undelivered: ReadonlySet<string>;
   /** False if a pod does not report, so that other backends may have had requests too. */
   readonly isComplete: boolean;
   /** A backend's or route's requests in each of the last 15 minutes, oldest first. */
@@ -116,6 +118,18 @@ export class RequestOutcomes {
     return true;
   }
 
+  /** Returns the known set if it still holds. */
+  #listUndelivered(now: number): ReadonlySet<string> {
+    const names = new Set<string>();
+    const check = ({ undeliveredAt, answeredAt }: RequestHistory, name: string): void => {
+      if (now - undeliveredAt < HISTORY_MS && undeliveredAt >= answeredAt) names.add(name);
+    };
+    this.#histories.forEach(check);
+    for (const [id, { requests }] of this.#routes.histories) check(requests, id);
+    const known = this.traffic?.undelivered;
+    return known?.size === names.size && known.isSubsetOf(names) ? known : names;
+  }
+
   #updateTraffic(reporting: readonly boolean[]): void {
     if (!reporting.includes(true)) {
       this.traffic = undefined;
@@ -129,10 +143,13 @@ export class RequestOutcomes {
     const routes = this.#hasRoutes
       ? listEvidence(histories, (each) => each.hasSucceeded(now), known?.routes)
       : undefined;
-    if (known?.isComplete === isComplete && known.backends === backends && known.routes === routes) return;
+    const undelivered = this.#listUndelivered(now);
+    const hasSameEvidence = known?.backends === backends && known.routes === routes;
+    if (hasSameEvidence && known.isComplete === isComplete && known.undelivered === undelivered) return;
     this.traffic = {
       backends,
       routes,
+      undelivered,
       isComplete,
       minutes: (name) =>
         (this.#histories.get(name) ?? histories.get(name)?.requests ?? new RequestHistory()).minutes(this.#now()),
