@@ -172,7 +172,7 @@ export const RELOAD_RULES = {
   },
   "entry-size": {
     when: "a new or changed map or crt-list entry is 12 KiB or larger",
-    hint: "shorten the value, or use a wildcard instead of many names",
+    hint: "shorten the value or the list of names; for an ECDSA wildcard above many RSA hosts, give both the same type of key",
   },
   "ca-version": {
     when: "the content of a CA file changes on HAProxy 3.0",
