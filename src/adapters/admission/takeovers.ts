@@ -12,7 +12,8 @@ interface Claim {
   readonly host: string;
   readonly path?: string;
   readonly exactPath?: string;
-  readonly guards?: readonly string[] | null;
+  /** `name` is the kind of guard. Guards with the same `id` let the same requests through. */
+  readonly guards?: readonly { readonly name: string; readonly id: string }[] | null;
   /** The namespaces that may take them, or `*`. */
   readonly consents?: readonly string[] | null;
   /** `KIND/NAMESPACE/NAME` of the objects that may withdraw them. */
@@ -55,7 +56,10 @@ export function listLostClaims({ base, transaction }: Trial): Claim[] {
   const replaced = transaction.changedKeys("routes", "request-claims").flatMap((key) => {
     const before = claimIn(base, key);
     if (before === undefined || lossIn(base, `${before.namespace} ${key}`) !== undefined) return [];
-    return claimIn(transaction, key)?.namespace === before.namespace ? [] : before;
+    const after = claimIn(transaction, key);
+    if (after?.namespace === before.namespace) return [];
+    const kept = new Set(after?.guards?.map(({ id }) => id));
+    return { ...before, guards: before.guards?.filter(({ id }) => !kept.has(id)) ?? [] };
   });
   const narrowed = transaction.changedKeys("takeovers", "losses").flatMap((key) => {
     const loss = lossIn(transaction, key);
@@ -83,7 +87,7 @@ function describeHost(host: string, claims: readonly Claim[]): string {
   const handshake = "a different certificate or different TLS settings";
   if (requests.length === 0) return `This change gives another namespace's host "${host}" ${handshake}.`;
   const paths = requests.map(({ path = "", exactPath }) => exactPath || path.replace(/(?<=.)\/$/, ""));
-  const guards = [...new Set(requests.flatMap((claim) => claim.guards ?? []))];
+  const guards = [...new Set(requests.flatMap((claim) => claim.guards ?? []).map(({ name }) => name))];
   const subject = requests.every(({ isTLSOnly }) => isTLSOnly) ? "the TLS connections for " : "";
   const effect = guards.length > 0 ? ` These guards stop applying: ${guards.join(", ")}.` : "";
   const also = requests.length < claims.length ? ` The host also gets ${handshake}.` : "";

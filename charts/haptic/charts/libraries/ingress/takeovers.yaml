@@ -9,6 +9,7 @@ templateSnippets:
       {%- import "util-route-claim" for RequestClaim -%}
       {%%-
         claim := RequestClaim{host: route.Host, path: path, precedence: rank, passesThrough: view.passthrough}
+        claim.isClosed = route.Closed
         switch route.Match {
         case "exact":
           claim.exactPath = path

@@ -3,6 +3,14 @@
 #   routes: request-claims  each match, with the route that wins it
 #   takeovers: losses       the requests of a winning match that go elsewhere
 #   takeovers: handshakes   what other namespaces contribute to a host's TLS
+# These cells of the group `routes` let a route find the claims that it affects, without reading the others:
+#   claim-keys/OWNER                     the keys of an object's claims
+#   conditional-claims                   for each path, the key of the oldest claim with conditions
+#   guarded-listeners/ADDRESS WILDCARD   the listeners on which the wildcard has guards
+#   guard-groups/SCOPE WILDCARD/PREFIX   the GuardGroups with a claim at or below the prefix
+#   guarded-claims/GROUP                 the keys of a GuardGroup's claims
+#   expression-lengths/SCOPE HOST        the lengths of the literal starts of the expressions that beat prefixes
+#   expression-starts/SCOPE HOST/START   the keys of those expressions' claims
 templatingSettings:
   extraContext:
     # The webhook denies a change that takes requests from another namespace without its consent.
@@ -19,6 +27,13 @@ templateSnippets:
       {%%
         const ConsentAnnotation = "hosts.haproxy-haptic.org/allow-takeover"
 
+        // `name` is the kind of guard. Guards with the same `id` let the same requests through.
+        type ClaimedGuard record { name, id string }
+
+        // The claims of one wildcard and listener that inherit the same `guards`, or those of one `namespace` that have
+        // guards of their own.
+        type GuardGroup record { key, namespace, guardOrigin string; guards []ClaimedGuard }
+
         type RequestClaim record {
           // As much of the object as recordEvent needs.
           owner any
@@ -34,8 +49,15 @@ templateSnippets:
           precedence string
           // It wins over every prefix, or takes whole TLS connections.
           beatsPrefixes, passesThrough bool
-          // The kinds of its guards, and the namespaces of its ConsentAnnotation.
-          guards, consents []string
+          guards []ClaimedGuard
+          // FromRoute, FromListener, or "" if all guards come from the whole Gateway or from a default.
+          guardOrigin string
+          // The route refuses all requests, and its guards are unknown until that ends.
+          isClosed bool
+          // Of a closed route, with denyTakeovers. Only annotations can replace an inherited guard.
+          annotationsHash string
+          // The namespaces of its ConsentAnnotation.
+          consents []string
           // The objects that admit it, and so may withdraw it.
           parents []string
           // Taking its requests is no takeover.
@@ -45,42 +67,80 @@ templateSnippets:
           listenerHost, port, secrets string
         }
 
+        // Follows the path in the key of a prefix without conditions.
+        const PlainKeyEnd = "  "
+
         var ClaimKey = func(claim RequestClaim) string {
           return claim.scope + " " + claim.host + claim.path + " " + claim.exactPath + " " + claim.conditions
         }
-      %%}
 
-  util-guard-names:
-    template: |
-      {%%
-        // The kinds of a route's guards, without their values.
-        var GuardNames = func(steps string, flags []string) []string {
-          names := []string{}
-          for name in split(steps, "!") | map(step => split(step, ",")[0]) {
-            if entry := extraContext.routeSteps[name]; entry.guard or entry.check or entry.limit {
-              names = append(names, tostring(fallback(entry.label, replace(name, "_", " "))))
+        // A route repeats its paths for each host and listener.
+        var knownPrefixes = map[string][]string{}
+
+        // From the path itself to /.
+        var Prefixes = func(path string) []string {
+          if knownPrefixes not contains path {
+            for prefix := path; prefix != ""; prefix = prefix[:lastIndex(prefix[:len(prefix) - 1], "/") + 1] {
+              knownPrefixes[path] = append(knownPrefixes[path], prefix)
             }
           }
-          if flags | filter(flag => hasPrefix(flag, "waf=")) {
-            names = append(names, "WAF")
-          }
-          return toStringSlice(unique(names)) | reject(name => name == "")
+          return knownPrefixes[path]
         }
       %%}
 
   util-publish-claim:
     template: |
       {%- import "util-acme" for IsChallengePath -%}
-      {%- import "util-guard-names" for GuardNames -%}
+      {%- import "util-claimed-guards" for IdentifyGuards -%}
+      {%- import "util-guard-origins" for FromRoute -%}
       {%- import "util-route-claim" -%}
       {%- import "util-route-owner" for OwnerID -%}
       {%%
-        // Completes and publishes the claim of a route with these steps and flags. The smallest rank wins its match.
-        var PublishClaim = func(object any, claim RequestClaim, steps string, flags []string, rank string) {
+        // The groups and prefixes that this object has published. A large route would repeat them thousands of times.
+        var indexed = map[string]bool{}
+
+        // The entries are ranked, so that a new route changes none that exists, and reruns none of their readers.
+        var indexGuardedWildcard = func(claim RequestClaim, key string, guardIDs string, rank string) {
+          place := claim.scope + " " + claim.host
+          group := GuardGroup{guardOrigin: claim.guardOrigin}
+          if claim.guardOrigin == FromRoute {
+            group.key, group.namespace = place + " of " + claim.namespace, claim.namespace
+          } else {
+            group.key, group.guards = place + " " + claim.guardOrigin + " " + guardIDs, claim.guards
+          }
+          shared.Publish("guarded-claims/" + group.key, key, key)
+          if not indexed[group.key + "/"] {
+            listener := RequestClaim{server: claim.server, scope: claim.scope, port: claim.port}
+            shared.PublishRanked("guarded-listeners/" + claim.address + " " + claim.host, place, rank, listener)
+          }
+          for prefix in Prefixes(claim.path) {
+            if indexed[group.key + prefix] {
+              break
+            }
+            indexed[group.key + prefix] = true
+            shared.PublishRanked("guard-groups/" + place + prefix, group.key, rank, group)
+          }
+        }
+
+        // "" if the object has only the annotations that deployment tools add.
+        var hashAnnotations = func(object any) string {
+          const ofTools = `^(meta\.helm\.sh|kubectl\.kubernetes\.io|argocd\.argoproj\.io)/`
+          all := to_str_map(object.metadata.annotations)
+          entries := keys(all) | reject(key => regex_search(key, ofTools)) | map(key => key + "=" + all[key])
+          if not entries {
+            return ""
+          }
+          return sha256(toJSON(entries))[:24]
+        }
+
+        // Like PublishClaim, for the same claim on each of these hosts.
+        var PublishClaims = func(
+          object any, claim RequestClaim, hosts []string, steps string, flags []string, rank string,
+        ) {
           if IsChallengePath(claim.exactPath) {
             return
           }
-          meta, isWildcard := object.metadata, hasPrefix(claim.host, "*")
+          meta := object.metadata
           claim.owner = map[string]any{
             "apiVersion": object.apiVersion, "kind": object.kind,
             "metadata": map[string]any{"namespace": meta.namespace, "name": meta.name, "uid": meta.uid},
@@ -90,25 +150,45 @@ templateSnippets:
           if text := meta.annotations[ConsentAnnotation]; text {
             claim.consents = regexp(`[^,\s]+`).FindAll(tostring(text), -1)
           }
+          if claim.isClosed and claim.isProtected {
+            compute := func() any { return hashAnnotations(object) }
+            claim.annotationsHash, _ = shared.ComputeIfAbsent("haptic-annotations-hash " + meta.name, compute)
+          }
+          guardIDs := ""
           if steps or flags {
-            others := []string{extraContext.routeSteps.https_redirect.label, extraContext.routeSteps.passthrough.label}
-            claim.guards = GuardNames(steps, flags) | reject(name => others contains name)
+            identified := IdentifyGuards(steps, flags)
+            claim.guards, claim.guardOrigin = identified.Guards, identified.Origin
+            guardIDs = join(claim.guards | map(guard => guard.id), ",")
           }
-          claim.yields = claim.yields or claim.host == "" or isWildcard and not claim.guards
-          key := ClaimKey(claim)
-          shared.PublishRanked("request-claims", key, rank, claim)
-          shared.Publish("claim-keys/" + OwnerID(object.kind, object), key, key)
-          if claim.yields {
-            return
+          ownKeys := "claim-keys/" + OwnerID(object.kind, object)
+          alwaysYields := claim.yields
+          for host in hosts {
+            isWildcard := hasPrefix(host, "*")
+            claim.host = host
+            claim.yields = alwaysYields or host == "" or isWildcard and guardIDs == ""
+            key := ClaimKey(claim)
+            shared.PublishRanked("request-claims", key, rank, claim)
+            shared.Publish(ownKeys, key, key)
+            place := claim.scope + " " + host
+            if claim.beatsPrefixes {
+              start := trimSuffix(claim.path, "/")
+              shared.PublishRanked("expression-lengths/" + place, tostring(len(start)), rank, len(start))
+              shared.Publish("expression-starts/" + place + start, key, key)
+            }
+            if claim.yields {
+              continue
+            }
+            if claim.conditions != "" and claim.exactPath == "" {
+              shared.PublishRanked("conditional-claims", place + claim.path, rank, key)
+            }
+            if isWildcard {
+              indexGuardedWildcard(claim, key, guardIDs, rank)
+            }
           }
-          if claim.conditions != "" and claim.exactPath == "" {
-            shared.PublishRanked("conditional-claims", claim.scope + " " + claim.host + claim.path, rank, key)
-          }
-          if isWildcard {
-            shared.Publish("guarded-claims/" + claim.address + " " + claim.host, key, key)
-          }
-          if claim.scope != "" and claim.exactPath == "" {
-            shared.Publish("prefix-claims/" + claim.scope + " " + claim.host, key, key)
-          }
+        }
+
+        // Completes and publishes the claim of a route with these steps and flags. The smallest rank wins its match.
+        var PublishClaim = func(object any, claim RequestClaim, steps string, flags []string, rank string) {
+          PublishClaims(object, claim, []string{claim.host}, steps, flags, rank)
         }
       %%}

@@ -1,66 +1,9 @@
 # Finds the requests that a winning claim does not get. claims.yaml describes the cells.
 templateSnippets:
-  util-claim-losses:
-    template: |
-      {%- import "util-route-claim" -%}
-      {%%
-        // Why a claim gets no requests, or with `isTLSOnly` none over TLS. `event` is the start of an Event's message.
-        type Obstacle record { isHidden, isTLSOnly, isAgreed, isSilent bool; by, event string }
-
-        var SelectClaim = func(key string) RequestClaim {
-          claim, _ := shared.Select("routes", "request-claims", key)
-          return claim
-        }
-
-        // From the path itself to /.
-        var Prefixes = func(path string) []string {
-          prefixes := []string{}
-          for ; path != ""; path = path[:lastIndex(path[:len(path) - 1], "/") + 1] {
-            prefixes = append(prefixes, path)
-          }
-          return prefixes
-        }
-
-        // `lost` has the host and match of the requests that `loser` does not get.
-        var PublishLoss = func(loser RequestClaim, lost RequestClaim, obstacle Obstacle) {
-          lost = merge(lost, RequestClaim{scope: loser.scope})
-          keyOf := func(claim RequestClaim) string { return loser.namespace + " " + ClaimKey(claim) }
-          wider := Prefixes(lost.path) | map(p => keyOf(RequestClaim{scope: lost.scope, host: lost.host, path: p}))
-          loss := merge(loser, map[string]any{
-            "host": lost.host, "path": lost.path, "exactPath": lost.exactPath, "isTLSOnly": obstacle.isTLSOnly,
-            "claim": ClaimKey(loser), "within": append(wider, keyOf(loser)),
-            "yields": loser.yields or obstacle.isSilent, "isProtected": loser.isProtected and not obstacle.isAgreed,
-          })
-          key := keyOf(lost)
-          if obstacle.isTLSOnly {
-            key += " tls"
-          }
-          shared.Publish("losses", key, loss)
-          hasConsent := loser.consents contains "*" or loser.consents contains obstacle.by
-          if obstacle.event != "" and not loser.yields and not hasConsent {
-            const format = "%s for %q. If that is intended, list %s in the annotation %s."
-            target := loser.host + fallback(loser.exactPath, fallback(trimSuffix(loser.path, "/"), "/"))
-            // A dry run must not reveal other namespaces.
-            who := "the namespace"
-            if renderMode != "admission" and obstacle.by != "" {
-              who += " " + obstacle.by
-            }
-            recordEvent(loser.owner, "RouteTakenOver", sprintf(format, obstacle.event, target, who, ConsentAnnotation))
-          }
-        }
-
-        // `value` changes whenever the handshake does. `replacesOwn`: the host's own certificate or settings lose.
-        var PublishHandshake = func(claim RequestClaim, value string, replacesOwn bool) {
-          shared.Publish("handshakes", claim.namespace + " " + claim.scope + " " + claim.host, map[string]any{
-            "namespace": claim.namespace, "host": claim.host, "value": value, "consents": claim.consents,
-            "isProtected": claim.isProtected and replacesOwn,
-          })
-        }
-      %%}
-
   util-takeovers:
     template: |
       {%- import "util-claim-losses" -%}
+      {%- import "util-guard-origins" for FromRoute -%}
       {%- import "util-route-claim" -%}
       {%- import "util-route-owner" for OwnerID -%}
       {%%
@@ -71,90 +14,229 @@ templateSnippets:
           return obstacle
         }
 
-        // The claims on `host` that would get this one's requests without it, up to the first that would get them all.
+        var listedClaims = func(cell string) []RequestClaim {
+          claims := []RequestClaim{}
+          for key in shared.SelectValues("routes", cell) {
+            claims = append(claims, SelectClaim(key))
+          }
+          return claims
+        }
+
+        var lackingGuards = func(taker RequestClaim, guards []ClaimedGuard) []ClaimedGuard {
+          kept := taker.guards | map(guard => guard.id)
+          return guards | reject(guard => kept contains guard.id)
+        }
+
+        // Such a claim loses nothing to a route that has the same guards.
+        var isInheritingWildcard = func(claim RequestClaim) bool {
+          return hasPrefix(claim.host, "*") and claim.guardOrigin != FromRoute
+        }
+
+        // Whether a closed route can be expected to have the inherited guards of this Gateway once it opens.
+        var willInherit = func(taker RequestClaim, server string) bool {
+          return taker.isClosed and taker.server == server and taker.annotationsHash == ""
+        }
+
+        // An Ingress's expression that yields to the prefix that it starts with has the Event RouteConflict.
+        var hasConflictEvent = func(taker RequestClaim, loser RequestClaim) bool {
+          isPeer := loser.host == taker.host and loser.path == taker.path and not taker.server
+          if not isPeer or not loser.conditions or taker.conditions or taker.exactPath {
+            return false
+          }
+          _, found := shared.Select("routes", "path-prefix.map", trimPrefix(taker.host, "*") + taker.path)
+          return found
+        }
+
+        // `lost` has the match of the requests that go to `taker`.
+        var take = func(taker RequestClaim, loser RequestClaim, lost RequestClaim) {
+          if loser.namespace == taker.namespace or loser.yields {
+            return
+          }
+          lacking := lackingGuards(taker, loser.guards)
+          obstacle := Obstacle{by: taker.namespace, event: "Another namespace's rule takes some requests"}
+          if isInheritingWildcard(loser) {
+            if not lacking or willInherit(taker, loser.server) {
+              return
+            }
+            // A closed route opens without a review when its Secret arrives, so each version of it needs consent.
+            if taker.isClosed and taker.server == loser.server {
+              obstacle.event, obstacle.variant = "", " closed " + taker.annotationsHash
+            }
+          }
+          if obstacleTo(loser).isHidden {
+            return
+          }
+          if hasConflictEvent(taker, loser) {
+            obstacle.event = ""
+          }
+          loser = merge(loser, nil)
+          loser.guards = lacking
+          PublishLoss(loser, merge(lost, RequestClaim{host: taker.host}), obstacle)
+        }
+
+        // The matches of a large route have most of their prefixes in common.
+        var claimsByPrefix = map[string][]RequestClaim{}
+
+        // The oldest claim with conditions, and then the one without. `prefix` has the form SCOPE HOST/PATH.
+        var claimsAt = func(prefix string) []RequestClaim {
+          claims := []RequestClaim{}
+          if key, found := shared.Select("routes", "conditional-claims", prefix); found {
+            claims = append(claims, SelectClaim(key))
+          }
+          if plain, found := shared.Select("routes", "request-claims", prefix + PlainKeyEnd); found {
+            claims = append(claims, plain)
+          }
+          claimsByPrefix[prefix] = claims
+          return claims
+        }
+
+        // The other claims on `host` that match this one's requests, the most specific first.
         var claimsAbove = func(claim RequestClaim, host string) []RequestClaim {
           above := []RequestClaim{}
-          add := func(other RequestClaim) bool {
-            isPeer := host == claim.host and other.path == claim.path and other.exactPath == claim.exactPath
-            if not other or isPeer and other.conditions == claim.conditions {
-              return false
-            }
-            wins := not isPeer or claim.precedence < other.precedence
-            if other.beatsPrefixes and claim.exactPath == "" and host == claim.host {
-              wins = claim.beatsPrefixes and claim.precedence < other.precedence
-            }
-            if wins {
+          place := claim.scope + " " + host
+          if claim.exactPath != "" and (claim.conditions != "" or host != claim.host) {
+            plain := RequestClaim{scope: claim.scope, host: host, path: claim.path, exactPath: claim.exactPath}
+            if other := SelectClaim(ClaimKey(plain)); other {
               above = append(above, other)
             }
-            return other.conditions == ""
-          }
-          plain := RequestClaim{scope: claim.scope, host: host, path: claim.path, exactPath: claim.exactPath}
-          if claim.exactPath != "" and add(SelectClaim(ClaimKey(plain))) {
-            return above
           }
           for path in Prefixes(claim.path) {
-            if key, found := shared.Select("routes", "conditional-claims", claim.scope + " " + host + path); found {
-              add(SelectClaim(key))
+            others, isKnown := claimsByPrefix[place + path]
+            if not isKnown {
+              others = claimsAt(place + path)
             }
-            if add(SelectClaim(ClaimKey(RequestClaim{scope: claim.scope, host: host, path: path}))) {
-              break
+            for other in others {
+              isPeer := host == claim.host and path == claim.path and claim.exactPath == ""
+              if isPeer and other.conditions == claim.conditions {
+                continue
+              }
+              above = append(above, other)
+              if other.conditions == "" and (other.namespace != claim.namespace or not hasPrefix(host, "*")) {
+                return above
+              }
             }
           }
           return above
         }
 
-        var listedClaims = func(cell string) []RequestClaim {
-          return shared.SelectValues("routes", cell) | map(key => SelectClaim(key))
+        var winsOver = func(claim RequestClaim, other RequestClaim) bool {
+          if other.host != claim.host {
+            return true
+          } else if other.beatsPrefixes and claim.exactPath == "" {
+            return claim.beatsPrefixes and claim.precedence < other.precedence
+          }
+          return other.path != claim.path or other.exactPath != claim.exactPath or claim.precedence < other.precedence
         }
 
-        var reportTaken = func(claim RequestClaim) {
-          take := func(loser RequestClaim, lost RequestClaim) {
-            if loser.namespace != claim.namespace and not loser.yields and not obstacleTo(loser).isHidden {
-              obstacle := Obstacle{by: claim.namespace, event: "Another namespace's rule takes some requests"}
-              // An Ingress's expression that yields to the prefix that it starts with has the Event RouteConflict.
-              isPeer := loser.host == claim.host and loser.path == claim.path and not claim.server
-              if isPeer and loser.conditions and not claim.conditions and not claim.exactPath {
-                prefix := trimPrefix(claim.host, "*") + claim.path
-                if _, found := shared.Select("routes", "path-prefix.map", prefix); found {
-                  obstacle.event = ""
-                }
-              }
-              PublishLoss(loser, merge(lost, RequestClaim{host: claim.host}), obstacle)
+        // `heir` is the namespace that would get all the claim's requests without it, or "" if none is known yet.
+        // Returns the heir after `host`.
+        var takeFromAbove = func(claim RequestClaim, host string, heir string) string {
+          for other in claimsAbove(claim, host) {
+            if heir != "" and heir != claim.namespace {
+              break
+            }
+            // The namespace's own wider rule may keep inherited guards that this one drops.
+            isExposed := other.namespace != claim.namespace and (heir == "" or isInheritingWildcard(other))
+            if isExposed and winsOver(claim, other) {
+              take(claim, other, claim)
+            }
+            if other.conditions == "" {
+              heir = other.namespace
             }
           }
-          above := claimsAbove(claim, claim.host)
-          for other in above {
-            take(other, claim)
-          }
-          if claim.beatsPrefixes {
-            for other in listedClaims("prefix-claims/" + claim.scope + " " + claim.host) {
-              if hasPrefix(toLower(other.path), trimSuffix(claim.path, "/")) and not other.beatsPrefixes {
-                take(other, other)
-              }
-            }
-          }
+          return heir
+        }
 
-          for i, domain := 1, claim.host; domain contains "."; i++ {
-            domain = domain[index(domain, ".") + 1:]
-            wildcard := "*." + domain
-            // An Ingress's wildcard stands for one label, and loses a host to a Gateway only by a hand-over.
-            guarded := listedClaims("guarded-claims/" + claim.address + " " + wildcard)
-            if not guarded {
+        // Takes the claims of the wildcard on one listener that get no more requests for the claim's host.
+        var takeWholeClaims = func(claim RequestClaim, wildcard string, listener RequestClaim) {
+          isSameListener := listener.scope == claim.scope
+          // The ListenerSet itself is a takeover only if the wildcard has guards that its routes cannot inherit.
+          isBehindListenerSet := not isSameListener and listener.server == claim.server and
+            listener.port == claim.port and claim.parents and claim.parents[len(claim.parents) - 1] != claim.server and
+            hasSuffix(trimPrefix(claim.listenerHost, "*."), wildcard[1:])
+          prefix := claim.path
+          if listener.server != claim.server or isBehindListenerSet or isSameListener and claim.passesThrough {
+            prefix = "/"
+          } else if not isSameListener or claim.exactPath != "" {
+            return
+          }
+          cell := "guard-groups/" + listener.scope + " " + wildcard + prefix
+          var groups []GuardGroup = shared.SelectValues("routes", cell)
+          for group in groups {
+            if group.namespace == claim.namespace or isBehindListenerSet and group.guardOrigin != "" {
+              continue
+            } else if group.guardOrigin != FromRoute and not lackingGuards(claim, group.guards) {
+              continue
+            } else if group.guardOrigin != FromRoute and willInherit(claim, listener.server) {
               continue
             }
-            guarded = guarded | filter(g => g.host != claim.host and (g.server or i == 1 and not claim.server))
-            for other in guarded {
-              isBelow := claim.exactPath == "" and hasPrefix(other.path, claim.path)
-              if other.server != claim.server or other.scope == claim.scope and (isBelow or claim.passesThrough) {
-                take(other, other)
+            for other in listedClaims("guarded-claims/" + group.key) {
+              if hasPrefix(other.path, prefix) {
+                take(claim, other, other)
               }
             }
-            if guarded and not (above | filter(other => other.conditions == "")) {
-              above = claimsAbove(claim, wildcard)
-              for other in above {
-                take(other, claim)
+          }
+        }
+
+        type GuardedWildcard struct { Name string; Listeners []RequestClaim }
+
+        // What all claims of one host and listener have to check.
+        type Surroundings struct { Wildcards []GuardedWildcard; ExpressionLengths []any }
+
+        var surroundingsOf = func(claim RequestClaim) Surroundings {
+          wildcards := []GuardedWildcard{}
+          for depth, domain := 1, claim.host; domain contains "."; depth++ {
+            domain = domain[index(domain, ".") + 1:]
+            name := "*." + domain
+            if name == claim.host {
+              continue
+            }
+            var all []RequestClaim = shared.SelectValues("routes", "guarded-listeners/" + claim.address + " " + name)
+            // An Ingress's wildcard stands for one label, and loses a host to a Gateway only by a hand-over.
+            all = all | filter(each => each.server or depth == 1 and not claim.server)
+            if listeners := all | filter(each => each.server != claim.server or each.port == claim.port); listeners {
+              wildcards = append(wildcards, GuardedWildcard{name, listeners})
+            }
+          }
+          if claim.scope == "" {
+            return Surroundings{Wildcards: wildcards}
+          }
+          lengths := shared.SelectValues("routes", "expression-lengths/" + claim.scope + " " + claim.host)
+          return Surroundings{wildcards, lengths}
+        }
+
+        // A prefix looks for the expressions that beat it, because an expression would have to read every prefix.
+        var loseToExpressions = func(claim RequestClaim, lengths []any) {
+          if claim.yields or claim.beatsPrefixes or claim.exactPath != "" {
+            return
+          }
+          path := toLower(claim.path)
+          for length in lengths | map(each => toint(each)) | filter(each => each <= len(path)) {
+            for taker in listedClaims("expression-starts/" + claim.scope + " " + claim.host + path[:length]) {
+              if taker.namespace != claim.namespace and not obstacleTo(taker).isHidden {
+                take(taker, claim, claim)
               }
             }
+          }
+        }
+
+        var knownSurroundings = map[string]Surroundings{}
+
+        var reportTakeovers = func(claim RequestClaim) {
+          place := claim.scope + " " + claim.host
+          if knownSurroundings not contains place {
+            knownSurroundings[place] = surroundingsOf(claim)
+          }
+          surroundings := knownSurroundings[place]
+          heir := takeFromAbove(claim, claim.host, "")
+          for wildcard in surroundings.Wildcards {
+            for listener in wildcard.Listeners {
+              takeWholeClaims(claim, wildcard.Name, listener)
+            }
+            heir = takeFromAbove(claim, wildcard.Name, heir)
+          }
+          if surroundings.ExpressionLengths {
+            loseToExpressions(claim, surroundings.ExpressionLengths)
           }
         }
 
@@ -185,9 +267,13 @@ templateSnippets:
             if obstacle.isHidden or obstacle.isTLSOnly {
               PublishLoss(claim, claim, obstacle)
             }
-            if not obstacle.isHidden {
-              reportTaken(claim)
-              served = append(served, claim)
+            if obstacle.isHidden {
+              continue
+            }
+            served = append(served, claim)
+            // Rules without a host compete only with each other, and all of them yield.
+            if claim.host != "" {
+              reportTakeovers(claim)
             }
           }
           return served

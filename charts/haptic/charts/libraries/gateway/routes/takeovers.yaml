@@ -7,7 +7,7 @@ templateSnippets:
       {%- import "util-gateway-claims" for RouteRank -%}
       {%- import "util-gateway-matches" for Match -%}
       {%- import "util-gateway-records" -%}
-      {%- import "util-publish-claim" for PublishClaim -%}
+      {%- import "util-publish-claim" for PublishClaims -%}
       {%- import "util-route" for Route -%}
       {%- import "util-route-claim" for RequestClaim -%}
       {%- import "util-route-filters" for DecodeField, ReadSteps -%}
@@ -35,12 +35,19 @@ templateSnippets:
           } else if match.Marker == "~" {
             claim.path, claim.beatsPrefixes = DecodeField(ReadSteps(match.Conditions)[0].Values[1]), true
           }
-          for hostname in attachment.Hostnames {
-            own := merge(claim, RequestClaim{host: hostname})
-            PublishClaim(route, own, translated.Steps, translated.Flags, RouteRank(route))
-          }
+          claim.isClosed = translated.Backend == "service_unavailable" and translated.Steps == ""
+          PublishClaims(route, claim, attachment.Hostnames, translated.Steps, translated.Flags, RouteRank(route))
         }
       %%}
+
+  gateway-route-010-guard-origins:
+    template: |
+      {%- import "util-guard-origins" for FromRoute, NoteGuardOrigin -%}
+      {%%-
+        if route.filterGuards {
+          NoteGuardOrigin(route.filterGuards, FromRoute)
+        }
+      -%%}
 
   # A request uses only the routes of the most specific listener for its host.
   util-gateway-hidden-claims:
@@ -66,19 +73,37 @@ templateSnippets:
           return Obstacle{isHidden: true, by: by, event: sprintf(format, listener.hostname, claim.port)}
         }
 
-        var HidingListener = func(claim RequestClaim) Obstacle {
+        var moreSpecificListener = func(claim RequestClaim) Listener {
           for name in CoveringHostnames(claim.host) {
             if name == claim.listenerHost {
               break
             } else if listener, found := shared.Select("routes", cellOf(claim), "host " + name); found {
-              return obstacleOf(claim, listener, claim.host)
+              return listener
             }
+          }
+          return nil
+        }
+
+        // All matches of one host and listener have the same one.
+        var knownListeners = map[string]Listener{}
+
+        var HidingListener = func(claim RequestClaim) Obstacle {
+          place := claim.scope + " " + claim.host
+          if knownListeners not contains place {
+            knownListeners[place] = moreSpecificListener(claim)
+          }
+          if listener := knownListeners[place]; listener {
+            return obstacleOf(claim, listener, claim.host)
           }
           return nil
         }
 
         // For a guarded wildcard, which loses single hosts.
         var ReportListenersBelow = func(claim RequestClaim) {
+          // The routes of every listener inherit these guards.
+          if claim.guardOrigin == "" {
+            return
+          }
           var listeners []Listener = shared.SelectValues("routes", cellOf(claim) + " " + claim.host)
           for listener in listeners {
             if obstacle := obstacleOf(claim, listener, listener.hostname); obstacle {

@@ -11,6 +11,7 @@ templateSnippets:
       {%- import "util-gateway-backends" for IsStreamRoute -%}
       {%- import "util-gateway-listener-index" for SelectListeners -%}
       {%- import "util-gateway-records" -%}
+      {%- import "util-guard-origins" for FromListener, FromRoute, NoteGuardOrigin, WAFGuard -%}
       {%- import "util-route-features" for ActiveGuards, AppliesTo, FeatureOf, HasGuardThat -%}
       {%- import "util-route-policy-guards" for BuildPolicyGuards, PolicyGuards -%}
       {%- import "util-route-policy-streams" for IsStreamSection, StreamCounterpart, StreamSettings -%}
@@ -138,6 +139,18 @@ templateSnippets:
           return ""
         }
 
+        noteOrigin := func(policy map[string]any, built PolicyGuards, isInherited bool) {
+          steps := built.Addresses + built.Steps + built.ConsumerLimits
+          if policy.waf {
+            steps += WAFGuard
+          }
+          if not isInherited {
+            NoteGuardOrigin(steps, FromRoute)
+          } else if wide not contains policy.id {
+            NoteGuardOrigin(steps, FromListener)
+          }
+        }
+
         addGuards := func(policy map[string]any) {
           // All rules of the route share the steps.
           if isNil(options["policy " + policy.id]) {
@@ -154,6 +167,7 @@ templateSnippets:
           if isInherited and (policy.guards or policy.waf) {
             rulePolicies.Inherited = append(rulePolicies.Inherited, policy.id)
           }
+          noteOrigin(policy, built, isInherited)
           if policy.guards["rate-limit-connections"] {
             rulePolicies.ConcurrencyLimits++
           }

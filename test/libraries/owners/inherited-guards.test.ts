@@ -1,0 +1,159 @@
+/** A host below another namespace's wildcard is a takeover only if the wildcard's guards would not apply to it. */
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { native, opaque } from "../annotations/fixtures.ts";
+import { guards } from "../features/guards.ts";
+import { featureOptions, objectsOf } from "../features/routes.ts";
+import { gateway, rule, withGatewayClass } from "../gateway/objects.ts";
+import { httpsListenerSet, sharedRoute } from "../gateway/shared-objects.ts";
+import { ingress } from "../harness/index.ts";
+import { policy, routeTarget, target, uses } from "../policies/fixtures.ts";
+import { annotated } from "../routes/site.ts";
+import { basics, officeOnly, SHOP, WILDCARD, wildcardListener, wildcardSecret } from "./objects.ts";
+
+const EDGE = { name: "edge", namespace: "default" };
+const edge = gateway("edge", [wildcardListener()], { allowedListeners: { namespaces: { from: "All" } } });
+const common = [objectsOf([]), basics, await wildcardSecret("default/tls"), opaque("keys", { keys: "key:bob" }, "bob")];
+const start = (settings) =>
+  withGatewayClass({ ...featureOptions, extraContext: { ...featureOptions.extraContext, ...settings } }).put(...common);
+const warning = start({});
+const denying = start({ denyTakeovers: true });
+
+const site = (id, host, path = "/", annotations = {}, parent: object = EDGE) =>
+  annotated(sharedRoute(id, host, [rule(path, "new")], [parent]), native(annotations));
+const catchAll = site("ann/all", WILDCARD);
+const shop = site("bob/shop", SHOP);
+const OFFICE = { sourceAddress: { allow: ["10.0.0.0/8"] } };
+const EVERYONE = { "allowlist-source-range": "0.0.0.0/0" };
+const MISSING_SECRET = { "api-key-secret": "absent" };
+const guardedEdge = annotated(edge, { ...officeOnly, ...native({ "allowed-methods": "GET" }) });
+
+/** The webhook's decision, the guards that it calls lost, and the number of Events once the edit is stored. */
+async function review(libraries, stored, edit) {
+  try {
+    await libraries.put(stored).render();
+    const [{ result, warnings = [], message }] = await libraries.review(edit);
+    const text = message ?? warnings.filter((each) => each.includes(" takes ")).join();
+    const { events } = await libraries.put(edit).render();
+    const unresolved = events.filter((event) => event.includes(" 503") && !event.includes("absent"));
+    assert.equal(unresolved, []);
+    const lost = /stop applying: (.*?)\./.exec(text)?.[1] ?? text.split("\n")[0];
+    return [result, lost, events.filter((event) => event.startsWith("RouteTakenOver")).length];
+  } finally {
+    libraries.remove(stored, edit);
+  }
+}
+
+const SILENT = ["allowed", "", 0];
+const LOSES_LIST = ["denied", "allow list", 1];
+
+for (const [name, row] of Object.entries(guards).filter(([, { isIngressOnly }]) => !isIngressOnly)) {
+  test(`a route that inherits the Gateway's guard takes nothing: ${name}`, async () => {
+    denying.put(row.objects?.(SHOP) ?? []);
+    assert.equal(await review(denying, [annotated(edge, native(row.annotations)), catchAll], shop), SILENT);
+    if (row.policy === undefined) return;
+    const ofGateway = policy("guard", { ...target("edge"), ...row.policy });
+    assert.equal(await review(denying, [edge, ofGateway, catchAll], shop), SILENT);
+  });
+}
+
+test("a default is lost only by the Ingress that replaces it", async () => {
+  const routeDefaults = { "allowlist-source-range": "10.0.0.0/8", "rate-limit-rps": "5" };
+  const libraries = start({ denyTakeovers: true, routeDefaults });
+  const stored = [ingress("ann/all", { [`${WILDCARD}/`]: "old" })];
+  const shopWith = (annotations) => ingress("bob/shop", { [`${SHOP}/`]: "old" }, {}, native(annotations));
+  assert.equal(await review(libraries, stored, shopWith({})), SILENT);
+  assert.equal(await review(libraries, stored, shopWith(EVERYONE)), LOSES_LIST);
+  assert.equal(await review(libraries, stored, shopWith({ "rate-limit-rps": "500" })), ["denied", "rate limit", 1]);
+});
+
+const guarded = [guardedEdge, catchAll];
+const ofListener = [edge, policy("guard", { ...target("edge", "https"), ...OFFICE }), catchAll];
+const listenerSet = httpsListenerSet("bob/tls", SHOP, EDGE);
+const onSet = (annotations) => site("bob/shop", SHOP, "/", annotations, { kind: "ListenerSet", name: "tls" });
+const onlyGet = { "allowed-methods": "GET" };
+const TAKES_SHOP = ["denied", `This change takes / on "${SHOP}" from another namespace.`, 1];
+
+const CASES = {
+  "a body size limit protects no wildcard": [
+    [edge, site("ann/all", WILDCARD, "/", { "max-request-body-size": "1k" })],
+    shop,
+    SILENT,
+  ],
+  "a listener's policy is inherited too": [ofListener, shop, SILENT],
+  "teams may share the wildcard by path": [guarded, site("bob/docs", WILDCARD, "/docs"), SILENT],
+  "a further guard loses none": [guarded, site("bob/shop", SHOP, "/", { "api-key-secret": "keys" }), SILENT],
+  "an allow list with other networks loses the original": [guarded, site("bob/shop", SHOP, "/", EVERYONE), LOSES_LIST],
+  "a later edit that replaces the guard loses it": [
+    [...guarded, shop],
+    site("bob/shop", SHOP, "/", EVERYONE),
+    LOSES_LIST,
+  ],
+  "a longer path loses a guard that its namespace's shorter one keeps": [
+    [...guarded, shop],
+    site("bob/admin", SHOP, "/admin", EVERYONE),
+    LOSES_LIST,
+  ],
+  "a longer path loses it on the wildcard itself too": [
+    [...guarded, site("bob/docs", WILDCARD, "/docs")],
+    site("bob/drafts", WILDCARD, "/docs/drafts", EVERYONE),
+    LOSES_LIST,
+  ],
+  "a shorter path loses the guard of a longer one": [
+    [guardedEdge, site("ann/all", WILDCARD, "/a/b")],
+    site("bob/shop", SHOP, "/a", EVERYONE),
+    LOSES_LIST,
+  ],
+  "an alternative to a check loses the check": [
+    guarded,
+    site("bob/shop", SHOP, "/", { "api-key-secret": "keys", satisfy: "any" }),
+    LOSES_LIST,
+  ],
+  "an address from a header loses the allow list": [
+    [annotated(edge, officeOnly), catchAll],
+    site("bob/shop", SHOP, "/", { "src-ip-header": "X-Address" }),
+    LOSES_LIST,
+  ],
+  "the wildcard's own guard is lost beside an inherited one of its kind": [
+    [guardedEdge, sharedRoute("ann/all", WILDCARD, [rule("/", "new", uses("office"))], [EDGE])],
+    shop,
+    LOSES_LIST,
+  ],
+  "a copy of the wildcard's own annotation does not replace consent": [
+    [edge, site("ann/all", WILDCARD, "/", onlyGet)],
+    site("bob/shop", SHOP, "/", onlyGet),
+    TAKES_SHOP,
+  ],
+  "a copy of the wildcard's own policy does not replace consent": [
+    [edge, catchAll, policy("ann/get", { ...routeTarget("all"), request: { allowedMethods: ["GET"] } })],
+    site("bob/shop", SHOP, "/", onlyGet),
+    TAKES_SHOP,
+  ],
+  "an exact host is still taken, without the loss of a guard": [
+    [guardedEdge, site("ann/shop", SHOP)],
+    site("bob/docs", SHOP, "/docs"),
+    ["denied", `This change takes /docs on "${SHOP}" from another namespace.`, 1],
+  ],
+  "a ListenerSet keeps the Gateway's guards": [guarded, listenerSet, SILENT],
+  "a ListenerSet loses the guards of a listener": [ofListener, listenerSet, LOSES_LIST],
+  "a ListenerSet's route keeps the Gateway's guards": [[...guarded, listenerSet], onSet({}), SILENT],
+  "a ListenerSet's route loses the guard that it replaces": [[...guarded, listenerSet], onSet(EVERYONE), LOSES_LIST],
+  "a route cannot replace a guard while it is closed": [
+    [annotated(edge, officeOnly), catchAll, site("bob/shop", SHOP, "/", MISSING_SECRET)],
+    site("bob/shop", SHOP, "/", { ...MISSING_SECRET, ...EVERYONE }),
+    ["denied", "allow list", 0],
+  ],
+  "a closed route may be repaired": [[...guarded, site("bob/shop", SHOP, "/", MISSING_SECRET)], shop, SILENT],
+};
+
+for (const [title, [stored, edit, expected]] of Object.entries(CASES)) {
+  test(title, async () => assert.equal(await review(denying, stored, edit), expected));
+}
+
+test("a route that is applied before its policy gets no warning", async () => {
+  const early = sharedRoute("bob/shop", SHOP, [rule("/", "new", uses("absent"))], [EDGE]);
+  assert.equal(await review(denying, guarded, annotated(early, { "meta.helm.sh/release-name": "shop" })), SILENT);
+  assert.equal(await review(warning, guarded, annotated(early, native({ "cors-enable": "true" }))), SILENT);
+});
+
+test.run();
