@@ -1,5 +1,6 @@
 # Tells base/route/claimed-guards.yaml whether a route's annotations give it guards of its own, or it inherits them.
 templateSnippets:
+  # Inherits: a, s
   annotation-policy-980-guard-origins:
     template: |
       {%- import "util-guard-origins" for AnnotationGuards, FromRoute, GuardOrigins, InheritedLists -%}

@@ -40,6 +40,7 @@ templateSnippets:
         }
       %%}
 
+  # Inherits: route
   gateway-route-010-guard-origins:
     template: |
       {%- import "util-guard-origins" for FromRoute, NoteGuardOrigin -%}
