@@ -1,0 +1,100 @@
+# Finds the policies of a rule. A policy's level is the kind of thing that it is attached to.
+templateSnippets:
+  util-route-policy-levels:
+    requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
+    template: |
+      {%%
+        // The ids of the policies at each level, oldest first. A policy with several targets can be at several levels.
+        type PolicyLevels struct {
+          Gateway, ListenerSet, Listener, Route, Rule []string
+          // The policy that the rule's ExtensionRef filter names, if any.
+          Filter []string
+        }
+
+        var LeastSpecificFirst = func(levels *PolicyLevels) [][]string {
+          return [][]string{
+            levels.Gateway, levels.ListenerSet, levels.Listener, levels.Route, levels.Rule, levels.Filter,
+          }
+        }
+
+        // Whether the policy targets something that the route attaches to, and so is meant for other routes too.
+        var TargetsParent = func(levels *PolicyLevels, policy any) bool {
+          id := policy.id
+          return levels.Gateway contains id or levels.ListenerSet contains id or levels.Listener contains id
+        }
+
+        var TargetsRoute = func(levels *PolicyLevels, policy any) bool {
+          return levels.Route contains policy.id or levels.Rule contains policy.id
+        }
+
+        // Returns copies, which the rule may change, in the order in which their guards run.
+        var LoadPolicies = func(levels *PolicyLevels) []map[string]any {
+          policies := []map[string]any{}
+          for id in unique(LeastSpecificFirst(levels) | flat_map(level => level)) {
+            if policy, exists := shared.Select("route-inputs", "route-policies", id); exists {
+              policies = append(policies, merge(policy, nil))
+            }
+          }
+          return policies
+        }
+      %%}
+
+  # Fills `levels`. Closes `draft` if a guard targets a missing rule or listener, since this could be the renamed one.
+  # Inherits: attachment, draft, levels, object, options, rule
+  route-policy-find-levels:
+    requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
+    template: |
+      {%- import "util-gateway" for ObjectKey -%}
+      {%- import "util-gateway-listener-index" for SelectListeners -%}
+      {%- import "util-gateway-records" -%}
+      {%- import "util-route-policy-targets" for MayProtect, TargetingPolicies -%}
+      {%%-
+        closeIfListenerIsMissing := func(set string) {
+          for _, target := range shared.SelectValues("route-inputs", "route-policies-of/" + set) {
+            if target.section == "" {
+              continue
+            }
+            parent, _ := SelectListeners(set, ParentRef{sectionName: target.section}, nil)
+            if (parent.listeners | map(each => each.name)) contains target.section {
+              continue
+            }
+            if policy, _ := shared.Select("route-inputs", "route-policies", target.id); MayProtect(policy) {
+              draft.Closed = true
+              const format = "HAProxyRoutePolicy %s guards the listener %q, which is missing."
+              const fix = " The ListenerSet returns 503 until a listener's name and the policy's sectionName agree."
+              recordEvent(object, "InvalidRoutePolicy", sprintf(format, target.id, target.section) + fix, "error")
+            }
+          }
+        }
+
+        ofRoute, ofRule := TargetingPolicies(ObjectKey(object), tostring(rule.name))
+        levels.Rule = ofRule
+        if draft.PolicyName != "" {
+          id := object.metadata.namespace + "/" + draft.PolicyName
+          levels.Filter = []string{id}
+          shared.Publish("route-policy-users/" + id, attachment.Gateway.key, attachment.Gateway.key)
+        }
+        // Policies that are not meant for this rule would keep a certificate authority from its challenge.
+        if draft.IsChallenge {
+          return
+        }
+
+        ofParent, ofListener := TargetingPolicies(attachment.Listener.parent, attachment.Listener.name)
+        levels.Route = ofRoute
+        levels.Listener = ofListener
+        isInListenerSet := attachment.Listener.parent != attachment.Gateway.key
+        if isInListenerSet {
+          // sectionName refers to the target's own listeners, so a Gateway's does not select one of a ListenerSet.
+          ofGateway, _ := TargetingPolicies(attachment.Gateway.key, "")
+          levels.Gateway = ofGateway
+          levels.ListenerSet = ofParent
+        } else {
+          levels.Gateway = ofParent
+        }
+
+        if options.lacksGuardedRule {
+          draft.Closed = true
+        } else if isInListenerSet {
+          closeIfListenerIsMissing(attachment.Listener.parent)
+        }
+      -%%}
