@@ -34,7 +34,9 @@ interface Rule {
 }
 
 function parseRule(entry: string): Rule {
+  // Split off the port of "[IPv6]:port" or "host:port". A bare IPv6 address matches neither form.
   const [, text = entry, port] = /^\[(.+)\](?::(\d+))?$/.exec(entry) ?? /^([^:]+):(\d+)$/.exec(entry) ?? [];
+  // "*", "*.domain" or a host name. Text with only digits and dots must be a valid IPv4 address instead.
   const isName = /^(\*|(\*\.)?([\w-]+\.)*[\w-]+)$/.test(text) && !/^[\d.]+$/.test(text);
   const host = isName ? text.toLowerCase() : parseNetwork(text);
   if (host === undefined || Number(port) < 1 || Number(port) > 65_535) {
@@ -68,11 +70,14 @@ export class AllowList {
   #matching(url: URL, address?: string): Rule[] {
     const name = url.hostname.replace(/\.$/, "");
     const urlPort = Number(url.port || (url.protocol === "https:" ? 443 : 80));
-    const contains = (network: BlockList): boolean => address !== undefined && network.check(address, family(address));
+    const containsAddress = (network: BlockList): boolean =>
+      address !== undefined && network.check(address, family(address));
     return this.#rules.filter(({ host, port = urlPort }) => {
       if (port !== urlPort) return false;
-      if (typeof host !== "string") return address === undefined || contains(host);
-      return (host.startsWith("*") ? name.endsWith(host.slice(1)) : name === host) && !RESTRICTED.some(contains);
+      if (typeof host !== "string") return address === undefined || containsAddress(host);
+      const matchesName = host.startsWith("*") ? name.endsWith(host.slice(1)) : name === host;
+      // A name can resolve to anything, so only an address or network entry allows a restricted address.
+      return matchesName && !RESTRICTED.some(containsAddress);
     });
   }
 }

@@ -45,6 +45,7 @@ export class ContentStore {
     const bodyOf = (source: string): HttpBody | null => contents.get(source)?.body ?? this.#carried.get(source) ?? null;
     const view = {
       http: inMemory((_, request) => {
+        // Reading a URL is also how a template starts its download.
         this.request(request as HttpRequest);
         return bodyOf((request as HttpRequest).source);
       }),
@@ -73,9 +74,11 @@ export class ContentStore {
       if (now - since < RETENTION_MS) this.#unusedSince.set(source, since);
       else for (const map of [kept, this.#carried]) map.delete(source);
     }
+    // Views are cached by the map's identity, so replace the map only if it lost an entry.
     if (kept.size < this.accepted.size) this.accepted = kept;
   }
 
+  /** Gives a request with new credentials the content that the same caller fetched with its former ones. */
   #carryOver({ source, call, url, reader }: HttpRequest): void {
     const former = this.used.values().find((old) => old.reader === reader && old.url === url && old.call === call);
     const body = former && (this.accepted.get(former.source)?.body ?? this.#carried.get(former.source));

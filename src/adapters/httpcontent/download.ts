@@ -99,7 +99,8 @@ async function fetchWithRedirects(
       response.body.on("error", () => {});
       const { statusCode: status, headers } = response;
       if (status === 304 && cached !== undefined) return cached;
-      if ((status >= 200 && status < 300 && !INCOMPLETE.has(status)) || request.acceptStatus.includes(status)) {
+      const isCompleteSuccess = status >= 200 && status < 300 && !INCOMPLETE.has(status);
+      if (isCompleteSuccess || request.acceptStatus.includes(status)) {
         return { body: await readBody(response, request), conditions: conditionsOf(response), href: url.href };
       }
       if (!REDIRECTS.has(status)) throw new StatusError(response);
@@ -107,6 +108,7 @@ async function fetchWithRedirects(
       if (request.redirects?.some((allowed) => URL.parse(allowed)?.href === next.href) === false) {
         throw new Error(`redirect to ${redactUrl(next.href)}, which is not one of the allowed URLs`);
       }
+      // A redirect must not pass the credentials to another server.
       if (next.origin !== url.origin) credentials = undefined;
       url = next;
     } finally {

@@ -35,7 +35,8 @@ function checkRenamedSettings(
   bundledDefaults: JsonMap,
   ownText: string,
 ): KindedFinding[] {
-  const read = new Set(ownText.match(/(?<=extraContext\W{1,4}(?:dig\W{1,2})?)\w+/g));
+  // Finds the first key in `extraContext.key`, `extraContext["key"]` and `extraContext | dig("key")`.
+  const keysReadByOwnTemplates = new Set(ownText.match(/(?<=extraContext\W{1,4}(?:dig\W{1,2})?)\w+/g));
   return readRenamedSettings(defaults).flatMap(([path, entry]): KindedFinding | [] => {
     const { to, alias, hint, protects, accepts = [] } = entry;
     const value = settingAt(own, path) ?? undefined;
@@ -47,7 +48,7 @@ function checkRenamedSettings(
     }
     // An enabled library has a default for this setting, so it does implement it.
     if (settingAt(bundledDefaults, path) !== undefined) return [];
-    if (read.has(keys[0]!) || accepts.some((accepted) => sameJson(accepted, value))) return [];
+    if (keysReadByOwnTemplates.has(keys[0]!) || accepts.some((accepted) => sameJson(accepted, value))) return [];
     if (protects === true) return { kind: "structure", field, message: `this setting is not supported; ${hint}` };
     return { field, message: `this setting has no effect; ${hint}` };
   });
@@ -58,13 +59,16 @@ function checkRenamedSettings(
  * reach `render_glob` or `glob_match` through a variable.
  */
 function checkSnippets(names: readonly string[], text: string): Finding[] {
+  // The text before the first wildcard of each quoted pattern: "backends-*" gives "backends-".
   const prefixes = [...new Set(text.match(/(?<=["`])\w[\w./-]*(?=[*?[])/g))];
   const isUsed = (name: string): boolean =>
     prefixes.some((prefix) => name.startsWith(prefix)) || text.includes(`"${name}"`) || text.includes(`\`${name}\``);
   return names
     .filter((name) => !isUsed(name))
     .map((name) => {
-      const suggestion = nearestName(name.replace(/\d.*|[^-]*$/, ""), prefixes);
+      // Cut at the first digit or after the last hyphen: "backend-500-mine" gives "backend-".
+      const namePrefix = name.replace(/\d.*|[^-]*$/, "");
+      const suggestion = nearestName(namePrefix, prefixes);
       return {
         field: fieldPath("spec", "templateSnippets", name),
         message: `no template refers to this snippet${suggestion === undefined ? "" : `; should its name start with "${suggestion}"?`}`,

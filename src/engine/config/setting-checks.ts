@@ -19,31 +19,35 @@ export interface SettingsContext {
   readonly ownText: string;
 }
 
-function describeMismatch(value: Json, standard: Json | undefined, isStrict: boolean): string | undefined {
+const MAX_EXAMPLE_KEYS = 8;
+
+/** Settings have no schema, so the type of the default is the expected type. */
+function describeTypeMismatch(value: Json, defaultValue: Json | undefined, isStrict: boolean): string | undefined {
   if (value === null) return undefined;
-  if (typeof standard === "boolean" && typeof value === "string") {
+  if (typeof defaultValue === "boolean" && typeof value === "string") {
     return 'should be true or false without quotes; the string "false" counts as true';
   }
-  if (isMap(standard)) {
-    const keys = Object.keys(standard).slice(0, 8).join(", ");
+  if (isMap(defaultValue)) {
+    const keys = Object.keys(defaultValue).slice(0, MAX_EXAMPLE_KEYS).join(", ");
     return isMap(value) ? undefined : `should be a map${keys && ` with keys such as ${keys}`}`;
   }
   if (!isStrict) return undefined;
-  if (Array.isArray(standard)) return Array.isArray(value) ? undefined : "should be a list, such as [a, b]";
-  if (typeof standard === "boolean") return typeof value === "boolean" ? undefined : "should be true or false";
-  if (typeof standard === "number") {
-    return /^"?\d+(\.\d+)?"?$/.test(JSON.stringify(value)) ? undefined : `should be a number, such as ${standard}`;
+  if (Array.isArray(defaultValue)) return Array.isArray(value) ? undefined : "should be a list, such as [a, b]";
+  if (typeof defaultValue === "boolean") return typeof value === "boolean" ? undefined : "should be true or false";
+  if (typeof defaultValue === "number") {
+    return /^"?\d+(\.\d+)?"?$/.test(JSON.stringify(value)) ? undefined : `should be a number, such as ${defaultValue}`;
   }
-  return typeof standard === "string" && typeof value === "object" ? "should be text" : undefined;
+  return typeof defaultValue === "string" && typeof value === "object" ? "should be text" : undefined;
 }
 
 const childOf = (map: Json | undefined, key: string): Json | undefined =>
   isMap(map) && Object.hasOwn(map, key) ? map[key] : undefined;
 
-const hasKey = (value: Json, key: string): boolean =>
-  isMap(value) && (Object.hasOwn(value, key) || Object.values(value).some((child) => hasKey(child, key)));
+const hasKeyAtAnyDepth = (value: Json, key: string): boolean =>
+  isMap(value) && (Object.hasOwn(value, key) || Object.values(value).some((child) => hasKeyAtAnyDepth(child, key)));
 
 export function checkSettings(own: JsonMap, { defaults, bundledDefaults, ownText }: SettingsContext): Finding[] {
+  // A hyphen may be a minus sign or part of a name, so collect the words both ways.
   const mentioned = new Set([...(ownText.match(/\w+/g) ?? []), ...(ownText.match(/[-\w]+/g) ?? [])]);
 
   function describeUnknownValue(value: Json, { values, keyOf, orOwn }: SettingRule): string | undefined {
@@ -51,7 +55,7 @@ export function checkSettings(own: JsonMap, { defaults, bundledDefaults, ownText
     const choices = isMap(map) ? Object.keys(map) : values;
     if (choices === undefined || value === null || choices.includes(value)) return undefined;
     const text = typeof value === "string" ? value : JSON.stringify(value);
-    if (orOwn === true && (mentioned.has(text) || hasKey(own, text))) return undefined;
+    if (orOwn === true && (mentioned.has(text) || hasKeyAtAnyDepth(own, text))) return undefined;
     return `"${text}" is unknown; ${describeChoices(text, choices as string[], keyOf && `a key of ${keyOf}`)}`;
   }
 
@@ -69,29 +73,33 @@ export function checkSettings(own: JsonMap, { defaults, bundledDefaults, ownText
     return `no library defines this setting; did you mean "${suggestion}"?`;
   }
 
+  /** `known` and `bundled` are the parts of `defaults` and `bundledDefaults` at `path`. */
   function checkMap(map: JsonMap, known: Json | undefined, bundled: Json | undefined, path: string[]): Finding[] {
     const { fields, open } = findSettingRule(defaults, path);
     const keys = Object.keys(fields ?? (isMap(known) ? known : {}));
-    const isListed = path.length > 0 && isMap(bundled) && Object.keys(bundled).length > 0;
-    const isOpen = fields === undefined && (open === true || !isListed);
+    const bundledListsAllKeys = path.length > 0 && isMap(bundled) && Object.keys(bundled).length > 0;
+    const isOpen = fields === undefined && (open === true || !bundledListsAllKeys);
     return Object.entries(map).flatMap(([key, value]) => {
-      const inner = [...path, key];
+      const keyPath = [...path, key];
       // A setting that no library defines is fine if the user's own templates mention it.
       const isOwn = mentioned.has(key) && !Object.hasOwn(defaults, key);
       if (path.length === 0 && (DECLARATIONS.has(key) || (isOwn && !isMap(value)))) return [];
-      const standard = childOf(fields ?? known, key);
-      const strict = childOf(fields ?? bundled, key);
+      const defaultValue = childOf(fields ?? known, key);
+      const bundledDefault = childOf(fields ?? bundled, key);
       // A rule can declare that the keys of a map are the user's choice, as with the names of annotations.
-      const isFree = open === true && findSettingRule(defaults, inner).fields !== undefined;
-      const isUnknown = standard === undefined && !isFree && !(fields === undefined && mentioned.has(key));
+      const isUserChosenKey = open === true && findSettingRule(defaults, keyPath).fields !== undefined;
+      const isReadByOwnTemplate = fields === undefined && mentioned.has(key);
+      const isUnknown = defaultValue === undefined && !isUserChosenKey && !isReadByOwnTemplate;
       const message =
         (isUnknown ? describeUnknownKey(key, keys, isOpen) : undefined) ??
-        describeMismatch(value, standard, strict !== undefined) ??
-        describeUnknownValue(value, findSettingRule(defaults, inner));
+        describeTypeMismatch(value, defaultValue, bundledDefault !== undefined) ??
+        describeUnknownValue(value, findSettingRule(defaults, keyPath));
       if (message !== undefined) {
-        return { field: fieldPath("spec", "templatingSettings", "extraContext", ...inner), message };
+        return { field: fieldPath("spec", "templatingSettings", "extraContext", ...keyPath), message };
       }
-      return isMap(value) ? checkMap(value, standard, path.length === 0 && isOwn ? undefined : strict, inner) : [];
+      return isMap(value)
+        ? checkMap(value, defaultValue, path.length === 0 && isOwn ? undefined : bundledDefault, keyPath)
+        : [];
     });
   }
 

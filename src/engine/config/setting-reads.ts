@@ -6,7 +6,10 @@ import type { ConfigProblem } from "./problems.ts";
 import { toTemplateSources } from "./sources.ts";
 
 const STEP = String.raw`\.\w+|\["[^"\n]*"\]`;
-/** `extraContext.a["b"]`, `dig(extraContext, "a", "b")` and `extraContext | dig("a", "b")`. */
+/**
+ * Matches `extraContext.a["b"]`, `dig(extraContext, "a", "b")` and `extraContext | dig("a", "b")`. Group 1 is the path
+ * of the first form, group 2 the "=" if that path is assigned to, and group 3 the keys passed to `dig`.
+ */
 const READ = new RegExp(
   String.raw`\bextraContext((?:${STEP})+)(\s*=(?!=))?|(?:\bdig\(extraContext,|\bextraContext\s*\|\s*dig\()((?:\s*"[^"\n]*",?)+)`,
   "g",
@@ -36,6 +39,7 @@ export function checkSettingReads(assembled: Assembled, skipped: ReadonlySet<str
   const reads = toTemplateSources(assembled)
     .filter(({ origin }) => !skipped.has(origin.object))
     .flatMap(({ text, origin }) => [...text.matchAll(READ)].map((match) => ({ text, origin, match })));
+  // `extraContext.a.b = x` becomes `{a: {b: null}}`, because only the existence of the keys matters.
   const assigned = reads
     .filter(({ match }) => match[2] !== undefined)
     .map(({ match }) => keysOf(match[1]!).reduceRight<Json>((inner, key) => ({ [key]: inner }), null));

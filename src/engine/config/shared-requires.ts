@@ -32,8 +32,10 @@ export function locateSharedRequires(
   const located = problems.map((problem) => {
     const position = /\.requires\[(\d+)\]$/.exec(problem.field ?? "")?.[1];
     const shared = libraries.find((library) => objectName(library) === problem.object)?.spec.requires ?? [];
+    // `distributeRequires` puts the shared aliases first, without duplicates. A later index is the entry's own.
     const alias = position === undefined ? undefined : [...new Set(shared)][Number(position)];
     return alias === undefined ? problem : { ...problem, field: fieldPath("spec", "requires", shared.indexOf(alias)) };
   });
+  // Every entry that inherited the alias now has the same problem, so keep only one.
   return [...new Map(located.map((problem) => [JSON.stringify(problem), problem])).values()];
 }

@@ -14,6 +14,9 @@ import type { Graph } from "./state/graph.ts";
 import { type NodeId, NONE } from "./state/nodes.ts";
 import type { Attribution } from "./types.ts";
 
+/** Limits the backward search for a line that post-processing left unchanged. */
+const MAX_LINES_TO_TRY = 8;
+
 export function uniqueKeys(keys: readonly ObjectKey[]): ObjectKey[] {
   return [...new Map(keys.map(({ alias, id }) => [`${alias}\0${id}`, { alias, id }])).values()];
 }
@@ -21,6 +24,7 @@ export function uniqueKeys(keys: readonly ObjectKey[]): ObjectKey[] {
 /** The dependency keys of a node and of the functions that it called. */
 function readsOf(graph: Graph, id: NodeId): Set<string> {
   const keys = new Set(graph.node(id)?.reads);
+  // Iterating a Set also visits the keys added on the way, so this follows nested calls.
   for (const key of keys) {
     if (key.startsWith(Dependency.returned)) {
       for (const next of graph.node({ order: key.slice(1) })?.reads ?? NONE) keys.add(next);
@@ -29,6 +33,7 @@ function readsOf(graph: Graph, id: NodeId): Set<string> {
   return keys;
 }
 
+/** Lists the watched objects that a node read, and the resources that it listed as a whole. */
 export function attribute(graph: Graph, id: NodeId): Attribution {
   const reads: ObjectKey[] = [];
   const lists: string[] = [];
@@ -77,6 +82,7 @@ export function findWriters(graph: Graph, assembly: Assembly, path: string, line
   if (document === undefined) return assembly.files.registered.all(path).map(({ owner }) => owner);
   if (line === undefined) return [document.owner];
   const file = assembly.files.trees().files.get(path);
+  // Lines of a crt-list may have been joined, so find their sources by content instead of by line number.
   if (file?.kind === "crtlist") {
     const text = joinBlocks(file.blocks).toString().split("\n")[line - 1] ?? "";
     const [entry] = splitCrtList(text);
@@ -88,15 +94,16 @@ export function findWriters(graph: Graph, assembly: Assembly, path: string, line
     owners.delete(document.owner);
     return owners.size > 0 ? [...owners] : [document.owner];
   }
-  const processed = file !== undefined && "processing" in document.target && document.target.processing !== undefined;
-  const { lines, skipped } = readLines(graph, assembly, document, processed ? undefined : line);
-  const index = processed
+  const isPostProcessed =
+    file !== undefined && "processing" in document.target && document.target.processing !== undefined;
+  const { lines, skipped } = readLines(graph, assembly, document, isPostProcessed ? undefined : line);
+  const index = isPostProcessed
     ? unprocessedIndex(lines, joinBlocks(file.blocks).toString().split("\n"), line - 1)
     : line - 1 - skipped;
   const owners = lines[index]?.owners;
   if (owners === undefined) return [];
-  const mounted = owners.filter((owner) => owner !== document.owner);
-  if (mounted.length > 0) return mounted;
+  const snippetOwners = owners.filter((owner) => owner !== document.owner);
+  if (snippetOwners.length > 0) return snippetOwners;
   // A `defaults` section is attributed to the nodes that declared it. So is a backend that became part of the root
   // template's own text because that template used a snippet's output as a string.
   const header = lines.slice(0, index + 1).findLast(({ text }) => sectionKeyword(text) !== undefined);
@@ -119,11 +126,11 @@ function isPartOf(text: string, entry: CrtListLine): boolean {
  * back to the lines shortly before it.
  */
 function unprocessedIndex(lines: readonly Line[], processed: readonly string[], index: number): number {
-  for (let at = index; at >= 0 && at > index - 8; at--) {
+  for (let at = index; at >= 0 && at > index - MAX_LINES_TO_TRY; at--) {
     const wanted = processed[at]?.trim() ?? "";
     if (wanted === "") continue;
-    let earlier = processed.slice(0, at).filter((text) => text.trim() === wanted).length;
-    const found = lines.findIndex(({ text }) => text.trim() === wanted && earlier-- === 0);
+    let duplicatesToSkip = processed.slice(0, at).filter((text) => text.trim() === wanted).length;
+    const found = lines.findIndex(({ text }) => text.trim() === wanted && duplicatesToSkip-- === 0);
     if (found >= 0) return found + index - at;
   }
   return index;

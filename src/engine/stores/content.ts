@@ -3,7 +3,7 @@
 type Json = Readonly<Record<string, unknown>>;
 
 /** The depth up to which recursion is used, because it is faster. Ordinary objects are not nested deeper. */
-const SHALLOW = 64;
+const MAX_RECURSION_DEPTH = 64;
 
 /** Deeply freezes a plain JSON value and returns it. */
 export function deepFreeze<T>(value: T): T {
@@ -14,8 +14,9 @@ export function deepFreeze<T>(value: T): T {
   return value;
 }
 
+/** Values below the recursion limit go into `deeper`, for the caller to continue with. */
 function freezeDown(value: object, depth: number, deeper: object[]): void {
-  if (depth > SHALLOW) {
+  if (depth > MAX_RECURSION_DEPTH) {
     deeper.push(value);
     return;
   }
@@ -53,6 +54,7 @@ export function sameJson(a: unknown, b: unknown): boolean {
   return samePending([a, b]);
 }
 
+/** `pending` replaces the call stack. It holds the pairs still to compare, flattened: [a1, b1, a2, b2]. */
 function samePending(pending: unknown[]): boolean {
   while (pending.length > 0) {
     const b = pending.pop();
@@ -72,21 +74,22 @@ function samePending(pending: unknown[]): boolean {
 function sameFields(
   a: Json,
   b: Json,
-  ignored: string | undefined,
-  later: string | undefined,
+  ignoredKey: string | undefined,
+  keyComparedByCaller: string | undefined,
   pending: unknown[],
 ): boolean {
-  let count = 0;
+  let keyCountDifference = 0;
   for (const key in a) {
-    if (key === ignored) continue;
-    count++;
+    if (key === ignoredKey) continue;
+    keyCountDifference++;
     if (!Object.hasOwn(b, key)) return false;
-    if (key !== later && !compareOrDefer(a[key], b[key], pending)) return false;
+    if (key !== keyComparedByCaller && !compareOrDefer(a[key], b[key], pending)) return false;
   }
-  for (const key in b) if (key !== ignored) count--;
-  return count === 0;
+  for (const key in b) if (key !== ignoredKey) keyCountDifference--;
+  return keyCountDifference === 0;
 }
 
+/** False if the values are known to differ. Two objects or arrays are added to `pending` instead of compared. */
 function compareOrDefer(a: unknown, b: unknown, pending: unknown[]): boolean {
   if (a === b) return true;
   if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return false;
@@ -97,5 +100,6 @@ function compareOrDefer(a: unknown, b: unknown, pending: unknown[]): boolean {
 /** Whether resourceVersion `version` precedes `other`. False unless both are numbers. */
 export function isOlderVersion(version: string | undefined, other: string | undefined): boolean {
   if (version === undefined || other === undefined || !/^\d+$/.test(version) || !/^\d+$/.test(other)) return false;
+  // Compare as text, because a version can be too large for a JavaScript number.
   return version.length === other.length ? version < other : version.length < other.length;
 }

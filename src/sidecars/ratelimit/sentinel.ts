@@ -37,6 +37,7 @@ export function watchFailovers(
       .on("error", () => {})
       .on("ready", () => void subscriber.subscribe("+switch-master").catch(() => {}))
       .on("message", (_channel: string, message: string) => {
+        // The message is "NAME OLD_HOST OLD_PORT NEW_HOST NEW_PORT".
         const [announced, , , host = "", port] = message.split(" ");
         if (announced === name) onPrimary({ host, port: Number(port) });
       });

@@ -7,7 +7,7 @@ import type { Settings } from "./request.ts";
 
 export type Tokens = oidc.TokenEndpointResponse & oidc.TokenEndpointResponseHelpers;
 
-/** Unlike the library's, it leaves unreserved characters as they are, which providers that do not decode need. */
+/** openid-client's version also percent-encodes characters such as "-", which some providers fail to decode. */
 const basicAuthentication =
   (secret: string): oidc.ClientAuth =>
   (_server, { client_id: id }, _body, headers) =>
@@ -50,6 +50,7 @@ export class ProviderClient {
 
   /** Calls the token endpoint once. Each allowed tenant has its own issuer, for one of which the response must be valid. */
   async exchange(grant: (config: oidc.Configuration) => Promise<Tokens>): Promise<Tokens> {
+    // An authorization code works only once, so validate copies of one response against each issuer.
     let response: Promise<Response> | undefined;
     const fetchOnce: oidc.CustomFetch = async (...args) => (await (response ??= this.#fetch(...args))).clone();
     let failure: unknown;
@@ -65,6 +66,7 @@ export class ProviderClient {
 
   async verifyAccessToken(token: string, subject: string): Promise<JWTPayload | undefined> {
     const url = this.#metadata.jwks_uri;
+    // Keys may come over plain HTTP only if the settings allow that for the provider's other endpoints too.
     if (url === undefined || (!url.startsWith("https:") && extensionsFor(this.#settings).length === 0)) {
       return undefined;
     }

@@ -43,7 +43,7 @@ function createDispatcher({ provider }: Location): Dispatcher {
 
 export class Providers {
   readonly #options: ProviderOptions;
-  readonly #calls = new Map<string, number>();
+  readonly #runningCallsByClient = new Map<string, number>();
   readonly #connections = new LRUCache<string, Connection, Location>({
     max: MAX_PROVIDERS,
     memoMethod: (_key, _stale, { context }) => {
@@ -65,12 +65,12 @@ export class Providers {
   /** Runs `call` once the provider is discovered. Throws ProviderUnavailableError if it is down or the client is busy. */
   async use<T>(settings: Settings, call: (client: ProviderClient) => T | Promise<T>): Promise<T> {
     const { issuer, provider = null } = settings;
-    const route = JSON.stringify([issuer, provider?.discoveryURL, provider?.ca, provider?.proxy]);
-    const { actor, dispatcher, verifier } = this.#connections.memo(route, { context: { issuer, provider } });
-    const key = `${issuer} ${settings.clientId}`;
-    const running = this.#calls.get(key) ?? 0;
+    const connectionKey = JSON.stringify([issuer, provider?.discoveryURL, provider?.ca, provider?.proxy]);
+    const { actor, dispatcher, verifier } = this.#connections.memo(connectionKey, { context: { issuer, provider } });
+    const clientKey = `${issuer} ${settings.clientId}`;
+    const running = this.#runningCallsByClient.get(clientKey) ?? 0;
     if (running >= MAX_CALLS_PER_CLIENT) throw new ProviderUnavailableError("too many calls are waiting for it");
-    this.#calls.set(key, running + 1);
+    this.#runningCallsByClient.set(clientKey, running + 1);
     const fetch = this.#createFetch(dispatcher);
     try {
       actor.send({ type: "PROVIDER.NEEDED" });
@@ -82,9 +82,9 @@ export class Providers {
       if (outage !== undefined) actor.send({ type: "CALL.FAILED" });
       throw outage ?? error;
     } finally {
-      const left = this.#calls.get(key)! - 1;
-      if (left === 0) this.#calls.delete(key);
-      else this.#calls.set(key, left);
+      const left = this.#runningCallsByClient.get(clientKey)! - 1;
+      if (left === 0) this.#runningCallsByClient.delete(clientKey);
+      else this.#runningCallsByClient.set(clientKey, left);
     }
   }
 
@@ -118,7 +118,8 @@ export class Providers {
     const { issuer } = location;
     const { log, metrics } = this.#options;
     let reason = "";
-    let reported = "";
+    // "ready" or a failure's reason. Discovery is retried, so only a change is logged.
+    let lastLogged = "";
     const download = (): Promise<oidc.ServerMetadata> =>
       discover(location, this.#createFetch(dispatcher)).catch((error: unknown) => {
         reason = describeFailure(error);
@@ -129,15 +130,15 @@ export class Providers {
       actions: {
         reportReady: () => {
           metrics.providerUp.set({ issuer }, 1);
-          if (reported !== "ready") log.info({ event: "sign_in_provider_ready", issuer }, "The provider is ready");
-          reported = "ready";
+          if (lastLogged !== "ready") log.info({ event: "sign_in_provider_ready", issuer }, "The provider is ready");
+          lastLogged = "ready";
         },
         reportUnavailable: () => {
           metrics.providerUp.set({ issuer }, 0);
-          if (reported !== reason) {
+          if (lastLogged !== reason) {
             log.warn({ event: "sign_in_provider_unavailable", issuer, reason }, "The provider's discovery failed");
           }
-          reported = reason;
+          lastLogged = reason;
         },
       },
     });

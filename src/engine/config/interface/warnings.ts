@@ -17,6 +17,7 @@ export function checkInternalNames(
     libraries.filter(hasIsolatedTests).flatMap(({ spec }) => Object.entries(spec.templateSnippets ?? {})),
   );
   if (bundled.size === 0) return [];
+  // The graph needs no snippets, because each call below passes the text to parse.
   const graph = new SnippetGraph({});
 
   function isInternal({ snippet, member }: Link): boolean {
@@ -31,6 +32,7 @@ export function checkInternalNames(
     if (links.length === 0) return [];
     // Later versions work with copies of a released snippet, so a copy may use whatever its original uses.
     const seen = new Set(graph.code(name, undefined, bundled.get(name)?.template ?? "").links.map(linkKey));
+    // Adding to `seen` reports each name only once.
     return links.filter((link) => !seen.has(linkKey(link)) && seen.add(linkKey(link)));
   }
 
@@ -43,7 +45,8 @@ export function checkInternalNames(
       message: `${member === undefined ? "the snippet" : `${member} from`} ${snippet} ${RISK}; use a public name, or copy its code`,
       templateLine: text.slice(0, offset).split("\n").length,
     }));
-    if (!isInternal({ snippet: name, offset: 0 })) return problems;
+    const replacesInternalSnippet = isInternal({ snippet: name, offset: 0 });
+    if (!replacesInternalSnippet) return problems;
     const advice = "use an extension point, or rename your snippet if it is no replacement";
     return [{ ...warning, message: `this replaces ${name}, which ${RISK}; ${advice}` }, ...problems];
   });

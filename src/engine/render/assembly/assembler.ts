@@ -105,13 +105,13 @@ export class Assembly {
     const structure: StructureChanges = new Map();
 
     await this.#declareAll(changes, slices);
-    const conflicting = await this.#settleBackends(stale, slices);
+    const changedWinners = await this.#settleBackends(stale, slices);
     if (stale.has(this.#main.id.order)) this.#readProfileGroup();
     this.#settleProfiles();
     await this.#updateInstanceTexts(stale.values(), structure, slices);
     await this.#mounts.updateFragments(cells, slices);
 
-    const rootChanged = this.#updateRootTexts(stale, conflicting);
+    const rootChanged = this.#updateRootTexts(stale, changedWinners);
     await this.files.register(changes, slices);
     if (rootChanged) {
       const parts = [...this.files.documents.values()].flatMap((document) => document.parts);
@@ -183,6 +183,7 @@ export class Assembly {
   /** The snippet instance that wrote a key of `mountedText`. The `kind` of its source is left empty. */
   instanceAt(snippet: string, key: string): NodeId {
     const { source } = this.#program.components.get(snippet)!;
+    // Decodes the key that `#updateInstanceTexts` builds: an optional "ALIAS ", then "NAMESPACE\0NAME".
     const start = source === undefined ? key.indexOf(" ") + 1 : 0;
     return instanceId(snippet, {
       alias: source ?? key.slice(0, start - 1),
@@ -199,14 +200,16 @@ export class Assembly {
       : "";
   };
 
+  /** Updates the declared backends and profiles. A snippet's declarations count only while haproxy.cfg renders it. */
   async #declareAll(changes: readonly NodeChange[], slices: Slices): Promise<void> {
     const main = this.#main.id;
     const mainChange = changes.find(({ id }) => id === main);
-    const mounted = outputOf(this.#graph.node(main)).usage?.mounted;
-    const wasMounted = mainChange === undefined ? mounted : outputOf(mainChange.before).usage?.mounted;
+    const renderedNow = outputOf(this.#graph.node(main)).usage?.mounted;
+    const renderedBefore = mainChange === undefined ? renderedNow : outputOf(mainChange.before).usage?.mounted;
     const all = new Map(changes.map((change) => [change.id.order, change]));
+    // If haproxy.cfg started or stopped rendering a snippet, its unchanged instances are affected too.
     for (const snippet of mainChange?.before === undefined ? [] : this.#program.components.keys()) {
-      if (mounted?.has(snippet) === wasMounted?.has(snippet)) continue;
+      if (renderedNow?.has(snippet) === renderedBefore?.has(snippet)) continue;
       for (const node of this.#graph.instances(snippet)) {
         if (!all.has(node.id.order)) all.set(node.id.order, { id: node.id, before: node, after: node });
       }
@@ -214,8 +217,8 @@ export class Assembly {
     for (const { id, before, after } of all.values()) {
       this.#declare(
         id,
-        id === main || wasMounted?.has(id.template) === true ? outputOf(before).declared : NOTHING_DECLARED,
-        id === main || mounted?.has(id.template) === true ? outputOf(after).declared : NOTHING_DECLARED,
+        id === main || renderedBefore?.has(id.template) === true ? outputOf(before).declared : NOTHING_DECLARED,
+        id === main || renderedNow?.has(id.template) === true ? outputOf(after).declared : NOTHING_DECLARED,
       );
       if (slices.due()) await slices.turn();
     }
@@ -236,7 +239,7 @@ export class Assembly {
    */
   async #settleBackends(stale: Map<string, NodeId>, slices: Slices): Promise<Set<BackendDeclaration>> {
     const plans = new Map<string, PlanBackend | undefined>();
-    const conflicting = new Set<BackendDeclaration>();
+    const changedWinners = new Set<BackendDeclaration>();
     const { processing } = this.#main;
     for (const { key: name, before, after } of this.backends.settle()) {
       if (before?.value === after?.value) continue;
@@ -254,12 +257,12 @@ export class Assembly {
       for (const candidate of [before, after]) {
         if (candidate === undefined) continue;
         stale.set(candidate.order, candidate.owner);
-        conflicting.add(candidate.value);
+        changedWinners.add(candidate.value);
       }
       if (slices.due()) await slices.turn();
     }
     this.#trees = { ...this.#trees, backends: await updateInSlices(this.#trees.backends, plans, slices) };
-    return conflicting;
+    return changedWinners;
   }
 
   #readProfileGroup(): void {
@@ -292,12 +295,8 @@ export class Assembly {
       if (!texts.has(template)) texts.set(template, new Map());
       // An instance without text gets no entry, so that it does not affect where the file is cut into hashed blocks.
       texts.get(template)!.set(key, text === "" ? undefined : text);
-      for (const part of this.#structure.setResidue(
-        template,
-        key,
-        resolveText(segments, () => ""),
-        structure,
-      )) {
+      const textWithoutSlots = resolveText(segments, () => "");
+      for (const part of this.#structure.setResidue(template, key, textWithoutSlots, structure)) {
         this.#origins.note(part, sourceName(id));
       }
       if (slices.due()) await slices.turn();
@@ -306,7 +305,7 @@ export class Assembly {
   }
 
   /** Resolves the text of the root templates whose output or backends changed. Returns whether there were any. */
-  #updateRootTexts(stale: ReadonlyMap<string, NodeId>, conflicting: ReadonlySet<BackendDeclaration>): boolean {
+  #updateRootTexts(stale: ReadonlyMap<string, NodeId>, changedWinners: ReadonlySet<BackendDeclaration>): boolean {
     const { roots } = this.#program;
     let changed = false;
     for (const root of roots) {
@@ -314,7 +313,7 @@ export class Assembly {
       const contained = this.files.documents.get(root.path)?.backends;
       if (
         !stale.has(root.id.order) &&
-        (contained === undefined || ![...conflicting].some((each) => contained.has(each)))
+        (contained === undefined || ![...changedWinners].some((each) => contained.has(each)))
       ) {
         continue;
       }

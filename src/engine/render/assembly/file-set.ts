@@ -92,6 +92,7 @@ export class FileSet {
     };
     const describe = ({ mapOrder, mapFields }: FileMeta, path: string): string =>
       JSON.stringify([mapOrder.get(path), mapFields.get(path)]);
+    // A map's properties can change without its content. Queue such a file again, so that `flush` records them.
     for (const { mapOrder, mapFields } of [before, this.#meta]) {
       for (const path of [...mapOrder.keys(), ...mapFields.keys()]) {
         if (describe(before, path) !== describe(this.#meta, path)) this.#pending.set(path, this.#trees.files.get(path));
@@ -111,6 +112,7 @@ export class FileSet {
       if (before && after && sameOutput(before.value, after.value)) continue;
       this.documents.delete(path);
       const file = after?.value;
+      // A file without placeholders is complete. One with placeholders becomes a document, which `build` fills in.
       if (file?.segments === undefined) {
         const built = file && this.#toFile(file, blocksOf(file));
         this.set(path, built, sourceName((after ?? before)!.owner));

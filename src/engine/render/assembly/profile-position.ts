@@ -19,24 +19,25 @@ function startsSection(segments: readonly Segment[]): boolean {
 /** Whether the segments use no profile, leave the implicit defaults alone, and close their conditionals. */
 function isIndependent(segments: readonly Segment[]): boolean {
   if (!segments.every((segment) => typeof segment === "string")) return false;
-  let depth = 0;
+  let openConditionals = 0;
   for (const line of linesOf(segments.join(""))) {
     if (line.includes(PROFILE_PREFIX) || sectionKeyword(line) === "defaults") return false;
-    if (line.startsWith(".if")) depth++;
-    else if (line.startsWith(".e") && depth === 0) return false;
-    else if (line.startsWith(".endif")) depth--;
+    // ".e" covers .elif, .else and .endif. With no .if open here, they belong to one that started earlier.
+    if (line.startsWith(".if")) openConditionals++;
+    else if (line.startsWith(".e") && openConditionals === 0) return false;
+    else if (line.startsWith(".endif")) openConditionals--;
   }
-  return depth === 0;
+  return openConditionals === 0;
 }
 
 /** Returns the output of haproxy.cfg with the profile group in its final position. */
 export function positionProfiles(segments: readonly Segment[]): readonly Segment[] {
   const indexesOf = (kind: string): number[] =>
     segments.flatMap((segment, index) => (typeof segment === "object" && segment.kind === kind ? index : []));
-  const [to, another] = indexesOf("profile-target");
+  const [to, secondTarget] = indexesOf("profile-target");
   if (to === undefined) return segments;
   const [from] = indexesOf("profiles");
-  if (from === undefined || from > to || another !== undefined) {
+  if (from === undefined || from > to || secondTarget !== undefined) {
     throw new TemplateFault(
       "planRegistry.MoveProfileGroup() has no profile group to move",
       "print it once, after planRegistry.ProfileGroup()",
@@ -44,5 +45,6 @@ export function positionProfiles(segments: readonly Segment[]): readonly Segment
   }
   const between = segments.slice(from + 1, to);
   const canMove = isIndependent(between) && startsSection(between) && startsSection(segments.slice(to + 1));
+  // Either way, the placeholder at the target leaves the output.
   return canMove ? segments.with(to, segments[from]!).toSpliced(from, 1) : segments.toSpliced(to, 1);
 }

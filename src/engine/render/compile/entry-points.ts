@@ -26,6 +26,7 @@ export interface Root {
 export function listRoots({ spec, sources }: CompileOptions, paths: PathResolver): Root[] {
   const roots: Root[] = [];
   const add = (template: string, name: string, path: string, kind: Root["kind"], entry: RootEntry): void => {
+    // `order` is compared as text: "\0" sorts roots before snippets, and the padding keeps them in this list's order.
     const id: NodeId = { kind: "root", order: `\0${String(roots.length).padStart(6, "0")}`, template };
     roots.push({ id, name, path, kind, entry, processing: compileProcessors(template, entry, sources) });
   };

@@ -45,6 +45,7 @@ export interface HttpRequest extends Caller {
   readonly apiServer?: boolean;
 }
 
+const HEADER_NAME = /^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/;
 const DEFAULT_TIMEOUT_MS = 30_000;
 const MAX_TIMEOUT_MS = 300_000;
 
@@ -94,16 +95,16 @@ class HttpAuth {
   }
 }
 
-function authOf(given: unknown): HttpAuth {
+function parseAuth(given: unknown): HttpAuth {
   if (!isRecord(given)) throw new TemplateFault("auth must be a map");
-  const want = (key: string): string => {
+  const requireString = (key: string): string => {
     const value = Object.hasOwn(given, key) ? given[key] : undefined;
     if (typeof value !== "string" || value === "") {
       throw new TemplateFault(`auth of type ${String(given["type"])} requires ${key}, a string`);
     }
     return value;
   };
-  const only = (...keys: string[]): void => {
+  const allowOnlyKeys = (...keys: string[]): void => {
     const other = Object.keys(given).find((key) => key !== "type" && !keys.includes(key));
     if (other !== undefined) {
       throw new TemplateFault(`auth has an unknown member ${JSON.stringify(other)}`, `known are ${keys.join(", ")}`);
@@ -111,21 +112,21 @@ function authOf(given: unknown): HttpAuth {
   };
   switch (given["type"]) {
     case "bearer":
-      only("token");
-      return new HttpAuth("bearer", { authorization: `Bearer ${want("token").trim()}` });
+      allowOnlyKeys("token");
+      return new HttpAuth("bearer", { authorization: `Bearer ${requireString("token").trim()}` });
     case "basic": {
-      only("username", "password");
-      const pair = Buffer.from(`${want("username")}:${want("password")}`).toString("base64");
+      allowOnlyKeys("username", "password");
+      const pair = Buffer.from(`${requireString("username")}:${requireString("password")}`).toString("base64");
       return new HttpAuth("basic", { authorization: `Basic ${pair}` });
     }
     case "header": {
-      only("headers");
+      allowOnlyKeys("headers");
       const headers = given["headers"];
       if (!isRecord(headers) || !Object.values(headers).every((value) => typeof value === "string")) {
         throw new TemplateFault("auth of type header requires headers, a map of strings");
       }
       for (const [name, value] of Object.entries(headers)) {
-        if (!/^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/.test(name) || /[\r\n\0]/.test(value as string)) {
+        if (!HEADER_NAME.test(name) || /[\r\n\0]/.test(value as string)) {
           throw new TemplateFault(`${JSON.stringify(name)} cannot be a header`);
         }
       }
@@ -165,11 +166,14 @@ export function parseRequest(caller: Caller, rest: readonly unknown[]): HttpRequ
   try {
     const { auth, acceptStatus, ...options } = call === "http.KeySet" ? parseKeySetOptions(rest) : parseOptions(rest);
     const digest = (identity: unknown): string => hash("sha256", JSON.stringify([call, url, acceptStatus, identity]));
-    const withAuth = digest(auth?.headers());
-    const source = call === "http.KeySet" ? digest(options.apiServer === true ? "apiServer" : undefined) : withAuth;
-    const key = [withAuth, isAdmission, ...Object.values({ ...options, ca: options.ca && digest(options.ca) })].join(
-      " ",
-    );
+    const digestWithAuth = digest(auth?.headers());
+    const source =
+      call === "http.KeySet" ? digest(options.apiServer === true ? "apiServer" : undefined) : digestWithAuth;
+    const key = [
+      digestWithAuth,
+      isAdmission,
+      ...Object.values({ ...options, ca: options.ca && digest(options.ca) }),
+    ].join(" ");
     return { ...caller, ...options, auth, acceptStatus, source, key };
   } catch (error) {
     throw error instanceof TemplateFault ? new TemplateFault(`${call}: ${error.message}`, error.hint) : error;
@@ -183,7 +187,7 @@ function optionalText(value: unknown, option: string): string | undefined {
   return value === "" ? undefined : value;
 }
 
-function proxyOf(value: unknown): string | undefined {
+function parseProxy(value: unknown): string | undefined {
   const proxy = optionalText(value, "proxy");
   if (proxy !== undefined && !(/^https?:\/\/[^@/]+\/?$/.test(proxy) && URL.canParse(proxy))) {
     throw new TemplateFault("proxy must be a URL without a password or path", 'write it like "http://proxy:3128"');
@@ -207,7 +211,7 @@ function parseKeySetOptions([options = {}, ...more]: readonly unknown[]): Option
   }
   if (typeof apiServer !== "boolean") throw new TemplateFault("apiServer must be a bool");
   const auth = optionalText(token, "token") === undefined ? undefined : { type: "bearer", token };
-  const connection = { ca: optionalText(ca, "ca"), proxy: proxyOf(proxy), apiServer };
+  const connection = { ca: optionalText(ca, "ca"), proxy: parseProxy(proxy), apiServer };
   return { ...parseOptions([common, auth]), redirects: [...redirects], ...connection };
 }
 
@@ -245,7 +249,7 @@ function parseOptions(rest: readonly unknown[]): Options {
     retries: attempts,
     critical,
     acceptStatus,
-    auth: auth === undefined || auth === null ? undefined : authOf(auth),
+    auth: auth === undefined || auth === null ? undefined : parseAuth(auth),
     redirects: undefined,
   };
 }

@@ -20,7 +20,7 @@ export function fileRegistry(current: () => Run): HostObject {
  * Returns the recorder of the current template run, after checking that the run may declare an haproxy.cfg section with
  * this text.
  */
-function sections(run: Run, method: string, text = ""): PlanRecorder {
+function sectionRecorder(run: Run, method: string, text = ""): PlanRecorder {
   run.require("backendPlan", method);
   if (run.job.id.kind === "root" && !run.isMain) {
     throw new TemplateFault(`${method} can be used in haproxy.cfg only`, "other roots may use MapMeta");
@@ -32,17 +32,18 @@ function sections(run: Run, method: string, text = ""): PlanRecorder {
 export function planRegistries({ paths }: Program, current: () => Run): Record<"root" | "component", HostObject> {
   const plan = (): PlanRecorder => current().recorder.plan;
   const common = {
-    Profile: (record: unknown) => sections(current(), "planRegistry.Profile").profile(record),
-    Backend: (record: unknown, text: string) => sections(current(), "planRegistry.Backend", text).backend(record, text),
+    Profile: (record: unknown) => sectionRecorder(current(), "planRegistry.Profile").profile(record),
+    Backend: (record: unknown, text: string) =>
+      sectionRecorder(current(), "planRegistry.Backend", text).backend(record, text),
   };
   return {
     root: hostObject("PlanRegistry", {
       ...common,
       Section: (kind: string, name: string, text: string) =>
-        sections(current(), "planRegistry.Section", text).section(kind, name, text),
+        sectionRecorder(current(), "planRegistry.Section", text).section(kind, name, text),
       Fragment: (_name: string, text: string) => text,
-      ProfileGroup: (layout?: unknown) => sections(current(), "planRegistry.ProfileGroup").profileGroup(layout),
-      MoveProfileGroup: () => sections(current(), "planRegistry.MoveProfileGroup").moveProfileGroup(),
+      ProfileGroup: (layout?: unknown) => sectionRecorder(current(), "planRegistry.ProfileGroup").profileGroup(layout),
+      MoveProfileGroup: () => sectionRecorder(current(), "planRegistry.MoveProfileGroup").moveProfileGroup(),
       MapMeta: (path: string, ordered: boolean) => plan().mapMeta(path, ordered),
       MapFields: (name: string, fields: unknown) => plan().mapFields(paths.resolveNameOrPath(name, "map"), fields),
       CrtListMeta: (path: string, defaultFirst: boolean) => plan().crtListMeta(path, defaultFirst),
@@ -54,7 +55,7 @@ export function planRegistries({ paths }: Program, current: () => Run): Record<"
       ...common,
       BackendWhenAny(record: unknown, text: string, cell: string, keys: unknown): string {
         const run = current();
-        sections(run, "planRegistry.BackendWhenAny", text);
+        sectionRecorder(run, "planRegistry.BackendWhenAny", text);
         if (!Array.isArray(keys) || keys.length === 0 || !keys.every((key) => typeof key === "string" && key !== "")) {
           throw new TemplateFault(
             "planRegistry.BackendWhenAny: keys must be a list of one or more non-empty strings",

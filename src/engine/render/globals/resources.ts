@@ -18,13 +18,15 @@ import { storeTypeName } from "./declarations.ts";
 /** The internal name of the store of HAProxy pods. No key of `watchedResources` can collide with it. */
 export const PODS = "\u0002haproxy_pods";
 
+const POD_INDEX_LENGTH = 2;
+
 export function resourceGlobals({ types, options }: Program, current: () => Run): Readonly<Record<string, unknown>> {
   const renamed = findRenamedResources(options.spec);
-  const ignoredIn = (alias: string): readonly string[] => [
+  const ignoredFieldsOf = (alias: string): readonly string[] => [
     ...(options.spec.watchedResourcesIgnoreFields ?? []),
     ...(options.spec.watchedResources?.[alias]?.ignoreFields ?? []),
   ];
-  const schemaIn =
+  const createSchemaLookup =
     (alias: string) =>
     (field: string): unknown => {
       const { apiVersion = "", resources = "" } = options.spec.watchedResources?.[alias] ?? {};
@@ -44,14 +46,15 @@ export function resourceGlobals({ types, options }: Program, current: () => Run)
       type,
       current,
       indexBy?.map(parseJsonPath),
-      ignoredIn(alias),
-      schemaIn(alias),
+      ignoredFieldsOf(alias),
+      createSchemaLookup(alias),
     );
   };
   const names = [...types.keys(), ...renamed.keys()];
   const typed = names.map((name) => [name, store(name, true)] as const);
+  // `resource(name)` picks its store at run time, so the compiler cannot know the type of its objects.
   const untyped = new Map(names.map((name) => [name, store(name, false)]));
-  const watched = (call: string, alias: string): string => {
+  const requireWatched = (call: string, alias: string): string => {
     if (types.has(alias)) return alias;
     throw new TemplateFault(
       `${call}: there is no watched resource ${JSON.stringify(alias)}`,
@@ -60,10 +63,10 @@ export function resourceGlobals({ types, options }: Program, current: () => Run)
   };
   return {
     resources: hostObject("Stores", {}, Object.fromEntries(typed)),
-    controller: hostObject("Controller", {}, { haproxy_pods: storeObject(PODS, 2, "Store", current) }),
-    resource: (alias: string) => untyped.get(alias) ?? watched("resource", alias),
+    controller: hostObject("Controller", {}, { haproxy_pods: storeObject(PODS, POD_INDEX_LENGTH, "Store", current) }),
+    resource: (alias: string) => untyped.get(alias) ?? requireWatched("resource", alias),
     deriveResource: (alias: string, item: unknown, path: string, value: unknown) =>
-      derive(current(), watched("deriveResource", renamed.get(alias)?.to ?? alias), item, path, value),
+      derive(current(), requireWatched("deriveResource", renamed.get(alias)?.to ?? alias), item, path, value),
   };
 }
 
@@ -113,7 +116,7 @@ function storeObject(
           .objects(alias, [])
           .filter((object) => keys.every((key, i) => firstValue(otherIndex[i]!, object) === key));
   const name = alias === PODS ? "controller.haproxy_pods" : `resources.${alias}`;
-  const checked = (method: string, given: readonly unknown[]): string[] => {
+  const parseKeys = (method: string, given: readonly unknown[]): string[] => {
     if (given.length === 0 || given.length > indexLength) {
       throw new TemplateFault(
         `${name}.${method} got ${given.length} keys; its index has ${indexLength}`,
@@ -124,9 +127,9 @@ function storeObject(
   };
   return hostObject(type, {
     List: () => current().objects(alias, []),
-    Fetch: (...given: readonly unknown[]) => fetch(checked("Fetch", given)),
+    Fetch: (...given: readonly unknown[]) => fetch(parseKeys("Fetch", given)),
     GetSingle(...given: readonly unknown[]): KubeObject | null {
-      const keys = checked("GetSingle", given);
+      const keys = parseKeys("GetSingle", given);
       const found = fetch(keys);
       if (found.length > 1) {
         throw new TemplateFault(

@@ -16,8 +16,9 @@ export function callMethods(current: () => Run): Readonly<Record<string, HostMet
     *Call(name: string, given: unknown): Generator<Suspension, unknown, unknown> {
       const run = current();
       const component = findFunction(run, name);
-      const id = identify(run, name, given);
-      const isInline = checkCall(run, component) === "inline";
+      const id = findOrCreateCallId(run, name, given);
+      const isInline = chooseCallMode(run, component) === "inline";
+      // An inline call has no node in the graph to depend on, so its result is cached only for this run.
       if (!isInline) run.reads.add(Dependency.returned + id.order);
       let returned = isInline ? run.inlined?.get(id.order) : run.scope.graph.node(id)?.result.returned;
       if (returned === undefined) {
@@ -39,10 +40,10 @@ export function callMethods(current: () => Run): Readonly<Record<string, HostMet
   };
 }
 
-function identify({ scope }: Run, name: string, given: unknown): NodeId {
+function findOrCreateCallId({ scope }: Run, name: string, given: unknown): NodeId {
   // Other values than strings may be wrapped, and need the engine's conversion.
-  const isFlat = Object.values(given ?? {}).every((value) => typeof value === "string");
-  const text = JSON.stringify((isFlat ? given : plainJson(given)) ?? {});
+  const hasOnlyStrings = Object.values(given ?? {}).every((value) => typeof value === "string");
+  const text = JSON.stringify((hasOnlyStrings ? given : plainJson(given)) ?? {});
   let id = scope.functionIds.get(name + text);
   if (id === undefined) {
     id = functionId(name, deepFreeze((JSON.parse(text) ?? {}) as Record<string, unknown>));
@@ -66,7 +67,7 @@ function findFunction({ scope }: Run, name: string): Component {
  * The evaluator brings each function up to date once, before any of its callers runs. Where that order does not hold, a
  * function that only reads objects runs as a part of its caller, so that any template can use a library that calls one.
  */
-function checkCall({ job }: Run, callee: Component): "shared" | "inline" {
+function chooseCallMode({ job }: Run, callee: Component): "shared" | "inline" {
   const { component: caller, id } = job;
   const { name } = callee;
   if (job.caller !== undefined) {
@@ -75,8 +76,11 @@ function checkCall({ job }: Run, callee: Component): "shared" | "inline" {
       "call it from an incremental snippet, or from a function whose name sorts after its own",
     );
   }
+  // These callers are outside that order: root templates, snippets that derive objects, and functions whose name does
+  // not sort after the callee's.
   if (caller === undefined || caller.effects.has("deriveResource") || (caller.isFunction && caller.name <= name)) {
-    if (callee.effects.size + callee.consumes.size === 0) return "inline";
+    const onlyReadsObjects = callee.effects.size + callee.consumes.size === 0;
+    if (onlyReadsObjects) return "inline";
     throw new TemplateFault(
       `${caller?.isFunction ? "function " : ""}${id.template} cannot call ${name}, which publishes or consumes values`,
       "call it from an incremental snippet without deriveResource, or from a function whose name sorts after its own",

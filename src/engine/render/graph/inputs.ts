@@ -32,8 +32,8 @@ const NO_SUBJECT = Object.freeze({});
  */
 const READ_AHEAD_ROUND = 6;
 
-const mapAndKey = (key: string): [string, string] => [key.split("\0", 1)[0]!, key.slice(key.indexOf("\0") + 1)];
-const queryOf = (request: unknown): ChangeQuery => JSON.parse(request as string) as ChangeQuery;
+const splitMapValueKey = (key: string): [string, string] => [key.split("\0", 1)[0]!, key.slice(key.indexOf("\0") + 1)];
+const parseChangeQuery = (request: unknown): ChangeQuery => JSON.parse(request as string) as ChangeQuery;
 
 export class Inputs {
   readonly context: RenderContext;
@@ -41,7 +41,7 @@ export class Inputs {
   readonly instant: number;
   /** By stub. Holding them lets a render finish even if it needs more than the store's cache holds. */
   readonly #objects = new Map<KubeObject, Reading>();
-  readonly #answers = new Map<string, unknown>();
+  readonly #externalValues = new Map<string, unknown>();
   readonly #missingObjects = new Map<KubeObject, AliasView>();
   readonly #missingReads = new Map<string, ExternalRead>();
   #failure: Error | undefined;
@@ -90,13 +90,17 @@ export class Inputs {
   /** Returns the value of an external read: null if there is no such source, undefined if it must be loaded. */
   peek(read: ExternalRead): unknown {
     const key = externalKey(read);
-    if (!this.#answers.has(key)) {
+    if (!this.#externalValues.has(key)) {
       const source = this.context.external?.[read.source];
-      if (read.source === CONTEXT) this.#answers.set(key, this.#contextValue(read));
-      else if (read.source === MAP_VALUES) this.#answers.set(key, this.#previousMaps.value(...mapAndKey(read.key)));
-      else this.#answers.set(key, source === undefined ? null : source.peek(read.key, read.request));
+      if (read.source === CONTEXT) {
+        this.#externalValues.set(key, this.#contextValue(read));
+      } else if (read.source === MAP_VALUES) {
+        this.#externalValues.set(key, this.#previousMaps.value(...splitMapValueKey(read.key)));
+      } else {
+        this.#externalValues.set(key, source === undefined ? null : source.peek(read.key, read.request));
+      }
     }
-    return this.#answers.get(key);
+    return this.#externalValues.get(key);
   }
 
   queue(read: ExternalRead): void {
@@ -119,6 +123,7 @@ export class Inputs {
   /** Loads everything that is queued. `round` counts how often the same runs have waited. */
   async load(round: number, signal: AbortSignal): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
+    // Read 4 objects ahead at first and twice as many in each round, so that a long loop needs few rounds.
     if (round >= READ_AHEAD_ROUND) this.#readAhead(2 ** (round - READ_AHEAD_ROUND + 2));
     const objects = Map.groupBy(this.#missingObjects.keys(), (stub) => this.#missingObjects.get(stub)!.loader!);
     const reads = Map.groupBy(this.#missingReads.values(), ({ source }) => source);
@@ -131,7 +136,7 @@ export class Inputs {
       }),
       ...[...reads].map(async ([source, batch]) => {
         const loaded = await this.#loadBatch(source, batch, signal);
-        for (const [i, read] of batch.entries()) this.#answers.set(externalKey(read), loaded[i] ?? null);
+        for (const [i, read] of batch.entries()) this.#externalValues.set(externalKey(read), loaded[i] ?? null);
       }),
     ]);
   }
@@ -139,7 +144,7 @@ export class Inputs {
   /** The only context value that can be pending is whether the policies of a changed object are known. */
   async #loadContext(reads: readonly ExternalRead[]): Promise<readonly unknown[]> {
     const { snapshot } = this.context;
-    const queries = reads.map(({ request }) => queryOf(request));
+    const queries = reads.map(({ request }) => parseChangeQuery(request));
     await snapshot.tracker?.confirm(queries, snapshot);
     // The tracker forgets the queries of a render that a newer one has overtaken.
     return reads.map((read) => this.#contextValue(read) ?? "pending");
@@ -148,8 +153,8 @@ export class Inputs {
   async #loadBatch(source: string, reads: readonly ExternalRead[], signal: AbortSignal): Promise<readonly unknown[]> {
     if (source === CONTEXT) return this.#loadContext(reads);
     if (source !== MAP_VALUES) return this.context.external![source]!.load(reads, signal);
-    for (const { key } of reads) await this.#previousMaps.load(mapAndKey(key)[0], signal);
-    return reads.map(({ key }) => this.#previousMaps.value(...mapAndKey(key)));
+    for (const { key } of reads) await this.#previousMaps.load(splitMapValueKey(key)[0], signal);
+    return reads.map(({ key }) => this.#previousMaps.value(...splitMapValueKey(key)));
   }
 
   /** Queues up to `count` more objects: those that follow the last unloaded one that was read from each store. */
@@ -184,7 +189,9 @@ export class Inputs {
         return Object.hasOwn(files, request as string) ? files[request as string] : null;
       case "changeState": {
         const { snapshot } = this.context;
-        return snapshot.tracker === undefined ? "confirmed" : snapshot.tracker.stateOf(queryOf(request), snapshot);
+        return snapshot.tracker === undefined
+          ? "confirmed"
+          : snapshot.tracker.stateOf(parseChangeQuery(request), snapshot);
       }
       case "timeBucket":
         return Math.floor(this.instant / Number(request));

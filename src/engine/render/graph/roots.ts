@@ -15,33 +15,39 @@ import type { Worklist } from "./worklist.ts";
 export async function runRoots({ program, graph }: RunScope, work: Worklist, executor: Executor): Promise<void> {
   const roots = program.roots.map(({ id }) => id);
   const pending = work.templates;
-  const sharers = (): NodeId[] => roots.filter((id) => graph.node(id)?.usesShared === true);
-  if (sharers().some((id) => pending.has(id))) for (const id of sharers()) pending.add(id);
+  const rootsUsingShared = (): NodeId[] => roots.filter((id) => graph.node(id)?.usesShared === true);
+  if (rootsUsingShared().some((id) => pending.has(id))) for (const id of rootsUsingShared()) pending.add(id);
   const shared = new SharedValues();
-  let skippedSharer = false;
+  // The shared values start empty in each pass, so they lack the writes of any template that the pass skips.
+  let isSharedStatePartial = false;
   let { views } = graph;
   for (const [index, id] of roots.entries()) {
+    const isMainConfig = index === 0;
     const before = graph.node(id);
     if (pending.has(id)) {
       let completion!: Completion;
       await executor.execute([{ id, views, shared }], (done) => (completion = done));
       const { suspended, usesShared } = completion.run;
-      const incomplete = suspended || (usesShared && skippedSharer);
+      const mustRunAgain = suspended || (usesShared && isSharedStatePartial);
       if (usesShared || before?.usesShared === true) {
-        for (const other of sharers()) if (incomplete || other.order > id.order) pending.add(other);
+        // Later templates may read this one's writes. If this one runs again, the earlier ones must repeat theirs too.
+        for (const other of rootsUsingShared()) if (mustRunAgain || other.order > id.order) pending.add(other);
       }
       // Continue with the independent root templates, so that their missing inputs are loaded in the same batch.
-      if (suspended && index > 0 && !usesShared && before?.usesShared !== true) continue;
-      if (incomplete) return;
+      if (suspended && !isMainConfig && !usesShared && before?.usesShared !== true) continue;
+      if (mustRunAgain) return;
       pending.delete(id);
-      const old = outputOf(before);
-      const now = work.complete(completion).output;
-      if (!sameJson(old.derived, now.derived)) for (const later of roots.slice(index + 1)) pending.add(later);
-      if (index === 0 && !sameList(completedGroups(old), completedGroups(now))) {
+      const oldOutput = outputOf(before);
+      const newOutput = work.complete(completion).output;
+      // Later templates see the objects that this one changed with `deriveResource`.
+      if (!sameJson(oldOutput.derived, newOutput.derived)) {
+        for (const later of roots.slice(index + 1)) pending.add(later);
+      }
+      if (isMainConfig && !sameList(completedGroups(oldOutput), completedGroups(newOutput))) {
         for (const reader of graph.dependencies.readers(Dependency.mainGroups)) pending.add(reader);
       }
     } else if (before?.usesShared === true) {
-      skippedSharer = true;
+      isSharedStatePartial = true;
     }
     views = withDerived(views, outputOf(graph.node(id)));
   }
