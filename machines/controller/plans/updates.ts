@@ -83,10 +83,10 @@ export const release = (state: PlanState, render: Render): Update => ({
 });
 
 export function expedite(state: PlanState, { planId, seq, isWhole }: BusEventOf<"PLAN.EXPEDITED">): Update {
-  const isBase = !isWhole && planId === fastLaneBase(state)?.planId;
+  const isFastLaneBase = !isWhole && planId === fastLaneBase(state)?.planId;
   return {
     desired: { planId, seq },
-    expedited: isBase ? state.expedited : [...state.expedited, planId].slice(-MAX_EXPEDITED),
+    expedited: isFastLaneBase ? state.expedited : [...state.expedited, planId].slice(-MAX_EXPEDITED),
     ...(isWhole && { renders: updateRender(state, planId, { isReleased: true }), released: findRender(state, planId) }),
   };
 }
@@ -120,10 +120,10 @@ export function markServing(state: PlanState, id: string, planId: string): Updat
   const [name, pod] = [...state.pods].find(([, each]) => each.id === id) ?? [];
   const render = findRender(state, planId);
   // Only a pod's applied plan is sure to be in the cache.
-  const isBase = render?.isReleased === true && render.inputs !== undefined && pod?.applied === planId;
+  const isFastLaneBase = render?.isReleased === true && render.inputs !== undefined && pod?.applied === planId;
   return {
     pods: updatePod(state, id, { serving: planId }),
-    loaded: isBase ? newer(state.loaded, render) : state.loaded,
+    loaded: isFastLaneBase ? newer(state.loaded, render) : state.loaded,
     behindSince: new Map([...state.behindSince].filter(([each]) => each !== name || pod?.serving === planId)),
   };
 }
@@ -137,6 +137,7 @@ export function markFailed(
   const { count = 0, excused = 0, since = wallTime } = error ?? {};
   const isStarting = !hasStarted && excused < MAX_EXCUSED_FAILURES;
   const isStopping = state.listed.some(({ name, isTerminating }) => isTerminating && state.pods.get(name)?.id === pod);
+  // HAProxy is expected to be unavailable while its pod starts or stops, so that is not reported as a fault.
   const isExcused = cause === "unavailable" && (isStarting || isStopping);
   const pods = updatePod(state, pod, {
     error: { message, count: count + 1, excused: excused + Number(isExcused), since },
@@ -177,6 +178,7 @@ export function trackRollout(state: PlanState, now: number): Update {
   const wanted = (pods.size === 0 ? state.desired?.planId : undefined) ?? deployment.planId;
   const behind = wanted === "" ? [] : ready.filter((name) => servingOf(name) !== wanted);
   const served = [...new Set(ready.map(servingOf))].map((planId) => findUnlessRejected(state, planId));
+  // If any ready pod serves an unknown or rejected plan, no newer render counts as enforced.
   const oldest = served.every((render) => render !== undefined) ? served.sort((a, b) => a.seq - b.seq)[0] : undefined;
   return {
     behindSince: new Map(behind.map((name) => [name, behindSince.get(name) ?? now])),

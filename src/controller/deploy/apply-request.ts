@@ -35,9 +35,12 @@ const LINGER_MS = 1_000;
 
 /** The state that a pod last reported. */
 export interface PodState {
+  /** The id of the plan whose files are on the pod's disk. */
   readonly applied: string;
   readonly running: string;
+  /** Identifies the worker's state after runtime operations; "" from a failed operation until the reload. */
   readonly workerOps: string;
+  /** The id of the plan that a rollback returns to. */
   readonly lastGood: string;
   /** The checksums of the applied, worker and last good plans; "" if the agent reported none. */
   readonly checksums: { readonly applied: string; readonly workerOps: string; readonly lastGood: string };
@@ -60,6 +63,7 @@ export interface PodState {
   readonly loaded: PodInventory | undefined;
 }
 
+/** An apply request: its manifest, the file content to upload, and the reasons for a reload. */
 export interface Delivery {
   readonly manifest: Manifest;
   readonly parts: readonly ApplyPart[];
@@ -109,18 +113,18 @@ export function podStateOf(state: AgentState): PodState {
 export const isConfigured = ({ applied, token }: PodState): boolean =>
   applied !== "" && token.leader_epoch > NO_TOKEN.leader_epoch;
 
-const describe = (file: PlanFile): ManifestFile => ({
+const toManifestFile = (file: PlanFile): ManifestFile => ({
   path: file.path,
   digest: file.digest,
   size: file.size,
   kind: file.kind,
   reload_on_change: file.reloadOnChange,
 });
-const refs = (blocks: readonly Block[]): { digest: string; size: number }[] =>
+const blockRefs = (blocks: readonly Block[]): { digest: string; size: number }[] =>
   blocks.map(({ digest, size }) => ({ digest, size }));
 const bytesOf = (blocks: readonly Block[]): Uint8Array[] => blocks.map((block) => block.bytes);
 
-const common = (plan: RenderPlan, pod: PodState, token: Token) => ({
+const commonFields = (plan: RenderPlan, pod: PodState, token: Token) => ({
   identity_version: IDENTITY_VERSION,
   plan_id: plan.id,
   plan_schema_version: PLAN_SCHEMA_VERSION,
@@ -149,14 +153,14 @@ export function fullDelivery(
   const parts: ApplyPart[] = [];
   for (const [, file] of plan.files.entries()) {
     if (!sendAll && pod.files?.[file.path]?.digest === file.digest) {
-      files.push(describe(file));
+      files.push(toManifestFile(file));
       continue;
     }
-    files.push({ ...describe(file), blocks: refs(file.blocks) });
+    files.push({ ...toManifestFile(file), blocks: blockRefs(file.blocks) });
     parts.push({ path: file.path, bytes: bytesOf(file.blocks) });
   }
   return {
-    manifest: { ...common(plan, pod, token), files, ops: [], mode: "reload" },
+    manifest: { ...commonFields(plan, pod, token), files, ops: [], mode: "reload" },
     parts,
     verdict: "reload",
     reasons,
@@ -190,6 +194,7 @@ const inPlaceChanges = new SharedChanges<ReturnType<typeof inPlaceChange>>();
 
 function differenceOf(plan: RenderPlan, baseline: RenderPlan, options: DiffOptions): Difference {
   let diff = diffPlans(plan, baseline, options);
+  // Operations that do not fit into a manifest need a reload, which the lower limit causes.
   if (diff.ops.length > MAX_OPS && JSON.stringify(diff.ops).length > MAX_OPS_BYTES) {
     diff = diffPlans(plan, baseline, { ...options, maxOps: MAX_OPS });
   }
@@ -198,19 +203,19 @@ function differenceOf(plan: RenderPlan, baseline: RenderPlan, options: DiffOptio
   for (const file of diff.changed) {
     const before = baseline.files.get(file.path);
     if (before === undefined || before.blocks.length === 0 || options.features?.has("file_patch") !== true) {
-      changed.push({ ...describe(file), blocks: refs(file.blocks) });
+      changed.push({ ...toManifestFile(file), blocks: blockRefs(file.blocks) });
       parts.push({ path: file.path, bytes: bytesOf(file.blocks) });
       continue;
     }
-    const cuts = splices(before.blocks, file.blocks);
+    const edits = splices(before.blocks, file.blocks);
     changed.push({
-      ...describe(file),
+      ...toManifestFile(file),
       patch: {
         base_digest: before.digest,
-        splices: cuts.map(({ index, remove, insert }) => ({ index, remove, insert: refs(insert) })),
+        splices: edits.map(({ index, remove, insert }) => ({ index, remove, insert: blockRefs(insert) })),
       },
     });
-    parts.push({ path: file.path, bytes: cuts.flatMap(({ insert }) => bytesOf(insert)) });
+    parts.push({ path: file.path, bytes: edits.flatMap(({ insert }) => bytesOf(insert)) });
   }
   return { diff, changed, parts };
 }
@@ -227,30 +232,39 @@ export function deltaDelivery(
   known: readonly KnownWorker[] = [],
 ): Delivery {
   const options = diffOptionsOf(pod, baseline);
-  const share = (own: DiffOptions): Difference =>
-    differences.get(plan, baseline, own, (recorded) => differenceOf(plan, baseline, recorded));
-  const { diff, changed, parts } = share(options);
+  const sharedDifference = (podOptions: DiffOptions): Difference =>
+    differences.get(plan, baseline, podOptions, (recorded) => differenceOf(plan, baseline, recorded));
+  const { diff, changed, parts } = sharedDifference(options);
   // A worker that is behind the applied plan has a pending or rejected reload. Only a reload can bring it up to date.
-  const behind = pod.pendingReload === "" ? WORKER_BEHIND : agentReload(pod.pendingReload);
-  const worker = pod.workerOps === pod.applied && pod.worker === undefined ? [] : [behind];
-  const reload = diff.verdict === "reload" || worker.length > 0;
-  const changeInPlace = (own: DiffOptions): ReturnType<typeof inPlaceChange> =>
-    inPlaceChange({ plan, baseline, diff: share(own).diff, options: own, workerOps: pod.workerOps, known });
+  const behindReason = pod.pendingReload === "" ? WORKER_BEHIND : agentReload(pod.pendingReload);
+  const isWorkerBehind = pod.workerOps !== pod.applied || pod.worker !== undefined;
+  const workerReasons = isWorkerBehind ? [behindReason] : [];
+  const needsReload = diff.verdict === "reload" || isWorkerBehind;
+  const changeInPlace = (podOptions: DiffOptions): ReturnType<typeof inPlaceChange> =>
+    inPlaceChange({
+      plan,
+      baseline,
+      diff: sharedDifference(podOptions).diff,
+      options: podOptions,
+      workerOps: pod.workerOps,
+      known,
+    });
   let inPlace: ReturnType<typeof inPlaceChange> | undefined;
   // A worker that already waits for a reload has a state of its own, so it cannot share the other pods' changes.
-  if (worker.length > 0 || known.length > 0) inPlace = reload ? changeInPlace(options) : undefined;
-  else if (reload) inPlace = inPlaceChanges.get(plan, baseline, options, changeInPlace);
+  if (isWorkerBehind || known.length > 0) inPlace = needsReload ? changeInPlace(options) : undefined;
+  else if (needsReload) inPlace = inPlaceChanges.get(plan, baseline, options, changeInPlace);
   const inPlaceOps = inPlace?.ops ?? [];
-  const [ops = [], ...batches] = reload ? [] : inBatches(diff.ops);
+  const [ops = [], ...batches] = needsReload ? [] : inBatches(diff.ops);
+  const dependsOnWorkerState = !needsReload || inPlaceOps.length > 0 || (isWorkerBehind && pod.workerOps !== "");
   const definitions = inPlace?.definitions ?? definitionsBetween(diff.ops, baseline, plan);
   return {
     manifest: {
-      ...common(plan, pod, token),
+      ...commonFields(plan, pod, token),
       ...(Object.keys(definitions).length > 0 && { definitions }),
-      ...(!reload && diff.ops.some(({ kind }) => kind === "backend_del") && { linger_ms: LINGER_MS }),
+      ...(!needsReload && diff.ops.some(({ kind }) => kind === "backend_del") && { linger_ms: LINGER_MS }),
       // The pending reload may finish before this request arrives. The agent then reports a conflict, which avoids a
       // needless second reload.
-      ...((!reload || inPlaceOps.length > 0 || (worker.length > 0 && pod.workerOps !== "")) && {
+      ...(dependsOnWorkerState && {
         expected_worker_ops_plan_id: pod.workerOps,
         expected_worker_ops_plan_proof: pod.checksums.workerOps,
       }),
@@ -261,11 +275,11 @@ export function deltaDelivery(
       ops,
       ...(batches.length > 0 && { op_batches: batches }),
       in_place_ops: [...inPlaceOps],
-      mode: reload ? "reload" : "auto",
+      mode: needsReload ? "reload" : "auto",
     },
     parts,
-    verdict: reload ? "reload" : diff.verdict,
-    reasons: describeReasons([...diff.reloads, ...worker]),
+    verdict: needsReload ? "reload" : diff.verdict,
+    reasons: describeReasons([...diff.reloads, ...workerReasons]),
     baseline,
     workers: inPlace?.workers ?? [],
   };
@@ -275,14 +289,14 @@ export function deltaDelivery(
  * @throws ControllerError if the pod's agent would reject the request for its size. The pod keeps its current files.
  */
 export function assertWithinLimits({ manifest, parts }: Delivery, pod: PodState): void {
-  const isCurrent = pod.features.includes("large_sets");
-  const limits = isCurrent ? LIMITS : SMALL_SET_LIMITS;
+  const supportsLargeSets = pod.features.includes("large_sets");
+  const limits = supportsLargeSets ? LIMITS : SMALL_SET_LIMITS;
   const files = (manifest.files ?? manifest.changed ?? []).length;
   const bytes = parts.flatMap((part) => part.bytes).reduce((sum, block) => sum + block.length, 0);
   if (files <= limits.files && bytes <= limits.applyBodyBytes) return;
   throw new ControllerError(
     `${files} files with ${Math.ceil(bytes / 2 ** 20)} MiB exceed the agent's limit of ${limits.files} files and ` +
-      `${limits.applyBodyBytes / 2 ** 20} MiB. ${isCurrent ? "Split the routes between several releases." : "Upgrade the HAProxy pods."}`,
+      `${limits.applyBodyBytes / 2 ** 20} MiB. ${supportsLargeSets ? "Split the routes between several releases." : "Upgrade the HAProxy pods."}`,
   );
 }
 

@@ -20,7 +20,7 @@ export interface WorkerChange {
   readonly after: WorkerView;
 }
 
-const isPattern = ({ kind }: MissedOp): boolean => /^(map|acl)_/.test(kind);
+const isMapOrAclOp = ({ kind }: MissedOp): boolean => /^(map|acl)_/.test(kind);
 
 const fileOf = ({ files, base }: WorkerView, path: string): PlanFile | undefined =>
   files.has(path) ? files.get(path) : base.files.get(path);
@@ -31,6 +31,7 @@ export function viewAfterRuntimeUpdate(base: RenderPlan, plan: RenderPlan, misse
   if (!stopsAtCertificate(missed)) {
     return viewWithout(missed, { before, after: { ...before, base: plan, isAssumed: missed.some(isTlsOp) } });
   }
+  // The update stopped at a certificate, so only the TLS files without a missed operation have changed.
   const missedPaths = new Set(missed.map(({ path }) => path));
   const files = new Map<string, PlanFile>();
   for (const { key, after } of treeDifferences(base.files, plan.files, fileDigest)) {
@@ -54,15 +55,15 @@ export function viewWithout(missed: readonly MissedOp[], change: WorkerChange): 
   for (const [path, ops] of Map.groupBy(missed, (op) => op.path)) {
     // The other operations on such a crt-list have run, and repeating them would duplicate its entries.
     if (path === undefined || ops.every(({ kind, skipped }) => kind.startsWith("crtlist_") && !skipped)) continue;
-    const isByKey = ops.every(({ key }) => key !== undefined);
-    if (!isByKey) files.set(path, fileOf(before, path));
-    const overrides = isByKey ? entriesWithout(ops, path, change) : before.entries.get(path);
+    const affectsOnlyEntries = ops.every(({ key }) => key !== undefined);
+    if (!affectsOnlyEntries) files.set(path, fileOf(before, path));
+    const overrides = affectsOnlyEntries ? entriesWithout(ops, path, change) : before.entries.get(path);
     if (overrides === undefined) entries.delete(path);
     else entries.set(path, overrides);
   }
   // Mark the state as assumed after a rejected entry: it may be the guard of a route that is added later, and HAProxy
   // may reject it again.
-  const isAssumed = after.isAssumed || missed.some((op) => isPattern(op) && !op.skipped);
+  const isAssumed = after.isAssumed || missed.some((op) => isMapOrAclOp(op) && !op.skipped);
   return { ...after, backends, files, entries, isAssumed };
 }
 
@@ -71,12 +72,14 @@ function backendWithout(
   before: BackendRecord | undefined,
   after: BackendRecord | undefined,
 ): BackendRecord | undefined {
-  const names = new Set(ops.map(({ server }) => server));
-  if (after === undefined || names.has(undefined)) return before;
-  const unchanged = before?.servers.filter(({ name }) => names.has(name)) ?? [];
-  return { ...after, servers: [...after.servers.filter(({ name }) => !names.has(name)), ...unchanged] };
+  const missedServers = new Set(ops.map(({ server }) => server));
+  // An operation without a server concerns the whole backend.
+  if (after === undefined || missedServers.has(undefined)) return before;
+  const unchanged = before?.servers.filter(({ name }) => missedServers.has(name)) ?? [];
+  return { ...after, servers: [...after.servers.filter(({ name }) => !missedServers.has(name)), ...unchanged] };
 }
 
+/** The entries of a map or ACL file whose value in the worker differs from the plan, given the missed `ops`. */
 function entriesWithout(ops: readonly MissedOp[], path: string, { before, after }: WorkerChange) {
   const changes = changedEntries(fileOf(before, path)!, fileOf(after, path)!);
   const overrides = new Map(after.entries.get(path));

@@ -42,7 +42,7 @@ export class PodRecord {
   readonly #plans: PlanCache;
   readonly #pause: Pause;
   /** The views that were sent last, which need no decoding when the agent reports them. */
-  #sent: { readonly views: string; readonly change: WorkerChange } | undefined;
+  #lastSent: { readonly views: string; readonly change: WorkerChange } | undefined;
 
   constructor(port: AgentPort, plans: PlanCache, pause: Pause) {
     this.#port = port;
@@ -52,15 +52,16 @@ export class PodRecord {
 
   /** Returns the manifest and the plan's blob for an apply, with everything that the agent should record. */
   async attachTo(
-    { manifest: bare, baseline, workers = [] }: Delivery,
+    { manifest: baseManifest, baseline, workers = [] }: Delivery,
     plan: RenderPlan,
     state: PodState,
     snapshot: SharedSnapshot,
   ): Promise<{ manifest: Manifest; blob: Buffer | undefined }> {
     if (!state.features.includes(RECORD_FEATURE)) {
-      return { manifest: bare, blob: await blobForApply(plan, workers, this.#pause) };
+      return { manifest: baseManifest, blob: await blobForApply(plan, workers, this.#pause) };
     }
-    const manifest = { ...bare, ...this.#describeWorker(workers) };
+    const manifest = { ...baseManifest, ...this.#describeWorker(workers) };
+    // Send as little as possible: nothing if the agent has this plan, else a delta, else a whole snapshot.
     if (baseline?.id === plan.id && state.isRecorded) return { manifest, blob: undefined };
     const delta = baseline !== undefined && state.isRecorded ? deltaBetween(baseline, plan) : undefined;
     if (delta !== undefined) return { manifest: { ...manifest, plan_is_delta: true }, blob: delta };
@@ -93,21 +94,24 @@ export class PodRecord {
     return snapshot === undefined ? [] : restoredWorkers(snapshot, state.workerOps, baseline);
   }
 
+  /** Encodes the worker's state before and after the update, as two base64 words that `#readView` decodes. */
   #describeWorker([after, before]: readonly KnownWorker[]): Pick<Manifest, "worker_update"> {
-    this.#sent = undefined;
+    this.#lastSent = undefined;
     if (after === undefined || before === undefined) return {};
     const encode = ({ view }: KnownWorker): string =>
       compress(encodeView("", view, { sharesBlocks: true })).toString("base64");
     const views = `${encode(before)} ${encode(after)}`;
     if (views.length > MAX_VIEWS_BYTES) return {};
-    this.#sent = { views, change: { before: before.view, after: after.view } };
+    this.#lastSent = { views, change: { before: before.view, after: after.view } };
     return { worker_update: { base_plan_id: before.view.base.id, views } };
   }
 
+  /** Rebuilds the worker's state from the agent's record. Undefined if a plan or a view cannot be read. */
   async #readView(record: WorkerRecord, state: PodState, signal: AbortSignal): Promise<WorkerView | undefined> {
     const { views, missed_ops: missed } = record;
-    if (views !== undefined && views === this.#sent?.views) return viewWithout(missed, this.#sent.change);
+    if (views !== undefined && views === this.#lastSent?.views) return viewWithout(missed, this.#lastSent.change);
     const plan = await this.#readPlan(record.plan_id, state, signal);
+    // The state before the update is needed only to undo missed operations.
     const base = missed.length === 0 ? plan : await this.#readPlan(record.base_plan_id, state, signal);
     if (plan === undefined || base === undefined) return undefined;
     if (views === undefined) return viewAfterRuntimeUpdate(base, plan, missed);

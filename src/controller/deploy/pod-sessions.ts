@@ -83,7 +83,7 @@ export class PodSessions {
   readonly #sessions = new Map<string, Session>();
   readonly #snapshot: SharedSnapshot;
   /** The last epoch in which this process wrote to an agent. */
-  #served = 0;
+  #lastWrittenEpoch = 0;
 
   constructor(deps: PodSessionsDeps) {
     this.#deps = deps;
@@ -121,7 +121,7 @@ export class PodSessions {
    * for a second leader.
    */
   noteEpochUsed(): void {
-    this.#served = this.#deps.epoch();
+    this.#lastWrittenEpoch = this.#deps.epoch();
   }
 
   view(): readonly PodView[] {
@@ -149,7 +149,7 @@ export class PodSessions {
     const preload = this.#deps.preloadAt?.(session.pod.address);
     if (preload !== undefined) await preload;
     const state = await this.#read(session, verify, signal);
-    return known(state, verify && this.#drifted(state));
+    return toKnownState(state, verify && this.#hasDrifted(state));
   }
 
   async send(podId: string, planId: string, seq: number, form: ApplyForm, signal: AbortSignal): Promise<ApplyReply> {
@@ -161,16 +161,17 @@ export class PodSessions {
     if (state === undefined || session.wasDeferred || state.worker !== undefined || state.workerOps !== state.applied) {
       state = await this.#read(session, false, signal);
     }
-    if (this.#isTaken(state.token)) return { kind: "deposed", epoch: state.token.leader_epoch + 1 };
+    if (this.#isEpochReused(state.token)) return { kind: "deposed", epoch: state.token.leader_epoch + 1 };
     session.sent = planId;
     const token = this.#token(seq);
-    let delivery = await this.#delivery(session, plan, token, form, signal);
+    let delivery = await this.#buildDelivery(session, plan, token, form, signal);
     for (let attempt = 0; ; attempt += 1) {
       assertWithinLimits(delivery, state);
       const { parts, reasons } = delivery;
       const { manifest, blob } = await session.record.attachTo(delivery, plan, state, this.#snapshot);
       const reply = await this.#post(session, manifest, parts, reasons, signal, blob).catch(replyIfUnavailable);
       if (reply.kind !== "missing") return reply;
+      // The agent lacks content that the request left out. Unless only a delta is allowed, retry once with all files.
       if (attempt > 0 || form === "delta") return { kind: "baseline_unknown" };
       delivery = fullDelivery(plan, state, token, delivery.reasons, true);
     }
@@ -211,7 +212,7 @@ export class PodSessions {
       token: response.result.applied_token,
       loaded: loadedAfter(session.state, response.result),
     };
-    return { kind: "applied", mode, known: known(session.state, false) };
+    return { kind: "applied", mode, known: toKnownState(session.state, false) };
   }
 
   async revert(podId: string, planId: string, signal: AbortSignal): Promise<ApplyReply> {
@@ -310,15 +311,16 @@ export class PodSessions {
   /**
    * Whether another leader used this leader's epoch. That happens when the Lease is deleted and its counter restarts.
    */
-  #isTaken({ leader_epoch: epoch }: Token): boolean {
-    return epoch === this.#deps.epoch() && this.#served !== epoch;
+  #isEpochReused({ leader_epoch: epoch }: Token): boolean {
+    return epoch === this.#deps.epoch() && this.#lastWrittenEpoch !== epoch;
   }
 
   #token(seq: number): Token {
     return { leader_epoch: this.#deps.epoch(), render_seq: seq };
   }
 
-  async #delivery(
+  /** Builds a delta from the pod's applied plan where that is safe, and otherwise a request with all files. */
+  async #buildDelivery(
     session: Session,
     plan: RenderPlan,
     token: Token,
@@ -354,6 +356,7 @@ export class PodSessions {
     return [...(this.#deps.plans.get(planId)?.files.values() ?? [])];
   }
 
+  /** Sends one apply, records its result in the session, and converts the response for the `podApply` machine. */
   async #post(
     session: Session,
     manifest: Manifest,
@@ -366,7 +369,7 @@ export class PodSessions {
     const response = await session.port.apply(manifest, parts, signal, blob).catch((error: unknown) => {
       // Record the epoch although the request failed. The agent may have applied it, and this epoch on the pod is then
       // no sign of a second leader.
-      this.#served = Math.max(this.#served, manifest.token.leader_epoch);
+      this.#lastWrittenEpoch = Math.max(this.#lastWrittenEpoch, manifest.token.leader_epoch);
       throw error;
     });
     if (response.kind === "missing") return { kind: "missing" };
@@ -376,19 +379,21 @@ export class PodSessions {
       const { leader_epoch: epoch, render_seq: seq } = conflict.applied_token;
       // The pod has a render of this epoch that this process never made. A restored or deleted Lease has reused the
       // epoch.
-      const isSecondOfItsEpoch = epoch === this.#deps.epoch() && seq > this.#deps.seq();
-      if (conflict.reason === "stale_epoch" || isSecondOfItsEpoch) {
+      const isEpochReused = epoch === this.#deps.epoch() && seq > this.#deps.seq();
+      if (conflict.reason === "stale_epoch" || isEpochReused) {
         return { kind: "deposed", epoch: Math.max(epoch, this.#deps.epoch() + 1) };
       }
       return { kind: conflict.reason === "unknown_baseline" ? "baseline_unknown" : "moved" };
     }
     const { result } = response;
     const ownReloadReasons = result.own_reload === undefined ? [] : this.#recordOwnReload(session, result.own_reload);
-    this.#served = this.#deps.epoch();
+    this.#lastWrittenEpoch = this.#deps.epoch();
     session.wasDeferred = result.mode === "scheduled";
+    // The update was meant to need no reload, but the agent scheduled one, so some operations may not have run.
     const isInterrupted = manifest.mode === "auto" && session.wasDeferred;
     if (isInterrupted) session.workers = this.#workersAfterFailure(manifest, result);
     this.#storeState(session, afterApply(session.state, result));
+    const isUnplannedReload = reasons.length === 0 && (result.mode === "reload" || result.mode === "scheduled");
     const message = result.ok ? "" : describeRejection(result, this.#filesOf(manifest.plan_id));
     this.#deps.onApply({
       pod: session.pod.id,
@@ -397,7 +402,7 @@ export class PodSessions {
       ok: result.ok,
       reasons: [
         ...ownReloadReasons,
-        ...(reasons.length === 0 && (result.mode === "reload" || result.mode === "scheduled")
+        ...(isUnplannedReload
           ? describeReasons(agentReasons(result, operationsOf(manifest), this.#deps.plans.get(manifest.plan_id))).map(
               (reason) => hideSecrets(reason, this.#filesOf(manifest.plan_id)),
             )
@@ -409,12 +414,13 @@ export class PodSessions {
     });
     if (session.state === undefined) return { kind: "moved" };
     // The repeat has the mode `reload`, so an operation that fails again causes no further one.
-    const state = { ...known(session.state, false), needsRepeat: isInterrupted };
+    const state = { ...toKnownState(session.state, false), needsRepeat: isInterrupted };
     if (result.ok) return { kind: "applied", mode: result.mode, known: state };
     return { kind: "rejected", cause: result.reload?.ok === false ? "configRejected" : "other", message, known: state };
   }
 
-  #drifted(state: PodState): boolean {
+  /** Whether the files on the pod differ from those of its applied plan. */
+  #hasDrifted(state: PodState): boolean {
     const plan = this.#deps.plans.get(state.applied);
     if (plan === undefined || state.files === undefined) return false;
     for (const [path, file] of plan.files.entries()) if (state.files[path]?.digest !== file.digest) return true;
@@ -422,7 +428,7 @@ export class PodSessions {
   }
 }
 
-const known = (state: PodState, drifted: boolean): KnownState => ({
+const toKnownState = (state: PodState, drifted: boolean): KnownState => ({
   // A preloaded plan needs an apply even if it is the desired one, because that makes the pod ready.
   applied: isConfigured(state) ? state.applied : "",
   isLoaded: state.running === state.applied && state.workerOps === state.applied,
@@ -444,7 +450,7 @@ function replyIfUnavailable(error: unknown): ApplyReply {
 
 function afterApply(before: PodState | undefined, result: ApplyResult): PodState | undefined {
   if (before === undefined) return undefined;
-  const moved = result.applied_plan_id !== before.applied;
+  const hasPlanChanged = result.applied_plan_id !== before.applied;
   return {
     ...before,
     applied: result.applied_plan_id,
@@ -454,11 +460,11 @@ function afterApply(before: PodState | undefined, result: ApplyResult): PodState
     checksums: checksumsOf(result),
     token: result.applied_token,
     pendingReload: result.reload_owed ?? "",
-    blobStored: before.blobStored && !moved,
+    blobStored: before.blobStored && !hasPlanChanged,
     isRecorded: result.applied_plan_recorded === true,
     worker: undefined,
     haproxyVersion: result.haproxy?.version ?? before.haproxyVersion,
-    files: moved ? undefined : before.files,
+    files: hasPlanChanged ? undefined : before.files,
     loaded: loadedAfter(before, result),
   };
 }

@@ -52,7 +52,9 @@ export class Lane {
   /** Keys of the changes whose servers `plan` includes. */
   readonly included = new Set<string>();
   plan: RenderPlan;
+  /** The render that supplies the servers, and its inputs. The next trial starts from `source`. */
   #servers: { readonly plan: RenderPlan; readonly snapshot: StoreSnapshot; readonly source: TransactionSource };
+  /** The current map entries, and the inputs that they come from. */
   #maps: { readonly view: WorkerView; readonly snapshot: StoreSnapshot };
   readonly #held = new Map<string, HeldChange>();
   #rejected: StoreSnapshot | undefined;
@@ -82,25 +84,31 @@ export class Lane {
     const { catalog, deployed } = this.options;
     this.#rejected ??= target.rejected;
     const changes = catalog.changes(target.snapshot, this.#servers.snapshot);
-    const untried = changes.filter((input) => this.#heldAs(input, target.snapshot) === undefined);
-    const { first = [], rest = [] } = Object.groupBy(untried, ({ key }) => (deployed?.has(key) ? "first" : "rest"));
-    for (const input of [...first, ...interleave(rest).slice(0, PASS_SIZE)]) {
+    const untried = changes.filter((input) => this.#findHeld(input, target.snapshot) === undefined);
+    const { alreadyDeployed = [], waiting = [] } = Object.groupBy(untried, ({ key }) =>
+      deployed?.has(key) ? "alreadyDeployed" : "waiting",
+    );
+    for (const input of [...alreadyDeployed, ...interleave(waiting).slice(0, PASS_SIZE)]) {
       await this.#tryAlone(input, target, signal);
     }
     await this.#updateMaps(target, signal);
     this.plan = withMapsOf(this.#servers.plan, this.#maps.view);
-    return rest.length > PASS_SIZE;
+    return waiting.length > PASS_SIZE;
   }
 
+  /** Renders one change on top of those included so far, and either includes it or holds it back. */
   async #tryAlone(input: Input, target: LaneTarget, signal: AbortSignal): Promise<void> {
     const before = this.#servers;
     const snapshot = before.snapshot.overlay(entriesOf(target.snapshot, input.fallback));
     const { plan, source } = await this.#render(before.source, snapshot, signal);
-    const isData = plan !== undefined && classifyDifference(before.plan, plan) !== "structure";
-    const data = isData ? plan : plan && withMapsOf(before.plan, followMaps(workerView(before.plan), plan));
-    const isValid = data !== undefined && (await this.#isDeployable(data, signal));
+    const keepsStructure = plan !== undefined && classifyDifference(before.plan, plan) !== "structure";
+    // A structural change is held back, but its map entries may still be deployed, so check those.
+    const planToCheck = keepsStructure
+      ? plan
+      : plan && withMapsOf(before.plan, followMaps(workerView(before.plan), plan));
+    const isValid = planToCheck !== undefined && (await this.#isDeployable(planToCheck, signal));
     signal.throwIfAborted();
-    if (isData && isValid) {
+    if (keepsStructure && isValid) {
       this.#servers = { plan, snapshot, source };
       this.included.add(input.key);
       this.#held.delete(input.key);
@@ -127,10 +135,10 @@ export class Lane {
   /** The inputs to take the maps from, the most complete first. An invalid change is replaced as in a quarantine. */
   *#inputsForMaps(target: LaneTarget): Generator<StoreSnapshot> {
     const { catalog } = this.options;
-    const snapshot = exclude(target.snapshot, this.#provenInvalid(target));
+    const snapshot = exclude(target.snapshot, this.#knownInvalid(target));
     yield snapshot;
     const changes = catalog.changes(snapshot, this.#maps.snapshot);
-    const invalid = changes.filter((input) => this.#heldAs(input, snapshot)?.isInvalid);
+    const invalid = changes.filter((input) => this.#findHeld(input, snapshot)?.isInvalid);
     const valid = exclude(snapshot, invalid);
     if (invalid.length > 0) yield valid;
     // Some changes fail only together. Revocations must not wait for the search.
@@ -139,7 +147,7 @@ export class Lane {
   }
 
   /** The change that HAProxy has rejected, if there was only one and the object has not changed again. */
-  #provenInvalid({ snapshot }: LaneTarget): Input[] {
+  #knownInvalid({ snapshot }: LaneTarget): Input[] {
     const { catalog, context } = this.options;
     const rejected = this.#rejected;
     if (rejected === undefined) return [];
@@ -159,7 +167,7 @@ export class Lane {
   }
 
   /** Undefined if this revision was not tried yet. */
-  #heldAs({ key, fallback }: Input, snapshot: StoreSnapshot): HeldChange | undefined {
+  #findHeld({ key, fallback }: Input, snapshot: StoreSnapshot): HeldChange | undefined {
     const held = this.#held.get(key);
     return held?.revision === findObject(snapshot, fallback) ? held : undefined;
   }

@@ -26,28 +26,28 @@ export interface PlannerDeps {
   readonly planChecker: PlanChecker;
 }
 
-const NOTHING: FastLaneResult = { planId: "", seq: 0, isWhole: false, hasMore: false };
+const NO_OFFER: FastLaneResult = { planId: "", seq: 0, isWhole: false, hasMore: false };
 
 export class FastLanePlanner {
   readonly #deps: PlannerDeps;
-  readonly #quotes = new UnclosedQuotes();
+  readonly #unclosedQuotes = new UnclosedQuotes();
   #lane: Lane | undefined;
   /** Whether HAProxy checks each change of `#lane`. */
   #isLaneChecked = false;
   /** The render that is being checked to be expedited whole. Newer renders must not evict it meanwhile. */
-  #whole = "";
+  #wholePlanId = "";
   #interruption: AbortController | undefined;
   /** The plan of the pods for which no inputs were found. */
-  #unmatched = "";
+  #unmatchedPlanId = "";
 
   constructor(deps: PlannerDeps) {
     this.#deps = deps;
-    deps.plans.retain(() => [this.#whole]);
+    deps.plans.retain(() => [this.#wholePlanId]);
   }
 
   discardLane(): void {
     this.#lane = undefined;
-    this.#whole = this.#unmatched = "";
+    this.#wholePlanId = this.#unmatchedPlanId = "";
   }
 
   /** Ends the check of a whole render if newer endpoints and maps can be deployed without it. */
@@ -61,7 +61,7 @@ export class FastLanePlanner {
     const state = planState();
     const candidate = state.renderFailure === undefined ? candidateOf(state) : undefined;
     const snapshot = (state.renderFailure ?? candidate)?.inputs?.snapshot;
-    if (serving === undefined || snapshot === undefined) return NOTHING;
+    if (serving === undefined || snapshot === undefined) return NO_OFFER;
     const target = { snapshot, plan: candidate && plans.get(candidate.planId), rejected: undefined };
     const render = fastLaneBase(state);
     // Use only the active configuration's inputs. Those of another come from other stores, and its templates are gone.
@@ -87,7 +87,9 @@ export class FastLanePlanner {
       signal,
     );
     // A server caused the rejection, so other maps would only make another reload fail.
-    if (isBaseValid && this.#deps.planChecker.of(lane.serversPlan.id)?.passed === false) return { ...NOTHING, hasMore };
+    if (isBaseValid && this.#deps.planChecker.of(lane.serversPlan.id)?.passed === false) {
+      return { ...NO_OFFER, hasMore };
+    }
     return { ...this.#offer(lane.plan), hasMore };
   }
 
@@ -99,7 +101,7 @@ export class FastLanePlanner {
   async #takeOver(serving: Iteration, target: LaneTarget, signal: AbortSignal): Promise<FastLaneResult> {
     const { planChecker, planState } = this.#deps;
     const { plan } = target;
-    this.#whole = plan?.id ?? "";
+    this.#wholePlanId = plan?.id ?? "";
     this.#interruption = new AbortController();
     const interrupted = this.#interruption.signal;
     const baseline = plan && planChecker.changes.baselineOf(plan);
@@ -107,22 +109,26 @@ export class FastLanePlanner {
       plan !== undefined &&
       baseline !== undefined &&
       planState().expediteFailures.length === 0 &&
-      !this.#quotes.of(plan) &&
+      !this.#unclosedQuotes.of(plan) &&
       planChecker.of(plan.id)?.passed !== false;
     if (mayBeValid && classifyDifference(baseline, plan) !== "structure") return this.#offerWhole(plan);
-    const partial = await this.#advanceInheritedLane(serving, target, signal);
-    if (partial !== undefined && (partial.planId !== "" || partial.hasMore)) return { ...partial, hasMore: true };
-    if (!mayBeValid) return NOTHING;
-    const checkSignal = partial === undefined ? signal : AbortSignal.any([signal, interrupted]);
+    const laneOffer = await this.#advanceInheritedLane(serving, target, signal);
+    // Deploy endpoints and maps first. `hasMore` requests another pass, which can check the whole plan.
+    if (laneOffer !== undefined && (laneOffer.planId !== "" || laneOffer.hasMore)) {
+      return { ...laneOffer, hasMore: true };
+    }
+    if (!mayBeValid) return NO_OFFER;
+    // Newer changes may interrupt the check only if there is a lane that can deploy them.
+    const checkSignal = laneOffer === undefined ? signal : AbortSignal.any([signal, interrupted]);
     try {
       checkSignal.throwIfAborted();
       // Stop waiting on abort, because a check that is queued behind one of the search notices its signal only when it
       // starts.
       const { passed } = await unlessAborted(serving.checkChange(plan, checkSignal), checkSignal);
       signal.throwIfAborted();
-      return passed ? this.#offerWhole(plan) : NOTHING;
+      return passed ? this.#offerWhole(plan) : NO_OFFER;
     } catch (error) {
-      if (checkSignal.aborted) return { ...NOTHING, hasMore: true };
+      if (checkSignal.aborted) return { ...NO_OFFER, hasMore: true };
       throw error;
     }
   }
@@ -134,20 +140,20 @@ export class FastLanePlanner {
     signal: AbortSignal,
   ): Promise<FastLaneResult | undefined> {
     const { service, inputs } = serving;
-    const known = this.#lane;
+    const currentLane = this.#lane;
     // Do not continue the lane after a failed reload, because the pods have returned to another plan.
     const hasFailed = this.#deps.planState().expediteFailures.length > 0;
-    if (known?.options.inherited !== undefined && known.options.service === service && !hasFailed) {
-      const hasMore = await known.advance(target, signal);
-      return { ...this.#offer(known.plan), hasMore };
+    if (currentLane?.options.inherited !== undefined && currentLane.options.service === service && !hasFailed) {
+      const hasMore = await currentLane.advance(target, signal);
+      return { ...this.#offer(currentLane.plan), hasMore };
     }
     this.#lane = undefined;
     if (target.plan === undefined) return undefined;
     const inherited = await readDeployedPlan(this.#deps, signal);
-    if (inherited === undefined || inherited.id === this.#unmatched) return undefined;
+    if (inherited === undefined || inherited.id === this.#unmatchedPlanId) return undefined;
     const base = await findBase(inherited, serving, signal);
     if (base === undefined) {
-      this.#unmatched = inherited.id;
+      this.#unmatchedPlanId = inherited.id;
       return undefined;
     }
     // The pods may have any later change, so the first pass must take all servers and the newest maps.
@@ -186,16 +192,16 @@ export class FastLanePlanner {
   }
 
   async #isDeployable({ validators, checkChange }: Iteration, plan: RenderPlan, signal: AbortSignal): Promise<boolean> {
-    if (this.#isLaneChecked || this.#quotes.of(plan)) return (await checkChange(plan, signal)).passed;
+    if (this.#isLaneChecked || this.#unclosedQuotes.of(plan)) return (await checkChange(plan, signal)).passed;
     return validators.isEmpty || (await validators.check(plan, signal)).passed;
   }
 
   /** Offers nothing if the plan is on its way to the pods already, or known to be invalid. */
   #offer(plan: RenderPlan): FastLaneResult {
     const { plans, planState, planChecker } = this.#deps;
-    if (plan.id === planState().desired?.planId || planChecker.of(plan.id)?.passed === false) return NOTHING;
+    if (plan.id === planState().desired?.planId || planChecker.of(plan.id)?.passed === false) return NO_OFFER;
     // Keep a rendered plan with the same id, because fetched content is confirmed by that object.
     plans.put(plans.get(plan.id) ?? plan);
-    return { ...NOTHING, planId: plan.id, seq: candidateOf(planState())?.seq ?? 0 };
+    return { ...NO_OFFER, planId: plan.id, seq: candidateOf(planState())?.seq ?? 0 };
   }
 }

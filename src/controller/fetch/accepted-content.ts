@@ -37,8 +37,9 @@ const PRELOAD_ROUNDS = 32;
 export const mentionsFetch = (spec: object): boolean => /(?:http|blob)\.Fetch/.test(JSON.stringify(spec));
 
 const sourcesOf = (requests: Iterable<HttpRequest>): Set<string> => new Set([...requests].map(({ source }) => source));
-const readBy = (transaction: RenderTransaction): Set<string> => sourcesOf(requestsOf(transaction.externalReads()));
-const pick = (contents: Contents, keep: (source: string) => boolean): Contents =>
+const sourcesReadBy = (transaction: RenderTransaction): Set<string> =>
+  sourcesOf(requestsOf(transaction.externalReads()));
+const filterBySource = (contents: Contents, keep: (source: string) => boolean): Contents =>
   new Map([...contents].filter(([source]) => keep(source)));
 
 export class AcceptedContent {
@@ -52,8 +53,8 @@ export class AcceptedContent {
   /** The fetched content of the last plan that passed validation. */
   #confirmed: Contents | undefined;
   #reads: RenderEffects["externalReads"] | undefined;
-  /** The result of `#openRequests()` at the last promotion. */
-  #decided = new Map<HttpRequest, string>();
+  /** The result of `#pendingRequests()` at the last promotion. */
+  #pendingAtLastPromotion = new Map<HttpRequest, string>();
 
   constructor(deps: AcceptedContentDeps) {
     this.#deps = deps;
@@ -85,7 +86,7 @@ export class AcceptedContent {
   }
 
   get isPromotionDue(): boolean {
-    return [...this.#openRequests()].some(([request, state]) => this.#decided.get(request) !== state);
+    return [...this.#pendingRequests()].some(([request, state]) => this.#pendingAtLastPromotion.get(request) !== state);
   }
 
   /** Fetches before a configuration's first render, so that a restart does not deploy empty lists. */
@@ -118,6 +119,7 @@ export class AcceptedContent {
       // Accept the first content of required sources without a trial, because no valid render exists to compare with.
       // The configuration's own check validates it.
       this.#accept(this.#candidates(critical));
+      // `accepted` is replaced on each change, so each step below runs only if this round has accepted nothing yet.
       if (this.store.accepted === before) await this.promote(signal);
       if (this.store.accepted === before && critical.length === 0) this.#accept(this.#candidates(needed));
       if (this.store.accepted === before) return;
@@ -130,23 +132,25 @@ export class AcceptedContent {
    */
   async promote(signal: AbortSignal): Promise<void> {
     const { inputs, sources, observed } = this.#deps;
-    const open = this.#openRequests();
-    const due = sourcesOf(open.keys().filter((request) => this.#decided.get(request) !== open.get(request)));
+    const pending = this.#pendingRequests();
+    const due = sourcesOf(
+      pending.keys().filter((request) => this.#pendingAtLastPromotion.get(request) !== pending.get(request)),
+    );
     if (due.size === 0) return;
-    const candidates = this.#candidates(open.keys());
+    const candidates = this.#candidates(pending.keys());
     const trials = new ContentTrials(this.#deps, this.store, signal);
     const baseline = await trials.render(this.store.accepted);
-    const read = readBy(baseline);
+    const readByBaseline = sourcesReadBy(baseline);
     // The render with the accepted content does not read these candidates. Only a quarantined object or another
     // candidate can need them, so include them in every trial.
-    const unread = pick(candidates, (source) => !read.has(source));
-    const hasNewUnread = [...due].some((source) => !read.has(source));
+    const unread = filterBySource(candidates, (source) => !readByBaseline.has(source));
+    const hasNewUnread = [...due].some((source) => !readByBaseline.has(source));
 
-    const attempt = async (group: Contents, snapshot?: StoreSnapshot): Promise<void> => {
+    const tryCandidates = async (group: Contents, snapshot?: StoreSnapshot): Promise<void> => {
       const offered = new Map([...unread, ...group]);
       const transaction = await trials.render(new Map([...this.store.accepted, ...offered]), snapshot);
-      const reads = readBy(transaction);
-      const tried = pick(
+      const reads = sourcesReadBy(transaction);
+      const tried = filterBySource(
         offered,
         (source) => reads.has(source) && this.store.accepted.get(source) !== offered.get(source),
       );
@@ -157,9 +161,12 @@ export class AcceptedContent {
       // quarantined.
       if ((await trials.findProblem(baseline)) !== undefined) return;
       if (group.size > 1) {
-        await attempt(new Map([...group].slice(0, group.size >> 1)));
-        return attempt(new Map([...group].slice(group.size >> 1)));
+        // Bisect, so that one invalid response does not block the others.
+        const half = Math.floor(group.size / 2);
+        await tryCandidates(new Map([...group].slice(0, half)));
+        return tryCandidates(new Map([...group].slice(half)));
       }
+      // Reject nothing yet if the render lacks a critical source that is still loading.
       const missing = requestsOf(transaction.externalReads("failed"));
       if (missing.some(({ source, critical }) => critical && sources.downloads.isLoading(source))) return;
       for (const source of tried.keys()) {
@@ -167,16 +174,18 @@ export class AcceptedContent {
       }
     };
 
-    await attempt(pick(candidates, (source) => read.has(source) && (hasNewUnread || due.has(source))));
+    await tryCandidates(
+      filterBySource(candidates, (source) => readByBaseline.has(source) && (hasNewUnread || due.has(source))),
+    );
     if (hasNewUnread) {
       for (const rejection of inputs.quarantine.list()) {
-        await attempt(new Map(), inputs.quarantine.apply(observed(), [rejection]));
+        await tryCandidates(new Map(), inputs.quarantine.apply(observed(), [rejection]));
       }
     }
-    this.#decided = open;
+    this.#pendingAtLastPromotion = pending;
     // Keep all requests after a failed render, which may have stopped before it made them.
     if (baseline.outcome.result === undefined) return;
-    const unused = [...open.keys()].filter(({ key, source }) => due.has(source) && !trials.requested.has(key));
+    const unused = [...pending.keys()].filter(({ key, source }) => due.has(source) && !trials.requested.has(key));
     this.store.drop(
       unused.map(({ key }) => key),
       sources.now(),
@@ -201,29 +210,30 @@ export class AcceptedContent {
       return;
     }
     if ((await trials.findProblem(await trials.render(confirmed))) !== undefined) return;
+    // The accepted content changed during the trials, so their result is outdated.
     if (this.store.accepted !== accepted) return;
-    const revoked = pick(accepted, (source) => accepted.get(source) !== confirmed.get(source));
+    const revoked = filterBySource(accepted, (source) => accepted.get(source) !== confirmed.get(source));
     for (const source of revoked.keys()) this.rejections.set(source, { reason: "HTTPContentRevoked", message });
     this.store.accepted = confirmed;
-    this.#decided.clear();
+    this.#pendingAtLastPromotion.clear();
     this.#deps.sources.emit("revoked", revoked.size);
   }
 
   /** Requests that have a candidate or are not in use, each with a summary of what a decision on it depends on. */
-  #openRequests(): Map<HttpRequest, string> {
+  #pendingRequests(): Map<HttpRequest, string> {
     const { sources, inputs, observed } = this.#deps;
     const { requests, used } = this.store;
-    const open = [...requests.values()].filter(
+    const pending = [...requests.values()].filter(
       ({ key, source }) => !used.has(key) || sources.hasCandidate(this.store, source),
     );
-    if (open.length === 0) return new Map();
+    if (pending.length === 0) return new Map();
     const snapshot = observed();
     const quarantined = inputs.quarantine
       .list()
       .map(({ input }) => `${input.key}@${findObject(snapshot, input.fallback)?.metadata.resourceVersion}`)
       .join();
     return new Map(
-      open.map((request) => [
+      pending.map((request) => [
         request,
         `${sources.downloads.get(request.source)?.attempts ?? 0} ${used.has(request.key)} ${quarantined}`,
       ]),

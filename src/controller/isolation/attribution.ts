@@ -33,7 +33,11 @@ export interface AttributionScope {
 }
 
 /** Up to this many suspects are rendered one by one; more are bisected. */
-const FEW = 8;
+const MAX_SINGLE_TRIALS = 8;
+/** Each search for a quoted word costs a pass over the output. */
+const MAX_SEARCHED_WORDS = 8;
+/** How much more a word counts as evidence if HAProxy quotes it in the alert. */
+const QUOTED_WORD_WEIGHT = 100;
 
 const sourcesOf = (origins: readonly Attribution[]): ObjectKey[] => origins.flatMap(({ source }) => source ?? []);
 
@@ -53,31 +57,32 @@ export async function attribute(
   // cause thousands of alerts.
   const seenWords = new Set<string>();
   const seenFiles = new Set<PlanFile>();
-  const masked = splitDiagnostics(message);
+  // Search with the unmasked alert, but report the masked one, because an alert can quote a secret.
+  const maskedAlerts = splitDiagnostics(message);
   for (const [index, alert] of splitDiagnostics(unmasked?.() ?? message).entries()) {
-    const note = (input: Input | undefined, origins: readonly Attribution[]): void => {
+    const blame = (input: Input | undefined, origins: readonly Attribution[]): void => {
       if (input !== undefined && !found.has(input.key)) {
-        found.set(input.key, { input, reason, message: masked[index] ?? message, related: sourcesOf(origins) });
+        found.set(input.key, { input, reason, message: maskedAlerts[index] ?? message, related: sourcesOf(origins) });
       }
     };
     const locations = findLocations(alert, plan);
-    const pem = locations.find(isKeyMaterial)?.file;
-    if (pem === undefined) {
+    const pemFile = locations.find(isKeyMaterial)?.file;
+    if (pemFile === undefined) {
       const origins = locateLines(locations, transaction);
       if (sourcesOf(origins).length > 0) {
-        note(findAuthor(alert, locations, origins, scope), origins);
+        blame(findAuthor(alert, locations, origins, scope), origins);
       } else {
         for (const word of quotedWords(alert)) {
-          if (seenWords.has(word) || seenWords.size === FEW) continue;
+          if (seenWords.has(word) || seenWords.size === MAX_SEARCHED_WORDS) continue;
           seenWords.add(word);
-          for (const each of findQuoted(word, alert, transaction, scope)) note(each.author, each.origins);
+          for (const each of findQuoted(word, alert, transaction, scope)) blame(each.author, each.origins);
         }
       }
-    } else if (!seenFiles.has(pem)) {
-      seenFiles.add(pem);
-      const origins = transaction.locate(pem.path);
+    } else if (!seenFiles.has(pemFile)) {
+      seenFiles.add(pemFile);
+      const origins = transaction.locate(pemFile.path);
       const keys = [...origins.flatMap(({ reads }) => reads), ...sourcesOf(origins)];
-      note(findHolder(pem, keys, scope) ?? (await findSupplier(pem, plan, keys, scope)), origins);
+      blame(findHolder(pemFile, keys, scope) ?? (await findSupplier(pemFile, plan, keys, scope)), origins);
     }
   }
   return [...found.values()];
@@ -125,20 +130,23 @@ function findAuthor(
   const words = locations.flatMap((location) => lineText(location).split(/[\s[\]"']+/));
   const quoted = new Set(quotedWords(alert).filter((word) => words.includes(word)));
   const sources = sourcesOf(origins);
-  const others = origins.flatMap((origin) =>
+  const contributors = origins.flatMap((origin) =>
     origin.source === undefined ? [] : [...origin.publishers, ...origin.reads],
   );
-  const changed = (keys: readonly ObjectKey[]): Input[] => keys.flatMap((key) => changes.get(catalog.key(key)) ?? []);
-  const latent = [...sources, ...others.filter((key) => catalog.isClosable(key))]
+  const changedInputs = (keys: readonly ObjectKey[]): Input[] =>
+    keys.flatMap((key) => changes.get(catalog.key(key)) ?? []);
+  const unchangedSuspects = [...sources, ...contributors.filter((key) => catalog.isClosable(key))]
     .flatMap((key) => (changes.has(catalog.key(key)) ? [] : (inputOf(key, scope) ?? [])))
     .filter(({ object }) => [...quoted].some((word) => containsWord(object, word)));
-  const source = changed(sources).sort(byPrecedence).at(-1);
-  const suspects = [...new Set([...(source === undefined ? [] : [source]), ...changed(others), ...latent])];
+  const source = changedInputs(sources).sort(byPrecedence).at(-1);
+  const suspects = [
+    ...new Set([...(source === undefined ? [] : [source]), ...changedInputs(contributors), ...unchangedSuspects]),
+  ];
   if (suspects.length <= 1) return suspects[0];
   let best = { input: source, score: 0 };
   for (const input of suspects) {
     const matches = words.filter((word) => containsWord(input.object, word));
-    const score = matches.reduce((sum, word) => sum + word.length * (quoted.has(word) ? 100 : 1), 0);
+    const score = matches.reduce((sum, word) => sum + word.length * (quoted.has(word) ? QUOTED_WORD_WEIGHT : 1), 0);
     if (score > best.score) best = { input, score };
   }
   return best.input;
@@ -177,11 +185,15 @@ async function findSupplier(
   const renderWithout = async (inputs: readonly Input[]): Promise<RenderPlan | undefined> =>
     (await trials.render(exclude(snapshot, inputs))).outcome.result?.plan;
   const hasFile = (other: RenderPlan | undefined): boolean => other?.files.get(file.path)?.digest === file.digest;
-  const all = keys.flatMap((key) => catalog.input(key, snapshot) ?? []).sort(byPrecedence);
+  const candidates = keys.flatMap((key) => catalog.input(key, snapshot) ?? []).sort(byPrecedence);
   const suspects =
-    all.length <= FEW
-      ? all
-      : [all[await bisect(all.length, async (count) => hasFile(await renderWithout(all.slice(count))))]!];
+    candidates.length <= MAX_SINGLE_TRIALS
+      ? candidates
+      : [
+          candidates[
+            await bisect(candidates.length, async (count) => hasFile(await renderWithout(candidates.slice(count))))
+          ]!,
+        ];
   const size = sizeWithout(plan, file.path);
   let best: { input: Input; impact: number } | undefined;
   // Try going back to an object's earlier revision before leaving the object out, so that the former wins a tie.

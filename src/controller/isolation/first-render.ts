@@ -66,28 +66,31 @@ export async function renderFirst(options: FirstRenderOptions, signal: AbortSign
   const { snapshot } = inputs.context();
   const served = previous && inputs.inherit(previous);
   if (previous === undefined) inputs.restore(options.records ?? []);
-  const known = new Set(inputs.quarantine.list().map(({ input }) => input.key));
-  const freshOf = (rejections: readonly Rejection[]): Rejection[] =>
-    rejections.filter(({ input: { key } }) => !known.has(key) && previous?.quarantine.get(key) === undefined);
-  let excess: FirstRender | undefined;
+  const alreadyQuarantined = new Set(inputs.quarantine.list().map(({ input }) => input.key));
+  const onlyNew = (rejections: readonly Rejection[]): Rejection[] =>
+    rejections.filter(
+      ({ input: { key } }) => !alreadyQuarantined.has(key) && previous?.quarantine.get(key) === undefined,
+    );
+  // Set by `isExcessive` when so many objects fail that the configuration is blamed instead.
+  let configurationFault: FirstRender | undefined;
   const isExcessive = (rejections: readonly Rejection[]): boolean => {
-    const fresh = freshOf(rejections);
-    if (wasValidated || !isMajority(fresh, snapshot, wasRejected ? 1 : MIN_EXCESSIVE)) return false;
-    const { reason } = fresh[0]!;
-    excess = {
+    const newRejections = onlyNew(rejections);
+    if (wasValidated || !isMajority(newRejections, snapshot, wasRejected ? 1 : MIN_EXCESSIVE)) return false;
+    const { reason } = newRejections[0]!;
+    configurationFault = {
       reason: reason === "HAProxyValidationFailed" ? reason : "ConfigInvalid",
-      message: describeExcess(fresh, options),
+      message: describeExcess(newRejections, options),
     };
     return true;
   };
   for (let searches = 0; ; searches += 1) {
     const { result, problems } = await inputs.render(signal);
-    if (isExcessive(inputs.quarantine.list())) return excess!;
-    const broken = served && findRegression(freshOf(inputs.quarantine.list()), served);
-    if (broken !== undefined) {
+    if (isExcessive(inputs.quarantine.list())) return configurationFault!;
+    const regression = served && findRegression(onlyNew(inputs.quarantine.list()), served);
+    if (regression !== undefined) {
       return {
         reason: "ConfigInvalid",
-        message: `${nameOf(broken)}, which is served now, would fail:\n${broken.message}`,
+        message: `${nameOf(regression)}, which is served now, would fail:\n${regression.message}`,
       };
     }
     const verdict = result && (await check(result.plan, signal));
@@ -95,8 +98,9 @@ export async function renderFirst(options: FirstRenderOptions, signal: AbortSign
       inputs.notePassed(inputs.attempted!.snapshot);
       return { plan: result.plan };
     }
+    // `isolate` returns no failure if quarantining objects made the rest valid, so render again.
     if (searches < MAX_SEARCHES && (await inputs.isolate(signal, isExcessive)) === undefined) continue;
-    if (excess !== undefined) return excess;
+    if (configurationFault !== undefined) return configurationFault;
     return result === undefined || verdict === undefined
       ? { reason: "ConfigInvalid", message: problems.map(({ text }) => text).join("\n") }
       : {

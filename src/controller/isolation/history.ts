@@ -34,15 +34,20 @@ export class RevisionHistory {
     this.#observed = observed;
     if (before === undefined || before === observed) return;
     const changed = new Map(observed.changesSince(before).map((change) => [this.#catalog.key(change), change]));
-    for (const [key, at] of changed) {
-      const keys = this.#catalog.keysOf(at);
+    for (const [key, objectKey] of changed) {
+      const keys = this.#catalog.keysOf(objectKey);
       const previous = this.#read(before, keys);
       const current = this.#read(observed, keys);
-      const was = objectOf(previous);
-      const is = objectOf(current);
-      if (was === undefined || is === undefined || was.metadata.uid !== is.metadata.uid) {
+      const previousObject = objectOf(previous);
+      const currentObject = objectOf(current);
+      if (
+        previousObject === undefined ||
+        currentObject === undefined ||
+        previousObject.metadata.uid !== currentObject.metadata.uid
+      ) {
+        // An object that was created, deleted or recreated has no earlier revision to fall back to.
         this.#revisions.delete(key);
-      } else if (was !== is) {
+      } else if (previousObject !== currentObject) {
         this.#arrivals.set(current, observed);
         // Revisions that arrived while the object was rejected were never served, so none of them may become a
         // fallback.

@@ -79,13 +79,13 @@ export class InputCatalog {
     return (this.#aliases.get(this.#resources.get(alias)) ?? []).map((each) => ({ alias: each, id }));
   }
 
-  isClosable(at: ObjectKey): boolean {
-    return this.keysOf(at).some(({ alias }) => this.#policy.closable.has(alias));
+  isClosable(objectKey: ObjectKey): boolean {
+    return this.keysOf(objectKey).some(({ alias }) => this.#policy.closable.has(alias));
   }
 
   /** Whether any alias of the object forbids serving an earlier revision. */
-  failsClosed(at: ObjectKey): boolean {
-    return this.keysOf(at).some(({ alias }) => this.#policy.failClosed.has(alias));
+  failsClosed(objectKey: ObjectKey): boolean {
+    return this.keysOf(objectKey).some(({ alias }) => this.#policy.failClosed.has(alias));
   }
 
   /** Whether an earlier revision would leave a target of `current` unprotected. */
@@ -108,8 +108,8 @@ export class InputCatalog {
    * Builds the input for an object of `target`; undefined if neither snapshot has it. The fallback is its revision in
    * `baseline`, or else its closed form. An object that is already in closed form falls back to being left out.
    */
-  input(at: ObjectKey, target: StoreSnapshot, baseline?: StoreSnapshot): Input | undefined {
-    const keys = this.keysOf(at);
+  input(objectKey: ObjectKey, target: StoreSnapshot, baseline?: StoreSnapshot): Input | undefined {
+    const keys = this.keysOf(objectKey);
     const current = findObject(target, keys);
     const earlier = baseline && findObject(baseline, keys);
     const object = current ?? earlier;
@@ -117,15 +117,15 @@ export class InputCatalog {
     const isDeletion = current === undefined;
     // A recreated object does not fall back to the deleted one of the same name.
     const hasEarlier = isDeletion
-      ? !this.failsClosed(at)
+      ? !this.failsClosed(objectKey)
       : earlier !== undefined &&
         earlier.metadata.uid === object.metadata.uid &&
         !isClosedForm(earlier) &&
         !isClosedForm(current);
     const retained = hasEarlier ? this.retainable(entriesOf(baseline!, keys)) : [];
     const isUsable = retained.some((entry) => entry.object !== undefined) && !this.lacksTargets(retained, current);
-    const fallback = isUsable ? retained : this.#close(target, keys);
-    return { key: this.key(at), object: originalOf(object), isDeletion, fallback };
+    const fallback = isUsable ? retained : this.#closedEntries(target, keys);
+    return { key: this.key(objectKey), object: originalOf(object), isDeletion, fallback };
   }
 
   /** Returns the objects that differ from `baseline`, or all objects without one, sorted with `byPrecedence`. */
@@ -140,7 +140,7 @@ export class InputCatalog {
     return [...inputs.values()].sort(byPrecedence);
   }
 
-  #close(snapshot: StoreSnapshot, keys: readonly ObjectKey[]): OverlayEntry[] {
+  #closedEntries(snapshot: StoreSnapshot, keys: readonly ObjectKey[]): OverlayEntry[] {
     return entriesOf(snapshot, keys).map(({ alias, id, object }) => {
       const isClosable = object !== undefined && !isClosedForm(object) && this.#policy.closable.has(alias);
       return { alias, id, stored: true, object: isClosable ? closedFormOf(object) : undefined };

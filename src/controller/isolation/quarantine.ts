@@ -18,6 +18,7 @@ const lookUp = ({ input, related }: Rejection, observed: StoreSnapshot): Attempt
 
 const generationOf = (object?: KubeObject): string =>
   object ? `${object.metadata.uid} ${object.metadata.generation}` : "";
+/** The generations of the rejected object itself. In `seen`, its entries come before the related objects. */
 const generationsOf = ({ rejection, seen }: Attempt): string[] =>
   seen.slice(0, rejection.input.fallback.length).map(generationOf);
 
@@ -60,7 +61,10 @@ export class Quarantine {
   }
 
   release(key: string): void {
-    if (this.#entries.delete(key)) [this.revision, this.#generations] = [this.revision + 1, undefined];
+    if (this.#entries.delete(key)) {
+      this.revision += 1;
+      this.#generations = undefined;
+    }
   }
 
   /**

@@ -61,6 +61,7 @@ export async function retryRejections(due: readonly Rejection[], scope: RetrySco
   }
   for (const rejection of due) {
     const failure = await trials.validate(quarantine.apply(observed, [rejection]));
+    // The entry was released or replaced during the trial, so this result is outdated.
     if (quarantine.get(rejection.input.key) !== rejection) continue;
     if (failure === undefined) quarantine.release(rejection.input.key);
     else if (isSameMessage(failure.message, rejection.message)) quarantine.set(rejection, observed);

@@ -40,17 +40,22 @@ export const isSameMessage = (a: string, b: string): boolean => a.replace(/\d+/g
 
 export async function search(options: SearchOptions): Promise<SearchResult> {
   const { trials, snapshot, isExcessive } = options;
-  const first = await trials.validate(snapshot);
-  if (first === undefined) return { rejections: [] };
+  const firstFailure = await trials.validate(snapshot);
+  if (firstFailure === undefined) return { rejections: [] };
   const found = new Map<string, Rejection>();
-  const without = (except?: string): StoreSnapshot =>
+  const withoutRejected = (except?: string): StoreSnapshot =>
     exclude(
       snapshot,
       [...found.values()].flatMap(({ input }) => (input.key === except ? [] : input)),
     );
 
-  for (let failure: Failure | undefined = first; failure !== undefined; failure = await trials.validate(without())) {
-    const current = without();
+  // Exclude the suspects of each failure until the rest is valid, because one error can hide the next.
+  for (
+    let failure: Failure | undefined = firstFailure;
+    failure !== undefined;
+    failure = await trials.validate(withoutRejected())
+  ) {
+    const current = withoutRejected();
     const suspects = await findSuspectsAcrossGaps(failure, { ...options, snapshot: current });
     for (const suspect of suspects) {
       const reads = suspect.input.fallback.flatMap((key) => failure?.transaction.readsOf(key) ?? []);
@@ -60,13 +65,13 @@ export async function search(options: SearchOptions): Promise<SearchResult> {
       const { reason, message } = found.get(input.key) ?? suspect;
       found.set(input.key, { input, reason, message, related: [...suspect.related, ...reads] });
     }
-    if (suspects.length === 0 || isExcessive([...found.values()])) return { rejections: [], failure: first };
+    if (suspects.length === 0 || isExcessive([...found.values()])) return { rejections: [], failure: firstFailure };
   }
   // Take back the exclusions that prove unnecessary. One bad line can cause alerts on its neighbours, and a bisection
   // can separate an object from one that it needs.
   if (found.size <= MAX_CONFIRMED) {
     for (const key of found.keys()) {
-      if (found.size > 1 && (await trials.validate(without(key))) === undefined) found.delete(key);
+      if (found.size > 1 && (await trials.validate(withoutRejected(key))) === undefined) found.delete(key);
     }
   }
   return { rejections: [...found.values()] };
@@ -82,14 +87,15 @@ async function chooseFallback(
   reads: readonly ObjectKey[],
   { catalog, trials, history, observed, snapshot, baseline }: SearchOptions,
 ): Promise<Input> {
-  const at = input.fallback[0]!;
+  const objectKey = input.fallback[0]!;
   const earlier = history.stepDown(input, snapshot);
   const arrival = history.arrivalOf(input, snapshot);
-  if (!isRetained(earlier) || !catalog.isClosable(at) || baseline === undefined) return earlier;
+  if (!isRetained(earlier) || !catalog.isClosable(objectKey) || baseline === undefined) return earlier;
   if (arrival === undefined || arrival.revision === observed.revision) return earlier;
+  // Test whether this revision was valid when it arrived, with the objects that it reads as they were then.
   const unvalidated = reads.filter((key) => findObject(snapshot, [key]) !== findObject(baseline, [key]));
   const failure = await trials.validate(baseline.overlay(entriesOf(arrival, [...input.fallback, ...unvalidated])));
-  return failure === undefined ? catalog.input(at, snapshot)! : earlier;
+  return failure === undefined ? catalog.input(objectKey, snapshot)! : earlier;
 }
 
 /** Templates may have closed the objects that waited for policies, so the baseline does not clear them. */
@@ -100,8 +106,8 @@ async function findSuspectsAcrossGaps(failure: Failure, options: SearchOptions):
   return (await findSuspects(failure, { ...options, baseline: baseline.tracker.served })).map((suspect) => {
     // Close the object if possible, because its revision from before the wait may lack a guard that has been deployed
     // since.
-    const at = suspect.input.fallback[0]!;
-    const closed = catalog.isClosable(at) ? catalog.input(at, snapshot) : undefined;
+    const objectKey = suspect.input.fallback[0]!;
+    const closed = catalog.isClosable(objectKey) ? catalog.input(objectKey, snapshot) : undefined;
     return Object.assign({}, suspect, { input: closed ?? suspect.input });
   });
 }
@@ -126,12 +132,12 @@ async function findSuspects(
   if (bisected.length > 0 || !isBaselineLost) return bisected;
   const everything = catalog
     .changes(snapshot, undefined)
-    .map((input) => Object.assign({}, input, { fallback: absence(input.fallback) }));
+    .map((input) => Object.assign({}, input, { fallback: asAbsent(input.fallback) }));
   const [found] = await bisectChanges(trials, snapshot, everything, failure);
   return found === undefined ? [] : [{ ...found, input: catalog.input(found.input.fallback[0]!, snapshot)! }];
 }
 
-const absence = (keys: readonly ObjectKey[]): OverlayEntry[] =>
+const asAbsent = (keys: readonly ObjectKey[]): OverlayEntry[] =>
   keys.map(({ alias, id }) => ({ alias, id, object: undefined }));
 
 /** Two failures may differ only in a masked word. */
@@ -147,27 +153,30 @@ async function bisectChanges(
   changes: Input[],
   failure: Failure,
 ): Promise<Rejection[]> {
-  const validateFirst = (count: number): Promise<Failure | undefined> =>
+  const validateFirstChanges = (count: number): Promise<Failure | undefined> =>
     trials.validate(exclude(snapshot, changes.slice(count)), failure.reason);
-  for (let required = 0; ; required += 1) {
-    const base = await validateFirst(0);
-    if (base === undefined) break;
-    if (required === MAX_REQUIRED || isSameMessage(wholeMessage(base), wholeMessage(failure))) return [];
+  // Bisection needs a valid starting point. If excluding all changes causes a different error, the templates
+  // require one of them. Find that one and remove it from `changes`, so that it is never excluded.
+  for (let requiredCount = 0; ; requiredCount += 1) {
+    const failureWithoutChanges = await validateFirstChanges(0);
+    if (failureWithoutChanges === undefined) break;
+    if (requiredCount === MAX_REQUIRED || isSameMessage(wholeMessage(failureWithoutChanges), wholeMessage(failure))) {
+      return [];
+    }
     const firstFix = await bisect(
       changes.length,
-      async (count) => !isSameMessage(wholeMessage(await validateFirst(count)), wholeMessage(base)),
+      async (count) =>
+        !isSameMessage(wholeMessage(await validateFirstChanges(count)), wholeMessage(failureWithoutChanges)),
     );
     changes.splice(firstFix, 1);
   }
   let cause = failure;
-  const input =
-    changes[
-      await bisect(changes.length, async (count) => {
-        const result = await validateFirst(count);
-        cause = result ?? cause;
-        return result !== undefined;
-      })
-    ];
+  const culpritIndex = await bisect(changes.length, async (count) => {
+    const result = await validateFirstChanges(count);
+    cause = result ?? cause;
+    return result !== undefined;
+  });
+  const input = changes[culpritIndex];
   // The deletion of a fail-closed object, such as a credential, must take effect, so it is never blamed.
   const isExcludable = input !== undefined && (!input.isDeletion || input.fallback.some(({ object }) => object));
   return !isExcludable ? [] : [{ input, reason: cause.reason, message: cause.message, related: [] }];

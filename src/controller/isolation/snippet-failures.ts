@@ -34,6 +34,7 @@ export async function blameSnippetFailures(
   scope: SnippetScope,
 ): Promise<Rejection[]> {
   const { catalog, history, snapshot, rendered } = scope;
+  // A failing object that has itself changed is the likeliest cause, so blame those first.
   const changed = faults.filter(
     ({ source, id }) => snapshot.alias(source)?.get(id) !== rendered?.alias(source)?.get(id),
   );

@@ -32,13 +32,13 @@ export class ChangeChecker {
   readonly #pause: () => Promise<void>;
   readonly #verdicts = new LRUCache<string, CheckVerdict>({ max: 256 });
   /** The essences of the reductions that have passed. */
-  readonly #essences = new LRUCache<string, true>({ max: 1024 });
+  readonly #passedEssences = new LRUCache<string, true>({ max: 1024 });
   readonly #certificates = new LRUCache<string, true>({ maxSize: MAX_CERTIFICATES, sizeCalculation: () => 1 });
   /** The newest valid plan of the active configuration and of the one being tested. */
-  readonly #valid = new LRUCache<string, RenderPlan>({ max: 2 });
+  readonly #baselines = new LRUCache<string, RenderPlan>({ max: 2 });
   /** A plan that failed a full check, kept until a reduced check has been compared with that result. */
   #rejected: RenderPlan | undefined;
-  #isReliable = true;
+  #trustsReducedChecks = true;
 
   constructor(pause: () => Promise<void>) {
     this.#pause = pause;
@@ -47,22 +47,22 @@ export class ChangeChecker {
   noteFullCheck(plan: RenderPlan, passed: boolean): void {
     this.#rejected = passed ? undefined : plan;
     if (!passed) return;
-    this.#valid.set(configurationOf(plan), plan);
-    this.#isReliable = true;
+    this.#baselines.set(configurationOf(plan), plan);
+    this.#trustsReducedChecks = true;
   }
 
   /** The newest valid plan of this plan's configuration. */
   baselineOf(plan: RenderPlan): RenderPlan | undefined {
-    return this.#valid.get(configurationOf(plan));
+    return this.#baselines.get(configurationOf(plan));
   }
 
   /** Returns the result that a full check would give, by validating only the difference from the newest valid plan. */
   async check(plan: RenderPlan, run: CheckFiles, signal: AbortSignal): Promise<CheckVerdict> {
     await this.#confirmRejection(run, signal);
-    const baseline = this.#isReliable ? this.baselineOf(plan) : undefined;
+    const baseline = this.#trustsReducedChecks ? this.baselineOf(plan) : undefined;
     if (baseline?.id === plan.id) return PASSED;
     const verdict = await this.checkDifference(plan, { baseline }, run, signal);
-    if (verdict.passed) this.#valid.set(configurationOf(plan), plan);
+    if (verdict.passed) this.#baselines.set(configurationOf(plan), plan);
     return verdict;
   }
 
@@ -81,12 +81,14 @@ export class ChangeChecker {
     const checkAll = (): Promise<CheckVerdict> => this.#run([...plan.files.values()], run, signal, plan.id);
     if (reduction === undefined) return checkAll();
     const essence = reduction.essence();
-    if (this.#essences.get(essence) === true) return PASSED;
+    if (this.#passedEssences.get(essence) === true) return PASSED;
     let verdict = await this.#run(reduction.compactFiles(), run, signal);
+    // An error that names an omitted part may be caused by the reduction itself.
     if (!verdict.passed && reduction.namesOmitted(verdict.unmasked?.() ?? verdict.message)) return checkAll();
+    // Repeat a failed check with padded files, so that the message has the line numbers of the whole plan.
     if (!verdict.passed) verdict = await this.#run(reduction.paddedFiles(), run, signal);
     if (!verdict.passed) return verdict;
-    this.#essences.set(essence, true);
+    this.#passedEssences.set(essence, true);
     for (const digest of reduction.certificates) this.#certificates.set(digest, true);
     return verdict;
   }
@@ -102,7 +104,7 @@ export class ChangeChecker {
     const { passed } = await this.checkDifference(plan, { baseline }, run, signal);
     if (this.#rejected !== plan) return;
     this.#rejected = undefined;
-    if (passed) this.#isReliable = false;
+    if (passed) this.#trustsReducedChecks = false;
   }
 
   async #run(

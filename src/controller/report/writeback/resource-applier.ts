@@ -102,6 +102,7 @@ export class ResourceApplier implements WriteStrategy<RenderedResource> {
     const { name: _name, namespace: _namespace, ...metadata } = body.metadata;
     const { metadata: _metadata, ...content } = body;
     const compared = Object.keys(metadata).length === 0 ? content : { ...content, metadata };
+    // A retained field needs a write until its second manager owns it, even if no value differs.
     const isRetained = !body.metadata.annotations?.[RETAINED_FIELD] || appliedBy(live, RETAINING_MANAGER).length > 0;
     if (isRetained && isApplied(compared, live, appliedBy(live, FIELD_MANAGER)[0]?.fieldsV1)) return undefined;
     // Include the resourceVersion, so that the write fails if the object was scaled or replaced since it was read.
@@ -172,6 +173,7 @@ export class ResourceApplier implements WriteStrategy<RenderedResource> {
     // Set no owner across namespaces, because Kubernetes would garbage-collect the object.
     if (object.metadata.namespace !== this.#deps.namespace) return labelled;
     const others = asList(object.metadata["ownerReferences"]).filter((owner) => getPath(owner, "uid") !== config.uid);
+    // Kubernetes allows only one owner reference with `controller: true`.
     const controller = !others.some((owner) => getPath(owner, "controller") === true);
     const owner = {
       apiVersion: API_VERSION,

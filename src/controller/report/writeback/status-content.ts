@@ -21,7 +21,7 @@ function overlay(layers: readonly (JsonObject | undefined)[]): JsonObject {
 }
 
 /** The phases that a successful rollout passes through, in order. */
-const SUCCESS: readonly StatusVariant[] = ["rendered", "deployed", "enforced"];
+const SUCCESS_PHASES: readonly StatusVariant[] = ["rendered", "deployed", "enforced"];
 
 /**
  * Returns the status for a phase, or undefined to leave the status as it is. The phase's variant is merged over
@@ -33,18 +33,24 @@ export function selectStatus(
   phase: Exclude<StatusVariant, "lagging">,
   live: unknown,
 ): JsonObject | undefined {
-  const position = SUCCESS.indexOf(phase);
-  const reached: readonly StatusVariant[] = position < 0 ? ["rendered", phase] : SUCCESS.slice(0, position + 1);
+  const position = SUCCESS_PHASES.indexOf(phase);
+  const isFailurePhase = position < 0;
+  const reached: readonly StatusVariant[] = isFailurePhase
+    ? ["rendered", phase]
+    : SUCCESS_PHASES.slice(0, position + 1);
   const layers = reached.map((name) => variants[name]);
   const isFinal = phase === finalPhase(variants);
-  if (!isFinal && (position < 0 ? variants[phase] === undefined : !layers.some(isRecord))) return undefined;
-  const later = overlay(SUCCESS.filter((name) => !reached.includes(name)).map((name) => variants[name]));
-  const types = new Set(asList(later["conditions"]).map((condition) => getPath(condition, "type")));
+  const lacksVariant = isFailurePhase ? variants[phase] === undefined : !layers.some(isRecord);
+  if (!isFinal && lacksVariant) return undefined;
+  const later = overlay(SUCCESS_PHASES.filter((name) => !reached.includes(name)).map((name) => variants[name]));
+  const laterConditionTypes = new Set(asList(later["conditions"]).map((condition) => getPath(condition, "type")));
   const retained = Object.entries(isRecord(live) ? live : {})
     .filter(([field]) => Object.hasOwn(later, field))
     .map(([field, value]): [string, unknown] => [
       field,
-      field === "conditions" ? asList(value).filter((condition) => types.has(getPath(condition, "type"))) : value,
+      field === "conditions"
+        ? asList(value).filter((condition) => laterConditionTypes.has(getPath(condition, "type")))
+        : value,
     ]);
   return overlay([Object.fromEntries(retained), ...layers]);
 }
@@ -100,16 +106,17 @@ export function withTransitionTimes(desired: unknown, live: unknown, now: string
 const isCondition = (value: JsonObject): boolean =>
   "type" in value && "status" in value && ("lastTransitionTime" in value || "observedGeneration" in value);
 
+/** Finds the live list entry for `item`: a condition by its type, any other by its name or else by its fields. */
 function findCounterpart(item: unknown, live: readonly unknown[]): unknown {
   if (!isRecord(item)) return undefined;
   if (isCondition(item)) return live.find((other) => getPath(other, "type") === item["type"]);
-  const identify = (entry: unknown): JsonObject => {
+  const withoutConditions = (entry: unknown): JsonObject => {
     const { conditions: _, ...fields } = entry as JsonObject;
     return fields;
   };
-  const identity = "name" in item ? { name: item["name"] } : identify(item);
+  const identity = "name" in item ? { name: item["name"] } : withoutConditions(item);
   // The server may have added defaults, so take the closest superset.
-  const size = (entry: unknown): number => JSON.stringify(identify(entry)).length;
+  const size = (entry: unknown): number => JSON.stringify(withoutConditions(entry)).length;
   return live.filter((other) => isRecord(other) && contains(other, identity)).sort((a, b) => size(a) - size(b))[0];
 }
 
@@ -150,6 +157,7 @@ export function withForeignEntries(desired: unknown, live: unknown, ownership: J
     if (liveList === undefined) return status;
     const isOurs = (entry: unknown): boolean => isSelector(selector) && contains(entry, selector);
     const ours = asList(getPath(desired, ...path)).filter(isOurs);
+    // Each of our live entries is replaced by the next desired one. Any that are left over go at the end.
     const merged = asList(liveList).flatMap((entry) => (isOurs(entry) ? ours.splice(0, 1) : [entry]));
     return withPath(status, path, [...merged, ...ours]);
   }, desired);

@@ -85,7 +85,7 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
   #deployed: EffectTable<StatusPatch> | undefined;
   #enforced: EffectTable<StatusPatch> | undefined;
   #failure: ReturnType<typeof failureOf>;
-  #lagging: readonly string[] = [];
+  #laggingPods: readonly string[] = [];
   #objects: Synchronizer<DesiredStatus> | undefined;
   readonly #gracePeriods: GracePeriods;
   /** Objects that have a PodLagging warning. */
@@ -118,7 +118,7 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
     const changedPhases = [
       ...changedPatches(deployed, this.#deployed),
       ...changedPatches(enforced, this.#enforced),
-      ...(sameJson(lagging, this.#lagging) ? [] : changedPatches(latest, enforced)),
+      ...(sameJson(lagging, this.#laggingPods) ? [] : changedPatches(latest, enforced)),
     ];
     for (const { before, after } of changedPhases) objects.requeue(addressOf((after ?? before)!));
     if (failure !== this.#failure) {
@@ -126,8 +126,11 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
         if (patch.variants.renderFailed ?? patch.variants.deployFailed) objects.requeue(addressOf(patch));
       }
     }
-    [this.#latest, this.#deployed, this.#enforced] = [latest, deployed, enforced];
-    [this.#failure, this.#lagging] = [failure, lagging];
+    this.#latest = latest;
+    this.#deployed = deployed;
+    this.#enforced = enforced;
+    this.#failure = failure;
+    this.#laggingPods = lagging;
   }
 
   stop(): void {
@@ -159,11 +162,11 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
     // Skip the earlier phases if the final status is already live. A new leader has deployed nothing yet, but must not
     // undo its predecessor's status.
     const isWaiting = phase !== final && finalBody !== undefined;
-    const isLagging = isWaiting && final === "enforced" && this.#lagging.length > 0;
+    const isLagging = isWaiting && final === "enforced" && this.#laggingPods.length > 0;
     this.#warnOfLag(key, isLagging && patch.variants.lagging === undefined ? patch : undefined);
     if (!hasFailed && !isWaiting) return finalBody;
     if (isLagging && patch.variants.lagging !== undefined) {
-      return planStatus(laggingStatus(patch.variants, live["status"], listPods(this.#lagging)));
+      return planStatus(laggingStatus(patch.variants, live["status"], listPods(this.#laggingPods)));
     }
     return planStatus(selectStatus(patch.variants, phase, live["status"]) ?? this.#lastEnforcedStatus(desired, live));
   }
@@ -255,11 +258,13 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
       return;
     }
     this.#warned.add(key);
-    const message = `The status is waiting for HAProxy pods to enforce the latest configuration: ${listPods(this.#lagging)}`;
+    const message = `The status is waiting for HAProxy pods to enforce the latest configuration: ${listPods(this.#laggingPods)}`;
     this.#deps.events.state(source, [{ object: patch.object, reason: "PodLagging", message }]);
   }
 
+  /** Returns the request body that writes `ours`, or undefined if the live object needs no write. */
   #planStatus(ours: JsonObject, live: KubeObject, ownership: JsonObject = {}): KubeObject | undefined {
+    // Kubernetes timestamps have whole seconds.
     const now = `${new Date(this.#deps.wallClock()).toISOString().slice(0, 19)}Z`;
     const status = withForeignEntries(
       withTransitionTimes(ours, live["status"], now),
@@ -267,6 +272,7 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
       ownership,
     ) as JsonObject;
     const owned = this.#ownedFields(live);
+    // In `managedFields`, "f:NAME" is a field and "." is the enclosing object itself.
     const ownedNames = Object.keys(owned ?? {}).flatMap((key) => (key === "." ? [] : [key.slice("f:".length)]));
     const isCurrent =
       ownedNames.every((name) => Object.hasOwn(status, name)) &&

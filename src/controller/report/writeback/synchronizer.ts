@@ -64,7 +64,11 @@ interface Entry<Desired> {
  * the changes that its predecessor had already seen.
  */
 const SWEEP_DELAY_MS = 3_000;
+const BASE_REPAIR_DELAY_MS = 25;
 const MAX_REPAIR_DELAY_MS = 30_000;
+const WRITES_BEFORE_BACKOFF = 3;
+/** A `minVersion` that no cached object reaches. It is set before a write, which may take effect even if it fails. */
+const BYPASS_CACHE = Infinity;
 
 /** `Kind.group namespace/name`; the same for all versions of a kind. */
 function keyOf({ scope: { apiVersion, kind }, namespace, name }: ObjectAddress): string {
@@ -272,7 +276,10 @@ export class Synchronizer<Desired> {
     const entry = this.#entries.get(key);
     if (entry === undefined) return;
     if (this.#deps.now() - (entry.lastWrite?.at ?? 0) > 2 * MAX_REPAIR_DELAY_MS) entry.writes = 0;
-    const backoffMs = entry.writes < 3 ? 0 : exponentialBackoff(25, MAX_REPAIR_DELAY_MS, entry.writes);
+    const backoffMs =
+      entry.writes < WRITES_BEFORE_BACKOFF
+        ? 0
+        : exponentialBackoff(BASE_REPAIR_DELAY_MS, MAX_REPAIR_DELAY_MS, entry.writes);
     this.#queueEntry(key, Math.max(backoffMs, this.#deps.strategy.repairDelayMs ?? 0));
   }
 
@@ -281,12 +288,9 @@ export class Synchronizer<Desired> {
     if (entry === undefined) return;
     const { group, desired, address } = entry;
     const { served, cache } = group;
+    const isCacheLoading = cache !== undefined && (cache.objects ?? cache.error) === undefined;
     // The group queues its members again when it is ready.
-    if (
-      served === undefined ||
-      group.isRecorded !== true ||
-      (cache !== undefined && (cache.objects ?? cache.error) === undefined)
-    ) {
+    if (served === undefined || group.isRecorded !== true || isCacheLoading) {
       return;
     }
     const { namespace, scope } = address;
@@ -301,11 +305,13 @@ export class Synchronizer<Desired> {
         );
       }
       await this.#apply(key, entry, desired, target, signal);
+      // Without a watch, only polling notices another writer's change.
       if (cache?.objects === undefined) this.#queueEntry(key, this.#deps.pollIntervalMs());
       return;
     }
     const mayExist = entry.lastWrite !== undefined || cache?.objects !== undefined;
     if (isAddressable && mayExist && !group.isPartial) await this.#cleanUp(key, entry, target, signal);
+    // The object may have become desired again during the cleanup.
     if (entry.desired !== undefined) return;
     this.#entries.delete(key);
     this.#leave(entry.group, key);
@@ -322,14 +328,14 @@ export class Synchronizer<Desired> {
     let live = await this.#read(entry, target, signal);
     if (live !== undefined) await strategy.checkManager?.(desired, live, signal);
     if (live !== undefined && strategy.needsRecreation?.(desired, live) === true) {
-      entry.minVersion = Infinity;
+      entry.minVersion = BYPASS_CACHE;
       await ignoreNotFound(strategy.remove(target, live, entry.address.scope, signal));
       onWrite(key, "removed");
       live = undefined;
     }
     const body = strategy.plan(desired, live);
     if (body === undefined || (live !== undefined && fingerprint(body, live) === entry.lastWrite?.fingerprint)) return;
-    entry.minVersion = Infinity;
+    entry.minVersion = BYPASS_CACHE;
     const written = strategy.project(await strategy.apply(target, body, signal));
     entry.minVersion = Number(written.metadata.resourceVersion);
     entry.lastWrite = { fingerprint: fingerprint(body, written), at: now() };
@@ -341,7 +347,7 @@ export class Synchronizer<Desired> {
     const { strategy, onWrite } = this.#deps;
     const live = await this.#read(entry, target, signal);
     if (live === undefined || entry.desired !== undefined || !strategy.owns(live, entry.address.scope)) return;
-    entry.minVersion = Infinity;
+    entry.minVersion = BYPASS_CACHE;
     await ignoreNotFound(strategy.remove(target, live, entry.address.scope, signal));
     onWrite(key, "removed");
   }
@@ -352,7 +358,7 @@ export class Synchronizer<Desired> {
     const cached = objects?.get(`${namespace}/${name}`);
     if (error === undefined && Number(cached?.metadata.resourceVersion) >= entry.minVersion) return cached;
     const live = await ignoreNotFound(this.#deps.kube.get(target, name, signal));
-    entry.minVersion = Number(live?.metadata.resourceVersion ?? Infinity);
+    entry.minVersion = Number(live?.metadata.resourceVersion ?? BYPASS_CACHE);
     return live && this.#deps.strategy.project(live);
   }
 }
