@@ -53,6 +53,11 @@ const flagSpecs = {
     parse: parseFailOn,
     help: "With --requests, exit with 1 for any `change` (default), for lost or unverified `protection`, or for `broken` routes; separate several with commas",
   },
+  internal: {
+    value: "name",
+    multiple: true,
+    help: "With --requests, a Gateway (NAMESPACE/NAME) or a class that only trusted clients reach, so that a move to it passes",
+  },
   haproxy: { ...haproxyFlag, help: "With --requests, the HAProxy binary or version to run" },
   "run-lua": { help: "With --requests, run Lua that is not bundled; it has your permissions on this machine" },
   untrusted: {
@@ -126,7 +131,9 @@ function checkMode(flags: Flags): void {
     throw new UsageError("--requests cannot be combined with --haproxy-version", "Choose one version with --haproxy.");
   }
   const ofRequests =
-    flags.output === "markdown" ? "output markdown" : findGiven("fail-on", "haproxy", "run-lua", "untrusted");
+    flags.output === "markdown"
+      ? "output markdown"
+      : findGiven("fail-on", "internal", "haproxy", "run-lua", "untrusted");
   if (ofRequests && !flags.requests) throw new UsageError(`--${ofRequests} requires --requests`);
 }
 

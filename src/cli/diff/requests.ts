@@ -19,6 +19,7 @@ import type { Versions } from "./versions.ts";
 interface Options {
   readonly untrusted: boolean;
   readonly values: readonly string[];
+  readonly internal: readonly string[];
   readonly haproxy: string | undefined;
   readonly "run-lua": boolean;
   readonly "fail-on": readonly (readonly string[])[];
@@ -62,6 +63,7 @@ async function compareFiles(versions: Versions, options: Options, notes: Set<str
     binary: haproxy.path,
     runLua: options["run-lua"],
     environment,
+    internal: options.internal,
     inputGaps: versions.listGaps(),
     onProgress: reportProgress,
   });

@@ -18,6 +18,8 @@ export interface ComparisonOptions extends SideOptions {
   readonly examines?: (rule: Pick<Rule, "host" | "object" | "listener">) => boolean;
   /** The differences in what the versions' renders did not get. */
   readonly inputGaps?: readonly Unverified[];
+  /** The Gateways, as `NAMESPACE/NAME`, and the classes that only trusted clients reach. */
+  readonly internal?: readonly string[];
 }
 
 interface Trial {
@@ -73,11 +75,11 @@ class Run {
   readonly #reached = new Set<Rule | undefined>();
   readonly #examines: (rule: Rule) => boolean;
 
-  constructor(before: Side, after: Side, examines: ComparisonOptions["examines"] = () => true) {
+  constructor(before: Side, after: Side, { examines = () => true, internal = [] }: ComparisonOptions) {
     this.#examines = examines;
     this.#before = before;
     this.#after = after;
-    this.#exposure = new ExposureChanges(before, after);
+    this.#exposure = new ExposureChanges(before, after, internal);
     this.#changes = new Changes(before, after, this.#exposure);
     this.#gaps = new Gaps(before.version, after.version);
     this.#changed = new Set([
@@ -223,7 +225,7 @@ export async function compareVersions(
   options: ComparisonOptions,
 ): Promise<Comparison> {
   const comparison = await withSides(before, after, { ...options, guards: "stubbed" }, (old, now) =>
-    new Run(old, now, options.examines).compare(options),
+    new Run(old, now, options).compare(options),
   );
   return maskComparison(comparison, [...before.objects, ...after.objects]);
 }

@@ -26,10 +26,10 @@ export class ExposureChanges {
   readonly #after: Exposure;
   readonly #assumed: ReadonlySet<string>;
 
-  constructor(before: Side, after: Side) {
+  constructor(before: Side, after: Side, internal: readonly string[] = []) {
     const former = before.version.objects;
-    this.#before = new Exposure(before.rules, former, former);
-    this.#after = new Exposure(after.rules, after.version.objects, former);
+    this.#before = new Exposure(before.rules, former, former, internal);
+    this.#after = new Exposure(after.rules, after.version.objects, former, internal);
     this.#assumed = new Set([before, after].flatMap(({ version }) => version.assumed ?? []).map(nameOf));
   }
 
@@ -94,6 +94,7 @@ export class ExposureChanges {
     if (refused !== undefined) {
       return { cause: "bypass", subject, object, detail: `${refused} did not reach the Service ${way.pods.get(key)}.` };
     }
+    if (way.isInternal) return undefined;
     const here = open.filter((old) => sharesEntrance(old, way));
     const elsewhere = open.filter((old) => !sharesEntrance(old, way));
     const old = this.#findOverlap(way, elsewhere, here);
@@ -106,12 +107,14 @@ export class ExposureChanges {
     const { host, alwaysAnswers, isImplicit, object } = way.rule;
     const former = this.#before.toHost(host);
     if (alwaysAnswers || former.length === 0) return undefined;
+    if (way.isInternal && former.every(({ isInternal }) => !isInternal)) return undefined;
     const gateways = [way, ...former].map(({ rule }) => `Gateway ${rule.listener.gateway}`);
     const assumed = gateways.find((name) => this.#assumed.has(name));
     if (assumed !== undefined && !former.some(({ rule }) => sharesListener(rule, way.rule))) {
       const detail = former.some((old) => sharesEntrance(old, way)) ? undefined : describeMove(way, former);
       return { cause: "assumed", subject: host || "*", object: assumed, detail };
     }
+    if (way.isInternal) return undefined;
     // Routes without a host, such as TCPRoutes, have nothing in common unless they share pods.
     const serving = former.filter(({ rule }) => !rule.alwaysAnswers && !rule.isImplicit && rule.host !== "");
     if (isImplicit || serving.length === 0 || serving.some((old) => sharesEntrance(old, way))) return undefined;

@@ -1,6 +1,6 @@
 /** A version's exposure: which pods and paths an anonymous client reaches, through which Gateway or class. */
 import { classOf } from "../../input/model/classes.ts";
-import { listBackends } from "../../input/model/references.ts";
+import { listBackends, stringsAt } from "../../input/model/references.ts";
 import type { KubeObject } from "../../../engine/stores/index.ts";
 import { nameOf } from "../../../diagnosis/explain/index.ts";
 import { listProxyLocations, listRefusedPaths, refusesAll } from "../rules/nginx-snippets.ts";
@@ -18,6 +18,8 @@ export interface Way {
   readonly pods: ReadonlyMap<string, string>;
   /** Of an Ingress that names its class. */
   readonly className: string | undefined;
+  /** The user has stated that only trusted clients reach its Gateway or class. */
+  readonly isInternal: boolean;
 }
 
 const isRestricted = ({ needsCredentials, settings, handshake }: Rule): boolean =>
@@ -33,7 +35,9 @@ export const sharesListener = (a: Rule, b: Rule): boolean => keyOfListener(a.lis
 
 /** The Gateways on the shared address have the same clients as the Ingresses. */
 export const sharesEntrance = (a: Way, b: Way): boolean =>
-  a.rule.listener.gateway === b.rule.listener.gateway && (a.className ?? b.className) === (b.className ?? a.className);
+  a.isInternal === b.isInternal &&
+  a.rule.listener.gateway === b.rule.listener.gateway &&
+  (a.className ?? b.className) === (b.className ?? a.className);
 
 export const describeEntrance = ({ rule, className }: Way): string =>
   gatewayOf(rule) ?? (className === undefined ? "default IngressClass" : `IngressClass ${className}`);
@@ -47,8 +51,13 @@ export class Exposure {
   readonly #byPods = new Map<string, Way[]>();
   readonly #refusing: ReadonlyMap<string, readonly Rule[]>;
 
-  /** `former` has the objects of the old version. */
-  constructor(rules: RuleIndex, objects: readonly KubeObject[], former: readonly KubeObject[]) {
+  /** `former` has the objects of the old version. `internal` names Gateways and classes. */
+  constructor(
+    rules: RuleIndex,
+    objects: readonly KubeObject[],
+    former: readonly KubeObject[],
+    internal: readonly string[],
+  ) {
     const index = new PodIndex(objects, former);
     const owners = new Map(objects.map((object) => [nameOf(object), object]));
     // Unless a Service is missing, a closed rule may stand for a guard in front of any of its object's Services.
@@ -66,17 +75,25 @@ export class Exposure {
         .filter(({ kind, label }) => kind === "pods" && /^(canary |passthrough )?backend/.test(label))
         .map((setting) => valueOf(setting, "Service"));
     };
+    const isInternal = (rule: Rule, className: string | undefined): boolean => {
+      const gateway = gatewayOf(rule);
+      const names = gateway
+        ? [gateway.replace("Gateway ", ""), ...stringsAt(owners.get(gateway)?.spec, "gatewayClassName")]
+        : [className];
+      return internal.some((name) => names.includes(name));
+    };
     this.rules = rules;
     this.ways = rules.all.map((rule) => {
       const owner = owners.get(rule.object);
       const pods = listServices(rule, owner).flatMap((each) => index.keysOf(each).map((key) => [key, each] as const));
       const isOpen = !rule.isClosed && !rule.alwaysAnswers && !isRestricted(rule);
-      return { rule, isOpen, pods: new Map(pods), className: owner && classOf(owner)?.name };
+      const className = owner && classOf(owner)?.name;
+      return { rule, isOpen, pods: new Map(pods), className, isInternal: isInternal(rule, className) };
     });
-    this.proxied = this.ways.flatMap(({ rule, className }) =>
-      listProxyLocations(rule.settings).map(({ path, service }): Way => {
+    this.proxied = this.ways.flatMap((way) =>
+      listProxyLocations(way.rule.settings).map(({ path, service }): Way => {
         const pods = new Map(index.keysOf(service).map((key) => [key, service]));
-        return { rule: { ...rule, match: "regex", path }, isOpen: true, pods, className };
+        return { ...way, rule: { ...way.rule, match: "regex", path }, isOpen: true, pods };
       }),
     );
     this.#byRule = new Map(this.ways.map((way) => [way.rule, way]));
