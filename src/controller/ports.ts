@@ -26,7 +26,7 @@ export interface ControllerPorts {
   readonly identity: string;
   /** The election timings to use where the configuration sets none. Default: the built-in ones. */
   readonly leaseTimes?: LeaseTimes;
-  /** How long a render waits for the read that confirms policies. Default: 100 ms. */
+  /** How long a template waits for the read that confirms policies. Default: 100 ms. */
   readonly policyGraceMs?: number | undefined;
   readonly clock: Clock;
   /** 0 ≤ value < 1. */

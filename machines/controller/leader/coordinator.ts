@@ -10,6 +10,10 @@
  * out. Otherwise it could target the wrong HAProxy version and would be replaced right after its deployment. Later
  * renders never wait for discovery.
  *
+ * A new leader first catches up, because the pods may have newer inputs than it has. It restores the previous leader's
+ * record, compares its stale watches with it, and confirms the policies of recent edits. If a watch may be behind, it
+ * deploys nothing, and tries again at the next trigger.
+ *
  * A term's first plan also waits for up to a minute for objects, such as Secrets, whose reads fail for the moment. The
  * pods still have their content, and the plan would close their routes.
  */
@@ -26,6 +30,14 @@ export type RenderReply =
   | Omit<BusEventOf<"PLAN.RENDERED">, "reasons">
   | BusEventOf<"RENDER.FAILED" | "RENDER.DEFERRED">;
 
+/** What the previous leader recorded about its inputs. */
+export interface Handover {
+  /** A digest of the objects of each failing watch. */
+  readonly stale: Readonly<Record<string, string>>;
+  /** The objects that it could not read. */
+  readonly unreadable: readonly string[];
+}
+
 export const coordinatorReads = ["RECONCILE.TRIGGERED", "ITERATION.ACCEPTED", "PODS.SETTLED"] as const;
 
 export interface CoordinatorInput {
@@ -38,6 +50,8 @@ interface CoordinatorContext extends CoordinatorInput {
   readonly current: readonly TriggerReason[];
   /** The reasons for the next render; empty if none is requested. */
   readonly pending: readonly TriggerReason[];
+  /** Undefined until the record has been read. */
+  readonly handover: Handover | undefined;
   /** Until the first plan, or the end of the one wait. */
   readonly mayAwaitReads: boolean;
 }
@@ -58,6 +72,18 @@ const announceFailed = {
   params: ({ event }: { event: { error: unknown } }) => ({ message: String(event.error) }),
 } as const;
 
+const aliasesOf = ({ event }: { event: { output: readonly string[] } }) => ({ aliases: event.output });
+const pauseIfBehind = {
+  guard: { type: "mayBeBehind", params: aliasesOf },
+  target: "paused",
+  actions: { type: "announceDeferred", params: aliasesOf },
+} as const;
+
+/** A step of the catch-up that resolves with the aliases whose watches may be behind the pods. */
+const watchCheck = fromPromise<readonly string[], Pick<CoordinatorContext, "handover">>(() =>
+  Promise.reject(new Error("the actors of the catch-up are provided by the wiring")),
+);
+
 export const coordinatorMachine = setup({
   types: {
     context: {} as CoordinatorContext,
@@ -66,6 +92,9 @@ export const coordinatorMachine = setup({
     emitted: {} as CoordinatorEmitted,
   },
   actors: {
+    restore: fromPromise<Handover>(() => Promise.reject(new Error("the restore actor is provided by the wiring"))),
+    compareWatches: watchCheck,
+    confirmEdits: watchCheck,
     render: fromPromise<RenderReply, RenderRequest>(() =>
       Promise.reject(new Error("the render actor is provided by the wiring")),
     ),
@@ -84,22 +113,29 @@ export const coordinatorMachine = setup({
       if (reply.type === "PLAN.RENDERED") enqueue.assign({ mayAwaitReads: false });
       enqueue.emit(reply.type === "PLAN.RENDERED" ? { ...reply, reasons: context.current } : reply);
     }),
-    requeueReasonsWithoutWait: assign(({ context }) => ({
-      pending: context.pending.reduce(merge, context.current),
-      mayAwaitReads: false,
-    })),
+    requeueReasons: assign(({ context }) => ({ pending: context.pending.reduce(merge, context.current) })),
+    forbidFurtherWait: assign({ mayAwaitReads: false }),
+    storeHandover: assign((_, handover: Handover) => ({ handover })),
+    reportUnreadRecord: (_args, _params: { error: unknown }) => {},
+    recordCatchUp: (_args) => {},
+    announceDeferred: emit((_, { aliases }: { aliases: readonly string[] }) => ({ type: "RENDER.DEFERRED", aliases })),
     announceFailed: emit((_, { message }: { message: string }) => ({ type: "RENDER.FAILED", iteration: 0, message })),
   },
   guards: {
     isConfigAcceptedAndDiscoverySettled: ({ context }) => context.iterationReady && context.podsSettled,
     hasQueuedRenderTriggers: ({ context }) => context.pending.length > 0,
+    /** True after a restart of this actor. */
+    hasCaughtUpInThisTerm: (_args) => false,
+    wasPreviousLeader: (_args) => false,
+    isRecordUnread: ({ context }) => context.handover === undefined,
+    mayBeBehind: (_, { aliases }: { aliases: readonly string[] }) => aliases.length > 0,
     isCurrent: stateIn({ rendering: "current" }),
     missesObjects: (_, reply: RenderReply) => reply.type === "RENDER.DEFERRED" && reply.objects !== undefined,
   },
   delays: { readLimit: 60_000 },
 }).createMachine({
   id: "coordinator",
-  context: ({ input }) => ({ ...input, current: [], pending: [], mayAwaitReads: true }),
+  context: ({ input }) => ({ ...input, current: [], pending: [], handover: undefined, mayAwaitReads: true }),
   initial: "waiting",
   on: {
     "RECONCILE.TRIGGERED": { actions: queueRenderReason },
@@ -108,7 +144,48 @@ export const coordinatorMachine = setup({
   },
   states: {
     waiting: { always: { guard: "isConfigAcceptedAndDiscoverySettled", target: "starting" } },
-    starting: { always: [{ guard: "hasQueuedRenderTriggers", target: "rendering" }, { target: "idle" }] },
+    starting: { always: [{ guard: "hasCaughtUpInThisTerm", target: "resuming" }, { target: "catchingUp" }] },
+    resuming: { always: [{ guard: "hasQueuedRenderTriggers", target: "rendering" }, { target: "idle" }] },
+    catchingUp: {
+      initial: "paused",
+      states: {
+        paused: { always: { guard: "hasQueuedRenderTriggers", target: "triggered", actions: "takeQueuedReasons" } },
+        triggered: { always: [{ guard: "isRecordUnread", target: "restoring" }, { target: "comparingWatches" }] },
+        restoring: {
+          invoke: {
+            id: "restore",
+            src: "restore",
+            onDone: { target: "deciding", actions: { type: "storeHandover", params: ({ event }) => event.output } },
+            // A leader whose watches are all current can do without the record.
+            onError: {
+              target: "deciding",
+              actions: { type: "reportUnreadRecord", params: ({ event }) => ({ error: event.error }) },
+            },
+          },
+        },
+        deciding: { always: [{ guard: "wasPreviousLeader", target: "caughtUp" }, { target: "comparingWatches" }] },
+        comparingWatches: {
+          invoke: {
+            id: "compareWatches",
+            src: "compareWatches",
+            input: ({ context }) => ({ handover: context.handover }),
+            onDone: [pauseIfBehind, { target: "confirmingEdits" }],
+            onError: { target: "paused", actions: announceFailed },
+          },
+        },
+        confirmingEdits: {
+          invoke: {
+            id: "confirmEdits",
+            src: "confirmEdits",
+            input: ({ context }) => ({ handover: context.handover }),
+            onDone: [pauseIfBehind, { target: "caughtUp" }],
+            onError: { target: "paused", actions: announceFailed },
+          },
+        },
+        caughtUp: { type: "final" },
+      },
+      onDone: { target: "rendering", actions: ["recordCatchUp", "requeueReasons"] },
+    },
     idle: { on: { "RECONCILE.TRIGGERED": { target: "rendering", actions: queueRenderReason } } },
     rendering: {
       entry: "takeQueuedReasons",
@@ -120,7 +197,7 @@ export const coordinatorMachine = setup({
           {
             guard: { type: "missesObjects", params: ({ event }) => event.output },
             target: "awaitingReads",
-            actions: [announceResult, "requeueReasonsWithoutWait"],
+            actions: [announceResult, "requeueReasons", "forbidFurtherWait"],
           },
           { guard: "isCurrent", target: "idle", actions: announceResult },
           { target: "rendering", reenter: true, actions: announceResult },

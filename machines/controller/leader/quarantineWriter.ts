@@ -4,7 +4,7 @@
  * `http.KeySet` and the state of the watches are stored with it.
  *
  * Runs during a leadership term.
- * Reads: PLAN.RENDERED, RENDER.FAILED, WATCH.FAULTED. Every change leads to one of them. A new leader's first render
+ * Reads: PLAN.RENDERED, RENDER.FAILED, WATCH.FAULTED. Every change leads to one of them. A new leader's catch-up
  * restores the stored quarantine, so it is never overwritten before it has been read.
  */
 import { assign, fromPromise, setup } from "xstate";

@@ -113,6 +113,7 @@ export class Iteration {
       snapshot: () => this.#stores.snapshot(),
       uninstalled: uninstalled.map((request) => ({ request, reads: deps.pool.readAbsent(request) })),
       clock: deps.clock,
+      hold: deps.pool.changeHold,
       graceMs: deps.policyGraceMs,
       attachesTo: (alias) => config.assembled.spec.watchedResources?.[alias]?.attachesTo ?? [],
     });
@@ -195,7 +196,8 @@ export class Iteration {
     signal.throwIfAborted();
     const { accepted } = this.http.store;
     const previousMaps = this.#previousMaps.get();
-    const outcome = this.inputs.render(signal).then((rendered) => {
+    const held = this.changes.inOrder((awaitPolicies) => this.inputs.render(signal, awaitPolicies), signal);
+    const outcome = held.then((rendered) => {
       if (rendered.result === undefined) return rendered;
       this.changes.noteRendered(this.inputs.attempted!.snapshot);
       this.http.noteRendered(rendered.result, accepted);

@@ -7,6 +7,7 @@
 import type { CheckPlan } from "../../engine/render/index.ts";
 import type { RenderContext, RenderOutcome, RenderService, TransactionSource } from "../../engine/render/types.ts";
 import type { StoreSnapshot } from "../../engine/stores/types.ts";
+import type { AwaitPolicies } from "../watch/unconfirmed-changes.ts";
 import type { Rejection } from "./attribution.ts";
 import { RevisionHistory } from "./history.ts";
 import { exclude, isRetained } from "./inputs.ts";
@@ -109,15 +110,19 @@ export class AcceptedInputs {
    * Renders and commits. An object with a failing snippet is quarantined as a whole: its other snippets must not deploy
    * a route without the policy that the failing one adds. The outcome therefore reports no per-object snippet errors.
    */
-  async render(signal: AbortSignal): Promise<RenderOutcome> {
+  async render(signal: AbortSignal, awaitPolicies?: AwaitPolicies): Promise<RenderOutcome> {
     const { catalog, service, check } = this.#deps;
     const observed = this.#observe();
+    let watched = observed.snapshot;
     for (;;) {
-      const snapshot = this.quarantine.apply(observed.snapshot);
+      const snapshot = this.quarantine.apply(watched);
       const context = { ...observed, snapshot };
       const transaction = await service.begin(context, signal);
       transaction.commit();
       const { outcome } = transaction;
+      const next = (await awaitPolicies?.(snapshot)) ?? "done";
+      if (next === "newestSnapshot") watched = this.#observe().snapshot;
+      if (next !== "done") continue;
       if (outcome.isolated.length === 0) {
         this.attempted = context;
         if (outcome.result === undefined) return outcome;
@@ -129,7 +134,7 @@ export class AcceptedInputs {
       const trials = new Trials(service, context, check, signal);
       const scope = { catalog, trials, snapshot, history: this.#history, rendered: this.#rendered };
       for (const rejection of await blameSnippetFailures(outcome.isolated, scope)) {
-        this.quarantine.set(rejection, observed.snapshot);
+        this.quarantine.set(rejection, watched);
       }
     }
   }

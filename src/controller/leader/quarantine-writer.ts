@@ -74,7 +74,7 @@ export function quarantineWriterFeature(deps: QuarantineWriterDeps): Feature {
     },
   });
   const input = {
-    hasUnsavedChanges: () => term.isRestored && term.isCaughtUp && currentState() !== savedState,
+    hasUnsavedChanges: () => term.hasCaughtUp && currentState() !== savedState,
     backoffMs,
   };
   return { components: [component("term", onBus(machine, quarantineWriterReads, bus, actors), () => input)] };

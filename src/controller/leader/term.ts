@@ -1,6 +1,5 @@
 import type { RenderDetails } from "../../../machines/controller/plans/state.ts";
 import { ControllerError } from "../../common/errors.ts";
-import type { WatchRecord } from "../watch/watch-record.ts";
 
 type RenderOutput = Pick<RenderDetails, "inputs" | "effects" | "withheld">;
 
@@ -12,15 +11,27 @@ export class Term {
   highestSeen = 0;
   epoch = 0;
   seq = 0;
-  /** Whether this leader has loaded the previous leader's list of rejected objects. */
-  isRestored = false;
-  /** What the previous leader stored about its watches. */
-  previousWatches: WatchRecord | undefined;
-  /** The objects that the previous leader could not read. */
-  unreadableBefore: ReadonlySet<string> = new Set();
-  /** Whether this leader's watches are known to be no older than the previous leader's. It renders only then. */
-  isCaughtUp = false;
+  /** The result of this replica's last catch-up. It outlives the `coordinator` actor that made it. */
+  #catchUp: { readonly epoch: number; readonly unreadable: ReadonlySet<string> } | undefined;
   #output: RenderOutput | undefined;
+
+  get hasCaughtUp(): boolean {
+    return this.#catchUp?.epoch === this.epoch;
+  }
+
+  /** Whether this replica caught up in the previous epoch, so that no other has deployed anything since. */
+  get succeedsItself(): boolean {
+    return this.#catchUp?.epoch === this.epoch - 1;
+  }
+
+  /** The objects that the previous leader could not read. */
+  get unreadableBefore(): ReadonlySet<string> {
+    return this.#catchUp?.unreadable ?? new Set();
+  }
+
+  noteCaughtUp(unreadable: readonly string[]): void {
+    this.#catchUp = { epoch: this.epoch, unreadable: new Set(unreadable) };
+  }
 
   /** Records an epoch seen on an agent or the Lease. */
   observeEpoch(epoch: number): void {
@@ -42,12 +53,7 @@ export class Term {
   }
 
   begin(epoch: number): void {
-    // No other replica has led between consecutive epochs.
-    this.isCaughtUp &&= epoch <= this.epoch + 1;
-    this.previousWatches = undefined;
-    this.unreadableBefore = new Set();
     this.epoch = epoch;
     this.seq = 0;
-    this.isRestored = false;
   }
 }

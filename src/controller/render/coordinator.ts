@@ -2,31 +2,20 @@
 import { fromPromise } from "xstate";
 import { coordinatorMachine, coordinatorReads } from "../../../machines/controller/leader/coordinator.ts";
 import type { RenderReply, RenderRequest } from "../../../machines/controller/leader/coordinator.ts";
-import { unlessAborted } from "../../common/concurrency.ts";
-import { ControllerError, ValidatorError } from "../../common/errors.ts";
+import { ValidatorError } from "../../common/errors.ts";
 import type { RenderOutcome } from "../../engine/render/index.ts";
 import type { Bus } from "../actors/bus.ts";
 import { onBus } from "../actors/component.ts";
 import type { ActorRegistry } from "../actors/component.ts";
 import type { IterationManager } from "../config/iteration-manager.ts";
-import { findOutdated } from "../watch/watch-record.ts";
-import type { HttpSources } from "../fetch/sources.ts";
-import { restoreKeySets } from "../fetch/stored-key-sets.ts";
 import { isRetained } from "../isolation/inputs.ts";
-import type { QuarantineStore } from "../isolation/quarantine-store.ts";
 import type { RunningActors } from "../actors/actor-registry.ts";
 import { findAwaited, settleReads } from "../watch/awaited-reads.ts";
 import type { PlanCache } from "../plans/plan-cache.ts";
 import type { Log } from "../ports.ts";
-import type { FaultReporter } from "../faults/fault-reporter.ts";
 import type { Term } from "../leader/term.ts";
 import type { RenderMetrics } from "../../adapters/observe/index.ts";
-
-/**
- * The timeout for reading the previous leader's rejected objects. It is short, because the first render and all
- * endpoint updates wait for this read.
- */
-const RESTORE_MS = 2_000;
+import { type CatchUpDeps, compareWatches, confirmEdits, requireServing, restore } from "./catch-up.ts";
 
 /**
  * Renders for `timeHasPassed` start only at multiples of this, so that objects with many timestamps cannot keep the
@@ -38,55 +27,13 @@ const TIME_MARGIN_MS = 20;
 /** A timer does not follow steps of the wall clock, and overflows after 24 days. */
 const MAX_WAIT_MS = 3_600_000;
 
-export interface CoordinatorDeps {
+export interface CoordinatorDeps extends CatchUpDeps {
   readonly wallClock: () => number;
-  readonly pause: () => Promise<void>;
-  readonly iterations: IterationManager;
   readonly term: Term;
   readonly actors: RunningActors;
-  readonly quarantineStore: QuarantineStore;
-  readonly http: HttpSources;
   readonly plans: PlanCache;
-  readonly faultReporter: FaultReporter;
   readonly observation: { renderStarted(): void; renderMeasured(figures: RenderMetrics): void };
   readonly log: Log;
-}
-
-/**
- * Loads the objects that the previous leader rejected, with the earlier revisions that it served instead. This replica
- * lacks such a revision if it started after the object broke. The same goes for the keys of an issuer that is down.
- */
-async function restoreQuarantine(deps: CoordinatorDeps, signal: AbortSignal): Promise<void> {
-  try {
-    const {
-      records,
-      keySets = [],
-      watches,
-      unreadable,
-    } = await deps.quarantineStore.read(AbortSignal.any([signal, AbortSignal.timeout(RESTORE_MS)]));
-    deps.iterations.serving?.inputs.restore(records);
-    restoreKeySets(deps.http, keySets);
-    deps.term.previousWatches = watches;
-    deps.term.unreadableBefore = new Set(unreadable);
-    deps.term.isRestored = true;
-  } catch (error) {
-    signal.throwIfAborted();
-    deps.log.warn({ event: "quarantine.read_failed", err: error }, "Failed to read the stored quarantine");
-  }
-}
-
-/** A new leader deploys nothing while the pods may have newer objects than its stale watches. */
-async function findDeferral(
-  { term, pause, faultReporter }: CoordinatorDeps,
-  serving: FinishedRender["serving"],
-  signal: AbortSignal,
-): Promise<RenderReply | undefined> {
-  if (term.isCaughtUp) return undefined;
-  const aliases = await findOutdated(serving, term.previousWatches, pause);
-  signal.throwIfAborted();
-  const message = `the new leader cannot watch ${aliases.join(", ")}, and the pods may have newer objects. No change is deployed until it can`;
-  faultReporter.term.warnOnConfig("deferred", "DeploymentsPaused", aliases.length > 0 ? message : undefined);
-  return aliases.length > 0 ? { type: "RENDER.DEFERRED", aliases } : undefined;
 }
 
 function reportAwaited({ faultReporter }: CoordinatorDeps, objects: readonly string[]): void {
@@ -111,31 +58,13 @@ function delayUntil(time: number, now: number): number {
   return Math.min(Math.max(step - now, 0) + TIME_MARGIN_MS, MAX_WAIT_MS);
 }
 
-export async function renderServing(
-  deps: CoordinatorDeps,
-  signal: AbortSignal,
-  mayAwaitReads = false,
-): Promise<RenderReply> {
+async function renderServing(deps: CoordinatorDeps, signal: AbortSignal, mayAwaitReads: boolean): Promise<RenderReply> {
   const { iterations, term, observation } = deps;
-  const { serving, count } = iterations;
-  if (serving === undefined) throw new ControllerError("no configuration is active");
-  if (!term.isRestored) await restoreQuarantine(deps, signal);
-  const deferral = await findDeferral(deps, serving, signal);
-  if (deferral !== undefined) return deferral;
+  const serving = requireServing(iterations);
+  const { count } = iterations;
   observation.renderStarted();
-  const first = await serving.render(signal);
-  if (!term.isCaughtUp && !serving.changes.isEmpty) {
-    // The previous leader may already serve the changes that this replica has yet to confirm.
-    await unlessAborted(serving.changes.awaitReads(), signal);
-    const unconfirmed = await findDeferral(deps, serving, signal);
-    if (unconfirmed !== undefined) return unconfirmed;
-  }
+  const outcome = await serving.render(signal);
   signal.throwIfAborted();
-  term.isCaughtUp = true;
-  // A failed read of the stored quarantine is repeated only while renders are deferred.
-  term.isRestored = true;
-  // The first render has left out the routes whose policies arrived meanwhile.
-  const outcome = serving.changes.hasConfirmed ? await serving.render(signal) : first;
   const objects = mayAwaitReads ? [...findAwaited(deps.actors, term.unreadableBefore).keys()] : [];
   if (term.seq === 0) reportAwaited(deps, objects);
   if (objects.length > 0) return { type: "RENDER.DEFERRED", aliases: [], objects };
@@ -197,7 +126,19 @@ async function recordRender(
 export const wireCoordinator = (deps: CoordinatorDeps, bus: Bus, registry: ActorRegistry) =>
   onBus(
     coordinatorMachine.provide({
+      guards: {
+        hasCaughtUpInThisTerm: () => deps.term.hasCaughtUp,
+        wasPreviousLeader: () => deps.term.succeedsItself,
+      },
+      actions: {
+        recordCatchUp: ({ context }) => deps.term.noteCaughtUp(context.handover?.unreadable ?? []),
+        reportUnreadRecord: (_, { error }) =>
+          deps.log.warn({ event: "quarantine.read_failed", err: error }, "Failed to read the stored quarantine"),
+      },
       actors: {
+        restore: fromPromise(({ signal }) => restore(deps, signal)),
+        compareWatches: fromPromise(({ input, signal }) => compareWatches(deps, input.handover, signal)),
+        confirmEdits: fromPromise(({ input, signal }) => confirmEdits(deps, input.handover, signal)),
         render: fromPromise<RenderReply, RenderRequest>(({ input, signal }) =>
           renderServing(deps, signal, input.mayAwaitReads),
         ),

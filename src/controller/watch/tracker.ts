@@ -1,9 +1,36 @@
 /** Answers the templates' questions about unconfirmed changes, for the renders of one snapshot. */
 import { findChange, type KubeObject } from "../../engine/stores/index.ts";
-import type { ChangeQuery, ChangeState, ChangeTracker, StoreSnapshot } from "../../engine/stores/types.ts";
+import type { AliasView, ChangeQuery, ChangeState, ChangeTracker, StoreSnapshot } from "../../engine/stores/types.ts";
+
+export interface Served {
+  /** Each object as it was last rendered without waiting for policies. */
+  readonly snapshot: StoreSnapshot;
+  /** For each revision whose successor waits, the objects of its alias from before that wait. */
+  readonly peers: ReadonlyMap<KubeObject, AliasView>;
+}
+
+/** What is served after a render in which these objects waited. */
+export function advanceServed(
+  before: Served,
+  rendered: StoreSnapshot,
+  waiting: readonly { readonly alias: string; readonly id: string }[],
+): Served {
+  const kept = waiting.map(({ alias, id }) => ({
+    alias,
+    id,
+    object: before.snapshot.alias(alias)?.get(id),
+    stored: true,
+  }));
+  const peers = new Map<KubeObject, AliasView>();
+  for (const { alias, object } of kept) {
+    if (object !== undefined) peers.set(object, before.peers.get(object) ?? before.snapshot.alias(alias)!);
+  }
+  return { snapshot: rendered.overlay(kept).withTracker(undefined), peers };
+}
 
 export class Tracker implements ChangeTracker {
   readonly served: StoreSnapshot;
+  readonly peers: Served["peers"];
   readonly confirm: ChangeTracker["confirm"];
   hasWaited = false;
   readonly #currentState: ChangeTracker["stateOf"];
@@ -12,8 +39,9 @@ export class Tracker implements ChangeTracker {
   readonly #laterAnswers = new WeakMap<KubeObject, Map<string, ChangeState>>();
   #isCommitted = false;
 
-  constructor(served: StoreSnapshot, currentState: ChangeTracker["stateOf"], confirm: ChangeTracker["confirm"]) {
-    this.served = served;
+  constructor(served: Served, currentState: ChangeTracker["stateOf"], confirm: ChangeTracker["confirm"]) {
+    this.served = served.snapshot;
+    this.peers = served.peers;
     this.#currentState = currentState;
     this.confirm = confirm;
   }

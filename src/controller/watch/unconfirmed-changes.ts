@@ -5,9 +5,11 @@
 import { type Clock, sleep } from "../../adapters/kube/index.ts";
 import { findChange, type KubeObject, originalOf } from "../../engine/stores/index.ts";
 import type { ChangeQuery, ChangeState, StoreSnapshot } from "../../engine/stores/types.ts";
-import { Tracker } from "./tracker.ts";
+import type { ChangeHold } from "./change-hold.ts";
+import { PolicyRead } from "./policy-read.ts";
+import { advanceServed, type Served, Tracker } from "./tracker.ts";
 import { type Acquired, isUpToDate, type Watch, type WatchRequest } from "./watch-pool.ts";
-import type { ReadRequest, WatchReads } from "./watch-reads.ts";
+import type { WatchReads } from "./watch-reads.ts";
 
 /** Where the policies of one alias are confirmed. `watch` is absent if the kind was not installed. */
 interface Source {
@@ -16,23 +18,10 @@ interface Source {
   readonly watch?: Watch;
 }
 
-/** The read of one watch in one namespace that one revision of an object needs. */
-interface Read extends ReadRequest {
-  readonly reads: WatchReads;
-  readonly alias: string;
-  state: ChangeState;
-  /** The revision of the watch's store at the confirmation. Older snapshots may lack a policy. */
-  revision: number;
-  /** A render has gone on without the result, so the result needs another one. */
-  isAwaited: boolean;
-  /** Resolves at the first result. */
-  readonly answered: Promise<void>;
-}
-
 interface Change {
   readonly alias: string;
   readonly id: string;
-  readonly reads: Map<string, Read>;
+  readonly reads: Map<string, PolicyRead>;
 }
 
 export interface UnconfirmedChangesDeps {
@@ -41,10 +30,14 @@ export interface UnconfirmedChangesDeps {
   /** The kinds of policies that the configuration leaves out, because they were not installed. */
   readonly uninstalled: readonly Source[];
   readonly clock: Clock;
+  readonly hold: ChangeHold;
   readonly graceMs?: number | undefined;
 }
 
-/** An ordinary read answers within this time. Its batch is then deployed as a whole, and rendered only once. */
+/** Called after each pass of a render. Says whether to use its result, or which snapshot the next pass renders. */
+export type AwaitPolicies = (rendered: StoreSnapshot) => Promise<"done" | "sameSnapshot" | "newestSnapshot">;
+
+/** An ordinary read answers within this time, so its batch is rendered only once. Trials wait no longer. */
 const GRACE_MS = 100;
 /** For a template that cannot tell a pending read from a failed one. */
 const BLOCKING_MS = 2_000;
@@ -54,7 +47,7 @@ export class UnconfirmedChanges {
   readonly #deps: UnconfirmedChangesDeps;
   readonly #changes = new Map<KubeObject, Change>();
   /** Until this configuration is active, the active one goes on serving changes. */
-  #served: () => StoreSnapshot | undefined = () => undefined;
+  #served: () => Served | undefined = () => undefined;
   #isStopped = false;
   #last: { readonly plain: StoreSnapshot; readonly tracked: StoreSnapshot } | undefined;
 
@@ -72,7 +65,10 @@ export class UnconfirmedChanges {
 
   /** Call it once every watch is up to date, or was used by the previous configuration. */
   start(previous: UnconfirmedChanges | undefined): void {
-    this.#served = previous === undefined ? constant(this.#deps.snapshot()) : () => previous.#served();
+    this.#served =
+      previous === undefined
+        ? constant({ snapshot: this.#deps.snapshot(), peers: new Map() })
+        : () => previous.#served();
   }
 
   stop(): void {
@@ -85,7 +81,7 @@ export class UnconfirmedChanges {
     const plain = this.#deps.snapshot();
     const served = this.#served();
     if (served === undefined) return plain;
-    if (this.#last?.plain !== plain || this.#last.tracked.tracker?.served !== served) {
+    if (this.#last?.plain !== plain || this.#last.tracked.tracker?.served !== served.snapshot) {
       const tracker = new Tracker(
         served,
         (query, snapshot) => this.#stateOf(query, snapshot),
@@ -96,6 +92,29 @@ export class UnconfirmedChanges {
     return this.#last.tracked;
   }
 
+  /** Runs a render whose result is held back until the policies of all its edits are known, or the hold ends. */
+  async inOrder<T>(render: (awaitPolicies: AwaitPolicies) => Promise<T>, signal: AbortSignal): Promise<T> {
+    const { hold } = this.#deps;
+    const heldFor = new Set<PolicyRead>();
+    const awaitPolicies: AwaitPolicies = async (rendered) => {
+      const missed = this.#missedReads(rendered).filter((read) => !heldFor.has(read));
+      if (missed.length === 0) return "done";
+      for (const read of this.#reads()) read.reportIfOverdue();
+      hold.begin();
+      if (!hold.isHolding) return "done";
+      for (const read of missed) heldFor.add(read);
+      await hold.until(Promise.all(missed.map(({ answered }) => answered)), signal);
+      // A newer snapshot can bring further edits to wait for, so take it only for a policy that this one lacks.
+      const lacksPolicy = missed.some((read) => read.state === "confirmed" && read.stateIn(rendered) !== "confirmed");
+      return lacksPolicy && hold.isHolding ? "newestSnapshot" : "sameSnapshot";
+    };
+    try {
+      return await render(awaitPolicies);
+    } finally {
+      if (heldFor.size > 0) hold.end();
+    }
+  }
+
   /** Records a committed render. The objects that waited in it keep their earlier revision. */
   noteRendered(snapshot: StoreSnapshot): void {
     const served = this.#served();
@@ -104,18 +123,11 @@ export class UnconfirmedChanges {
     if (snapshot.tracker instanceof Tracker) snapshot.tracker.commit();
     for (const [object, { alias, id, reads }] of this.#changes) {
       const rendered = snapshot.alias(alias)?.get(id);
-      const isWaiting = reads.values().some((read) => stateIn(read, snapshot) !== "confirmed");
+      const isWaiting = reads.values().some((read) => read.stateIn(snapshot) !== "confirmed");
       if (rendered === undefined || originalOf(rendered) !== object || !isWaiting) this.#forget(object);
     }
-    const waiting = this.#changes
-      .values()
-      .map(({ alias, id }) => ({ alias, id, object: served.alias(alias)?.get(id), stored: true }));
-    this.#served = constant(snapshot.overlay(waiting).withTracker(undefined));
-  }
-
-  /** Whether an object that waited in the last render need not wait any longer. */
-  get hasConfirmed(): boolean {
-    return this.#changes.values().some(({ reads }) => reads.values().every(({ state }) => state === "confirmed"));
+    for (const read of this.#reads()) read.isOvertaken = true;
+    this.#served = constant(advanceServed(served, snapshot, [...this.#changes.values()]));
   }
 
   /** Resolves when every read has succeeded or failed. */
@@ -127,16 +139,20 @@ export class UnconfirmedChanges {
     return this.#changes.size === 0;
   }
 
-  #reads(): Read[] {
+  #reads(): PolicyRead[] {
     return [...this.#changes.values()].flatMap(({ reads }) => [...reads.values()]);
   }
 
+  /** The reads that templates went on without. Trials also start reads, for revisions that this snapshot lacks. */
+  #missedReads(snapshot: StoreSnapshot): PolicyRead[] {
+    return [...this.#changes]
+      .filter(([object, change]) => findChange(snapshot, change)?.current === object)
+      .flatMap(([, { reads }]) => [...reads.values()])
+      .filter((read) => read.isAwaited && !read.isOvertaken);
+  }
+
   #forget(object: KubeObject): void {
-    for (const read of this.#changes.get(object)!.reads.values()) {
-      read.reads.withdraw(read);
-      read.isAwaited = false;
-      if (read.state === "pending") read.onResult(false);
-    }
+    for (const read of this.#changes.get(object)!.reads.values()) read.withdraw();
     this.#changes.delete(object);
   }
 
@@ -157,8 +173,8 @@ export class UnconfirmedChanges {
       this.#changes.get(object)?.reads.get(`${query.watch} ${each}`),
     );
     if (!reads.every((read) => read !== undefined)) return undefined;
-    const states = reads.map((read) => stateIn(read, snapshot));
-    for (const read of reads) read.isAwaited ||= stateIn(read, snapshot) !== "confirmed";
+    const states = reads.map((read) => read.stateIn(snapshot));
+    for (const read of reads) read.isAwaited ||= read.stateIn(snapshot) !== "confirmed";
     return states.find((state) => state === "failed") ?? states.find((state) => state === "pending") ?? "confirmed";
   }
 
@@ -176,10 +192,14 @@ export class UnconfirmedChanges {
     ended.abort();
   }
 
-  #addReads(query: ChangeQuery, snapshot: StoreSnapshot): Read[] {
+  #addReads(query: ChangeQuery, snapshot: StoreSnapshot): PolicyRead[] {
     const object = findChange(snapshot, query)?.current;
     if (object === undefined || this.#isStopped) return [];
-    const change = this.#changes.get(object) ?? { alias: query.alias, id: query.id, reads: new Map<string, Read>() };
+    const change = this.#changes.get(object) ?? {
+      alias: query.alias,
+      id: query.id,
+      reads: new Map<string, PolicyRead>(),
+    };
     this.#changes.set(object, change);
     return this.#namespacesOf(query).flatMap((namespace) => {
       const key = `${query.watch} ${namespace}`;
@@ -190,34 +210,20 @@ export class UnconfirmedChanges {
     });
   }
 
-  #createRead({ watch: alias, alias: target, trustsWatch }: ChangeQuery, namespace: string): Read {
-    const { watch, request, reads } = this.#sources.get(alias)!;
-    const { promise: answered, resolve } = Promise.withResolvers<void>();
-    const onResult = (isConfirmed: boolean): void => {
-      const previous = read.state;
-      read.state = isConfirmed ? "confirmed" : "failed";
-      read.revision = watch?.store(request).revision ?? 0;
-      resolve();
-      if (read.isAwaited && read.state !== previous) (watch ?? this.#sources.get(target)?.watch)?.announceProgress();
-    };
-    const read: Read = {
+  #createRead({ watch: alias, alias: target, trustsWatch }: ChangeQuery, namespace: string): PolicyRead {
+    const { watch, reads } = this.#sources.get(alias)!;
+    const { clock, hold, snapshot } = this.#deps;
+    return new PolicyRead({
       reads,
-      alias,
       namespace,
       trustsWatch,
-      onResult,
-      answered,
-      state: "pending",
-      revision: 0,
-      isAwaited: false,
-    };
-    return read;
+      clock,
+      hold,
+      currentPolicies: () => snapshot().alias(alias),
+      requestRender: () => (watch ?? this.#sources.get(target)?.watch)?.announceProgress(),
+    });
   }
 }
 
 /** A closure in a method would keep that method's earlier snapshots alive. */
-const constant = (snapshot: StoreSnapshot) => (): StoreSnapshot => snapshot;
-
-function stateIn({ state, alias, revision }: Read, snapshot: StoreSnapshot): ChangeState {
-  return state === "confirmed" && (snapshot.alias(alias)?.revision ?? 0) < revision ? "pending" : state;
-}
+const constant = (served: Served) => (): Served => served;

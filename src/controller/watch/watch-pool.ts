@@ -25,6 +25,7 @@ import type { Shared } from "../../engine/stores/index.ts";
 import type { Bus } from "../actors/bus.ts";
 import { onBus } from "../actors/component.ts";
 import type { ActorRegistry } from "../actors/component.ts";
+import { ChangeHold } from "./change-hold.ts";
 import { ObjectReader } from "./object-reader.ts";
 import { WatchReads } from "./watch-reads.ts";
 
@@ -99,6 +100,8 @@ export interface Acquired {
 }
 
 export class WatchPool {
+  /** Shared, so that a new configuration knows of recent trouble with reads. */
+  readonly changeHold: ChangeHold;
   readonly #deps: WatchPoolDeps;
   /** The watches in use, by id. */
   readonly #open = new Map<string, OpenWatch>();
@@ -107,11 +110,13 @@ export class WatchPool {
 
   constructor(deps: WatchPoolDeps) {
     this.#deps = deps;
+    this.changeHold = new ChangeHold(deps.clock, deps.registry);
   }
 
   /** Stops every watch, including those of a configuration whose cancelled test has not ended yet. */
   close(): void {
     this.#isClosed = true;
+    this.changeHold.stop();
     for (const watch of this.#open.values()) watch.stop();
   }
 

@@ -75,7 +75,7 @@ export async function recordWatches(iteration: Watching, pause: Pause): Promise<
 /** The stale aliases of which the previous leader may have deployed newer objects. */
 export async function findOutdated(
   iteration: Watching,
-  previous: WatchRecord | undefined,
+  previous: Pick<WatchRecord, "stale"> | undefined,
   pause: Pause,
 ): Promise<string[]> {
   const outdated = new Set<string>();

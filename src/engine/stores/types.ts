@@ -124,6 +124,8 @@ export type ChangeState = "confirmed" | "pending" | "failed";
 export interface ChangeTracker {
   /** Each object as it was last rendered without waiting for policies. */
   readonly served: StoreSnapshot;
+  /** For an object of `served` whose edit has waited in an earlier render, its alias from before that render. */
+  readonly peers?: ReadonlyMap<KubeObject, AliasView>;
   /** Whether a render of this snapshot has gone on without a confirmation. */
   readonly hasWaited: boolean;
   /** Undefined until `confirm` was called for the query. */

@@ -269,7 +269,7 @@ for (const kind of ["ReferenceGrant", "GatewayClass"]) {
 
 scenario("a new route waits for the policy that a dead connection has missed", async (name) => {
   for (const { proxy } of cluster.controllers) proxy.freezeConnections(POLICIES);
-  await whileAnswering(cluster, { [`${host}/${name}`]: [404, 403] }, async () => {
+  await whileAnswering(cluster, { [`${host}/${name}`]: [404, 503, 403] }, async () => {
     await cluster.apply(guard(name), route(name));
     await awaitAnswers(cluster, { [`${host}/${name}`]: 403 });
   });

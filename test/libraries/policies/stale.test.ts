@@ -202,13 +202,48 @@ test("a kept rule keeps the guards that the edit removes, and gains those that i
   await assertAnswers({ "a/unguarded": "other", "a/guarded": 403, "a/passed": "other" });
 });
 
-test("while a read is late, a new route takes no request from another, unless it has a guard", async () => {
-  libraries.put(site("late"));
+const block = (match) => rule(match, "web", { backendRefs: [] });
+
+test("while a read is late, the requests of a new or renamed route reach no wider rule", async () => {
+  libraries.put(site("late"), route("late-block", [block("/late/admin")]));
   await interrupt("routePolicies", "pending");
   libraries.put(route("late-new", [rule("/late/new", "other")]));
-  libraries.put(annotated(route("late-guarded", [rule("/late/guarded", "other")]), ALLOW));
-  const rendered = await assertAnswers({ "a/late/new": "web", "a/late/guarded": 503 });
+  libraries.put(route("late-renamed", [block("/late/admin")])).remove(route("late-block", []));
+  const rendered = await assertAnswers({ "a/late": "web", "a/late/new": 503, "a/late/admin": 503 });
   assert.equal(reasons(rendered, "HTTPRoute default/late-new"), []);
+});
+
+test("an earlier rule does not get the requests that another route took from it", async () => {
+  const taken = [block("/app/admin"), block("/app/ops"), block(withQuery("/app/search"))];
+  const parentRefs = [{ name: "edge", namespace: "default", sectionName: "b" }];
+  const rival = route("team/rival", taken, { parentRefs });
+  libraries.put(edge(http("b", { from: "All" })), site("app"), rival);
+  await interrupt("routePolicies");
+  const moved = [block("/app/admin"), block("/app/ops/logs"), block("/app/search")];
+  libraries.put(route("app", [rule("/app", "web"), ...moved]));
+  const kept = each(["b/app", "b/app/search", "a/app/admin"], "web");
+  await assertAnswers({ ...kept, "b/app/admin": 500, "b/app/search?q=1": 500, "b/app/ops/logs": 503 });
+  libraries.remove(rival);
+  await assertAnswers({ ...kept, ...each(["b/app/admin", "b/app/search?q=1", "b/app/ops/logs"], 503) });
+});
+
+test("an earlier rule for all hostnames does not get the requests of a route for one of them", async () => {
+  const rival = route("one-host", [block("/all/admin")], { ...on("any"), hostnames: ["one.test"] });
+  libraries.put(edge(http("b", { from: "All" }), listener("any", "HTTP", 80)), site("all", on("any")), rival);
+  await interrupt("routePolicies");
+  libraries.put(route("all", [rule("/all", "web"), block("/all/admin")], on("any"))).remove(rival);
+  await assertAnswers({ "one/all/admin": 503, "two/all/admin": "web" });
+});
+
+test("a kept rule leaves the paths of hundreds of other routes alone, and does not take those of a deleted one", async () => {
+  const paths = Array.from({ length: 500 }, (_, index) => route(`many-${index}`, [rule(`/many/${index}`, "other")]));
+  libraries.put(site("many"), paths);
+  await interrupt("backendTLSPolicies");
+  libraries.put(route("many", [rule("/many", "other")]), route("many-1", [rule("/many/1", "web")]));
+  await assertAnswers({ "a/many": "web", ...each(["a/many/0", "a/many/1", "a/many/2"], "other") });
+  libraries.remove(paths[0]);
+  await assertAnswers({ "a/many": "web", "a/many/0": 503, "a/many/2": "other" });
+  libraries.remove(paths);
 });
 
 test("policies are read only for what is new, and only in the namespaces where they could be", async () => {

@@ -135,6 +135,10 @@ const COMMON: Readonly<Record<string, GlobalDeclaration>> = {
     effect: false,
   },
   servedRevision: { type: "func(alias string, namespace string, name string) (any, bool)", effect: false },
+  servedPeers: {
+    type: "func(alias string, namespace string, name string, field string, values []string) ([]any, []any)",
+    effect: false,
+  },
   confirmPolicies: {
     type: "func(watch string, within string, alias string, namespace string, name string, trustsWatch bool) string",
     effect: false,

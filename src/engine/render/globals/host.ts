@@ -11,7 +11,7 @@ import { callMethods } from "../graph/calls.ts";
 import { timeHasPassed } from "../graph/clock.ts";
 import { MAP_VALUES, mapValueKey } from "../graph/inputs.ts";
 import type { Run } from "../graph/run.ts";
-import { changedWhileStale, confirmPolicies, servedRevision } from "../graph/stale-watches.ts";
+import { changedWhileStale, confirmPolicies, servedPeers, servedRevision } from "../graph/stale-watches.ts";
 import { lazyRecord } from "./deployed-state.ts";
 import { withHaproxyVersion } from "./haproxy-version.ts";
 import { httpGlobals } from "./http.ts";
@@ -71,6 +71,8 @@ export class Host {
         changedWhileStale(current(), watch, alias, `${namespace}/${name}`),
       servedRevision: (alias: string, namespace: string, name: string) =>
         servedRevision(current(), alias, `${namespace}/${name}`),
+      servedPeers: (alias: string, namespace: string, name: string, field: string, values: string[] | null) =>
+        servedPeers(current(), alias, `${namespace}/${name}`, field, values ?? []),
       confirmPolicies: (
         watch: string,
         within: string,

@@ -1,5 +1,16 @@
-/** Implements the template functions `servedRevision`, `confirmPolicies` and `changedWhileStale`. */
-import { type ChangeQuery, type ChangeState, findChange, type KubeObject } from "../../stores/index.ts";
+/** Implements the template functions `servedRevision`, `servedPeers`, `confirmPolicies` and `changedWhileStale`. */
+import {
+  type AliasView,
+  allValues,
+  isClosedForm,
+  objectId,
+  parseJsonPath,
+  sameJson,
+  type ChangeQuery,
+  type ChangeState,
+  findChange,
+  type KubeObject,
+} from "../../stores/index.ts";
 import { CONTEXT } from "./inputs.ts";
 import type { Run } from "./run.ts";
 
@@ -8,6 +19,46 @@ export function servedRevision(run: Run, alias: string, id: string): [KubeObject
   // Admission validates an object as it will be served after the wait.
   const change = renderMode === "admission" ? undefined : findChange(snapshot, { alias, id });
   return [change?.served ?? null, change !== undefined];
+}
+
+/** By view, field and value. The objects that wait in one render share a view. */
+const peerIndexes = new WeakMap<AliasView, Map<string, ReadonlyMap<unknown, KubeObject[]>>>();
+
+function indexByField(view: AliasView, field: string): ReadonlyMap<unknown, KubeObject[]> {
+  const indexes = peerIndexes.get(view) ?? new Map<string, ReadonlyMap<unknown, KubeObject[]>>();
+  const known = indexes.get(field);
+  if (known !== undefined) return known;
+  const path = parseJsonPath(field);
+  const index = new Map<unknown, KubeObject[]>();
+  for (const object of view.list().filter((each) => !isClosedForm(each))) {
+    const values = allValues(path, object);
+    for (const value of values.length > 0 ? values : [""]) {
+      if (!index.has(value)) index.set(value, []);
+      index.get(value)!.push(object);
+    }
+  }
+  peerIndexes.set(view, indexes.set(field, index));
+  return index;
+}
+
+/** Returns the peers that are unchanged, and the earlier revisions of those that were edited or deleted. */
+export function servedPeers(
+  run: Run,
+  alias: string,
+  id: string,
+  field: string,
+  values: readonly string[],
+): [KubeObject[], KubeObject[]] {
+  const [earlier] = servedRevision(run, alias, id);
+  if (earlier === null) return [[], []];
+  const tracker = run.scope.inputs.context.snapshot.tracker!;
+  const index = indexByField(tracker.peers?.get(earlier) ?? tracker.served.alias(alias)!, field);
+  const peers = new Set(values.flatMap((value) => index.get(value) ?? []));
+  peers.delete(earlier);
+  const { unchanged = [], changed = [] } = Object.groupBy(peers, (peer) =>
+    sameJson(run.object(alias, objectId(peer)), peer) ? "unchanged" : "changed",
+  );
+  return [unchanged, changed];
 }
 
 /** Only a run that has to wait depends on the answer, so a failure and its recovery rerun no other. */

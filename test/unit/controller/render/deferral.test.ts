@@ -1,8 +1,9 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
+import { createActor, waitFor } from "xstate";
 import { recordWatches } from "../../../../src/controller/watch/watch-record.ts";
 import { Term } from "../../../../src/controller/leader/term.ts";
-import { renderServing } from "../../../../src/controller/render/coordinator.ts";
+import { wireCoordinator } from "../../../../src/controller/render/coordinator.ts";
 
 const ignore = async (): Promise<void> => {};
 
@@ -32,11 +33,20 @@ test("a new leader with a stale watch repeats a failed read of its predecessor's
     observation: { renderStarted: ignore },
     faultReporter: { term: { warnOnConfig: ignore } },
   };
-  const render = () => renderServing(deps, new AbortController().signal);
-  assert.equal(await render(), { type: "RENDER.DEFERRED", aliases: ["policies"] });
-  await render();
-  await render();
-  assert.equal(counts, { reads: 2, renders: 2 });
+  const events = [];
+  const bus = { subscribe: () => ignore, publish: (event) => events.push(event) };
+  const actors = { add: ignore, remove: ignore, list: () => [] };
+  const input = { iterationReady: true, podsSettled: true };
+  const coordinator = createActor(wireCoordinator({ ...deps, actors }, bus, actors), { input }).start();
+  const triggerUntil = (state) => {
+    coordinator.send({ type: "RECONCILE.TRIGGERED", reason: "resync" });
+    return waitFor(coordinator, (snapshot) => snapshot.matches(state));
+  };
+  await triggerUntil("catchingUp.paused");
+  assert.equal([events, counts.renders], [[{ type: "RENDER.DEFERRED", aliases: ["policies"] }], 0]);
+  await triggerUntil("idle");
+  await triggerUntil("idle");
+  assert.equal([counts, deps.term.hasCaughtUp], [{ reads: 2, renders: 3 }, true]);
 });
 
 test.run();

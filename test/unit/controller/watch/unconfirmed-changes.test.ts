@@ -1,6 +1,7 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { SimulatedClock } from "xstate";
+import { ChangeHold } from "../../../../src/controller/watch/change-hold.ts";
 import { UnconfirmedChanges } from "../../../../src/controller/watch/unconfirmed-changes.ts";
 import { createStoreSet, ObjectStore } from "../../../../src/engine/stores/index.ts";
 
@@ -21,6 +22,7 @@ function start() {
       attachesTo: () => ["routes"],
       uninstalled: [{ request: { alias: "policies" }, reads }],
       clock,
+      hold: new ChangeHold(clock, { add: () => {} }),
     });
     changes.start(previous);
     return changes;

@@ -23,6 +23,17 @@ export const SETTINGS: readonly Provided[] = [
     examples: [['{% _, changed := servedRevision("routes", "default", "web") %}{{ changed }}', "false\n"]],
   },
   {
+    name: "servedPeers",
+    where: "both",
+    doc: 'The other objects of `alias` that were served together with the `servedRevision` of this one, as they were then. It returns those with one of the `values` at the JSONPath `field`, where "" stands for no value. The first list has the unchanged ones, and the second those that were edited or deleted since. The snippet runs again when one of them changes. Both lists are empty for a new or unchanged object.',
+    examples: [
+      [
+        '{% _, changed := servedPeers("routes", "default", "web", "spec.host", []string{"a.test"}) %}{{ len(changed) }}',
+        "0\n",
+      ],
+    ],
+  },
+  {
     name: "confirmPolicies",
     where: "both",
     doc: 'Checks that the controller has seen all policies that are older than the latest change of one object of `alias`. It lists the watched resource `watch` in the namespace `within`, or "" for all, and returns "confirmed", "pending" while the answer is late, or "failed". The snippet runs again when that changes. With `trustsWatch`, an open watch is enough if the list is throttled. An unchanged object, or a name that is not watched, is confirmed without a request. Compare the result with "confirmed".',

@@ -107,15 +107,15 @@ templateSnippets:
         }
       %%}
 
-  # Sees the rule's `attachment`, `position`, `matches`, `draft` and `wait`. A separate snippet, so that other rules do
-  # not pay for its imports.
-  # Inherits: attachment, draft, matches, position, wait
+  # A separate snippet, so that other rules do not pay for its imports.
+  # Inherits: attachment, draft, matches, options, position, wait
   gateway-waiting-rule:
     template: |
-      {%- import "util-gateway-added-guards" for GuardSteps, WAFFlags, WithAddedGuards -%}
+      {%- import "util-gateway-added-guards" for WithAddedGuards -%}
       {%- import "util-gateway-attach" for Attachment -%}
       {%- import "util-gateway-matches" for Match -%}
       {%- import "util-gateway-records" -%}
+      {%- import "util-gateway-rivals" for CloseForRival, RivalMatches, WonAgainst -%}
       {%- import "util-gateway-rules" for DraftOf, PublishTranslated, RuleID, TranslateRule, WithSession -%}
       {%- import "util-gateway-served-matches" -%}
       {%- import "util-gateway-unknown-fields" for AppliesToItem, ClosingMessage, UnknownFields -%}
@@ -134,7 +134,7 @@ templateSnippets:
         added.Hostnames = attachment.Hostnames | reject(each => served.Hostnames contains each)
         currentMatches := RankedMatches(attachment.Route)
 
-        keep := func(match *Match, earlier RuleMatch) {
+        keep := func(target Attachment, match *Match, earlier RuleMatch) {
           rule := toSlice(fallback(served.Route.spec.rules, []any{nil}))[earlier.Position]
           if not isNil(rule.sessionPersistence) {
             rule = WithSession(served.Route, earlier.Position, merge(rule, nil))
@@ -144,16 +144,29 @@ templateSnippets:
           unknown := UnknownFields(served.Route) | filter(each => AppliesToItem(each, "rules", earlier.Position))
           kept.Closed = kept.Closed or RuleError(rule) != "" or ClosingMessage(unknown) != ""
           translated, _ := TranslateRule(served, id, rule, kept, earlier.Match)
-          PublishTranslated(served, position, match, kept, translated)
+          PublishTranslated(target, position, match, kept, translated)
         }
 
-        // Until a read has failed, new requests go where they went before, unless that could bypass a guard.
-        isGuarded := GuardSteps(draft) or WAFFlags(draft) or draft.BackendSettings.annotations
-        lost := earlierMatches | reject(old => currentMatches | filter(each => CoversMatch(each.Match, old.Match)))
-        close := func(target Attachment, match *Match) {
-          if wait.State == "failed" or isGuarded or lost {
-            PublishTranslated(target, position, match, draft, Route{ID: draft.ID, Backend: "service_unavailable"})
+        closed := Route{ID: draft.ID, Backend: "service_unavailable"}
+
+        // The earlier rule served only the requests that no other route took from it.
+        keepOwnRequests := func(match *Match, earlier RuleMatch) {
+          target := served
+          target.Hostnames = nil
+          for hostname in served.Hostnames {
+            wasServed := true
+            for rival in RivalMatches(attachment, hostname, currentMatches, options) {
+              if taken := CommonMatch(match, rival.Match); taken != nil and WonAgainst(rival, served.Route, earlier) {
+                CloseForRival(attachment, rival.Hostname, position, taken, closed)
+                tookAll := taken == match and rival.Hostname == hostname
+                wasServed = wasServed and not tookAll
+              }
+            }
+            if wasServed {
+              target.Hostnames = append(target.Hostnames, hostname)
+            }
           }
+          keep(target, match, earlier)
         }
 
         for match in matches {
@@ -162,13 +175,14 @@ templateSnippets:
           for earlier in earlierMatches {
             common := CommonMatch(match, earlier.Match)
             if common != nil and not (winners | filter(each => CoversMatch(each.Match, common))) {
-              keep(common, earlier)
+              keepOwnRequests(common, earlier)
             }
             if common == match {
               rest = added
               break
             }
           }
-          close(rest, match)
+          // Without an entry, the new requests would reach a wider rule.
+          PublishTranslated(rest, position, match, draft, closed)
         }
       -%%}

@@ -17,6 +17,7 @@ export const nodes = [
   { id: "apiMonitor", label: "apiMonitor", wide: [0, 0], tall: [0, 9] },
   { id: "watcher", label: "watchers", wide: [1, 1], tall: [0, 1] },
   { id: "confirmation", label: "confirmations", wide: [1, 4], tall: [1, 16] },
+  { id: "changeHold", label: "changeHold", wide: [2, 4], tall: [0, 17] },
   { id: "discovery", label: "discovery", wide: [1, 2], tall: [1, 3] },
   { id: "leaderElection", label: "leaderElection", wide: [1, 3], tall: [1, 2] },
   { id: "controller", label: "controller", wide: [2, 0], tall: [1, 1] },

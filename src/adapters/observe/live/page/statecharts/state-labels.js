@@ -22,6 +22,7 @@ const BY_PATH = /** @type {Record<string, string>} */ ({
   "controller.term.following.warming": "standby",
   "controller.term.leading": "",
   "coordinator.awaitingReads": "waiting for objects",
+  "coordinator.catchingUp": "catching up",
   "coordinator.rendering.current": "rendering",
   "coordinator.rendering.superseded": "rendering, 1 queued",
   "discovery.following": "watching pods",

@@ -1,0 +1,145 @@
+# A rival is another route that took some of a waiting route's requests before the edit. If the edit moves /admin from
+# a rival into the route for /, then the earlier rule for / must not get these requests. See waiting-rules.yaml.
+requires: [gatewayClasses, gateways, referenceGrants]
+templateSnippets:
+  util-gateway-rivals:
+    template: |
+      {%- import "util-gateway" for AllowsNamespace, Group, ReadReference, ReferenceKey -%}
+      {%- import "util-gateway-attach" for Attachment -%}
+      {%- import "util-gateway-backends" for IsStreamRoute -%}
+      {%- import "util-gateway-hostnames" for CoveringHostnames, Covers, IsWildcard -%}
+      {%- import "util-gateway-matches" for Match, PublishMatch -%}
+      {%- import "util-gateway-records" -%}
+      {%- import "util-gateway-served-matches" for RankedMatches, RankOf, RuleMatch -%}
+      {%- import "util-names" for AgeRank, NormalizePath -%}
+      {%- import "util-route" for EncodeSharedRoute, Route -%}
+      {%%
+        // Reading more matches could exhaust the route's work budget.
+        const maxRivalMatches = 200
+
+        // The smallest Rank wins a request.
+        type Rival struct {
+          Match *Match
+          Hostname, Rank string
+        }
+
+        var rankAmongRoutes = func(route RouteObject, match *Match) string {
+          return RankOf(match, 0) + AgeRank(route)
+        }
+
+        var WonAgainst = func(rival Rival, route RouteObject, own RuleMatch) bool {
+          return rival.Rank < rankAmongRoutes(route, own.Match)
+        }
+
+        var isAttached = func(route RouteObject, listener Listener) bool {
+          for _, ref := range route.spec.parentRefs {
+            hasName := fallback(ref.sectionName, listener.name) == listener.name
+            hasPort := fallback(ref.port, listener.port) == listener.port
+            if hasName and hasPort and ReferenceKey(ReadReference(route, ref, Group, "Gateway")) == listener.parent {
+              owner := split(listener.parent, "/")[1]
+              return AllowsNamespace(listener.namespaces, "Same", owner, route.metadata.namespace)
+            }
+          }
+          return false
+        }
+
+        // A cheap test before a peer's matches are read, because hundreds of routes can share a hostname. An unchanged
+        // peer still wins its longer paths by itself.
+        var mayOverlap = func(peer RouteObject, paths []string, hasChanged bool) bool {
+          for _, rule := range peer.spec.rules {
+            for spec in toSlice(rule.matches) {
+              if not spec.path.value or spec.path["type"] == "RegularExpression" {
+                return true
+              }
+              other := NormalizePath(tostring(spec.path.value))
+              for path in paths {
+                if hasPrefix(path, other) or hasChanged and hasPrefix(other + "/", path) {
+                  return true
+                }
+              }
+            }
+            if not rule.matches {
+              return true
+            }
+          }
+          return false
+        }
+
+        var peersWith = func(route RouteObject, field string, values []string) ([]any, []any) {
+          alias := toLower(trimSuffix(route.kind, "Route")) + "Routes"
+          unchanged, changed := servedPeers(alias, route.metadata.namespace, route.metadata.name, field, values)
+          return unchanged, changed
+        }
+
+        var rivalsForHostname = func(attachment Attachment, hostname string, paths []string) []Rival {
+          hostnames := []string{hostname}
+          if hostname == attachment.Listener.hostname {
+            hostnames = append(CoveringHostnames(hostname), "")
+          }
+          unchanged, changed := peersWith(attachment.Route, "spec.hostnames[*]", hostnames)
+          peers := unchanged | filter(each => mayOverlap(each, paths, false))
+          peers = append(peers, (changed | filter(each => mayOverlap(each, paths, true)))...)
+          rivals := []Rival{}
+          for peer in peers {
+            if len(rivals) <= maxRivalMatches and isAttached(peer, attachment.Listener) {
+              for each in RankedMatches(peer) {
+                rivals = append(rivals, Rival{each.Match, hostname, rankAmongRoutes(peer, each.Match)})
+              }
+            }
+          }
+          return rivals
+        }
+
+        // A narrower hostname wins whatever its paths are, so its route matters only once it has changed.
+        var rivalsBelowWildcard = func(attachment Attachment, wildcard string, paths []string) []Rival {
+          parentName := split(attachment.Listener.parent, "/")[2]
+          _, changed := peersWith(attachment.Route, "spec.parentRefs[*].name", []string{parentName})
+          rivals := []Rival{}
+          peers := changed | filter(each => mayOverlap(each, paths, true) and isAttached(each, attachment.Listener))
+          for peer in peers {
+            for hostname in toStringSlice(peer.spec.hostnames) {
+              if len(rivals) <= maxRivalMatches and hostname != wildcard and Covers(wildcard, hostname) {
+                for each in RankedMatches(peer) {
+                  rivals = append(rivals, Rival{each.Match, hostname, ""})
+                }
+              }
+            }
+          }
+          return rivals
+        }
+
+        var findRivals = func(attachment Attachment, hostname string, own []RuleMatch) []Rival {
+          paths := unique(own | map(each => fallback(each.Match.Path, "/")))
+          rivals := rivalsForHostname(attachment, hostname, paths)
+          if IsWildcard(hostname) {
+            rivals = append(rivals, rivalsBelowWildcard(attachment, hostname, paths)...)
+          }
+          if len(rivals) > maxRivalMatches {
+            // Fail closed, with a rival that wins every request.
+            return []Rival{{&Match{Path: "/"}, hostname, ""}}
+          }
+          return rivals
+        }
+
+        // The earlier matches of the other routes for a hostname. `options` keeps them for the route's further rules.
+        var RivalMatches = func(
+          attachment Attachment, hostname string, own []RuleMatch, options map[string]any,
+        ) []Rival {
+          if IsStreamRoute(attachment.Route) {
+            return nil
+          }
+          key := "rivals " + attachment.Listener.id + " " + hostname
+          if isNil(options[key]) {
+            options[key] = findRivals(attachment, hostname, own)
+          }
+          return options[key].([]Rival)
+        }
+
+        // Publishes `closed` for requests that a rival took. Any route that still has this very match wins against it.
+        var CloseForRival = func(attachment Attachment, hostname string, position int, match *Match, closed Route) {
+          youngest := merge(attachment.Route.metadata, map[string]any{"creationTimestamp": "99999"})
+          attachment.Route = merge(attachment.Route, map[string]any{"metadata": youngest})
+          attachment.Hostnames = []string{hostname}
+          PublishMatch(attachment, position, match, EncodeSharedRoute(closed))
+        }
+      %%}

@@ -1,0 +1,67 @@
+/** The steps of the `coordinator` machine's `catchingUp` state, which keep a new leader from deploying older inputs. */
+import type { Handover } from "../../../machines/controller/leader/coordinator.ts";
+import { unlessAborted } from "../../common/concurrency.ts";
+import { ControllerError } from "../../common/errors.ts";
+import type { Iteration } from "../config/iteration.ts";
+import type { IterationManager } from "../config/iteration-manager.ts";
+import type { FaultReporter } from "../faults/fault-reporter.ts";
+import type { HttpSources } from "../fetch/sources.ts";
+import { restoreKeySets } from "../fetch/stored-key-sets.ts";
+import type { QuarantineStore } from "../isolation/quarantine-store.ts";
+import { findOutdated } from "../watch/watch-record.ts";
+
+/** The timeout for reading the previous leader's record. It is short, because all endpoint updates wait for it. */
+const RESTORE_MS = 2_000;
+
+export interface CatchUpDeps {
+  readonly pause: () => Promise<void>;
+  readonly iterations: IterationManager;
+  readonly quarantineStore: QuarantineStore;
+  readonly http: HttpSources;
+  readonly faultReporter: FaultReporter;
+}
+
+export function requireServing({ serving }: IterationManager): Iteration {
+  if (serving === undefined) throw new ControllerError("no configuration is active");
+  return serving;
+}
+
+/**
+ * Loads the objects that the previous leader rejected, with the earlier revisions that it served instead. This replica
+ * lacks such a revision if it started after the object broke. The same goes for the keys of an issuer that is down.
+ */
+export async function restore(deps: CatchUpDeps, signal: AbortSignal): Promise<Handover> {
+  const stored = await deps.quarantineStore.read(AbortSignal.any([signal, AbortSignal.timeout(RESTORE_MS)]));
+  deps.iterations.serving?.inputs.restore(stored.records);
+  restoreKeySets(deps.http, stored.keySets ?? []);
+  return { stale: stored.watches?.stale ?? {}, unreadable: stored.unreadable ?? [] };
+}
+
+/** Returns and reports the stale aliases of which the pods may have newer objects. */
+export async function compareWatches(
+  { iterations, pause, faultReporter }: CatchUpDeps,
+  handover: Handover | undefined,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const aliases = await findOutdated(requireServing(iterations), handover, pause);
+  signal.throwIfAborted();
+  const message = `the new leader cannot watch ${aliases.join(", ")}, and the pods may have newer objects. No change is deployed until it can`;
+  faultReporter.term.warnOnConfig("deferred", "DeploymentsPaused", aliases.length > 0 ? message : undefined);
+  return aliases;
+}
+
+/**
+ * Waits for the policies of unconfirmed edits, which the previous leader may already serve. Only a render finds these
+ * edits. A failed read makes its watch stale, so the result is that of another `compareWatches`.
+ */
+export async function confirmEdits(
+  deps: CatchUpDeps,
+  handover: Handover | undefined,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const serving = requireServing(deps.iterations);
+  await serving.render(signal);
+  if (serving.changes.isEmpty) return [];
+  await unlessAborted(serving.changes.awaitReads(), signal);
+  return compareWatches(deps, handover, signal);
+}

@@ -1,0 +1,138 @@
+/** How long renders are held for policies, in simulated time, with the real reads before a simulated API server. */
+import { setImmediate as turn } from "node:timers/promises";
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { SimulatedClock } from "xstate";
+import { sleep } from "../../../../src/adapters/kube/index.ts";
+import { ChangeHold } from "../../../../src/controller/watch/change-hold.ts";
+import { UnconfirmedChanges } from "../../../../src/controller/watch/unconfirmed-changes.ts";
+import { WatchReads } from "../../../../src/controller/watch/watch-reads.ts";
+import { createStoreSet, ObjectStore } from "../../../../src/engine/stores/index.ts";
+
+const ignore = () => {};
+const createStore = () => new ObjectStore({ indexBy: ["metadata.name"], ignoreFields: [], fieldSelector: "" }, "t/v1");
+
+function start(api, trustsWatch = false) {
+  const clock = new SimulatedClock();
+  const registry = { add: ignore, remove: ignore };
+  const routes = createStore();
+  const policies = createStore();
+  const stores = createStoreSet(Object.entries({ routes, policies }));
+  const list = async (_target, _options, signal) => {
+    if (api.latencyMs > 0) await sleep(clock, api.latencyMs, signal);
+    if (api.status) throw Object.assign(new Error("refused"), { status: api.status });
+    return { items: api.items ?? [] };
+  };
+  const reads = new WatchReads({ kube: { list }, clock, registry, target: {}, options: {}, onProblem: ignore });
+  reads.noteStatus("", { phase: "open", version: "1" });
+  const changes = new UnconfirmedChanges([], {
+    snapshot: () => stores.snapshot(),
+    uninstalled: [{ request: { alias: "policies" }, reads }],
+    clock,
+    hold: new ChangeHold(clock, registry),
+  });
+  changes.start(undefined);
+
+  let serial = 0;
+  let passes = 0;
+  const put = (store, namespace, name) =>
+    store.upsert({ metadata: { namespace, name, resourceVersion: String(++serial) }, spec: { serial } });
+  const elapse = async (ms) => {
+    for (let passed = 0; passed < ms; passed += 100) {
+      await turn();
+      clock.increment(100);
+      await turn();
+    }
+  };
+  /** Asks as a template does. */
+  const ask = async (snapshot) => {
+    const query = { watch: "policies", namespace: "shop", alias: "routes", id: "shop/web", trustsWatch };
+    if (snapshot.tracker.stateOf(query, snapshot) === undefined) await snapshot.tracker.confirm([query], snapshot);
+    return snapshot.tracker.stateOf(query, snapshot);
+  };
+  const runPasses = async (awaitPolicies, snapshot = changes.snapshot()) => {
+    passes += 1;
+    const state = await ask(snapshot);
+    const next = await awaitPolicies(snapshot);
+    if (next !== "done") return runPasses(awaitPolicies, next === "sameSnapshot" ? snapshot : undefined);
+    changes.noteRendered(snapshot);
+    return { state, policies: snapshot.alias("policies").size };
+  };
+  const render = async () => {
+    const startedAt = clock.now();
+    const results = [];
+    void changes.inOrder(runPasses, new AbortController().signal).then((result) => results.push(result));
+    await turn();
+    while (results.length === 0) await elapse(100);
+    return { ...results[0], ms: clock.now() - startedAt };
+  };
+  return {
+    render,
+    elapse,
+    passes: () => passes,
+    editRoute: () => put(routes, "shop", "web"),
+    addPolicy: (namespace) => put(policies, namespace, "guard"),
+    admit: () => ask(changes.snapshot()),
+  };
+}
+
+const WHOLE = { state: "confirmed", policies: 0, ms: 400 };
+
+test("with a prompt API server, a new route is rendered in one pass and without a timer", async () => {
+  const { render, editRoute, passes } = start({ latencyMs: 0 });
+  editRoute();
+  assert.equal([await render(), passes()], [{ ...WHOLE, ms: 0 }, 1]);
+});
+
+test("a render is held until its read answers, and one without a read is not", async () => {
+  const { render, editRoute } = start({ latencyMs: 400 });
+  editRoute();
+  assert.equal([await render(), await render()], [WHOLE, { ...WHOLE, ms: 0 }]);
+});
+
+test("the webhook waits only 100 ms, and the render is held for the read that it started", async () => {
+  const { render, editRoute, admit, elapse } = start({ latencyMs: 400 });
+  editRoute();
+  const [state] = await Promise.all([admit(), elapse(100)]);
+  assert.equal([state, await render()], ["pending", { ...WHOLE, ms: 300 }]);
+});
+
+test("a policy that arrives during the hold joins the render if it is in the edit's namespace", async () => {
+  for (const [namespace, policies] of Object.entries({ shop: 1, other: 0 })) {
+    const { render, editRoute, addPolicy } = start({ latencyMs: 400 });
+    editRoute();
+    const rendering = render();
+    addPolicy(namespace);
+    assert.equal(await rendering, { ...WHOLE, policies });
+  }
+});
+
+const TROUBLES = {
+  "take 5 s": { api: { latencyMs: 5_000 }, firstMs: 2_000 },
+  "get 429": { api: { latencyMs: 1_000, status: 429 }, firstMs: 1_000 },
+  "get 429 beside a trusted watch": { api: { latencyMs: 1_000, status: 429 }, firstMs: 1_000, trustsWatch: true },
+  "show that the watch is behind": {
+    api: { latencyMs: 100, items: [{ metadata: { resourceVersion: "9" } }] },
+    firstMs: 2_100,
+  },
+};
+
+for (const [trouble, { api, firstMs, trustsWatch }] of Object.entries(TROUBLES)) {
+  test(`while reads ${trouble}, only the first of constant edits holds changes, and holds resume later`, async () => {
+    const { render, editRoute, elapse } = start(api, trustsWatch);
+    const editAfter = async (ms) => {
+      await elapse(ms);
+      editRoute();
+      return render();
+    };
+    const waits = [];
+    while (waits.length < 60) waits.push((await editAfter(1_000)).ms);
+    assert.is(waits[0], firstMs);
+    assert.ok(Math.max(...waits.slice(1)) <= 100, String(waits));
+    Object.assign(api, { latencyMs: 400, status: undefined, items: [] });
+    assert.is((await editAfter(20_000)).ms, 100);
+    assert.equal(await editAfter(20_000), WHOLE);
+  });
+}
+
+test.run();
