@@ -176,6 +176,10 @@ templateSnippets:
         }
 
         var ReadCA = func(a map[string]any, setting string, otherKey string) any {
+          // The setting's origin may have read the CA already, from Secrets in another format.
+          if ca := a.sources[setting].ca; ca {
+            return ca
+          }
           return shared.Call("route-data-400-ca", map[string]any{"secret": a.settings[setting], "otherKey": otherKey})
         }
 

@@ -133,7 +133,7 @@ templateSnippets:
           shared.PublishRanked(CertificateCell(), host, rank, lines)
           publishCiphers(ingress, host, lines, rank)
           if CertificateCell() != "certificates.list" {
-            cell := join_key("/", "certificate-hosts/Ingress", ingress.metadata.namespace, ingress.metadata.name)
+            cell := join_key("/", "certificate-hosts", ingress.kind, ingress.metadata.namespace, ingress.metadata.name)
             shared.Publish(cell, host, host)
           }
         }

@@ -18,15 +18,21 @@ templateSnippets:
   # Inherits: nothing
   ingress-publish-wildcards:
     template: |
+      {%- import "util-ingress-class" for IsOurs -%}
+      {%%-
+        if ingress := item; IsOurs(ingress) {
+          _ = render "ingress-publish-offers" inherit_context
+        }
+      -%%}
+
+  # Inherits: ingress
+  ingress-publish-offers:
+    template: |
       {%- import "util-certificates" for Covers -%}
       {%- import "util-host-tls" for CertificateOffer -%}
-      {%- import "util-ingress-class" for IsOurs -%}
       {%- import "util-listed-certificates" -%}
       {%- import "util-tls-wildcards" for WildcardOf -%}
       {%%-
-        if not IsOurs(item) {
-          return
-        }
         publish := func(cell string, host string, offer CertificateOffer, standing string) {
           if not offer.secrets {
             return
@@ -36,14 +42,14 @@ templateSnippets:
             shared.PublishRanked("rsa-hosts/" + WildcardOf(host), host, offer.age, offer.age + " " + host)
           }
         }
-        hosts, complete := RuleHosts(item), map[string]bool{}
-        all, byHost := ListedCertificates(item, false)
+        hosts, complete := RuleHosts(ingress), map[string]bool{}
+        all, byHost := ListedCertificates(ingress, false)
         for host, listed := range byHost {
-          offer := OfferOf(item, "listed", host, listed)
+          offer := OfferOf(ingress, "listed", host, listed)
           switch {
           case hasPrefix(host, "*"):
             publish("wildcard-certificates", host, offer, "")
-            if hosts contains host or not hosts and (item.spec.rules or item.spec.defaultBackend) {
+            if hosts contains host or not hosts and (ingress.spec.rules or ingress.spec.defaultBackend) {
               shared.PublishRanked("wildcard-servers", host, offer.age, offer.namespace)
             }
           case len(all) == 1 and offer.isValid and hosts contains host:
@@ -54,9 +60,10 @@ templateSnippets:
           }
         }
         for host in hosts | reject(each => complete[each]) {
-          publish("tls-valid", host, OfferOf(item, "valid", host, all | filter(each => IsValidFor(each, host))), "")
-          if not ListsHost(item, host) {
-            publish("tls-offers", host, OfferOf(item, "covering", host, all | filter(each => Covers(each, host))), "~")
+          publish("tls-valid", host, OfferOf(ingress, "valid", host, all | filter(each => IsValidFor(each, host))), "")
+          if not ListsHost(ingress, host) {
+            covering := all | filter(each => Covers(each, host))
+            publish("tls-offers", host, OfferOf(ingress, "covering", host, covering), "~")
           }
         }
       -%%}

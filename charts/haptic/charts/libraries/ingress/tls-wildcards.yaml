@@ -7,6 +7,7 @@ templateSnippets:
   util-tls-wildcards:
     template: |
       {%- import "util-certificates" for Certificate, Covers, LoadCertificate -%}
+      {%- import "util-default-certificate" for LoadDefaultCertificate -%}
       {%%
         var WildcardOf = func(host string) string {
           return "*" + host[max(0, index(host, ".")):]
@@ -25,7 +26,7 @@ templateSnippets:
         // The default certificate, if it is valid for the host and no wildcard takes its place.
         var DefaultCertificates = func(host string) []Certificate {
           _, hasWildcard := shared.Select("route-inputs", "wildcard-certificates", WildcardOf(host))
-          standard := LoadCertificate(extraContext.defaultCertificate.namespace, extraContext.defaultCertificate.name)
+          standard := LoadDefaultCertificate()
           if hasWildcard or standard.Reason != "" or not Covers(standard, host) {
             return nil
           }
@@ -41,7 +42,7 @@ templateSnippets:
         var HandshakeOptions = func(namespace string, host string) map[string]string {
           found := map[string]string{}
           if IsInTLSSettings(namespace + " " + host) {
-            for name in []string{"ciphers", "ciphersuites", "alpn"} {
+            for name in keys(OwnHandshakeOptions(nil)) {
               if value, _ := shared.Select("route-inputs", "tls-options", join_key(" ", namespace, host, name)); value {
                 found[name] = tostring(value)
               }
@@ -52,12 +53,17 @@ templateSnippets:
 
         var OwnHandshakeOptions = func(s any) map[string]any {
           protocols := join(toStringSlice(s["tls-alpn"]), ",")
-          return map[string]any{"ciphers": s["ssl-ciphers"], "ciphersuites": s["ssl-ciphersuites"], "alpn": protocols}
+          return map[string]any{
+            "ciphers": s["ssl-ciphers"], "ciphersuites": s["ssl-ciphersuites"], "alpn": protocols,
+            // Only a TLSOption of the traefik library sets the versions.
+            "ssl-min-ver": s["haptic-tls-min"], "ssl-max-ver": s["haptic-tls-max"],
+          }
         }
 
         // `s` holds an Ingress's settings.
         var HasTLSSettings = func(s any) bool {
-          return s["auth-tls-secret"] or s["ssl-ciphers"] or s["ssl-ciphersuites"] or s["tls-alpn"]
+          hasVersions := s["haptic-tls-min"] or s["haptic-tls-max"]
+          return s["auth-tls-secret"] or s["ssl-ciphers"] or s["ssl-ciphersuites"] or s["tls-alpn"] or hasVersions
         }
 
         // Whether an Ingress is for the whole wildcard, and not only for hosts that it names.

@@ -26,7 +26,7 @@ templateSnippets:
         }
 
         var IngressKey = func(ingress any) string {
-          return "Ingress/" + ingress.metadata.namespace + "/" + ingress.metadata.name
+          return ingress.kind + "/" + ingress.metadata.namespace + "/" + ingress.metadata.name
         }
 
         // `server` is "Ingress" or the key of a Gateway.

@@ -95,6 +95,11 @@ templateSnippets:
       consumes: [routes]
       effects: [publishValue, recordEvent, registerFile]
       runsWhenRejected: true
+    template: '{{- render "shared-ingress-hosts" -}}'
+
+  # For the hosts of `item`, which may be of any kind that is served like an Ingress.
+  shared-ingress-hosts:
+    requires: [ingresses]
     template: |
       {%- import "util-ingress-certificate-cell" for CertificateCell -%}
       {%- import "util-publish" for MapEntry -%}

@@ -19,10 +19,10 @@ templateSnippets:
   # RegisterCertificate warns of the certificates of routes.
   features-200-certificate-expiry:
     template: |
-      {%- import "util-certificates" for LoadCertificate -%}
+      {%- import "util-default-certificate" for LoadDefaultCertificate -%}
       {%- import "util-certificate-expiry" for WarnOfExpiry -%}
       {%%
-        standard := LoadCertificate(extraContext.defaultCertificate.namespace, extraContext.defaultCertificate.name)
+        standard := LoadDefaultCertificate()
         if standard.Reason == "" {
           WarnOfExpiry(standard)
         }

@@ -26,7 +26,7 @@ templateSnippets:
   # Registers the crt-list and returns the bind options that load it.
   ssl-bind-options:
     template: |
-      {%- import "util-certificates" for LoadCertificate -%}
+      {%- import "util-default-certificate" for LoadDefaultCertificate -%}
       {%- import "util-port-tls" for TLSOptions -%}
       {%- import "util-ports" for Port -%}
       {%- import "util-stapling" for StaplingOption -%}
@@ -34,7 +34,7 @@ templateSnippets:
         crtList := map[string]string{"lines": incremental_ranked_text_fragment("routes", "certificates.list")}
         _ = render_glob "ssl-certificates-*" inherit_context
         lines := crtList["lines"]
-        standard := LoadCertificate(extraContext.defaultCertificate.namespace, extraContext.defaultCertificate.name)
+        standard := LoadDefaultCertificate()
         if standard.Reason == "" {
           line := fileRegistry.Register("cert", "default.pem", standard.PEM)
           if option := StaplingOption(standard); option != "" {

@@ -14,7 +14,7 @@ templatingSettings:
       ignoredPlugins: []
     settingRules:
       traefik.entryPoints: {open: true}
-      traefik.entryPoints.*: {fields: {port: "", middlewares: []}}
+      traefik.entryPoints.*: {fields: {port: "", middlewares: [], asDefault: false, redirectTo: ""}}
 
 templateSnippets:
   features-020-check-traefik:

@@ -112,7 +112,7 @@ templateSnippets:
       {%- import "util-read-secret" for ReadSecret -%}
       {%- shared.Return(Revocations(props.secret, ReadSecret(props.secret)["ca.crl"])) -%}
 
-  # Inherits: a, rank, s
+  # Inherits: a, item, rank, s
   annotation-input-200-client-ca:
     template: |
       {%- import "util-annotation-references" for CAOptions, ReadCA -%}
@@ -178,7 +178,7 @@ templateSnippets:
           s = nil
         }
         own, ofHost := OwnHandshakeOptions(s), HandshakeOptions(ingress.metadata.namespace, tls.host)
-        for name in []string{"ciphers", "ciphersuites", "alpn"} {
+        for name in []string{"ciphers", "ciphersuites", "alpn", "ssl-min-ver", "ssl-max-ver"} {
           if own[name] {
             words += " " + name + " " + own[name]
           } else if ofHost[name] and split(words, " ") not contains name {
@@ -302,12 +302,13 @@ templateSnippets:
   annotation-default-certificate:
     template: |
       {%- import "util-annotations" for Unresolved -%}
-      {%- import "util-certificates" for Certificate, LoadCertificate -%}
+      {%- import "util-certificates" for Certificate -%}
+      {%- import "util-default-certificate" for LoadDefaultCertificate -%}
       {%- import "util-host-tls" for CertificateOffer -%}
       {%- import "util-tls-hooks" for HookContext -%}
       {%- import "util-tls-proposals" for Proposal, Propose -%}
       {%%-
-        standard := LoadCertificate(extraContext.defaultCertificate.namespace, extraContext.defaultCertificate.name)
+        standard := LoadDefaultCertificate()
         if standard.Reason != "" or route.host == "" {
           Unresolved(a, "auth-tls-secret", "it needs a secretName in spec.tls, or a host and a default certificate")
           return

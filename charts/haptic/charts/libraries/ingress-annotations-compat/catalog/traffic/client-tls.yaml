@@ -57,7 +57,7 @@ _policySchema:
   hsts.maxAgeSeconds: {description: The default is extraContext.hsts.maxAge., minimum: 0}
 
 templateSnippets:
-  # Inherits: rank, s
+  # Inherits: item, rank, s
   annotation-input-210-tls-settings:
     template: |
       {%- import "util-aws-lc" for HostCiphersProblem -%}

@@ -1,0 +1,174 @@
+templateSnippets:
+  route-inputs-800-traefik-ingress-routes:
+    incremental:
+      bindingsTemplate: &ingressRoutes |
+        {%- import "util-traefik-sources" for Sources -%}
+        {{- Sources("IngressRoutes") -}}
+      group: route-inputs
+      effects: [publishValue, recordEvent, registerFile]
+      runsWhenRejected: true
+    template: |
+      {%- import "util-names" for AgeRank -%}
+      {%- import "util-traefik-ingress-view" for IsSelected -%}
+      {%- import "util-traefik-read" for ReadIngressRoute -%}
+      {%- import "util-traefik-tls-options" for OptionOfRoute, PublishTLSInputs -%}
+      {%%-
+        if not IsSelected(item) {
+          return
+        }
+        read := ReadIngressRoute(item)
+        view, rank := read.View, AgeRank(item)
+        for _, rule := range view.spec.rules {
+          shared.PublishRanked("traefik-ages", view.metadata.namespace + " " + rule.host, rank, rank)
+        }
+        for host in read.ClosedHosts {
+          shared.Publish("traefik-closed-hosts", view.metadata.namespace + " " + host, view.metadata.name)
+        }
+        _ = render "traefik-view-inputs" inherit_context
+        PublishTLSInputs(view, OptionOfRoute(item, read.EntryPoints))
+      -%%}
+
+  routes-800-traefik-ingress-routes:
+    incremental:
+      bindingsTemplate: *ingressRoutes
+      group: routes
+      consumes: [route-inputs]
+      effects: [publishValue, recordEvent, registerFile]
+      # A rejected IngressRoute keeps its rules and certificates, and answers 503.
+      runsWhenRejected: true
+    template: |
+      {%- import "util-traefik-ingress-routes" for PublishIngressRoute -%}
+      {%- import "util-traefik-ingress-view" for IsSelected -%}
+      {%- import "util-traefik-read" for ReadIngressRoute -%}
+      {%%-
+        if IsSelected(item) {
+          PublishIngressRoute(ReadIngressRoute(item))
+        }
+      -%%}
+
+  util-traefik-ingress-routes:
+    template: |
+      {%- import "ingress-certificates" for PublishCertificates -%}
+      {%- import "ingress-reservations" for IsReserved -%}
+      {%- import "util-names" for AgeRank -%}
+      {%- import "util-read-annotations" for ReadLayers -%}
+      {%- import "util-route" for Route -%}
+      {%- import "util-route-layers" for HostLayer, Layer -%}
+      {%- import "util-route-owner" for OwnerID -%}
+      {%- import "util-traefik-entry-points" for PortsOf -%}
+      {%- import "util-traefik-fields" for CheckFields, CloseRoute -%}
+      {%- import "util-traefik-matches" for HostCondition, RuleMatch -%}
+      {%- import "util-traefik-middlewares" for MiddlewareSteps, MiddlewareUse -%}
+      {%- import "util-traefik-publish" for PriorityOf, PublishMatch, Router, TopPriority -%}
+      {%- import "util-traefik-read" for IngressRoute, Rule -%}
+      {%- import "util-traefik-services" for IsDashboard, RuleTarget, UseServices -%}
+      {%- import "util-traefik-tls-options" for OptionOfRoute, TLSOption, WithTLSOption -%}
+      {%%
+        // The context of the object's annotations, its host's defaults, routeDefaults and its TLSOption, or nil.
+        var readSettings = func(view any, layer Layer, option TLSOption) map[string]any {
+          var a map[string]any
+          if not renderSubject.rejected and (view.metadata.annotations or extraContext.routeDefaults or layer.Values) {
+            if found := ReadLayers("ingressroute", view, layer); found.settings or found.closed {
+              a = found
+            }
+          }
+          return WithTLSOption(a, view, option)
+        }
+
+        var checkSpec = func(object any) bool {
+          isTLSKnown := CheckFields(object, "spec.tls", object.spec.tls, "secretName options store", "certResolver domains")
+          return CheckFields(object, "spec", object.spec, "entryPoints ingressClassName routes tls", "") and isTLSKnown
+        }
+
+        // Returns the steps of the rule's Middlewares, and whether all of the rule can be enforced.
+        var stepsOf = func(read IngressRoute, rule Rule) (string, bool) {
+          steps, isEnforced := MiddlewareSteps(MiddlewareUse{
+            Object: read.Object, Kind: "ingressroute", Rank: AgeRank(read.Object), EntryPoints: read.EntryPoints,
+            Field: rule.Field + ".middlewares", References: toSlice(rule.Spec.middlewares),
+          })
+          const fields = "kind match middlewares priority services syntax"
+          return steps, CheckFields(read.Object, rule.Field, rule.Spec, fields, "observability") and isEnforced
+        }
+
+        // Gives the route its backend and its steps: those of HAPTIC's settings, the Middlewares, and then the split.
+        var completeRoute = func(ingress any, route map[string]any, a map[string]any, target RuleTarget, steps string) {
+          route["backend"], route["serviceBackend"] = target.Backend, target.Backend
+          if a {
+            options := map[string]any{"annotations": a, "ownAnnotations": a, "serverOpts": target.ServerOptions}
+            var path any = map[string]any{"path": route.path, "backend": target.Reference}
+            var canary, canaryKey any
+            rank := AgeRank(ingress)
+            _ = render "annotation-route" inherit_context
+          }
+          if not route.closed {
+            route["policy"] = tostring(route.policy) + steps + target.Steps
+          }
+        }
+
+        var routerOf = func(read IngressRoute, route map[string]any) Router {
+          return Router{
+            Ingress: read.View, Rank: AgeRank(read.Object), Ports: PortsOf(read.EntryPoints),
+            Route: Route{route.id, route.backend, toStringSlice(route.flags), route.policy},
+          }
+        }
+
+        var publishRule = func(read IngressRoute, rule Rule, own map[string]any, option TLSOption, isOpen bool) {
+          view := read.View
+          namespace, steps := tostring(view.metadata.namespace), ""
+          var ownTarget RuleTarget
+          if isOpen {
+            steps, isOpen = stepsOf(read, rule)
+            ownTarget = UseServices(view, rule.Field, rule.Spec.services, own)
+          }
+          for match in rule.Matches | reject(each => IsReserved(view, each.Host)) {
+            a, target := own, ownTarget
+            if layer := HostLayer(namespace, match.Host); layer.Values and isOpen {
+              a = readSettings(view, layer, option)
+              target = UseServices(view, rule.Field, rule.Spec.services, a)
+            }
+            suffix := sha256(join_key(" ", match.Host, match.PathType, match.Path, match.Conditions))[:8]
+            route := map[string]any{
+              "id": OwnerID("ingressroute", view) + "/" + suffix, "flags": option.Flags,
+              "host": match.Host, "path": match.Path, "match": match.PathType,
+            }
+            _, isHostClosed := shared.Select("route-inputs", "traefik-closed-hosts", namespace + " " + match.Host)
+            if isOpen and target.Backend != "" and not isHostClosed {
+              completeRoute(view, route, a, target, steps)
+            } else {
+              CloseRoute(route)
+            }
+            router := routerOf(read, route)
+            router.Position, router.Priority = rule.Position, PriorityOf(rule.Spec)
+            router.HasPriority = not not rule.Spec.priority
+            PublishMatch(router, match)
+          }
+        }
+
+        // The namespace's routes for the host close themselves. This takes the requests that no rule for the host
+        // matches. It names no host, so it takes none from another namespace's rules.
+        var closeHost = func(read IngressRoute, host string) {
+          route := map[string]any{"id": OwnerID("ingressroute", read.Object) + "/invalid"}
+          CloseRoute(route)
+          router, match := routerOf(read, route), RuleMatch{PathType: "prefix", Path: "/"}
+          router.Priority = TopPriority
+          match.Conditions, match.HostPattern = HostCondition(host)
+          PublishMatch(router, match)
+        }
+
+        var PublishIngressRoute = func(read IngressRoute) {
+          object, view := read.Object, read.View
+          option := OptionOfRoute(object, read.EntryPoints)
+          own := readSettings(view, Layer{}, option)
+          isOpen := not renderSubject.rejected and checkSpec(object)
+          for rule in read.Rules | reject(each => IsDashboard(object, each.Field, each.Spec.services)) {
+            publishRule(read, rule, own, option, isOpen)
+          }
+          for host in read.ClosedHosts | reject(each => each == "" or IsReserved(view, each)) {
+            closeHost(read, host)
+          }
+          claims := PublishCertificates(view, map[string]any{"ownAnnotations": own}, AgeRank(object))
+          if named := claims | reject(claim => hasPrefix(claim.key, "*")); named {
+            shared.Publish("traefik-certificate-claims", OwnerID(object.kind, object), named)
+          }
+        }
+      %%}

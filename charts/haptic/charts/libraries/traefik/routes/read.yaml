@@ -1,0 +1,145 @@
+# Reads an IngressRoute. Its Ingress view has its metadata, with its hosts and Secret in the fields of an Ingress, so
+# that the snippets for annotations, reservations, TLS and takeovers can read it.
+templateSnippets:
+  util-traefik-ingress-view:
+    template: |
+      {%- import "util-certificates" for CertificateNames, Covers, LoadCertificate, NamesCover -%}
+      {%- import "util-traefik-watches" for TraefikObject -%}
+      {%%
+        // Whether the object has our class, and has no twin in the current API group.
+        var IsSelected = func(object any) bool {
+          meta := object.metadata
+          class := tostring(fallback(object.spec.ingressClassName, meta.annotations["kubernetes.io/ingress.class"]))
+          wanted := tostring(extraContext.traefik.ingressClass)
+          if class != wanted and not (wanted == "" and class == "traefik") {
+            return false
+          } else if hasPrefix(object.apiVersion, "traefik.io/") {
+            return true
+          }
+          twin := TraefikObject(object.kind + "s", meta.namespace, meta.name)
+          return isNil(twin) or twin.apiVersion == object.apiVersion
+        }
+
+        // Traefik serves a certificate for all of its names. Here those are the object's hosts and their wildcards.
+        var certificateHosts = func(object any, hosts []string) []string {
+          certificate := LoadCertificate(object.metadata.namespace, object.spec.tls.secretName)
+          if certificate.Reason != "" {
+            return hosts
+          } else if hosts contains "" {
+            return CertificateNames(certificate)
+          }
+          covered := hosts | filter(host => Covers(certificate, host))
+          for host in hosts | reject(each => covered contains each) {
+            const format = "spec.tls.secretName: the certificate is not valid for %q, so another one is served."
+            recordEvent(object, "CertificateHostMismatch", sprintf(format, host) + " Reissue it with this DNS name.")
+          }
+          if extraContext.reserveHosts {
+            return covered
+          }
+          names := CertificateNames(certificate) | filter(name => covered | filter(h => NamesCover([]string{name}, h)))
+          return toStringSlice(unique(append(covered, names...)))
+        }
+
+        var IngressView = func(object any, hosts []string) any {
+          spec := map[string]any{"rules": toSlice(hosts | map(host => map[string]any{"host": host}))}
+          if tls := object.spec.tls; tls.secretName and not tls.passthrough and hosts {
+            if names := certificateHosts(object, hosts); names {
+              spec["tls"] = []any{map[string]any{"secretName": tls.secretName, "hosts": toSlice(names)}}
+            }
+          }
+          return merge(object, map[string]any{"spec": spec})
+        }
+      %%}
+
+  util-traefik-read:
+    template: |
+      {%- import "util-traefik-entry-points" for SelectEntryPoints -%}
+      {%- import "util-traefik-fields" for ReportClosed -%}
+      {%- import "util-traefik-ingress-view" for IngressView -%}
+      {%- import "util-traefik-matches" for ReadMatches, RuleMatch -%}
+      {%- import "util-traefik-parser" for GuessHosts -%}
+      {%%
+        // Keeps an object within its work budget. Beyond that, it could not even close its hosts.
+        const maxMatchers = 1000
+
+        type Rule struct { Position int; Field string; Spec any; Matches []RuleMatch }
+
+        type IngressRoute struct {
+          Object, View any
+          EntryPoints []string
+          Rules []Rule
+          // The hosts of the rules that do not parse.
+          ClosedHosts []string
+        }
+
+        var UsesVersion2 = func(object any, rule any) bool {
+          return rule.syntax == "v2" or not rule.syntax and hasPrefix(object.apiVersion, "traefik.containo.us/")
+        }
+
+        var ReportInvalidRule = func(object any, field string, problem string) {
+          message := field + ".match cannot be read: " + problem + ". Correct the rule, or split the object"
+          if renderSubject.mode == "admission" {
+            fail(message + ".")
+          }
+          ReportClosed(object, "InvalidRule", message)
+        }
+
+        // No request has another kind of host, in Traefik either.
+        var CheckHost = func(object any, field string, host string) bool {
+          if len(host) <= 253 and regex_search(host, `^((\*\.)?\w[-\w.]*)?$`) {
+            return true
+          }
+          problem := sprintf("%s.match: the host %q is not served.", field, abbreviate(host, 300))
+          recordEvent(object, "InvalidHost", problem + " Use a DNS name without a port.")
+          return false
+        }
+
+        var ReadIngressRoute = func(object any) IngressRoute {
+          named, hasTLS := toStringSlice(object.spec.entryPoints), not isNil(object.spec.tls)
+          read := IngressRoute{Object: object, EntryPoints: SelectEntryPoints(object, "spec.entryPoints", named, hasTLS)}
+          hosts, remaining, closesAll := []string{}, maxMatchers, false
+          for position, spec := range toSlice(object.spec.routes) | filter(each => read.EntryPoints) {
+            rule, text := Rule{position, sprintf("spec.routes[%d]", position), spec, nil}, tostring(spec.match)
+            if remaining >= 0 {
+              matches, count, problem := ReadMatches(text, UsesVersion2(object, spec), remaining)
+              remaining -= count
+              if problem == "" {
+                rule.Matches = matches | filter(match => CheckHost(object, rule.Field, match.Host))
+                read.Rules = append(read.Rules, rule)
+                hosts = append(hosts, rule.Matches | map(match => match.Host)...)
+                continue
+              }
+              ReportInvalidRule(object, rule.Field, problem)
+            }
+            guessed := GuessHosts(text)
+            read.ClosedHosts, closesAll = append(read.ClosedHosts, guessed...), closesAll or not guessed
+          }
+          hosts = toStringSlice(unique(append(hosts, read.ClosedHosts...)))
+          read.ClosedHosts = toStringSlice(unique(read.ClosedHosts))
+          if closesAll {
+            read.ClosedHosts = hosts
+          }
+          read.View = IngressView(object, hosts)
+          return read
+        }
+      %%}
+
+  # Publishes an Ingress view's reservations and certificates one stage early, as the ingress library does for its own.
+  # Inherits: view
+  traefik-view-inputs:
+    template: |
+      {%- import "util-host-reservation" for ReserveHost -%}
+      {%- import "util-names" for AgeRank -%}
+      {%%-
+        if extraContext.reserveHosts {
+          claim := map[string]any{"scope": "ingress", "age": AgeRank(view), "isShared": true}
+          var claims []map[string]any = toSlice(view.spec.rules) | map(rule => merge(claim, rule))
+          _ = render_glob "host-reservation-ages-*" inherit_context
+          for each in claims {
+            ReserveHost(each.scope, each.host, view.metadata.namespace, each.age)
+          }
+        }
+        if ingress := view; ingress.spec.tls {
+          _ = render "ingress-publish-offers" inherit_context
+        }
+      -%%}

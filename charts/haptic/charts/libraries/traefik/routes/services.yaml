@@ -1,0 +1,157 @@
+# The `services` of a rule.
+templateSnippets:
+  util-traefik-services:
+    template: |
+      {%- import "ingress-backend" for BackendOptions -%}
+      {%- import "util-route-backends" for Choice, RespondStep, Response, SplitStep -%}
+      {%- import "util-service-backend" for UseService -%}
+      {%- import "util-traefik-fields" for CheckFields, ReportClosed, ReportIgnored -%}
+      {%- import "util-traefik-lookup" for CrossNamespaceAdvice, LookUp -%}
+      {%%
+        type RuleTarget struct {
+          // Backend is "" if the rule must be closed. Steps choose among several, or prepare the request for it.
+          Backend, Steps string
+          // Of the first Service: the backend of an Ingress's path, and the options for UseService.
+          Reference, ServerOptions any
+        }
+
+        // A Service, with its share of the rule's requests. `From` is the object that names it.
+        type leaf struct { From, Spec any; Field string; Share float64 }
+
+        const maxDepth, maxReferences = 8, 100
+        const serviceFields = "kind name namespace nativeLB passHostHeader port scheme serversTransport sticky weight"
+        const tuningFields = "healthCheck nodePortLB passiveHealthCheck responseForwarding strategy"
+
+        // Whether the rule leads to a part of Traefik itself, and is skipped.
+        var IsDashboard = func(object any, field string, services any) bool {
+          names := toSlice(services) | map(each => tostring(each.name))
+          if len(names) != 1 or not hasSuffix(names[0], "@internal") or names[0] == "noop@internal" {
+            return false
+          }
+          ReportIgnored(object, field + ", the rule for " + names[0] + ",")
+          return true
+        }
+
+        var weightOf = func(service any) float64 {
+          return max(0.0, tofloat(fallback(service.weight, 1)))
+        }
+
+        // Resolves weighted TraefikServices. Returns nil if one cannot be used.
+        var listLeaves = func(object any, field string, services any) []leaf {
+          leaves, count := []leaf{}, 0
+          var visit func(leaf, []any, int) bool
+          visit = func(parent leaf, children []any, depth int) bool {
+            count += len(children)
+            if not children or depth > maxDepth or count > maxReferences {
+              const format = "%s.services is empty, has a cycle or leads to more than %d Services. Correct the list"
+              ReportClosed(object, "InvalidBackend", sprintf(format, parent.Field, maxReferences))
+              return false
+            }
+            total := 0.0
+            for child in children {
+              total += weightOf(child)
+            }
+            for i, spec := range children {
+              child := leaf{parent.From, spec, sprintf("%s.services[%d]", parent.Field, i), parent.Share}
+              // Traefik ignores the weight of a rule's only Service.
+              if len(children) > 1 or depth > 0 {
+                child.Share *= weightOf(spec) / max(total, 1.0)
+              }
+              if not CheckFields(object, child.Field, spec, serviceFields, tuningFields) {
+                return false
+              } else if spec.kind != "TraefikService" or spec.name == "noop@internal" {
+                leaves = append(leaves, child)
+                continue
+              }
+              found, problem := LookUp(parent.From, "Services", spec)
+              if problem != "" {
+                ReportClosed(object, "InvalidBackend", child.Field + ": the TraefikService " + problem)
+                return false
+              }
+              location := "TraefikService " + found.metadata.name + ": spec"
+              child.From, child.Field = found, location + ".weighted"
+              isKnown := CheckFields(object, location, found.spec, "weighted", "") and
+                CheckFields(object, child.Field, found.spec.weighted, "services", "sticky")
+              if not isKnown or not visit(child, toSlice(found.spec.weighted.services), depth + 1) {
+                return false
+              }
+            }
+            return true
+          }
+          if not visit(leaf{object, nil, field, 1.0}, toSlice(services), 0) {
+            return nil
+          }
+          return leaves
+        }
+
+        // The namespace of a Service that `from` names, or "" if it may not.
+        var ServiceNamespace = func(object any, field string, from any, service any) string {
+          if not service.namespace or service.namespace == from.metadata.namespace {
+            return from.metadata.namespace
+          } else if extraContext.traefik.allowCrossNamespace {
+            return service.namespace
+          }
+          ReportClosed(object, "InvalidBackend", field + ": the Service is in another namespace. " + CrossNamespaceAdvice)
+          return ""
+        }
+
+        // The path of an Ingress with this entry of `services` as its backend.
+        var PathTo = func(service any) any {
+          port := map[string]any{"name": tostring(service.port)}
+          if isdigit(port.name) {
+            port = map[string]any{"number": toint(service.port)}
+          }
+          reference := map[string]any{"name": service.name, "port": port}
+          return map[string]any{"backend": map[string]any{"service": reference}}
+        }
+
+        // The backend-directives-* snippets look for a Service in the namespace of their Ingress.
+        var InNamespace = func(view any, namespace string) any {
+          return merge(view, map[string]any{"metadata": merge(view.metadata, map[string]any{"namespace": namespace})})
+        }
+
+        var useLeaf = func(view any, service leaf, a map[string]any) RuleTarget {
+          name, port := tostring(service.Spec.name), tostring(service.Spec.port)
+          if name == "noop@internal" {
+            return RuleTarget{Backend: "default_backend", Steps: RespondStep(Response{Status: 418})}
+          }
+          namespace := ServiceNamespace(view, service.Field, service.From, service.Spec)
+          if namespace == "" {
+            return RuleTarget{}
+          }
+          path := PathTo(service.Spec)
+          use := map[string]any{"object": view, "from": service.From, "field": service.Field, "spec": service.Spec}
+          options := map[string]any{"annotations": a, "traefikService": use}
+          serverOptions := BackendOptions(InNamespace(view, namespace), options, path)
+          if options.backendClosed {
+            return RuleTarget{}
+          }
+          backend := UseService(namespace, name, port, serverOptions)
+          if backend.Reason != "" {
+            ReportClosed(view, backend.Reason, service.Field + ": " + backend.Message + ". Correct it or the reference")
+            return RuleTarget{}
+          }
+          return RuleTarget{backend.Name, options.traefikSteps, path.backend, serverOptions}
+        }
+
+        // Requests the backends of a rule. `a` is the context of its settings.
+        var UseServices = func(view any, field string, services any, a map[string]any) RuleTarget {
+          var first RuleTarget
+          choices := []Choice{}
+          for service in listLeaves(view, field, services) {
+            target := useLeaf(view, service, a)
+            if target.Backend == "" {
+              return target
+            } else if service.Share == 0 {
+              continue
+            } else if not choices {
+              first = target
+            }
+            choices = append(choices, Choice{max(1, int(service.Share * 10000 + 0.5)), target.Backend, target.Steps})
+          }
+          if len(choices) > 1 {
+            first.Steps = SplitStep(choices)
+          }
+          return first
+        }
+      %%}

@@ -1,0 +1,268 @@
+# An IngressRouteTCP takes the TLS connections for its server names on the HTTPS port, as passthrough does. Without
+# tls.passthrough, they go through a frontend that decrypts them, and ssl-streams.map has the route of each name.
+templateSnippets:
+  util-traefik-read-tcp:
+    template: |
+      {%- import "util-names" for IsHostname -%}
+      {%- import "util-traefik-entry-points" for SelectEntryPoints -%}
+      {%- import "util-traefik-fields" for ReportClosed -%}
+      {%- import "util-traefik-ingress-view" for IngressView, IsSelected -%}
+      {%- import "util-traefik-parser" for GuessHosts, ParseRule -%}
+      {%- import "util-traefik-read" for ReportInvalidRule, UsesVersion2 -%}
+      {%- import "util-traefik-tls-options" for OptionOfRoute, TLSOption -%}
+      {%%
+        type StreamRule struct { Field string; Spec any; Hosts []string; IsClosed bool }
+        type StreamRoute struct { Object, View any; Rules []StreamRule; Option TLSOption }
+
+        var readRule = func(object any, field string, spec any) StreamRule {
+          rule := StreamRule{Field: field, Spec: spec, Hosts: GuessHosts(spec.match) | filter(host => IsHostname(host))}
+          alternatives, problem := ParseRule(spec.match, UsesVersion2(object, spec))
+          if problem != "" {
+            ReportInvalidRule(object, field, problem)
+            rule.IsClosed = true
+            return rule
+          }
+          for matchers in alternatives {
+            first := matchers[0]
+            isName := first.Name == "hostsni" and not first.IsNegated and len(first.Arguments) == 1
+            if len(matchers) > 1 or not isName or rule.Hosts not contains toLower(first.Arguments[0]) {
+              ReportClosed(object, "InvalidRule", field + ".match is not supported. Use only HostSNI with names, and ||")
+              rule.IsClosed = true
+            }
+          }
+          return rule
+        }
+
+        // The result has no rules if the object is not served.
+        var ReadStreamRoute = func(object any) StreamRoute {
+          if not IsSelected(object) {
+            return StreamRoute{}
+          }
+          entryPoints := SelectEntryPoints(object, "spec.entryPoints", toStringSlice(object.spec.entryPoints), true)
+          if not entryPoints {
+            return StreamRoute{}
+          } else if isNil(object.spec.tls) {
+            recordEvent(object, "UnsupportedField", "spec.tls is missing, so nothing is served. Use a TCPRoute.", "error")
+            return StreamRoute{}
+          }
+          read := StreamRoute{Object: object}
+          for position, spec := range toSlice(object.spec.routes) {
+            read.Rules = append(read.Rules, readRule(object, sprintf("spec.routes[%d]", position), spec))
+          }
+          read.View = IngressView(object, toStringSlice(unique(read.Rules | flat_map(rule => rule.Hosts))))
+          if not object.spec.tls.passthrough {
+            read.Option = OptionOfRoute(object, entryPoints)
+          }
+          return read
+        }
+      %%}
+
+  route-inputs-830-traefik-tcp:
+    incremental:
+      bindingsTemplate: &streamRoutes |
+        {%- import "util-traefik-sources" for Sources -%}
+        {{- Sources("IngressRouteTCPs") -}}
+      group: route-inputs
+      effects: [publishValue, recordEvent, registerFile]
+      runsWhenRejected: true
+    template: |
+      {%- import "util-names" for AgeRank -%}
+      {%- import "util-traefik-read-tcp" for ReadStreamRoute -%}
+      {%- import "util-traefik-tls-options" for PublishTLSInputs -%}
+      {%%-
+        if read := ReadStreamRoute(item); read.Rules {
+          view, rank := read.View, AgeRank(item)
+          for _, rule := range view.spec.rules {
+            shared.PublishRanked("traefik-passthrough", rule.host, rank, view.metadata.namespace)
+            shared.PublishRanked("traefik-stream-ages", view.metadata.namespace + " " + rule.host, rank, rank)
+          }
+          _ = render "traefik-view-inputs" inherit_context
+          PublishTLSInputs(view, read.Option)
+        }
+      -%%}
+
+  routes-830-traefik-tcp:
+    incremental:
+      bindingsTemplate: *streamRoutes
+      group: routes
+      consumes: [route-inputs]
+      effects: [publishValue, recordEvent, registerFile]
+      runsWhenRejected: true
+    template: |
+      {%- import "ingress-certificates" for PublishCertificates -%}
+      {%- import "util-names" for AgeRank -%}
+      {%- import "util-traefik-read-tcp" for ReadStreamRoute -%}
+      {%- import "util-traefik-tcp" for PublishStreamRule -%}
+      {%- import "util-traefik-tls-options" for WithTLSOption -%}
+      {%%-
+        if read := ReadStreamRoute(item); read.Rules {
+          for rule in read.Rules {
+            PublishStreamRule(read, rule)
+          }
+          options := map[string]any{"ownAnnotations": WithTLSOption(nil, read.View, read.Option)}
+          _ = PublishCertificates(read.View, options, AgeRank(item))
+        }
+      -%%}
+
+  util-traefik-tcp:
+    template: |
+      {%- import "ingress-backend" for BackendOptions -%}
+      {%- import "ingress-reservations" for IsReserved -%}
+      {%- import "util-host-tls-cells" for ProposePassthrough -%}
+      {%- import "util-internal-socket" for InternalSocket -%}
+      {%- import "util-names" for AgeRank, IsCIDR -%}
+      {%- import "util-publish" for MapEntry -%}
+      {%- import "util-read-annotations" for ReadLayers -%}
+      {%- import "util-route" for EncodeRoute, Route -%}
+      {%- import "util-route-draft" for RouteDraft -%}
+      {%- import "util-route-owner" for OwnerID -%}
+      {%- import "util-route-rules" for Rule -%}
+      {%- import "util-service-backend" for UseService -%}
+      {%- import "util-traefik-fields" for CheckFields, ReportClosed -%}
+      {%- import "util-traefik-lookup" for LookUp -%}
+      {%- import "util-traefik-publish" for AnnounceRoute, PriorityOf, TopPriority -%}
+      {%- import "util-traefik-read-tcp" for StreamRoute, StreamRule -%}
+      {%- import "util-traefik-services" for InNamespace, PathTo, ServiceNamespace -%}
+      {%%
+        // Returns the backend's rules for the allow lists of MiddlewareTCPs, and whether there is no other kind.
+        var allowListRules = func(object any, rule StreamRule) ([]any, bool) {
+          lines := []any{}
+          for i, reference := range toSlice(rule.Spec.middlewares) {
+            found, problem := LookUp(object, "MiddlewareTCPs", reference)
+            list := fallback(found.spec.ipAllowList, found.spec.ipWhiteList)
+            networks := toStringSlice(list.sourceRange)
+            isList := len(keys(found.spec)) == 1 and len(keys(list)) == 1 and networks
+            if problem == "" and (not isList or networks | reject(each => IsCIDR(each))) {
+              problem = "is not supported. Use only ipAllowList, with addresses or CIDRs"
+            }
+            if problem != "" {
+              ReportClosed(object, "InvalidRule", sprintf("%s.middlewares[%d] %s", rule.Field, i, problem))
+              return nil, false
+            }
+            for network in networks {
+              lines = append(lines, sprintf("acl haptic_allowed_%d src %s", i, network))
+            }
+            lines = append(lines, sprintf("tcp-request content reject unless haptic_allowed_%d", i))
+          }
+          return lines, true
+        }
+
+        var isSupported = func(object any, rule StreamRule) bool {
+          if len(toSlice(rule.Spec.services)) != 1 {
+            ReportClosed(object, "InvalidBackend", rule.Field + ".services is not supported. Name exactly one Service")
+            return false
+          }
+          const ofService, tuning = "name namespace nativeLB port proxyProtocol weight", "nodePortLB terminationDelay"
+          const ofTLS = "options passthrough secretName store"
+          return CheckFields(object, "spec", object.spec, "entryPoints ingressClassName routes tls", "") and
+            CheckFields(object, "spec.tls", object.spec.tls, ofTLS, "certResolver domains") and
+            CheckFields(object, rule.Field, rule.Spec, "match middlewares priority services syntax", "") and
+            CheckFields(object, rule.Field + ".services[0]", rule.Spec.services[0], ofService, tuning)
+        }
+
+        // Whether all guards of routeDefaults, annotations and the TLSOption work without HTTP.
+        var enforcesGuards = func(read StreamRoute, options map[string]any, path any) bool {
+          ingress, rank, inherited := read.View, AgeRank(read.View), options
+          var a map[string]any = options.annotations
+          var canary, canaryKey any
+          route := map[string]any{"id": OwnerID(ingress.kind, ingress) + "/tls", "host": "", "path": "/"}
+          _ = render "annotation-route" inherit_context
+          if route.closed or read.Option.IsClosed {
+            return false
+          }
+          lost := strip(render_glob "passthrough-check-*" inherit_context)
+          if read.Option.Settings["auth-tls-secret"] {
+            lost = "the TLSOption's clientAuth"
+          }
+          if lost != "" {
+            ReportClosed(ingress, "InvalidRule", "A TCP route cannot enforce " + split(lost, "\n")[0] + ". Remove that")
+          }
+          return lost == ""
+        }
+
+        // The rule's backend, or "" if it must be closed.
+        var backendOf = func(read StreamRoute, rule StreamRule) string {
+          object := read.Object
+          if renderSubject.rejected or rule.IsClosed or not isSupported(object, rule) {
+            return ""
+          }
+          service, field := rule.Spec.services[0], rule.Field + ".services[0]"
+          namespace, path := ServiceNamespace(object, field, object, service), PathTo(service)
+          options := map[string]any{"annotations": ReadLayers("ingressroutetcp", read.View), "passthrough": true}
+          lines, isEnforced := allowListRules(object, rule)
+          if namespace == "" or not isEnforced or not enforcesGuards(read, options, path) {
+            return ""
+          }
+          serverOpts := BackendOptions(InNamespace(read.View, namespace), options, path)
+          serverOpts["body"] = append(lines, toSlice(serverOpts.body)...)
+          serverOpts["clusterIP"] = serverOpts.clusterIP or service.nativeLB
+          // Each backend has one namespace in annotation-data.map.
+          serverOpts["owner"] = OwnerID(object.kind, object)
+          if service.proxyProtocol.version == 1 {
+            serverOpts["flags"] = append(toSlice(serverOpts.flags), "send-proxy")
+          } else if not isNil(service.proxyProtocol) {
+            serverOpts["flags"] = append(toSlice(serverOpts.flags), "send-proxy-v2")
+          }
+          backend := UseService(namespace, service.name, tostring(service.port), serverOpts)
+          if backend.Reason != "" {
+            ReportClosed(object, backend.Reason, field + ": " + backend.Message + ". Correct it or the reference")
+          }
+          if backend.Reason != "" or options.backendClosed {
+            return ""
+          }
+          return backend.Name
+        }
+
+        // Each namespace has its own, because ssl-tcp-request-500-annotations asks who owns a backend.
+        var internalBackend = func(purpose string, namespace string, lines ...string) string {
+          name := "haptic-" + purpose + "-" + namespace
+          Rule("sections", append([]string{"\nbackend " + name + " from haptic-base", "mode tcp"}, lines...)...)
+          return name
+        }
+
+        var PublishStreamRule = func(read StreamRoute, rule StreamRule) {
+          view, namespace := read.View, tostring(read.View.metadata.namespace)
+          backend := backendOf(read, rule)
+          isDecrypted, firstHop := backend != "" and not read.Object.spec.tls.passthrough, backend
+          if backend == "" and rule.Hosts {
+            backend = internalBackend("tcp-closed", namespace, "tcp-request content reject")
+            firstHop = backend
+          } else if isDecrypted {
+            server := "server tls " + InternalSocket("decrypt") + " send-proxy-v2"
+            firstHop = internalBackend("decrypt", namespace, "tcp-request content set-log-level silent", server)
+          }
+          for host in rule.Hosts | reject(each => IsReserved(view, each)) {
+            age, _ := shared.Select("route-inputs", "traefik-stream-ages", namespace + " " + host)
+            rank := sprintf("%v %017d %s", age, TopPriority - PriorityOf(rule.Spec), AgeRank(view))
+            route := RouteDraft{ID: OwnerID(view.kind, view) + "/tls", Host: host, Path: "/", Match: "prefix"}
+            value := EncodeRoute(Route{ID: route.ID, Backend: backend})
+            MapEntry("ssl-passthrough.map", host, firstHop, rank)
+            MapEntry("annotation-data.map", "namespace/" + firstHop, namespace, rank)
+            MapEntry("ssl-streams.map", host, value, rank)
+            if isDecrypted {
+              shared.Publish("traefik-decrypts", "any", true)
+            }
+            ProposePassthrough(view, host, rank, false)
+            AnnounceRoute(view, route, map[string]any{"isRule": true, "passthrough": true}, value, rank)
+          }
+        }
+      %%}
+
+  frontends-310-traefik-tcp:
+    template: |
+      {% import "util-internal-socket" for InternalSocket %}
+      {% import "util-register-map" for RegisterMap %}
+      {% import "util-route-fields" for RouteFields %}
+      {% routes := RegisterMap("ssl-streams.map", incremental_ranked_text_fragment("routes", "ssl-streams.map"), false) %}
+      {% planRegistry.MapFields("ssl-streams.map", RouteFields()) %}
+      {% if incremental_value_count("routes", "traefik-decrypts") > 0 %}
+      {% lookup := "map_str(" + routes + "),field(2,:)" %}
+
+      # Ends TLS for IngressRouteTCPs.
+      frontend haptic-decrypt from haptic-tcp
+          bind {{ InternalSocket("decrypt") }} name internal accept-proxy {{ strip(render "ssl-bind-options") }}
+          tcp-request content set-var(txn.host) ssl_fc_sni,lower
+          tcp-request content set-var(txn.backend_name) var(txn.host),{{ lookup }}
+          tcp-request content set-var(txn.backend_name,ifnotset) var(txn.host),regsub(^[^.]+,*),{{ lookup }}
+          use_backend %[var(txn.backend_name)]
+      {% end %}

@@ -1,0 +1,194 @@
+# Parses Traefik's rule language into alternatives: lists of matchers that must all hold.
+templateSnippets:
+  util-traefik-parser:
+    template: |
+      {%%
+        // Name is in lower case.
+        type Matcher struct { Name string; Arguments []string; IsNegated bool }
+
+        const MaxRuleBytes, MaxAlternatives = 16384, 256
+        const maxDepth, maxMatchers = 20, 64
+        const quotedText = "`[^`]*`" + `|"(?:[^"\\]|\\["\\])*"`
+
+        type parser struct { Tokens []string; Position, Depth int; IsVersion2 bool; Problem string }
+
+        var peek = func(p *parser) string {
+          if p.Problem != "" or p.Position == len(p.Tokens) {
+            return ""
+          }
+          return p.Tokens[p.Position]
+        }
+
+        var accept = func(p *parser, token string) bool {
+          if peek(p) != token {
+            return false
+          }
+          p.Position++
+          return true
+        }
+
+        var reportExpected = func(p *parser, expected string) {
+          if found := peek(p); found != "" {
+            p.Problem = sprintf("expected %s as token %d, but found %q", expected, p.Position + 1, found[:1])
+          } else if p.Problem == "" {
+            p.Problem = "expected " + expected + " at the end"
+          }
+        }
+
+        // The alternatives of `left && right`, or else of `left || right`.
+        var combine = func(p *parser, left [][]Matcher, right [][]Matcher, needsBoth bool) [][]Matcher {
+          count := len(left) + len(right)
+          if needsBoth {
+            count = len(left) * len(right)
+          }
+          if count > MaxAlternatives {
+            p.Problem = sprintf("it expands to more than %d alternatives", MaxAlternatives)
+            return nil
+          } else if not needsBoth {
+            return append(left, right...)
+          }
+          product := [][]Matcher{}
+          for first in left {
+            for second in right {
+              if len(first) + len(second) > maxMatchers {
+                p.Problem = sprintf("it joins more than %d matchers with &&", maxMatchers)
+                return nil
+              }
+              product = append(product, append(append([]Matcher{}, first...), second...))
+            }
+          }
+          return product
+        }
+
+        var parseArguments = func(p *parser) []string {
+          values := []string{}
+          for p.Problem == "" and not accept(p, ")") {
+            token := peek(p)
+            if len(token) < 2 or token[:1] != "`" and token[:1] != `"` {
+              reportExpected(p, "text in backticks")
+              break
+            }
+            p.Position++
+            text := token[1:len(token) - 1]
+            if token[:1] == `"` {
+              text = regexp(`\\(.)`).ReplaceAll(text, "${1}")
+            }
+            values = append(values, text)
+            if not accept(p, ",") and peek(p) != ")" {
+              reportExpected(p, ")")
+            }
+          }
+          return values
+        }
+
+        // Version 2 writes a pattern as literal text with placeholders: {NAME} or {NAME:PATTERN}.
+        var expandPlaceholders = func(text string, segment string) string {
+          return regexp(`\{(?:[^{}]|\{[^{}]*\})*\}|[^{]+`).ReplaceAllFunc(text, func(part string) string {
+            if part[:1] != "{" {
+              return sanitize_regex(part)
+            } else if colon := index(part, ":"); colon > 0 {
+              return "(?:" + part[colon + 1:len(part) - 1] + ")"
+            }
+            return segment
+          })
+        }
+
+        var fromVersion2 = func(name string, value string) (string, []string) {
+          switch {
+          case name == "hostheader":
+            return "host", []string{value}
+          case name == "query":
+            return name, splitN(value, "=", 2)
+          case name == "hostregexp":
+            return name, []string{"(?i)^" + expandPlaceholders(value, "[^.]+") + "$"}
+          case name == "path" and value contains "{":
+            return "pathregexp", []string{"^" + expandPlaceholders(value, "[^/]+") + "$"}
+          case name == "pathprefix" and value contains "{":
+            return "pathregexp", []string{"^" + expandPlaceholders(value, "[^/]+")}
+          }
+          return name, []string{value}
+        }
+
+        var parseMatcher = func(p *parser, isNegated bool) [][]Matcher {
+          name := toLower(peek(p))
+          if name < "a" or name[:1] > "z" {
+            reportExpected(p, "a matcher such as Host")
+            return nil
+          }
+          p.Position++
+          if not accept(p, "(") {
+            reportExpected(p, "(")
+          }
+          values := parseArguments(p)
+          if not p.IsVersion2 or not values {
+            return [][]Matcher{{Matcher{name, values, isNegated}}}
+          } else if hasPrefix(name, "headers") {
+            return [][]Matcher{{Matcher{replace(name, "headers", "header"), values, isNegated}}}
+          }
+          // In version 2, one of several values suffices. Only Query needs them all.
+          var alternatives [][]Matcher
+          for i, value := range values {
+            translated, arguments := fromVersion2(name, value)
+            needsBoth := i > 0 and isNegated != (name == "query")
+            alternatives = combine(p, alternatives, [][]Matcher{{Matcher{translated, arguments, isNegated}}}, needsBoth)
+          }
+          return alternatives
+        }
+
+        // Returns the alternatives, or why the rule cannot be read.
+        var ParseRule = func(rule string, isVersion2 bool) ([][]Matcher, string) {
+          if len(rule) > MaxRuleBytes {
+            return nil, sprintf("it is longer than %d bytes", MaxRuleBytes)
+          }
+          p := &parser{Tokens: regexp(quotedText + `|\w+|&&|\|\||\S`).FindAll(rule, -1), IsVersion2: isVersion2}
+
+          // A negation is passed down to the matchers, and swaps && and || on its way.
+          var parseOr func(bool) [][]Matcher
+          parseOperand := func(isNegated bool) [][]Matcher {
+            for accept(p, "!") {
+              isNegated = not isNegated
+            }
+            if not accept(p, "(") {
+              return parseMatcher(p, isNegated)
+            } else if p.Depth == maxDepth {
+              p.Problem = sprintf("it has more than %d levels of parentheses", maxDepth)
+              return nil
+            }
+            p.Depth++
+            inner := parseOr(isNegated)
+            p.Depth--
+            if not accept(p, ")") {
+              reportExpected(p, ")")
+            }
+            return inner
+          }
+          parseAnd := func(isNegated bool) [][]Matcher {
+            result := parseOperand(isNegated)
+            for accept(p, "&&") {
+              result = combine(p, result, parseOperand(isNegated), not isNegated)
+            }
+            return result
+          }
+          parseOr = func(isNegated bool) [][]Matcher {
+            result := parseAnd(isNegated)
+            for accept(p, "||") {
+              result = combine(p, result, parseAnd(isNegated), isNegated)
+            }
+            return result
+          }
+
+          alternatives := parseOr(false)
+          if peek(p) != "" {
+            reportExpected(p, "&& or ||")
+          }
+          return alternatives, p.Problem
+        }
+
+        // The names in the Host and HostSNI matchers of a rule that does not parse.
+        var GuessHosts = func(rule string) []string {
+          calls := regexp(`(?i)\bHost(?:SNI|Header)?\s*\(([^()&|]*)`).FindAllSubmatch(rule, 4 * MaxAlternatives)
+          arguments := toLower(calls | map(call => call[1]) | join(" "))
+          names := regexp(`(\*\.)?\w[-\w.]*`).FindAll(arguments, 4 * MaxAlternatives)
+          return toStringSlice(unique(names | filter(name => len(name) <= 253) | map(name => trimSuffix(name, "."))))
+        }
+      %%}

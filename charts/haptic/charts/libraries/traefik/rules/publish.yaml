@@ -1,0 +1,160 @@
+# Traefik's rules and the paths of its Ingresses are candidates under the key HOST~, like expression paths. So a
+# priority orders one namespace's rules, and route-match.lua decides between namespaces. See ADR 100.
+#   route-inputs: traefik-ages          NAMESPACE HOST, with the age of its oldest such object
+#   route-inputs: traefik-closed-hosts  NAMESPACE HOST, if a rule for it does not parse
+#   route-inputs: traefik-passthrough   HOST, with the namespace of the oldest object that asks for passthrough
+#   routes: traefik-wide/NAMESPACE      the rules for a wildcard or for any host
+templateSnippets:
+  util-traefik-rule-summary:
+    template: |
+      {%%
+        // What shortcuts.yaml needs to know of a candidate.
+        type RuleSummary record {
+          namespace, host, hostPattern string
+          // Only a path that starts with `start` can match. A final "?" stands for its end. With isPlain, all do.
+          start string
+          isPlain bool
+          // `depth` decides between namespaces.
+          priority, depth int
+          ports []string
+        }
+      %%}
+
+  util-traefik-publish:
+    template: |
+      {%- import "util-expressions" for LiteralStart -%}
+      {%- import "util-host-tls-cells" for ProposePassthrough -%}
+      {%- import "util-publish" for MapEntry -%}
+      {%- import "util-route" for EncodeSharedRoute, Route -%}
+      {%- import "util-route-candidates" for Candidate, PublishCandidate -%}
+      {%- import "util-route-draft" for RouteDraft -%}
+      {%- import "util-route-filters" for Filter -%}
+      {%- import "util-route-owner" for OwnerID -%}
+      {%- import "util-traefik-matches" for PathPattern, RuleMatch -%}
+      {%- import "util-traefik-rule-summary" for RuleSummary -%}
+      {%%
+        // The largest number that JSON holds exactly.
+        const TopPriority = 1 << 53 - 1
+
+        type Router struct {
+          // An Ingress, or the Ingress view of an IngressRoute, with its AgeRank.
+          Ingress any
+          Rank string
+          // http, https or both.
+          Ports []string
+          // Without HasPriority, Priority is the length of the rule. Position orders an object's equal priorities.
+          Priority, Position int
+          HasPriority bool
+          Route Route
+        }
+
+        // Takes an entry of spec.routes.
+        var PriorityOf = func(rule any) int {
+          if not rule.priority {
+            return len(tostring(rule.match))
+          }
+          return int(max(-float64(TopPriority), min(tofloat(rule.priority), float64(TopPriority))))
+        }
+
+        var startOf = func(match RuleMatch) string {
+          if match.PathType == "regex" {
+            return LiteralStart(match.Path)
+          }
+          return match.Path
+        }
+
+        // The rule beats its namespace's other Ingresses on prefixes up to this length. In Traefik, those would have
+        // the length of their rule as their priority.
+        var reachOf = func(router Router, match RuleMatch) int {
+          reach := router.Priority - len("Host(``) && PathPrefix(``)") - len(match.Host)
+          if not router.HasPriority {
+            reach = max(reach, len(trimSuffix(startOf(match), "/")) + 1)
+          }
+          return max(0, min(reach, 9999))
+        }
+
+        var encodeConditions = func(router Router, match RuleMatch) string {
+          pattern := PathPattern(match.PathType, match.Path)
+          conditions := Filter("if_path", pattern, toLower(startOf(match)), reachOf(router, match))
+          if len(router.Ports) == 1 {
+            conditions += Filter("if_port", router.Ports[0])
+          }
+          return conditions + match.Conditions + Filter("if_priority", router.Priority, match.PathType, match.Path)
+        }
+
+        var summarize = func(router Router, match RuleMatch) RuleSummary {
+          start := startOf(match)
+          summary := RuleSummary{
+            namespace: router.Ingress.metadata.namespace, host: match.Host, hostPattern: match.HostPattern,
+            start: start, isPlain: match.PathType != "regex" and match.Conditions == "" and start not contains "?",
+            priority: router.Priority, depth: len(trimSuffix(start, "/")), ports: router.Ports,
+          }
+          if match.PathType == "exact" {
+            summary.start += "?"
+          } else if match.PathType == "regex" and match.Path contains "(?i" {
+            summary.start = "/"
+          }
+          return summary
+        }
+
+        // Runs the hooks that claim the route's requests and its host.
+        var AnnounceRoute = func(ingress any, route RouteDraft, view map[string]any, value string, rank string) {
+          path, hostKey := route.Path, trimPrefix(route.Host, "*")
+          _ = render_glob "ingress-published-*" inherit_context
+          if steps := route.Steps; steps contains "sign_in," {
+            hosts := []string{route.Host}
+            _ = render "sign-in-publish-hosts" inherit_context
+          }
+        }
+
+        // A rule that leaves some requests for its path to others has the claim of an expression.
+        var draftOf = func(router Router, match RuleMatch) RouteDraft {
+          route := router.Route
+          draft := RouteDraft{ID: route.ID, Backend: route.Backend, Steps: route.Steps, Flags: route.Flags}
+          draft.Host, draft.Match, draft.Path = match.Host, match.PathType, match.Path
+          if match.Conditions != "" or router.Ports not contains "https" {
+            distinction := sha256(match.Conditions + router.Ports[0])[:8]
+            draft.Match, draft.Path = "regex", PathPattern(match.PathType, match.Path) + " " + distinction
+          }
+          return draft
+        }
+
+        // Keeps another namespace's younger passthrough from taking the host's TLS connections.
+        var keepDecrypting = func(router Router, host string) {
+          namespace, found := shared.Select("route-inputs", "traefik-passthrough", host)
+          if found and namespace != router.Ingress.metadata.namespace {
+            MapEntry("ssl-passthrough.map", host, "ssl-loopback", router.Rank)
+            ProposePassthrough(router.Ingress, host, router.Rank, true)
+          }
+        }
+
+        var PublishMatch = func(router Router, match RuleMatch) {
+          router.Priority = max(-TopPriority, min(router.Priority, TopPriority))
+          ingress, hostKey := router.Ingress, trimPrefix(match.Host, "*")
+          namespace, owner := tostring(ingress.metadata.namespace), OwnerID(ingress.kind, ingress)
+          value, summary, start := EncodeSharedRoute(router.Route), summarize(router, match), startOf(match)
+          oldest, _ := shared.Select("route-inputs", "traefik-ages", namespace + " " + match.Host)
+          age := tostring(fallback(oldest, router.Rank))
+          precedence := sprintf("2 %017d %s %04d", TopPriority - router.Priority, router.Rank, router.Position)
+
+          PublishCandidate(Candidate{
+            Key: hostKey + "~", Conditions: encodeConditions(router, match), Route: value,
+            Owner: owner, Age: router.Rank, Precedence: precedence,
+            Details: map[string]any{
+              "namespace": namespace, "age": age, "prefix": hostKey + trimSuffix(start, "/") + "/",
+              "literal": map[string]any{"host": hostKey, "start": toLower(start)}, "rule": summary,
+            },
+          })
+          AnnounceRoute(ingress, draftOf(router, match), map[string]any{"isRule": true}, value, age + " " + precedence)
+          if hostKey != "" {
+            MapEntry("host.map", hostKey, hostKey, router.Rank)
+          }
+          if hostKey == "" or hostKey != match.Host {
+            shared.Publish("traefik-wide/" + namespace, toJSON(summary), summary)
+            MapEntry("annotation-data.map", "wide-rules/" + namespace, "1", namespace)
+          }
+          if start == "/" and router.Ports contains "https" {
+            keepDecrypting(router, match.Host)
+          }
+        }
+      %%}

@@ -1,0 +1,180 @@
+# Translates a TLSOption to the settings of an Ingress, so that the ingress library decides about each host's handshake.
+templateSnippets:
+  util-traefik-tls-options:
+    template: |
+      {%- import "util-ca-bundle" for CAMembers -%}
+      {%- import "util-names" for AgeRank -%}
+      {%- import "util-read-annotations" for ReadAnnotations -%}
+      {%- import "util-traefik-entry-points" for PortsOf -%}
+      {%- import "util-traefik-fields" for CheckFields, ReportClosed, ReportIgnored -%}
+      {%- import "util-traefik-lookup" for LookUp -%}
+      {%- import "util-traefik-transports" for ReadAuthorities -%}
+      {%- import "util-traefik-watches" for TraefikObject -%}
+      {%%
+        type TLSOption struct {
+          Settings map[string]any
+          // The origin of those settings, as in the `sources` of an annotation context.
+          Source map[string]any
+          // For frontend-filters-090-traefik-tls.
+          Flags []string
+          IsClosed bool
+        }
+
+        // OpenSSL's name of a cipher suite for TLS 1.2, or "".
+        var cipherName = func(suite string) string {
+          const cipher = `(AES_(?:128|256)_(?:GCM|CBC)_SHA(?:256|384)?|CHACHA20_POLY1305)`
+          parts := regexp(`^TLS_(?:(ECDHE_(?:ECDSA|RSA)_)|RSA_)WITH_` + cipher + `(?:_SHA256)?$`).FindSubmatch(suite)
+          if not parts {
+            return ""
+          }
+          return (parts[1] + parts[2]) | replace("AES_", "AES") | replace("CBC_", "") | replace("_", "-")
+        }
+
+        // Each of these returns the problem and its fix, or "".
+        var readCiphers = func(spec any, option *TLSOption) string {
+          // Traefik cannot restrict the suites of TLS 1.3 either.
+          suites := toStringSlice(spec.cipherSuites) | reject(each => regex_search(each, `^TLS_(AES|CHACHA20|FALLBACK)_`))
+          ciphers := suites | map(each => cipherName(each)) | reject(name => name == "")
+          if suites and not ciphers {
+            return "cipherSuites has no suite that HAProxy offers. Add one with AES or CHACHA20"
+          } else if ciphers and spec.minVersion != "VersionTLS13" {
+            option.Settings["ssl-ciphers"] = join(ciphers, ":")
+          }
+          if protocols := toStringSlice(spec.alpnProtocols) | filter(p => p == "h2" or p == "http/1.1"); protocols {
+            option.Settings["tls-alpn"] = protocols
+          }
+          return ""
+        }
+
+        var readVersions = func(spec any, option *TLSOption) string {
+          lowest := tostring(extraContext.minTLSVersion)
+          for bound in []string{"min", "max"} | filter(each => spec[each + "Version"]) {
+            version := replace(tostring(spec[bound + "Version"]), "VersionTLS1", "TLSv1.")
+            switch {
+            case not regex_search(version, `^TLSv1\.[0-3]$`) or bound == "max" and version < lowest:
+              return bound + "Version is invalid or too low. Use VersionTLS12 or VersionTLS13"
+            case bound == "min" and version > lowest:
+              option.Settings["haptic-tls-min"], lowest = version, version
+              option.Flags = append(option.Flags, "min-" + version)
+            case bound == "max" and version != "TLSv1.3":
+              option.Settings["haptic-tls-max"] = version
+            }
+          }
+          return ""
+        }
+
+        var readClientAuth = func(object any, option *TLSOption) string {
+          auth := object.spec.clientAuth
+          mode := tostring(auth.clientAuthType)
+          secrets := toStringSlice(auth.secretNames)
+          if mode == "NoClientCert" or mode == "RequestClientCert" or mode == "" and not secrets {
+            return ""
+          }
+          modes := map[string]string{"": "required", "VerifyClientCertIfGiven": "optional"}
+          modes["RequireAndVerifyClientCert"] = "required"
+          if modes not contains mode or not secrets {
+            return "clientAuth must verify certificates. Give it secretNames, and RequireAndVerifyClientCert or " +
+              "VerifyClientCertIfGiven"
+          }
+          bundle := ""
+          for name in secrets {
+            found := ReadAuthorities("Secret", object.metadata.namespace, name)
+            if found == "" {
+              return sprintf("clientAuth: the Secret %q is missing or has no usable tls.ca or ca.crt. Add one", name)
+            }
+            bundle += found
+          }
+          option.Settings["auth-tls-secret"] = object.metadata.namespace + "/" + secrets[0]
+          option.Settings["auth-tls-verify-client"] = modes[mode]
+          option.Source["ca"] = map[string]any{"bundle": bundle, "members": CAMembers(bundle)}
+          return ""
+        }
+
+        var translate = func(route any, object any) TLSOption {
+          spec, location := object.spec, "TLSOption " + object.metadata.name + ": spec"
+          origin := map[string]any{"key": location + ".clientAuth", "security": true}
+          option := &TLSOption{Settings: map[string]any{}, Source: origin}
+          const supported = "alpnProtocols cipherSuites clientAuth maxVersion minVersion sniStrict"
+          const tuning = "curvePreferences disableSessionTickets preferServerCipherSuites"
+          isKnown := CheckFields(route, location, spec, supported, tuning) and
+            CheckFields(route, location + ".clientAuth", spec.clientAuth, "clientAuthType secretNames", "")
+          problems := []string{readCiphers(spec, option), readVersions(spec, option), readClientAuth(object, option)}
+          for problem in problems | reject(each => each == "") {
+            ReportClosed(route, "InvalidTLSOption", location + "." + problem)
+            isKnown = false
+          }
+          if spec.clientAuth.clientAuthType == "RequestClientCert" {
+            ReportIgnored(route, location + ".clientAuth")
+          }
+          if spec.sniStrict {
+            option.Flags = append(option.Flags, "strict-sni")
+          }
+          option.IsClosed = not isKnown
+          return *option
+        }
+
+        // The option that `reference` names, or else the default one: the operator's, or that of the route's namespace.
+        var FindTLSOption = func(route any, field string, reference any, entryPoints []string) TLSOption {
+          if renderSubject.rejected or PortsOf(entryPoints) not contains "https" {
+            return TLSOption{}
+          } else if reference.name and reference.name != "default" {
+            object, problem := LookUp(route, "TLSOptions", reference)
+            if problem == "" {
+              return translate(route, object)
+            }
+            ReportClosed(route, "InvalidTLSOption", field + ": the TLSOption " + problem)
+            return TLSOption{IsClosed: true}
+          }
+          for namespace in []any{extraContext.traefik.tlsNamespace, route.metadata.namespace} | filter(each => each) {
+            if object := TraefikObject("TLSOptions", namespace, "default"); not isNil(object) {
+              return translate(route, object)
+            }
+          }
+          return TLSOption{}
+        }
+
+        var OptionOfRoute = func(route any, entryPoints []string) TLSOption {
+          return FindTLSOption(route, "spec.tls.options", route.spec.tls.options, entryPoints)
+        }
+
+        // Adds the option to the annotation context `a`, which may be nil. HAPTIC's own annotations come first.
+        var WithTLSOption = func(a map[string]any, ingress any, option TLSOption) map[string]any {
+          if not option.Settings and not option.IsClosed {
+            return a
+          } else if not a {
+            a = map[string]any{"object": ingress, "kind": toLower(ingress.kind), "cache": map[string]any{}}
+            a["settings"], a["sources"] = map[string]any{}, map[string]any{}
+          }
+          hasOwnCA := a.settings["auth-tls-secret"]
+          for name, value := range option.Settings {
+            if isNil(a.settings[name]) and not (hasOwnCA and hasPrefix(name, "auth-tls-")) {
+              a.settings[name], a.sources[name] = value, option.Source
+            }
+          }
+          a["closed"] = a.closed or option.IsClosed
+          return a
+        }
+
+        // For the route-inputs stage. `item` is an Ingress or an Ingress view.
+        var PublishTLSInputs = func(item any, option TLSOption) {
+          if renderSubject.rejected or not option.Settings and not item.metadata.annotations {
+            return
+          }
+          a := WithTLSOption(ReadAnnotations(item, false), item, option)
+          s, rank := a.settings, AgeRank(item)
+          _ = render "annotation-input-200-client-ca" inherit_context
+          _ = render "annotation-input-210-tls-settings" inherit_context
+        }
+      %%}
+
+  frontend-filters-090-traefik-tls:
+    template: |
+      {% import "util-reason" for Reason %}
+      {% const refuse = "http-request return status 421 if { var(txn.route_flags) -m sub" -%}
+      {% older := map[string]string{"TLSv1.1": "TLSv1", "TLSv1.2": "TLSv1 TLSv1.1", "TLSv1.3": "TLSv1 TLSv1.1 TLSv1.2"} %}
+          # A TLSOption holds for a request even if its connection was made for another host.
+      {% for version in keys(older) | filter(each => each > tostring(extraContext.minTLSVersion)) %}
+          {{ refuse }} ,min-{{ version }}, } { ssl_fc_protocol {{ older[version] }} } {{ Reason("misdirected") }}
+      {% end %}
+          {% isOtherName := "{ ssl_fc } !{ ssl_fc_sni,lower,strcmp(txn.host) eq 0 }" %}
+          {{ refuse }} ,strict-sni, } {{ isOtherName }} {{ Reason("misdirected") }}

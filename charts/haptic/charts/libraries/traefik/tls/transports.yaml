@@ -1,0 +1,117 @@
+# ServersTransport: TLS and timeouts towards pods.
+templateSnippets:
+  util-traefik-transports:
+    template: |
+      {%- import "util-ca-bundle" for CABundle, RegisterCABundle -%}
+      {%- import "util-certificates" for LoadCertificate -%}
+      {%- import "util-names" for IsHostname, IsIP -%}
+      {%- import "util-serve-certificate" for RegisterCertificate -%}
+      {%- import "util-traefik-fields" for CheckFields, ReportIgnored -%}
+      {%%
+        const longestTimeout = 24 * 24 * 3600 * 1000
+
+        // The certificates in a Secret or ConfigMap, or "".
+        var ReadAuthorities = func(kind string, namespace string, name string) string {
+          reference := map[string]any{"kind": kind, "reference": namespace + "/" + name}
+          data := to_str_map(shared.Call("route-data-020-object-data", reference))
+          text := data["tls.ca"]
+          if text == "" {
+            text = data["ca.crt"]
+          }
+          if len(data) == 1 {
+            text = data[keys(data)[0]]
+          }
+          if kind == "Secret" {
+            text = text | b64decode()
+          }
+          return CABundle(text)
+        }
+
+        // Reads a number of seconds or a duration such as 1m30s. Zero means no limit. Returns -1 for any other text.
+        var milliseconds = func(text string) int {
+          if not regex_search(text, `^(\d{1,9}|(\d{1,9}(\.\d+)?(ms|s|m|h))+)$`) {
+            return -1
+          }
+          units, total := map[string]float64{"": 1000, "ms": 1, "s": 1000, "m": 60000, "h": 3600000}, 0.0
+          for part in regexp(`([\d.]+)([a-z]*)`).FindAllSubmatch(text, 8) {
+            total += tofloat(part[1]) * units[part[2]]
+          }
+          if total == 0 {
+            return longestTimeout
+          }
+          return max(1, min(int(total), longestTimeout))
+        }
+
+        // Sets the timeouts. Returns false if the transport has a field that cannot be enforced.
+        var ApplyTransport = func(object any, transport any, serverOpts map[string]any) bool {
+          location := "ServersTransport " + transport.metadata.name + ": spec"
+          settings := map[string]string{"dialTimeout": "timeout connect", "responseHeaderTimeout": "timeout server"}
+          for name, value := range to_str_map(transport.spec.forwardingTimeouts) {
+            if time := milliseconds(value); time > 0 and settings contains name {
+              serverOpts.settings[settings[name]] = sprintf("%dms", time)
+            } else {
+              ReportIgnored(object, location + ".forwardingTimeouts." + name)
+            }
+          }
+          const supported = "certificatesSecrets disableHTTP2 forwardingTimeouts insecureSkipVerify rootCAs " +
+            "rootCAsSecrets serverName"
+          return CheckFields(object, location, transport.spec, supported, "maxIdleConnsPerHost")
+        }
+
+        var caFile = func(transport any) (string, string) {
+          secrets := toSlice(transport.spec.rootCAsSecrets) | map(name => map[string]any{"secret": name})
+          bundle := ""
+          for entry in append(toSlice(secrets), toSlice(transport.spec.rootCAs)...) {
+            kind, name := "Secret", tostring(entry.secret)
+            if name == "" {
+              kind, name = "ConfigMap", tostring(entry.configMap)
+            }
+            found := ReadAuthorities(kind, transport.metadata.namespace, name)
+            if found == "" {
+              return "", sprintf("the %s %q of rootCAs is missing or has no usable ca.crt. Add one", kind, name)
+            }
+            bundle += found
+          }
+          if bundle == "" {
+            return "@system-ca", ""
+          }
+          return RegisterCABundle(bundle), ""
+        }
+
+        // Returns the server keywords for HTTPS, or the problem and its fix. The transport may be nil.
+        var TransportTLS = func(transport any, externalName string) (string, string) {
+          spec := transport.spec
+          name, flags := toLower(tostring(spec.serverName)), "ssl verify none"
+          if name == "" and not IsIP(externalName) {
+            name = externalName
+          }
+          if name != "" and (not IsHostname(name) or hasPrefix(name, "*")) {
+            return "", "the ServersTransport's serverName is invalid. Use a DNS name"
+          }
+          if spec.insecureSkipVerify != true and (transport or extraContext.traefik.insecureSkipVerify != true) {
+            file, problem := caFile(transport)
+            if name == "" {
+              problem = "HTTPS pods cannot be verified by their address. Use a ServersTransport with serverName or " +
+                "insecureSkipVerify, or set extraContext.traefik.insecureSkipVerify"
+            }
+            if problem != "" {
+              return "", problem
+            }
+            flags = sprintf("ssl verify required ca-file %s verifyhost %s", file, name)
+          }
+          if name == "" {
+            // HAProxy 3.3 and newer would send the client's Host. An unset variable sends nothing.
+            flags += " sni var(txn.no_sni)"
+          } else {
+            flags += " sni str(" + name + ")"
+          }
+          if secrets := toStringSlice(spec.certificatesSecrets); secrets {
+            certificate := LoadCertificate(transport.metadata.namespace, secrets[0])
+            if certificate.Reason != "" {
+              return "", "certificatesSecrets: " + certificate.Message + ". Correct it"
+            }
+            flags += " crt " + RegisterCertificate(certificate, "client")
+          }
+          return flags, ""
+        }
+      %%}
