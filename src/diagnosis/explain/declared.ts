@@ -1,9 +1,10 @@
-/** Reads the hosts and ports that an Ingress or a Gateway API object asks for, whether or not it got a route. */
+/** Reads the hosts and ports that a route or a Gateway asks for, whether or not it got a route. */
 import type { KubeObject } from "../../engine/stores/index.ts";
 
 interface Spec {
   readonly rules?: readonly ({ readonly host?: unknown } | null)[];
   readonly tls?: readonly ({ readonly hosts?: readonly unknown[] } | null)[];
+  readonly routes?: readonly ({ readonly match?: unknown } | null)[];
   readonly hostnames?: readonly unknown[];
   readonly listeners?: readonly ({ readonly hostname?: unknown; readonly port?: unknown } | null)[];
 }
@@ -12,20 +13,27 @@ interface Spec {
 const listOf = <T>(value: readonly T[] | undefined): readonly T[] => (Array.isArray(value) ? value : []);
 const specOf = ({ spec }: KubeObject): Spec => spec ?? {};
 
+/** The hosts that a rule of Traefik names. */
+function hostsOfRule(match: unknown): string[] {
+  const calls = typeof match === "string" ? [...match.matchAll(/(?<![!\w])Host(?:SNI)?\(([^()]*)\)/gi)] : [];
+  return calls.flatMap(([, names]) => names!.match(/(\*\.)?\w[-\w.]*/g) ?? []);
+}
+
 export function declaredHosts(object: KubeObject): string[] {
-  const { rules, hostnames, listeners } = specOf(object);
+  const { rules, routes, hostnames, listeners } = specOf(object);
   const all = [
     ...listOf(rules).map((rule) => rule?.host),
+    ...listOf(routes).flatMap((route) => hostsOfRule(route?.match)),
     ...listOf(hostnames),
     ...listOf(listeners).map((listener) => listener?.hostname),
   ];
   return [...new Set(all.filter((host) => typeof host === "string"))];
 }
 
-/** A wildcard covers one label in an Ingress, and any number in Gateway API. */
+/** A wildcard covers one label in an Ingress or IngressRoute, and any number in Gateway API. */
 export function namesHost(object: KubeObject, host: string): boolean {
   const covers = (name: string): boolean =>
-    object.kind === "Ingress" ? name === host.replace(/^[^.]+/, "*") : name[0] === "*" && host.endsWith(name.slice(1));
+    object.kind.startsWith("Ingress") ? name === host.replace(/^[^.]+/, "*") : name[0] === "*" && host.endsWith(name.slice(1));
   return declaredHosts(object).some((name) => name.toLowerCase() === host || covers(name));
 }
 

@@ -283,6 +283,7 @@ class Rewriter {
 export function withoutNativeRules(isolated: string): string {
   return isolated
     .replaceAll(/^http-request set-var\S+ \S*set-var\(txn\.native\).*\n/gm, "")
+    .replaceAll(/^http-request set-var\S+ \S*\/path-shortcuts\.map\).*\n/gm, "")
     .replaceAll(" var(txn.native_route) if ", " var(txn.path_match) if ");
 }
 

@@ -30,7 +30,7 @@ function describeEntry({ scope, path, match, value }: MapRoute): string {
 
 function describeCondition(step: Step): string {
   const { name, fields } = step;
-  return `${name.replace(/^if_/, "").replaceAll("_", " ")} ${fields["name"] ?? patternOf(step) ?? fields["value"] ?? ""}`;
+  return `${name.replace(/^if_(any_|other_)?/, "").replaceAll("_", " ")} ${fields["name"] ?? patternOf(step) ?? fields["value"] ?? ""}`;
 }
 
 const OTHER_PATH = "the path does not match";
@@ -45,8 +45,11 @@ export function listRules(data: RouteData, { log, candidates }: Observation, isG
     [host, hostKey, "", host.replace(/^[^.]+/, "")].includes(scope) ||
     (isGateway && scope.startsWith(".") && host.endsWith(scope));
   const isBelow = (entry: MapRoute): boolean => `${path}/`.startsWith(entry.path.replace(/\/?$/, "/"));
-  const coversPath = (entry: MapRoute): boolean => (entry.match === "exact" ? path === entry.path : isBelow(entry));
-  const describeMiss = (entry: MapRoute): string => (isBelow(entry) ? EXACT_ONLY : OTHER_PATH);
+  const coversPath = (entry: MapRoute): boolean => {
+    if (entry.match === "exact") return path === entry.path;
+    return entry.priority === undefined ? isBelow(entry) : path.startsWith(entry.path);
+  };
+  const describeMiss = (entry: MapRoute): string => (entry.match === "exact" && isBelow(entry) ? EXACT_ONLY : OTHER_PATH);
   const ofHost = [...readMapRoutes(blockingSource(data), data)].filter(
     ({ listener, scope }) => listener === log.gateway_listener_id && coversHost(scope),
   );
@@ -59,7 +62,8 @@ export function listRules(data: RouteData, { log, candidates }: Observation, isG
   for (const entry of ofHost) {
     const { candidate, conditions } = entry;
     if (candidate === undefined) continue;
-    const match = [describeEntry(entry), ...conditions.map(describeCondition)].join(", ");
+    const priority = entry.priority === undefined ? [] : [`priority ${entry.priority}`];
+    const match = [describeEntry(entry), ...conditions.map(describeCondition), ...priority].join(", ");
     const rule = { id: decodeRoute(entry.value).id, match };
     const failed = candidates.get(candidate);
     const hasWon = rule.id === id && (candidates.has(candidate) || conditions.length === 0);

@@ -16,14 +16,13 @@ export interface TlsDecision {
   readonly passthrough?: TlsSource;
 }
 
-const sourceOf = (source: string, id: string): TlsSource => ({
-  source,
-  object: id === "/" ? undefined : `Ingress ${id}`,
-});
-
 /** `secret` is the one that the client was offered, or undefined if the connection was passed through. */
 export function findTlsDecision(data: RouteData, host: string, secret: string | undefined): TlsDecision | undefined {
   const entries = data.readMap("annotation-data");
+  const sourceOf = (source: string, id: string): TlsSource => ({
+    source,
+    object: id === "/" ? undefined : `${entries.get(`kind/${id}`) ?? "Ingress"} ${id}`,
+  });
   for (const name of [host, host.replace(/^[^.]+/, "*")]) {
     const owner = entries.get(`passthrough/${name}`);
     if (secret === undefined && owner !== undefined) return { name, passthrough: sourceOf("annotation", owner) };

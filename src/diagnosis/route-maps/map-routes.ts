@@ -18,6 +18,8 @@ export interface MapRoute {
   /** The id of a route that is tried in order with others, because it has conditions or shares its key with them. */
   readonly candidate: string | undefined;
   readonly conditions: readonly Step[];
+  /** Only Traefik's rules have one. Their prefixes compare characters, and keep a trailing slash. */
+  readonly priority?: number;
   /** The encoded route. */
   readonly value: string;
 }
@@ -47,6 +49,16 @@ function parseKey(key: string, map: string): Location {
   return { scope, listener, match, path: match === "prefix" ? path.replace(/(?<=.)\/$/, "") : path, isGrpcCopy };
 }
 
+/** A rule with a priority names its kind of match, because it tests even a literal path with an expression. */
+function withPriority(route: MapRoute): MapRoute {
+  const step = route.conditions.find(({ name }) => name === "if_priority");
+  if (step === undefined) return route;
+  const { value, match, path = "" } = step.fields;
+  const rule = { ...route, priority: Number(value), conditions: route.conditions.filter((each) => each !== step) };
+  if (match !== "exact" && match !== "prefix") return rule;
+  return { ...rule, match, path, conditions: rule.conditions.filter(({ name }) => name !== "if_path") };
+}
+
 /** Yields the routes that match on a path alone, and then the candidates in their order. */
 export function* readMapRoutes(source: MapSource, data: RouteData): Generator<MapRoute> {
   for (const map of ["path-exact", "path-prefix", "gateway-paths"]) {
@@ -58,7 +70,7 @@ export function* readMapRoutes(source: MapSource, data: RouteData): Generator<Ma
     for (const candidate of data.candidateIds(list)) {
       const [, chain = "", value] = /^([^:]*):(.*)/.exec(source.candidate(candidate) ?? "") ?? [];
       if (value !== undefined) {
-        yield { ...parseKey(key, "candidate-lists"), candidate, conditions: data.steps(chain), value };
+        yield withPriority({ ...parseKey(key, "candidate-lists"), candidate, conditions: data.steps(chain), value });
       }
     }
   }

@@ -25,6 +25,9 @@ export interface RouteEntry {
   readonly conditions: readonly Step[];
   /** The Gateway listener that the route is attached to. Absent for routes on the ports that all hosts share. */
   readonly listener?: ListenerEntry | undefined;
+  /** Set for a route on only one of the shared ports. */
+  readonly scheme?: string | undefined;
+  readonly priority?: number | undefined;
   /** An encoded route, or the name of a backend. */
   readonly value: string;
 }
@@ -58,9 +61,14 @@ async function listModelEntries(maps: readonly PlanFile[], data: RouteData): Pro
       path: (pathCondition && patternOf(pathCondition)) ?? route.path,
       match: route.match,
       listener: listeners.get(route.listener ?? ""),
-      conditions: route.conditions.filter(({ name }) => name !== "if_path"),
+      conditions: route.conditions.filter(({ name }) => name !== "if_path" && name !== "if_port"),
+      scheme: route.conditions.find(({ name }) => name === "if_port")?.fields["value"],
+      priority: route.priority,
       value: route.value,
     });
+  });
+  await forEachSliced(read("ssl-streams"), ({ key: host, value }) => {
+    entries.push({ host, path: "/", match: "prefix", conditions: [], scheme: "https", value });
   });
   await forEachSliced(read("path-regex"), ({ key: path, value }) => {
     entries.push({ host: "", path, match: "regex", conditions: [], value });

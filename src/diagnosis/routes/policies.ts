@@ -22,6 +22,6 @@ export function listPolicies(flags: string, steps: readonly Step[]): string[] {
 
 /** Such as `header x-canary` or `method POST`. */
 export function describeCondition({ name, fields }: Step): string {
-  const subject = name === "if_unclaimed_host" ? "host" : name.replace(/^if_/, "");
+  const subject = name === "if_unclaimed_host" ? "host" : name.replace(/^if_(any_|other_)?/, "");
   return `${subject} ${fields["name"] ?? fields["pattern"] ?? fields["value"] ?? ""}`;
 }

@@ -140,7 +140,8 @@ export async function buildTable(
     objects.add(row.object);
   };
 
-  await forEachSliced(await listEntries(plan, data), ({ host, path, match, conditions, listener, value }) => {
+  await forEachSliced(await listEntries(plan, data), (entry) => {
+    const { host, path, match, conditions, listener, scheme, priority, value } = entry;
     const isEncoded = isEncodedRoute(value);
     const { backend, id, flags, chain } = isEncoded
       ? decodeRoute(value)
@@ -157,7 +158,7 @@ export async function buildTable(
       host,
       path,
       match: isDefaultRouteId(id) ? "default" : match,
-      conditions: conditions.map(describeCondition),
+      conditions: [...conditions.map(describeCondition), ...(scheme === undefined ? [] : [`port ${scheme}`]), ...(priority === undefined ? [] : [`priority ${priority}`])],
       port: listener?.port,
       object,
       routeId: id || undefined,

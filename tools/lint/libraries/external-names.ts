@@ -7,6 +7,12 @@ export const EXTERNAL_FIELDS: readonly string[] = [
   // Gateway API's status fields, and a keyword of OpenAPI. gateway/fields/known.yaml declares the fields of each spec.
   ...words("attachedListenerSets supportedFeatures maxProperties"),
   ...Object.keys(capabilitiesOf("3.4")),
+  // Traefik's routes and TLS objects.
+  ...words(`
+    alpnProtocols certificatesSecrets clientAuth clientAuthType defaultGeneratedCert disableHTTP2 forwardingTimeouts
+    ipAllowList ipWhiteList minVersion nativeLB passHostHeader rootCAs rootCAsSecrets secretNames serverName
+    serversTransport sniStrict sourceRange syntax weighted
+  `),
   // Types of watched resources.
   ...words("T EndpointsConditions"),
   // Results of template functions.
@@ -35,7 +41,7 @@ export const EXTERNAL_LUA_FIELDS: readonly string[] = [
     register_data_filter register_fetches register_filter register_init register_service register_task sec servers
     set_body_len set_map src srv_is_up Stopping table_gpc0 table_inc_gpc0 tcp unregister_data_filter usec wake_time
     frontends listeners Nbthread Pid thread yield
-    Warning
+    match_addr parse_addr Warning
   `),
   // Variables that NGINX snippets read.
   ...words(`

@@ -22,6 +22,7 @@ function objectOfRoute(id: string): string {
   const { kind, namespace, name } = parseRouteId(id);
   const known = kind
     .replace(/^ingress$/, "Ingress")
+    .replace(/^ingressroute$/, "IngressRoute")
     .replace(/^(http|grpc)route$/, (_, protocol: string) => `${protocol.toUpperCase()}Route`);
   return name === undefined ? `Route ${id}` : `${known} ${namespace}/${name}`;
 }

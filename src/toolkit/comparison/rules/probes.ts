@@ -28,12 +28,13 @@ function toPair(condition: Setting): [name: string, value: string] {
   return [valueOf(condition, "name"), valueOf(condition, "is_pattern") === "true" ? exampleTexts(value)[0]! : value];
 }
 
-/** A request from an unknown client that meets the rule's conditions. */
+/** A request that meets the rule's conditions, if possible from an unknown client. */
 export function plainProbe(rule: Rule, path = pathsOf(rule)[0]!): Probe {
   const { conditions, listener, passesThrough } = rule;
   const isGrpc = parseRouteId(rule.id).kind === "grpcroute";
-  const query = new URLSearchParams(ofKind(conditions, /^if_query$/).map(toPair)).toString();
-  const hostPattern = valueOf(ofKind(conditions, /^if_unclaimed_host$/)[0], "pattern");
+  const query = new URLSearchParams(ofKind(conditions, /^if_(any_)?query$/).map(toPair)).toString();
+  const hostPattern = rule.host === "" ? valueOf(ofKind(conditions, /^if_(unclaimed_)?host$/)[0], "pattern") : "";
+  const [client] = valueOf(ofKind(conditions, /^if_client$/)[0], "value").split("/");
   return {
     ...listener,
     host: exampleHost(hostPattern === "" ? rule.host : exampleTexts(hostPattern)[0]!),
@@ -41,9 +42,9 @@ export function plainProbe(rule: Rule, path = pathsOf(rule)[0]!): Probe {
     target: encodePath(path) + (query && `?${query}`),
     headers: {
       ...(isGrpc && { "content-type": "application/grpc" }),
-      ...Object.fromEntries(ofKind(conditions, /^if_header$/).map(toPair)),
+      ...Object.fromEntries(ofKind(conditions, /^if_(any_)?header$/).map(toPair)),
     },
-    client: OUTSIDER,
+    client: client || OUTSIDER,
     variant: "",
     passesThrough,
     isStream: rule.match === "stream",

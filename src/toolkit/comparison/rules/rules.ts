@@ -94,12 +94,14 @@ export async function listRules(version: Version, gateways: ReadonlyMap<number, 
       ...directivesOf(settings).flatMap(pathsOfDirective),
     ];
     const isGrpc = source.kind === "grpcroute";
-    const matcher = JSON.stringify([host, match, path, isGrpc, entry.conditions.map(({ text }) => text).sort()]);
+    const conditionTexts = entry.conditions.map(({ text }) => text).sort();
+    const matcher = JSON.stringify([host, match, path, isGrpc, conditionTexts, entry.priority]);
     // On the shared address, only the port tells a listener's protocol.
     const endsTls = own?.server === undefined ? own?.isTls : own.port === publicPort(extraContext, "https");
     const scheme = endsTls || source.kind === "tlsroute" ? "https" : "http";
     const listeners: Listener[] = own ? [{ scheme, port: own.port, gateway: gateways.get(own.podPort ?? 0) }] : shared;
-    return listeners.map((listener): Rule => {
+    const served = listeners.filter((listener) => entry.scheme === undefined || listener.scheme === entry.scheme);
+    return served.map((listener): Rule => {
       const isTls = listener.scheme === "https";
       const tunnel = isTls && kinds.has("passthrough") ? data.readMap("ssl-passthrough").get(host) : undefined;
       return {

@@ -1,5 +1,6 @@
-/** Reads what Ingresses and Gateway API objects refer to. They are not validated yet, so a field may hold anything. */
+/** Reads what routes and Gateway API objects refer to. They are not validated yet, so a field may hold anything. */
 import { isRecord } from "../../../common/json.ts";
+import { declaredHosts } from "../../../diagnosis/explain/index.ts";
 import type { KubeObject } from "../../../engine/stores/index.ts";
 
 export const GATEWAY_GROUP = "gateway.networking.k8s.io";
@@ -44,6 +45,8 @@ export const describeObject = ({ kind, metadata }: KubeObject): string => keyOf(
 
 export const isGatewayApi = ({ apiVersion }: KubeObject): boolean => apiVersion.startsWith("gateway.networking.");
 
+const isTraefikRoute = ({ kind }: KubeObject): boolean => kind === "IngressRoute" || kind === "IngressRouteTCP";
+
 /** Groups the references to the same object. The order of the input does not affect that of the groups. */
 export function groupByTarget<T extends Reference>(references: readonly T[]): [Reference, T[]][] {
   return [...Map.groupBy(references, ({ namespace, name }) => `${namespace}/${name}`)]
@@ -61,7 +64,7 @@ function resolve(reference: unknown, kind: string, { metadata }: KubeObject): Re
 /** The Services that are named at a path of the object's spec. */
 export function listServicesAt(object: KubeObject, path: string): BackendReference[] {
   return valuesAt(object.spec, path).flatMap((backend) => {
-    const port = integerAt(backend, "port") ?? integerAt(backend, "port.number") ?? stringsAt(backend, "port.name")[0];
+    const port = integerAt(backend, "port") ?? integerAt(backend, "port.number") ?? stringsAt(backend, "port.name")[0] ?? stringsAt(backend, "port")[0];
     return port === undefined ? [] : resolve(backend, "Service", object).map((target) => ({ ...target, port }));
   });
 }
@@ -69,6 +72,8 @@ export function listServicesAt(object: KubeObject, path: string): BackendReferen
 export function listBackends(object: KubeObject): BackendReference[] {
   const ofIngress = ["defaultBackend.service", "rules.http.paths.backend.service"];
   const ofRoute = ["backendRefs", "filters.requestMirror.backendRef", "filters.externalAuth.backendRef"];
+  if (isTraefikRoute(object)) return listServicesAt(object, "routes.services");
+  if (object.kind === "TraefikService") return listServicesAt(object, "weighted.services");
   if (object.kind !== "Ingress" && !isGatewayApi(object)) return [];
   const paths = object.kind === "Ingress" ? ofIngress : ofRoute.map((path) => `rules.${path}`);
   return paths.flatMap((path) => listServicesAt(object, path));
@@ -83,10 +88,11 @@ export function listParents(child: KubeObject): ParentReference[] {
   });
 }
 
-function listIngressCertificates({ spec, metadata: { namespace = "" } }: KubeObject): CertificateReference[] {
-  return valuesAt(spec, "tls").flatMap((entry) => {
+function listIngressCertificates(object: KubeObject): CertificateReference[] {
+  const { namespace = "" } = object.metadata;
+  return valuesAt(object.spec, "tls").flatMap((entry) => {
     const named = stringsAt(entry, "hosts");
-    const hosts = named.length > 0 ? named : stringsAt(spec, "rules.host");
+    const hosts = named.length > 0 ? named : declaredHosts(object);
     return stringsAt(entry, "secretName").map((name) => ({ namespace, name, hosts }));
   });
 }
@@ -97,7 +103,7 @@ export function listCertificates(objects: readonly KubeObject[]): CertificateRef
   const routeHostsOf = (parent: KubeObject): string[] =>
     (attached.get(describeObject(parent)) ?? []).flatMap(({ child }) => stringsAt(child.spec, "hostnames"));
   return objects.flatMap((object) => {
-    if (object.kind === "Ingress") return listIngressCertificates(object);
+    if (object.kind === "Ingress" || isTraefikRoute(object)) return listIngressCertificates(object);
     return (isGatewayApi(object) ? valuesAt(object.spec, "listeners") : []).flatMap((listener) => {
       const named = stringsAt(listener, "hostname");
       return valuesAt(listener, "tls.certificateRefs")

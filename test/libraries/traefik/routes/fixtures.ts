@@ -1,6 +1,6 @@
 /** Pods and short forms for the tests of Traefik's routes. In a rule, single quotes stand for backticks. */
 import { ingress, startBackend, workload } from "../../harness/index.ts";
-import { ingressRoute, rule, traefikAnnotations } from "../objects.ts";
+import { ingressRoute, rule, traefikAnnotations, traefikObject } from "../objects.ts";
 
 export const startPods = async (...ids) =>
   (await Promise.all(ids.map((id) => startBackend(id)))).flatMap((pod) => workload(pod));
@@ -22,3 +22,7 @@ export const outcome = (response) => response.outcome;
 
 /** The Events of `Kind namespace/name`, as one text. */
 export const eventsOf = ({ events }, object) => events.filter((event) => event.includes(` ${object}: `)).join("\n");
+
+/** An IngressRouteTCP with one rule. */
+export const streamRoute = (id, { kind: _, ...route }, tls) =>
+  traefikObject("IngressRouteTCP", id, { entryPoints: ["websecure"], routes: [route], tls });

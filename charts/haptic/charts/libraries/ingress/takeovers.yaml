@@ -53,7 +53,11 @@ templateSnippets:
           metadata := map[string]any{"namespace": owner.namespace, "name": owner.name, "uid": owner.uid}
           const format = "Passthrough takes all TLS connections for %q, also those for another namespace's paths."
           message := sprintf(format, claim.host) + " Use a host of its own."
-          recordEvent(merge(claim.owner, map[string]any{"metadata": metadata}), "PassthroughConflict", message)
+          object := map[string]any{
+            "apiVersion": dig_string(owner, "networking.k8s.io/v1", "apiVersion"),
+            "kind": dig_string(owner, "Ingress", "kind"), "metadata": metadata,
+          }
+          recordEvent(object, "PassthroughConflict", message)
         }
       -%%}
 

@@ -64,6 +64,9 @@ templateSnippets:
           choice, entry := ChoiceOf(ingress, "closed", ""), ""
           if not isClosed {
             choice = merge(ChoiceOf(ingress, "annotation", ""), TLSChoice{uid: ingress.metadata.uid})
+            if ingress.kind != "Ingress" {
+              choice = merge(choice, map[string]any{"apiVersion": ingress.apiVersion, "kind": ingress.kind})
+            }
             entry = sprintf("passthrough/%s %s/%s\n", host, choice.namespace, choice.name)
           }
           shared.PublishRanked("host-passthrough", host, precedence, choice)

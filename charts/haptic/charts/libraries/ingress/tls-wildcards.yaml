@@ -55,14 +55,14 @@ templateSnippets:
           protocols := join(toStringSlice(s["tls-alpn"]), ",")
           return map[string]any{
             "ciphers": s["ssl-ciphers"], "ciphersuites": s["ssl-ciphersuites"], "alpn": protocols,
-            // Only a TLSOption of the traefik library sets the versions.
-            "ssl-min-ver": s["haptic-tls-min"], "ssl-max-ver": s["haptic-tls-max"],
+            // No annotation sets the versions, only a TLSOption of the traefik library.
+            "ssl-min-ver": s.tlsMinVersion, "ssl-max-ver": s.tlsMaxVersion,
           }
         }
 
         // `s` holds an Ingress's settings.
         var HasTLSSettings = func(s any) bool {
-          hasVersions := s["haptic-tls-min"] or s["haptic-tls-max"]
+          hasVersions := s.tlsMinVersion or s.tlsMaxVersion
           return s["auth-tls-secret"] or s["ssl-ciphers"] or s["ssl-ciphersuites"] or s["tls-alpn"] or hasVersions
         }
 

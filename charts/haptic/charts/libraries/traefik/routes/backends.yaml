@@ -117,7 +117,9 @@ templateSnippets:
             flags, problem := TransportTLS(transport, port.externalName)
             if problem != "" {
               return problem
-            } else if regex_search(port.name + " " + port.appProtocol, `grpc| h2$`) and not transport.spec.disableHTTP2 {
+            }
+            isGRPC := regex_search(port.name + " " + port.appProtocol, `grpc| h2$`)
+            if isGRPC and not transport.spec.disableHTTP2 {
               flags += " alpn h2"
             }
             serverOpts["protocol"], serverOpts["flags"] = "http", append([]any{flags}, toSlice(serverOpts.flags)...)

@@ -57,6 +57,7 @@ templateSnippets:
       {%- import "util-route-owner" for OwnerID -%}
       {%- import "util-traefik-entry-points" for PortsOf -%}
       {%- import "util-traefik-fields" for CheckFields, CloseRoute -%}
+      {%- import "util-traefik-ingress-view" for PublishKind -%}
       {%- import "util-traefik-matches" for HostCondition, RuleMatch -%}
       {%- import "util-traefik-middlewares" for MiddlewareSteps, MiddlewareUse -%}
       {%- import "util-traefik-publish" for PriorityOf, PublishMatch, Router, TopPriority -%}
@@ -76,7 +77,8 @@ templateSnippets:
         }
 
         var checkSpec = func(object any) bool {
-          isTLSKnown := CheckFields(object, "spec.tls", object.spec.tls, "secretName options store", "certResolver domains")
+          const ofACME = "certResolver domains"
+          isTLSKnown := CheckFields(object, "spec.tls", object.spec.tls, "secretName options store", ofACME)
           return CheckFields(object, "spec", object.spec, "entryPoints ingressClassName routes tls", "") and isTLSKnown
         }
 
@@ -165,6 +167,9 @@ templateSnippets:
           }
           for host in read.ClosedHosts | reject(each => each == "" or IsReserved(view, each)) {
             closeHost(read, host)
+          }
+          if view.spec.tls or option.Settings {
+            PublishKind(object)
           }
           claims := PublishCertificates(view, map[string]any{"ownAnnotations": own}, AgeRank(object))
           if named := claims | reject(claim => hasPrefix(claim.key, "*")); named {

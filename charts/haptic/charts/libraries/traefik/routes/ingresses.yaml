@@ -199,7 +199,8 @@ templateSnippets:
         if match.Host != "" {
           parts = append(parts, "Host(`" + match.Host + "`)")
         }
-        if base := trimSuffix(match.Path, "/"); extraContext.traefik.strictPrefixMatching and match.PathType == "prefix" and base != "" {
+        base := trimSuffix(match.Path, "/")
+        if extraContext.traefik.strictPrefixMatching and match.PathType == "prefix" and base != "" {
           matches = []RuleMatch{
             {Host: match.Host, PathType: "exact", Path: base}, {Host: match.Host, PathType: "prefix", Path: base + "/"},
           }

@@ -4,6 +4,7 @@ templateSnippets:
   util-traefik-ingress-view:
     template: |
       {%- import "util-certificates" for CertificateNames, Covers, LoadCertificate, NamesCover -%}
+      {%- import "util-publish" for MapEntry -%}
       {%- import "util-traefik-watches" for TraefikObject -%}
       {%%
         // Whether the object has our class, and has no twin in the current API group.
@@ -38,6 +39,12 @@ templateSnippets:
           }
           names := CertificateNames(certificate) | filter(name => covered | filter(h => NamesCover([]string{name}, h)))
           return toStringSlice(unique(append(covered, names...)))
+        }
+
+        // Tells `haptic explain` that a TLS decision with this name is not an Ingress's.
+        var PublishKind = func(object any) {
+          key := join_key("/", "kind", object.metadata.namespace, object.metadata.name)
+          MapEntry("annotation-data.map", key, object.kind, key)
         }
 
         var IngressView = func(object any, hosts []string) any {
@@ -89,14 +96,15 @@ templateSnippets:
           if len(host) <= 253 and regex_search(host, `^((\*\.)?\w[-\w.]*)?$`) {
             return true
           }
-          problem := sprintf("%s.match: the host %q is not served.", field, abbreviate(host, 300))
+          problem := field + sprintf(".match: the host %q is not served.", abbreviate(host, 300))
           recordEvent(object, "InvalidHost", problem + " Use a DNS name without a port.")
           return false
         }
 
         var ReadIngressRoute = func(object any) IngressRoute {
           named, hasTLS := toStringSlice(object.spec.entryPoints), not isNil(object.spec.tls)
-          read := IngressRoute{Object: object, EntryPoints: SelectEntryPoints(object, "spec.entryPoints", named, hasTLS)}
+          read := IngressRoute{Object: object}
+          read.EntryPoints = SelectEntryPoints(object, "spec.entryPoints", named, hasTLS)
           hosts, remaining, closesAll := []string{}, maxMatchers, false
           for position, spec := range toSlice(object.spec.routes) | filter(each => read.EntryPoints) {
             rule, text := Rule{position, sprintf("spec.routes[%d]", position), spec, nil}, tostring(spec.match)

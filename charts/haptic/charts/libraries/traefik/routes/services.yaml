@@ -43,8 +43,8 @@ templateSnippets:
           visit = func(parent leaf, children []any, depth int) bool {
             count += len(children)
             if not children or depth > maxDepth or count > maxReferences {
-              const format = "%s.services is empty, has a cycle or leads to more than %d Services. Correct the list"
-              ReportClosed(object, "InvalidBackend", sprintf(format, parent.Field, maxReferences))
+              const format = ".services is empty, has a cycle or leads to more than %d Services. Correct the list"
+              ReportClosed(object, "InvalidBackend", parent.Field + sprintf(format, maxReferences))
               return false
             }
             total := 0.0
@@ -52,7 +52,7 @@ templateSnippets:
               total += weightOf(child)
             }
             for i, spec := range children {
-              child := leaf{parent.From, spec, sprintf("%s.services[%d]", parent.Field, i), parent.Share}
+              child := leaf{parent.From, spec, parent.Field + sprintf(".services[%d]", i), parent.Share}
               // Traefik ignores the weight of a rule's only Service.
               if len(children) > 1 or depth > 0 {
                 child.Share *= weightOf(spec) / max(total, 1.0)
@@ -91,7 +91,8 @@ templateSnippets:
           } else if extraContext.traefik.allowCrossNamespace {
             return service.namespace
           }
-          ReportClosed(object, "InvalidBackend", field + ": the Service is in another namespace. " + CrossNamespaceAdvice)
+          problem := field + ": the Service is in another namespace. "
+          ReportClosed(object, "InvalidBackend", problem + CrossNamespaceAdvice)
           return ""
         }
 

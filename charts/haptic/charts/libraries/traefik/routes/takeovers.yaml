@@ -23,7 +23,8 @@ templateSnippets:
           }
         }
         for key in shared.SelectValues("routes", "claim-keys/" + owner) {
-          if winner, _ := shared.Select("routes", "request-claims", key); winner.namespace != object.metadata.namespace {
+          winner, _ := shared.Select("routes", "request-claims", key)
+          if winner.namespace != object.metadata.namespace {
             const format = "An older route of another namespace already serves %q. Remove one of the two."
             recordEvent(object, "RouteConflict", sprintf(format, tostring(winner.host) + winner.path))
           }

@@ -26,7 +26,7 @@ templateSnippets:
             first := matchers[0]
             isName := first.Name == "hostsni" and not first.IsNegated and len(first.Arguments) == 1
             if len(matchers) > 1 or not isName or rule.Hosts not contains toLower(first.Arguments[0]) {
-              ReportClosed(object, "InvalidRule", field + ".match is not supported. Use only HostSNI with names, and ||")
+              ReportClosed(object, "InvalidRule", field + ".match is not supported. Use only HostSNI with names")
               rule.IsClosed = true
             }
           }
@@ -42,7 +42,8 @@ templateSnippets:
           if not entryPoints {
             return StreamRoute{}
           } else if isNil(object.spec.tls) {
-            recordEvent(object, "UnsupportedField", "spec.tls is missing, so nothing is served. Use a TCPRoute.", "error")
+            const message = "spec.tls is missing, so nothing is served. Use a TCPRoute."
+            recordEvent(object, "UnsupportedField", message, "error")
             return StreamRoute{}
           }
           read := StreamRoute{Object: object}
@@ -92,10 +93,12 @@ templateSnippets:
       {%- import "ingress-certificates" for PublishCertificates -%}
       {%- import "util-names" for AgeRank -%}
       {%- import "util-traefik-read-tcp" for ReadStreamRoute -%}
+      {%- import "util-traefik-ingress-view" for PublishKind -%}
       {%- import "util-traefik-tcp" for PublishStreamRule -%}
       {%- import "util-traefik-tls-options" for WithTLSOption -%}
       {%%-
         if read := ReadStreamRoute(item); read.Rules {
+          PublishKind(item)
           for rule in read.Rules {
             PublishStreamRule(read, rule)
           }
@@ -115,6 +118,7 @@ templateSnippets:
       {%- import "util-read-annotations" for ReadLayers -%}
       {%- import "util-route" for EncodeRoute, Route -%}
       {%- import "util-route-draft" for RouteDraft -%}
+      {%- import "util-route-filters" for Filter -%}
       {%- import "util-route-owner" for OwnerID -%}
       {%- import "util-route-rules" for Rule -%}
       {%- import "util-service-backend" for UseService -%}
@@ -136,7 +140,7 @@ templateSnippets:
               problem = "is not supported. Use only ipAllowList, with addresses or CIDRs"
             }
             if problem != "" {
-              ReportClosed(object, "InvalidRule", sprintf("%s.middlewares[%d] %s", rule.Field, i, problem))
+              ReportClosed(object, "InvalidRule", rule.Field + sprintf(".middlewares[%d] %s", i, problem))
               return nil, false
             }
             for network in networks {
@@ -235,7 +239,7 @@ templateSnippets:
             age, _ := shared.Select("route-inputs", "traefik-stream-ages", namespace + " " + host)
             rank := sprintf("%v %017d %s", age, TopPriority - PriorityOf(rule.Spec), AgeRank(view))
             route := RouteDraft{ID: OwnerID(view.kind, view) + "/tls", Host: host, Path: "/", Match: "prefix"}
-            value := EncodeRoute(Route{ID: route.ID, Backend: backend})
+            value := EncodeRoute(Route{ID: route.ID, Backend: backend, Steps: Filter("passthrough")})
             MapEntry("ssl-passthrough.map", host, firstHop, rank)
             MapEntry("annotation-data.map", "namespace/" + firstHop, namespace, rank)
             MapEntry("ssl-streams.map", host, value, rank)
@@ -253,8 +257,9 @@ templateSnippets:
       {% import "util-internal-socket" for InternalSocket %}
       {% import "util-register-map" for RegisterMap %}
       {% import "util-route-fields" for RouteFields %}
-      {% routes := RegisterMap("ssl-streams.map", incremental_ranked_text_fragment("routes", "ssl-streams.map"), false) %}
-      {% planRegistry.MapFields("ssl-streams.map", RouteFields()) %}
+      {% const name = "ssl-streams.map" -%}
+      {% routes := RegisterMap(name, incremental_ranked_text_fragment("routes", name), false) %}
+      {% planRegistry.MapFields(name, RouteFields()) %}
       {% if incremental_value_count("routes", "traefik-decrypts") > 0 %}
       {% lookup := "map_str(" + routes + "),field(2,:)" %}
 

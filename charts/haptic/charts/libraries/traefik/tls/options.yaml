@@ -33,7 +33,7 @@ templateSnippets:
         // Each of these returns the problem and its fix, or "".
         var readCiphers = func(spec any, option *TLSOption) string {
           // Traefik cannot restrict the suites of TLS 1.3 either.
-          suites := toStringSlice(spec.cipherSuites) | reject(each => regex_search(each, `^TLS_(AES|CHACHA20|FALLBACK)_`))
+          suites := toStringSlice(spec.cipherSuites) | reject(each => regex_search(each, `^TLS_(AES|CHACHA|FALLBACK)`))
           ciphers := suites | map(each => cipherName(each)) | reject(name => name == "")
           if suites and not ciphers {
             return "cipherSuites has no suite that HAProxy offers. Add one with AES or CHACHA20"
@@ -54,10 +54,10 @@ templateSnippets:
             case not regex_search(version, `^TLSv1\.[0-3]$`) or bound == "max" and version < lowest:
               return bound + "Version is invalid or too low. Use VersionTLS12 or VersionTLS13"
             case bound == "min" and version > lowest:
-              option.Settings["haptic-tls-min"], lowest = version, version
+              option.Settings, lowest = merge(option.Settings, map[string]any{"tlsMinVersion": version}), version
               option.Flags = append(option.Flags, "min-" + version)
             case bound == "max" and version != "TLSv1.3":
-              option.Settings["haptic-tls-max"] = version
+              option.Settings = merge(option.Settings, map[string]any{"tlsMaxVersion": version})
             }
           }
           return ""
@@ -70,8 +70,9 @@ templateSnippets:
           if mode == "NoClientCert" or mode == "RequestClientCert" or mode == "" and not secrets {
             return ""
           }
-          modes := map[string]string{"": "required", "VerifyClientCertIfGiven": "optional"}
-          modes["RequireAndVerifyClientCert"] = "required"
+          modes := map[string]string{
+            "": "required", "RequireAndVerifyClientCert": "required", "VerifyClientCertIfGiven": "optional",
+          }
           if modes not contains mode or not secrets {
             return "clientAuth must verify certificates. Give it secretNames, and RequireAndVerifyClientCert or " +
               "VerifyClientCertIfGiven"
@@ -171,7 +172,9 @@ templateSnippets:
     template: |
       {% import "util-reason" for Reason %}
       {% const refuse = "http-request return status 421 if { var(txn.route_flags) -m sub" -%}
-      {% older := map[string]string{"TLSv1.1": "TLSv1", "TLSv1.2": "TLSv1 TLSv1.1", "TLSv1.3": "TLSv1 TLSv1.1 TLSv1.2"} %}
+      {% older := map[string]string{
+        "TLSv1.1": "TLSv1", "TLSv1.2": "TLSv1 TLSv1.1", "TLSv1.3": "TLSv1 TLSv1.1 TLSv1.2",
+      } %}
           # A TLSOption holds for a request even if its connection was made for another host.
       {% for version in keys(older) | filter(each => each > tostring(extraContext.minTLSVersion)) %}
           {{ refuse }} ,min-{{ version }}, } { ssl_fc_protocol {{ older[version] }} } {{ Reason("misdirected") }}

@@ -42,7 +42,7 @@ templateSnippets:
       {%%-
         var object any = item
         if object.metadata.name == "default" and not IsOperatorsDefault(object) {
-          const format = "This %s is not the cluster's default. Name its namespace in extraContext.traefik.tlsNamespace."
+          const format = "This %s is no cluster default. Name its namespace in extraContext.traefik.tlsNamespace."
           recordEvent(object, "TLSDefaultIgnored", sprintf(format, object.kind))
         }
         if object.kind != "TLSStore" or not IsOperatorsDefault(object) {
@@ -71,9 +71,11 @@ templateSnippets:
     template: |
       {%- import "ingress-certificates" for PublishCertificates -%}
       {%- import "util-names" for AgeRank -%}
+      {%- import "util-traefik-ingress-view" for PublishKind -%}
       {%- import "util-traefik-store" for IsOperatorsDefault, StoreView -%}
       {%%-
         if IsOperatorsDefault(item) {
+          PublishKind(item)
           _ = PublishCertificates(StoreView(item), map[string]any{}, AgeRank(item))
         }
       -%%}
