@@ -33,7 +33,9 @@ export function declaredHosts(object: KubeObject): string[] {
 /** A wildcard covers one label in an Ingress or IngressRoute, and any number in Gateway API. */
 export function namesHost(object: KubeObject, host: string): boolean {
   const covers = (name: string): boolean =>
-    object.kind.startsWith("Ingress") ? name === host.replace(/^[^.]+/, "*") : name[0] === "*" && host.endsWith(name.slice(1));
+    object.kind.startsWith("Ingress")
+      ? name === host.replace(/^[^.]+/, "*")
+      : name[0] === "*" && host.endsWith(name.slice(1));
   return declaredHosts(object).some((name) => name.toLowerCase() === host || covers(name));
 }
 

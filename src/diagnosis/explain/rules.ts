@@ -49,7 +49,8 @@ export function listRules(data: RouteData, { log, candidates }: Observation, isG
     if (entry.match === "exact") return path === entry.path;
     return entry.priority === undefined ? isBelow(entry) : path.startsWith(entry.path);
   };
-  const describeMiss = (entry: MapRoute): string => (entry.match === "exact" && isBelow(entry) ? EXACT_ONLY : OTHER_PATH);
+  const describeMiss = (entry: MapRoute): string =>
+    entry.match === "exact" && isBelow(entry) ? EXACT_ONLY : OTHER_PATH;
   const ofHost = [...readMapRoutes(blockingSource(data), data)].filter(
     ({ listener, scope }) => listener === log.gateway_listener_id && coversHost(scope),
   );

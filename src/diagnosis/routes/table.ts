@@ -158,7 +158,11 @@ export async function buildTable(
       host,
       path,
       match: isDefaultRouteId(id) ? "default" : match,
-      conditions: [...conditions.map(describeCondition), ...(scheme === undefined ? [] : [`port ${scheme}`]), ...(priority === undefined ? [] : [`priority ${priority}`])],
+      conditions: [
+        ...conditions.map(describeCondition),
+        ...(scheme === undefined ? [] : [`port ${scheme}`]),
+        ...(priority === undefined ? [] : [`priority ${priority}`]),
+      ],
       port: listener?.port,
       object,
       routeId: id || undefined,

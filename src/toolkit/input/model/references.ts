@@ -64,7 +64,11 @@ function resolve(reference: unknown, kind: string, { metadata }: KubeObject): Re
 /** The Services that are named at a path of the object's spec. */
 export function listServicesAt(object: KubeObject, path: string): BackendReference[] {
   return valuesAt(object.spec, path).flatMap((backend) => {
-    const port = integerAt(backend, "port") ?? integerAt(backend, "port.number") ?? stringsAt(backend, "port.name")[0] ?? stringsAt(backend, "port")[0];
+    const port =
+      integerAt(backend, "port") ??
+      integerAt(backend, "port.number") ??
+      stringsAt(backend, "port.name")[0] ??
+      stringsAt(backend, "port")[0];
     return port === undefined ? [] : resolve(backend, "Service", object).map((target) => ({ ...target, port }));
   });
 }

@@ -15,10 +15,17 @@ const pair = [await startBackend("one"), await startBackend("two")];
 
 function annotatedService(name, pods, annotations = {}) {
   const sliceOf = ({ port, address, name: pod }) =>
-    endpointSlice(name, { ports: [{ name: "http", port }], endpoints: [{ addresses: [address], targetRef: { name: pod } }] }, pod);
+    endpointSlice(
+      name,
+      { ports: [{ name: "http", port }], endpoints: [{ addresses: [address], targetRef: { name: pod } }] },
+      pod,
+    );
   return [service(name, undefined, { annotations: traefikAnnotations(annotations) }), ...pods.map(sliceOf)];
 }
-const annotatedSite = (name, ...rest) => [traefikIngress(name, { [`${name}.test/`]: name }), annotatedService(name, ...rest)];
+const annotatedSite = (name, ...rest) => [
+  traefikIngress(name, { [`${name}.test/`]: name }),
+  annotatedService(name, ...rest),
+];
 
 const viaTransport = (name, spec, backend = { name: "secure", scheme: "https" }) => [
   traefikObject("ServersTransport", name, spec),
@@ -37,7 +44,9 @@ const common = [
 const objects = [
   common,
   traefikClass,
-  [secure, mutual, h2c, await startBackend("silent", { handle: () => new Promise(() => {}) })].map((pod) => workload(pod)),
+  [secure, mutual, h2c, await startBackend("silent", { handle: () => new Promise(() => {}) })].map((pod) =>
+    workload(pod),
+  ),
   opaque("ca", { "tls.ca": authority.certificate }),
   opaque("wrong-ca", { "ca.crt": (await issue(["pod.internal"])).ca }),
   configMap("ca", { "ca.crt": authority.certificate }),
@@ -60,7 +69,11 @@ const objects = [
   viaTransport("insecure", { insecureSkipVerify: true }),
   viaTransport("verified", verified),
   viaTransport("by-map", { ...verified, rootCAs: [{ configMap: "ca" }] }),
-  viaTransport("mutual", { serverName: "pod.internal", rootCAsSecrets: ["ca"], certificatesSecrets: ["client"] }, { name: "mutual", scheme: "https" }),
+  viaTransport(
+    "mutual",
+    { serverName: "pod.internal", rootCAsSecrets: ["ca"], certificatesSecrets: ["client"] },
+    { name: "mutual", scheme: "https" },
+  ),
   viaTransport("wrong-name", { ...verified, serverName: "other.internal" }),
   viaTransport("wrong-ca", { ...verified, rootCAs: [{ secret: "wrong-ca" }] }),
   viaTransport("no-ca", { ...verified, rootCAs: [{ secret: "absent" }] }),
@@ -68,7 +81,10 @@ const objects = [
   viaTransport("text", { ...verified, serverName: "a) verify none #" }),
   viaTransport("uri", { ...verified, peerCertURI: "spiffe://test/pod" }),
   viaTransport("timeout", { forwardingTimeouts: { responseHeaderTimeout: "0.1s" } }, { name: "silent" }),
-  annotatedSite("a-https", [secure], { "service.serversscheme": "https", "service.serverstransport": "default-verified@kubernetescrd" }),
+  annotatedSite("a-https", [secure], {
+    "service.serversscheme": "https",
+    "service.serverstransport": "default-verified@kubernetescrd",
+  }),
   annotatedSite("a-file", [secure], { "service.serversscheme": "https", "service.serverstransport": "skip@file" }),
   annotatedSite("a-h2c", [h2c], { "service.serversscheme": "h2c" }),
   annotatedSite("a-host", pair, { "service.passhostheader": false }),
@@ -85,12 +101,27 @@ const isServed = ({ echo }) => echo !== undefined;
 differentialSuite("Traefik's services", { objects, hapticOnly, extraContext: asTraefik }, (test) => {
   test("ports, schemes and transports reach the same pods", async ({ same }) => {
     const names = ["named", "h2c", "insecure", "verified", "by-map", "mutual", "a-https", "a-h2c", "tuned"];
-    const answers = await same(names.map((name) => `${name}.test`), ({ echo }) => echo && [echo.service, echo.httpVersion]);
+    const answers = await same(
+      names.map((name) => `${name}.test`),
+      ({ echo }) => echo && [echo.service, echo.httpVersion],
+    );
     assert.ok(answers.every(Array.isArray));
   });
 
   test("a pod that cannot be verified, or may not be named, gets no request", async ({ same }) => {
-    const names = ["by-port", "wrong-name", "wrong-ca", "no-ca", "system", "text", "uri", "a-file", "far", "missing", "cycle"];
+    const names = [
+      "by-port",
+      "wrong-name",
+      "wrong-ca",
+      "no-ca",
+      "system",
+      "text",
+      "uri",
+      "a-file",
+      "far",
+      "missing",
+      "cycle",
+    ];
     assert.not.ok((await same(requestsFor(...names), isServed)).includes(true));
   });
 
@@ -126,7 +157,9 @@ differentialSuite("Traefik's services", { objects, hapticOnly, extraContext: asT
 
   test("a sticky cookie keeps a client on its pod", async ({ proxy, traefik, same }) => {
     const requests = requestsFor("sticky", "a-sticky");
-    await same(requests, ({ headers }) => headers["set-cookie"][0].toLowerCase().replace(/=\w+/, "").split("; ").sort());
+    await same(requests, ({ headers }) =>
+      headers["set-cookie"][0].toLowerCase().replace(/=\w+/, "").split("; ").sort(),
+    );
     for (const each of [traefik, proxy]) {
       for (const request of requests) {
         const first = await each.request(request);
@@ -137,7 +170,9 @@ differentialSuite("Traefik's services", { objects, hapticOnly, extraContext: asT
   });
 
   test("passHostHeader: false hides the client's host", async ({ same }) => {
-    const answers = await same(requestsFor("own-host", "a-host", "named"), ({ echo }) => echo.headers.host.endsWith(".test"));
+    const answers = await same(requestsFor("own-host", "a-host", "named"), ({ echo }) =>
+      echo.headers.host.endsWith(".test"),
+    );
     assert.equal(answers, [false, false, true]);
   });
 

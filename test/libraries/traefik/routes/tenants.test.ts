@@ -35,7 +35,10 @@ const objects = [
   ingress("beside", { "unclosed.test/ingress": "web" }),
   ingressRoute("alone", [when("Host('alone.test') &&"), when("Host('sibling.test')")]),
   ingressRoute("nameless", [when("Host('nameless.test')"), when("PathPrefix(/admin)")]),
-  ingressRoute("many", times(600, (index) => when(`Host('many.test') && PathPrefix('/${index}')`))),
+  ingressRoute(
+    "many",
+    times(600, (index) => when(`Host('many.test') && PathPrefix('/${index}')`)),
+  ),
   ingressRoute("shop", [
     when("Host('shop.test')"),
     when("Host('shop.test') && PathPrefix('/lost')", "absent"),
@@ -46,13 +49,21 @@ const objects = [
   traefikIngress("typo", { "shop.test/typo": "web" }, { "router.middleware": "default-auth@kubernetescrd" }),
   closedFormOf(ingressRoute("rejected", [when("Host('shop.test') && PathPrefix('/rejected')")])),
   closedFormOf(traefikIngress("rejected", { "shop.test/ingress": "web" })),
-  ingressRoute("office", [when("Host('shop.test') && PathPrefix('/office')")], {}, native({ "allowlist-source-range": "10.0.0.0/8" })),
+  ingressRoute(
+    "office",
+    [when("Host('shop.test') && PathPrefix('/office')")],
+    {},
+    native({ "allowlist-source-range": "10.0.0.0/8" }),
+  ),
   ingress("plain", { "plain.test/": "web" }),
-  { ...ingressRoute("former", [when("Host('former.test', 'other.test')")]), apiVersion: "traefik.containo.us/v1alpha1" },
+  {
+    ...ingressRoute("former", [when("Host('former.test', 'other.test')")]),
+    apiVersion: "traefik.containo.us/v1alpha1",
+  },
   ingressRoute("b/greedy", [
     when("HostRegexp('.+')", "web", TOP),
     when("Host('shop.test') || Host('plain.test')", "web", TOP),
-    when("Host('shop.test') && PathPrefix('/b')"),
+    when("Host('sibling.test') && (PathPrefix('/b') || Path('/'))"),
   ]),
   site("victim"),
   ingressRoute("b/broken", [when("Host('victim.test') && (")]),
@@ -60,41 +71,79 @@ const objects = [
   ingress("b/stream", { "former.test/x": "web" }, {}, native({ "ssl-passthrough": true })),
 ];
 
-explainedSuite("IngressRoutes of several tenants", (version) => withTraefik({ version, extraContext: asTraefik }).put(objects), (test) => {
-  for (const [name, [, message]] of Object.entries(BAD_RULES)) {
-    test(`a rule that cannot be read closes its host, and says why (${name})`, async ({ proxy, rendered }) => {
-      await assertRoutes(proxy, { [`${name}.test/admin`]: 503 });
-      assert.match(eventsOf(rendered, `IngressRoute default/bad-${name}`), /^InvalidRule .*spec.routes\[0\].match/);
-      assert.match(eventsOf(rendered, `IngressRoute default/bad-${name}`), message);
+explainedSuite(
+  "IngressRoutes of several tenants",
+  (version) => withTraefik({ version, extraContext: asTraefik }).put(objects),
+  (test) => {
+    for (const [name, [, message]] of Object.entries(BAD_RULES)) {
+      test(`a rule that cannot be read closes its host, and says why (${name})`, async ({ proxy, rendered }) => {
+        await assertRoutes(proxy, { [`${name}.test/admin`]: 503 });
+        assert.match(eventsOf(rendered, `IngressRoute default/bad-${name}`), /^InvalidRule .*spec.routes\[0\].match/);
+        assert.match(eventsOf(rendered, `IngressRoute default/bad-${name}`), message);
+      });
+    }
+
+    test("it closes its namespace's routes for that host, or else its object's hosts", ({ proxy }) =>
+      assertRoutes(proxy, {
+        "unclosed.test/ingress": 503,
+        "alone.test/": 503,
+        "sibling.test/x": "web",
+        "nameless.test/": 503,
+        "many.test/1": 503,
+        "victim.test/": "web",
+      }));
+
+    test("a rule that cannot be enforced answers 503 for its own matches only", ({ proxy }) =>
+      assertRoutes(proxy, {
+        "shop.test/": "web",
+        "shop.test/lost": 503,
+        "shop.test/file": 503,
+        "shop.test/new": 503,
+        "shop.test/typo": 503,
+        "child.test/": 503,
+      }));
+
+    test("a quarantined object keeps its matches, and answers 503", ({ proxy }) =>
+      assertRoutes(proxy, { "shop.test/rejected": 503, "shop.test/ingress2": 503 }));
+
+    test("no spelling of a path avoids its rule's guard", ({ proxy }) =>
+      assertRoutes(proxy, {
+        "shop.test/office": 403,
+        "shop.test//%6fffice": 403,
+        "shop.test/;a/office": 403,
+        "shop.test/x/../office": 400,
+      }));
+
+    test("no priority and no passthrough beats another namespace's older rule, but a longer or exact path does", async ({
+      proxy,
+      rendered,
+    }) => {
+      const kept = { "shop.test/": "web", "plain.test/": "web", "victim.test/": "web", "former.test/": "web" };
+      await assertRoutes(
+        proxy,
+        { ...kept, "sibling.test/b": "b/web", "sibling.test/": "b/web", "free.test/": "b/web" },
+        true,
+      );
+      assert.match(eventsOf(rendered, "IngressRoute b/greedy"), /RouteConflict .*"shop.test\/"/);
+      assert.match(eventsOf(rendered, "IngressRoute default/alone"), /RouteTakenOver/);
     });
-  }
-
-  test("it closes its namespace's routes for that host, or else its object's hosts", ({ proxy }) =>
-    assertRoutes(proxy, { "unclosed.test/ingress": 503, "alone.test/": 503, "sibling.test/": "web", "nameless.test/": 503, "many.test/1": 503, "victim.test/": "web" }));
-
-  test("a rule that cannot be enforced answers 503 for its own matches only", ({ proxy }) =>
-    assertRoutes(proxy, { "shop.test/": "web", "shop.test/lost": 503, "shop.test/file": 503, "shop.test/new": 503, "shop.test/typo": 503, "child.test/": 503 }));
-
-  test("a quarantined object keeps its matches, and answers 503", ({ proxy }) =>
-    assertRoutes(proxy, { "shop.test/rejected": 503, "shop.test/ingress2": 503 }));
-
-  test("no spelling of a path avoids its rule's guard", ({ proxy }) =>
-    assertRoutes(proxy, { "shop.test/office": 403, "shop.test//%6fffice": 403, "shop.test/;a/office": 403, "shop.test/x/../office": 400 }));
-
-  test("no priority and no passthrough beats another namespace's older rule, but a longer path does", async ({ proxy, rendered }) => {
-    const kept = { "shop.test/": "web", "plain.test/": "web", "victim.test/": "web", "former.test/": "web" };
-    await assertRoutes(proxy, { ...kept, "shop.test/b": "b/web", "free.test/": "b/web" }, true);
-    assert.match(eventsOf(rendered, "IngressRoute b/greedy"), /RouteConflict .*"shop.test\/"/);
-    assert.match(eventsOf(rendered, "IngressRoute default/shop"), /RouteTakenOver/);
-  });
-});
+  },
+);
 
 const certificate = secret("own", await issue(["shop.test"]));
-const strict = { reserveHosts: true, routeDefaults: { "allowlist-source-range": "127.0.5.0/24", "response-set-header": "X-A b" } };
+const strict = {
+  reserveHosts: true,
+  routeDefaults: { "allowlist-source-range": "127.0.5.0/24", "response-set-header": "X-A b" },
+};
 trafficSuite(
   "IngressRoutes with the operator's settings",
   (version) =>
-    withTraefik({ version, extraContext: strict, libraries: ["shared-address", "nginx-ingress"], settings: { entryPoints: { websecure: { asDefault: true } } } }).put(
+    withTraefik({
+      version,
+      extraContext: strict,
+      libraries: ["shared-address", "nginx-ingress"],
+      settings: { entryPoints: { websecure: { asDefault: true } } },
+    }).put(
       pods,
       certificate,
       site("shop", "web", { tls: { secretName: "own" } }),
@@ -116,11 +165,14 @@ trafficSuite(
     });
 
     test("IngressRoutes and Ingresses reserve hosts against each other", async ({ proxy, rendered }) => {
-      for (const host of ["shop.test", "plain.test"]) assert.is((await proxy.request({ host, path: "/b", ...inside })).outcome, "web");
-      for (const kind of ["Ingress", "IngressRoute"]) assert.match(eventsOf(rendered, `${kind} b/late`), /HostReserved/);
+      for (const host of ["shop.test", "plain.test"])
+        assert.is((await proxy.request({ host, path: "/b", ...inside })).outcome, "web");
+      for (const kind of ["Ingress", "IngressRoute"])
+        assert.match(eventsOf(rendered, `${kind} b/late`), /HostReserved/);
     });
 
-    test("a route without entry points is only on those with asDefault", ({ proxy }) => assertRoutes(proxy, { "default.test/": 404 }));
+    test("a route without entry points is only on those with asDefault", ({ proxy }) =>
+      assertRoutes(proxy, { "default.test/": 404 }));
   },
 );
 
@@ -148,7 +200,7 @@ plainTest("the webhook denies a malformed rule and, with denyTakeovers, a takeov
   for (const [object, isAllowed, message] of cases) {
     const [decision] = await libraries.review(object);
     assert.match(JSON.stringify(decision), message);
-    assert.is(decision.allowed, isAllowed, JSON.stringify(decision));
+    assert.is(decision.result === "allowed", isAllowed, JSON.stringify(decision));
   }
 });
 

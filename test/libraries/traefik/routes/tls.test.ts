@@ -8,8 +8,13 @@ import { asTraefik, eventsOf, outcome, site, startPods, streamRoute, traefikIngr
 
 const authorities = await Promise.all(["first", "second", "foreign"].map((name) => createAuthority(name, new Date())));
 const asOptions = ({ certificate, key }) => ({ cert: certificate, key });
-const [first, second, foreign] = await Promise.all(authorities.map((each) => each.issue(["ann"], "client").then(asOptions)));
-const withOption = (name, spec) => [traefikObject("TLSOption", name, spec), site(name, "web", { tls: { options: { name } } })];
+const [first, second, foreign] = await Promise.all(
+  authorities.map((each) => each.issue(["ann"], "client").then(asOptions)),
+);
+const withOption = (name, spec) => [
+  traefikObject("TLSOption", name, spec),
+  site(name, "web", { tls: { options: { name } } }),
+];
 const clientAuth = (clientAuthType, ...secretNames) => ({ clientAuth: { clientAuthType, secretNames } });
 const passthrough = { passthrough: true };
 
@@ -21,7 +26,10 @@ const objects = [
   secret("wild", await issue(["*.wild.test"])),
   secret("edge/standard", await issue(["standard", "*.test"])),
   secret("edge/listed", await issue(["listed.test"])),
-  traefikObject("TLSStore", "edge/default", { defaultCertificate: { secretName: "standard" }, certificates: [{ secretName: "listed" }] }),
+  traefikObject("TLSStore", "edge/default", {
+    defaultCertificate: { secretName: "standard" },
+    certificates: [{ secretName: "listed" }],
+  }),
   traefikObject("TLSOption", "edge/default", { cipherSuites: ["TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384"] }),
   site("own", "web", { tls: { secretName: "own" } }),
   site("a.wild", "web", { tls: { secretName: "wild" } }),
@@ -36,7 +44,8 @@ const objects = [
   withOption("modern", { minVersion: "VersionTLS13" }),
   withOption("old", { maxVersion: "VersionTLS12" }),
   withOption("http1", { alpnProtocols: ["http/1.1"] }),
-  withOption("c.wild", { sniStrict: true }),
+  traefikObject("TLSOption", "strict", { sniStrict: true }),
+  site("c.wild", "web", { tls: { options: { name: "strict" } } }),
   withOption("mutual", clientAuth("RequireAndVerifyClientCert", "first", "second")),
   withOption("optional", clientAuth("VerifyClientCertIfGiven", "first")),
   withOption("no-ca", clientAuth("RequireAndVerifyClientCert", "absent")),
@@ -64,69 +73,85 @@ const TLS12 = { maxVersion: "TLSv1.2" };
 async function assertServed({ proxy, traefik }, expected, ...requests) {
   for (const request of requests) {
     const outcomes = [await observe(traefik, request, outcome), await observe(proxy, request, outcome)];
-    assert.equal(outcomes.map((each) => each === "web"), [expected, expected], `${request.host}: ${outcomes.join(" ")}`);
+    assert.equal(
+      outcomes.map((each) => each === "web"),
+      [expected, expected],
+      `${request.host}: ${outcomes.join(" ")}`,
+    );
   }
 }
 
-differentialSuite("Traefik's TLS", { objects, hapticOnly, extraContext: asTraefik, settings: { tlsNamespace: "edge" } }, (test) => {
-  test("hosts get the certificate of their route, of another route's wildcard, or of the store", async ({ same }) => {
-    const names = ["own", "a.wild", "b.wild", "listed", "plain", "mismatch", "lost", "unknown"];
-    const served = await same(names.map((name) => over(name)), ({ certificate }) => certificate);
-    assert.equal(served, ["own.test", "*.wild.test", "*.wild.test", "listed.test", ...Array(4).fill("standard")]);
-  });
+differentialSuite(
+  "Traefik's TLS",
+  { objects, hapticOnly, extraContext: asTraefik, settings: { tlsNamespace: "edge" } },
+  (test) => {
+    test("hosts get the certificate of their route, of another route's wildcard, or of the store", async ({ same }) => {
+      const names = ["own", "a.wild", "b.wild", "listed", "plain", "mismatch", "lost", "unknown"];
+      const served = await same(
+        names.map((name) => over(name)),
+        ({ certificate }) => certificate,
+      );
+      assert.equal(served, ["own.test", "*.wild.test", "*.wild.test", "listed.test", ...Array(4).fill("standard")]);
+    });
 
-  test("a TLSOption limits versions and protocols", async (context) => {
-    await assertServed(context, true, over("modern"), over("old"), over("http1"), over("c.wild"));
-    await assertServed(context, false, over("modern", TLS12), over("old", { minVersion: "TLSv1.3" }));
-    await assertServed(context, false, over("http1", true, { http2: true }), over("c.wild", { servername: "" }));
-  });
+    test("a TLSOption limits versions and protocols", async (context) => {
+      await assertServed(context, true, over("modern"), over("old"), over("http1"), over("c.wild"));
+      await assertServed(context, false, over("modern", TLS12), over("old", { minVersion: "TLSv1.3" }));
+      await assertServed(context, false, over("http1", true, { http2: true }), over("c.wild", { servername: "" }));
+    });
 
-  test("the operator's default TLSOption limits the ciphers of all other routes", async (context) => {
-    for (const name of ["own", "plain", "b.wild", "listed", "not.covered"]) {
-      await assertServed(context, true, over(name, TLS12));
-      await assertServed(context, false, over(name, { ...TLS12, ciphers: "ECDHE-ECDSA-AES128-GCM-SHA256" }));
-    }
-  });
+    test("the operator's default TLSOption limits the ciphers of all other routes", async (context) => {
+      for (const name of ["own", "plain", "b.wild", "listed", "not.covered"]) {
+        await assertServed(context, true, over(name, TLS12));
+        await assertServed(context, false, over(name, { ...TLS12, ciphers: "ECDHE-ECDSA-AES128-GCM-SHA256" }));
+      }
+    });
 
-  test("clientAuth admits the clients of its authorities", async (context) => {
-    for (const name of ["mutual", "annotated"]) {
-      await assertServed(context, true, over(name, first), over(name, second));
-      await assertServed(context, false, over(name), over(name, foreign), over(name, false));
-    }
-    await assertServed(context, true, over("optional"), over("optional", first));
-    await assertServed(context, false, over("optional", foreign));
-  });
+    test("clientAuth admits the clients of its authorities", async (context) => {
+      for (const name of ["mutual", "annotated"]) {
+        await assertServed(context, true, over(name, first), over(name, second));
+        await assertServed(context, false, over(name), over(name, foreign), over(name, false));
+      }
+      await assertServed(context, true, over("optional"), over("optional", first));
+      await assertServed(context, false, over("optional", foreign));
+    });
 
-  test("a connection for another host does not avoid the option", (context) =>
-    assertServed(context, false, ...["mutual", "modern"].map((name) => over(name, { ...TLS12, servername: "own.test" }))));
+    test("a connection for another host does not avoid the option", (context) =>
+      assertServed(
+        context,
+        false,
+        ...["mutual", "modern"].map((name) => over(name, { ...TLS12, servername: "own.test" })),
+      ));
 
-  test("a missing option or CA closes the route, and Events name what is missing", async (context) => {
-    await assertServed(context, false, over("no-option"), over("no-ca", first));
-    const expected = {
-      "IngressRoute default/no-option": /InvalidTLSOption .*spec.tls.options/,
-      "IngressRoute default/no-ca": /InvalidTLSOption .*Secret "absent"/,
-      "IngressRoute default/lost": /CertificateNotFound/,
-      "IngressRoute default/own": /^$/,
-      "IngressRoute default/through": /^$/,
-      "IngressRouteTCP default/through": /^$/,
-      "TLSStore default/default": /TLSDefaultIgnored/,
-      "TLSOption tenant/default": /TLSDefaultIgnored/,
-      "IngressRouteTCP default/any": /InvalidRule/,
-    };
-    for (const [object, pattern] of Object.entries(expected)) assert.match(eventsOf(context.rendered, object), pattern);
-  });
+    test("a missing option or CA closes the route, and Events name what is missing", async (context) => {
+      await assertServed(context, false, over("no-option"), over("no-ca", first));
+      const expected = {
+        "IngressRoute default/no-option": /InvalidTLSOption .*spec.tls.options/,
+        "IngressRoute default/no-ca": /InvalidTLSOption .*Secret "absent"/,
+        "IngressRoute default/lost": /CertificateNotFound/,
+        "IngressRoute default/own": /^$/,
+        "IngressRoute default/through": /^$/,
+        "IngressRouteTCP default/through": /^$/,
+        "TLSStore default/default": /TLSDefaultIgnored/,
+        "TLSOption tenant/default": /TLSDefaultIgnored/,
+        "IngressRouteTCP default/any": /InvalidRule/,
+      };
+      for (const [object, pattern] of Object.entries(expected))
+        assert.match(eventsOf(context.rendered, object), pattern);
+    });
 
-  test("an IngressRouteTCP passes connections through, or decrypts them", async ({ same }) => {
-    const read = ({ certificate, echo }) => `${certificate} ${echo.service} ${"x-forwarded-for" in echo.headers}`;
-    const answers = await same(["through.test", over("also"), over("decrypted")], read);
-    assert.equal(answers, ["undefined web true", "pod secure false", "pod secure false", "own.test web false"]);
-  });
+    test("an IngressRouteTCP passes connections through, or decrypts them", async ({ same }) => {
+      const read = ({ certificate, echo }) => `${certificate} ${echo.service} ${"x-forwarded-for" in echo.headers}`;
+      const answers = await same(["through.test", over("also"), over("decrypted")], read);
+      assert.equal(answers, ["undefined web true", "pod secure false", "pod secure false", "own.test web false"]);
+    });
 
-  test("a MiddlewareTCP admits only its addresses", async ({ same }) => {
-    const requests = ["office", "desk"].flatMap((name) => [over(name), over(name, true, { from: "127.0.5.9" })]);
-    assert.equal(await same(requests, outcome), ["refused", "secure", "refused", "web"]);
-  });
+    test("a MiddlewareTCP admits only its addresses", async ({ same }) => {
+      const requests = ["office", "desk"].flatMap((name) => [over(name), over(name, true, { from: "127.0.5.9" })]);
+      assert.equal(await same(requests, outcome), ["refused", "secure", "refused", "web"]);
+    });
 
-  test("a TCP rule with another matcher closes its name", async ({ proxy }) =>
-    assert.is(await observe(proxy, over("alpn")), "refused"));
-});
+    test("a TCP rule with another matcher closes its name", async ({ proxy }) =>
+      assert.is(await observe(proxy, over("alpn")), "refused"));
+  },
+);

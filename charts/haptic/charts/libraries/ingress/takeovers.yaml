@@ -18,6 +18,9 @@ templateSnippets:
         case "default":
           claim.yields, claim.precedence = true, "~" + rank
         }
+        if view.conditions {
+          claim.conditions += view.conditions
+        }
         if not route.HostPattern {
           PublishClaim(ingress, claim, route.Steps, route.Flags, claim.precedence)
         }

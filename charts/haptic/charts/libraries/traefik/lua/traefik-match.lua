@@ -76,15 +76,18 @@ local find_candidate = R.find_candidate
 
 local function priority_of(candidate) return candidate.named.if_priority and candidate.named.if_priority.value end
 
+local function is_exact(candidate) return priority_of(candidate) and candidate.named.if_priority.match == "exact" end
+
 -- Only a namespace's first matching rule competes. If it loses, a rule that it outranks must not win in its place.
 local function only_first_rules(accepts)
   local has_competed = {}
-  return function(candidate, ...)
-    if priority_of(candidate) then
-      if has_competed[candidate.namespace] then return false end
-      has_competed[candidate.namespace] = true
-    end
-    return accepts(candidate, ...)
+  return function(candidate, wins_tie, best)
+    if not priority_of(candidate) then return accepts(candidate, wins_tie, best) end
+    if has_competed[candidate.namespace] then return false end
+    has_competed[candidate.namespace] = true
+    -- Between namespaces, an exact path beats an equally long prefix of any age.
+    if is_exact(candidate) and not (best and is_exact(best)) then return accepts(candidate, true, nil) end
+    return accepts(candidate, wins_tie, best)
   end
 end
 

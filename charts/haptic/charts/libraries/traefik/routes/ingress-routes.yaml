@@ -48,7 +48,6 @@ templateSnippets:
 
   util-traefik-ingress-routes:
     template: |
-      {%- import "ingress-certificates" for PublishCertificates -%}
       {%- import "ingress-reservations" for IsReserved -%}
       {%- import "util-names" for AgeRank -%}
       {%- import "util-read-annotations" for ReadLayers -%}
@@ -171,9 +170,6 @@ templateSnippets:
           if view.spec.tls or option.Settings {
             PublishKind(object)
           }
-          claims := PublishCertificates(view, map[string]any{"ownAnnotations": own}, AgeRank(object))
-          if named := claims | reject(claim => hasPrefix(claim.key, "*")); named {
-            shared.Publish("traefik-certificate-claims", OwnerID(object.kind, object), named)
-          }
+          _ = render "traefik-view-certificates" inherit_context
         }
       %%}

@@ -103,6 +103,7 @@ templateSnippets:
   ingress-host-700-traefik:
     template: |
       {%- import "util-traefik-ingresses" for IngressRouter, IsTraefiks, ReadRouter -%}
+      {%- import "util-traefik-store-options" for ProposeWithStore -%}
       {%- import "util-traefik-tls-options" for WithTLSOption -%}
       {%%-
         if isNil(options.isTraefik) {
@@ -114,6 +115,9 @@ templateSnippets:
         if router, found := options.traefikRouter.(IngressRouter); found and router.Option {
           for context in []string{"ownAnnotations", "annotations"} {
             options[context] = WithTLSOption(options[context], ingress, router.Option)
+          }
+          if router.Option.Settings {
+            ProposeWithStore(ingress, options, host)
           }
         }
       -%%}

@@ -4,7 +4,7 @@ templateSnippets:
     incremental:
       bindingsTemplate: |
         {%- import "util-traefik-sources" for Sources -%}
-        {{- Sources("IngressRoutes", "IngressRouteTCPs") -}}
+        {{- Sources("ingresses", "IngressRoutes", "IngressRouteTCPs") -}}
       group: takeovers
       consumes: [route-inputs, routes, shared-hosts]
       effects: [publishValue, recordEvent]
@@ -13,26 +13,84 @@ templateSnippets:
       {%- import "util-handshake-sources" for PublishHandshakeSources -%}
       {%- import "util-route-owner" for OwnerID -%}
       {%- import "util-takeovers" for CheckClaims -%}
+      {%- import "util-traefik-takeovers" for CheckRuleClaims -%}
       {%%-
         var object any = item
-        owner := OwnerID(object.kind, object)
-        certificates, _ := shared.Select("routes", "traefik-certificate-claims", owner)
+        CheckRuleClaims(object)
+        if source == "ingresses" {
+          return
+        }
+        certificates, _ := shared.Select("routes", "traefik-certificate-claims", OwnerID(object.kind, object))
         for claim in toSlice(certificates) {
           if winner, _ := shared.Select("routes", claim.cell, claim.key); winner != claim.line {
             ReportConflict(object, claim, winner)
-          }
-        }
-        for key in shared.SelectValues("routes", "claim-keys/" + owner) {
-          winner, _ := shared.Select("routes", "request-claims", key)
-          if winner.namespace != object.metadata.namespace {
-            const format = "An older route of another namespace already serves %q. Remove one of the two."
-            recordEvent(object, "RouteConflict", sprintf(format, tostring(winner.host) + winner.path))
           }
         }
         for claim in CheckClaims(object) | filter(each => each.host) | unique_by("host") {
           PublishHandshakeSources(claim)
         }
       -%%}
+
+  util-traefik-takeovers:
+    template: |
+      {%- import "util-claim-losses" for Obstacle, PublishLoss, SelectClaim -%}
+      {%- import "util-route-claim" for ClaimKey, RequestClaim -%}
+      {%- import "util-route-owner" for OwnerID -%}
+      {%%
+        // /apiv2 takes requests from Traefik's prefix /api, which CheckClaims cannot see by comparing segments.
+        var reportTakenPrefix = func(claim RequestClaim) {
+          owners := shared.SelectValues("routes", "traefik-prefix-owners/" + claim.host)
+          if not (owners | reject(each => each == claim.namespace)) {
+            return
+          }
+          for length := len(claim.path) - 2; length > 1; length-- {
+            prefix := claim.path[:length]
+            if _, found := shared.Select("routes", "traefik-open-prefixes", claim.host + prefix); not found {
+              continue
+            }
+            plain := SelectClaim(ClaimKey(RequestClaim{host: claim.host, path: prefix + "/"}))
+            key, _ := shared.Select("routes", "conditional-claims", " " + claim.host + prefix + "/")
+            for loser in []RequestClaim{plain, SelectClaim(key)} | filter(each => each and not each.yields) {
+              if loser.namespace != claim.namespace and not hasPrefix(claim.path, loser.path) {
+                const event = "Another namespace's rule takes some requests"
+                PublishLoss(loser, claim, Obstacle{by: claim.namespace, event: event})
+              }
+            }
+            if plain {
+              return
+            }
+          }
+        }
+
+        // Within a namespace, equal matches are usual, because priorities or entry points tell them apart.
+        var reportDuplicate = func(object any, winner RequestClaim) {
+          const format = "A route of another namespace already serves %q. Remove one of the two."
+          message := sprintf(format, winner.host + winner.path)
+          areIngresses := object.kind == "Ingress" and winner.owner.kind == "Ingress"
+          if areIngresses and extraContext.denyDuplicateIngresses and renderSubject.mode == "admission" {
+            fail(message)
+          }
+          recordEvent(object, "RouteConflict", message)
+        }
+
+        // The ingress library reports the duplicates within its own maps.
+        var isInPathMaps = func(claim RequestClaim) bool {
+          meta := claim.owner.metadata
+          _, hasRules := shared.Select("route-inputs", "traefik-ages", meta.namespace + " " + claim.host)
+          return claim.owner.kind == "Ingress" and not hasRules
+        }
+
+        var CheckRuleClaims = func(object any) {
+          for key in shared.SelectValues("routes", "claim-keys/" + OwnerID(object.kind, object)) {
+            winner := SelectClaim(key)
+            if winner.namespace == object.metadata.namespace {
+              reportTakenPrefix(winner)
+            } else if not isInPathMaps(winner) or not isInPathMaps(RequestClaim{owner: object, host: winner.host}) {
+              reportDuplicate(object, winner)
+            }
+          }
+        }
+      %%}
 
   features-610-traefik-shared-hosts:
     incremental:

@@ -90,8 +90,6 @@ templateSnippets:
       effects: [publishValue, recordEvent, registerFile]
       runsWhenRejected: true
     template: |
-      {%- import "ingress-certificates" for PublishCertificates -%}
-      {%- import "util-names" for AgeRank -%}
       {%- import "util-traefik-read-tcp" for ReadStreamRoute -%}
       {%- import "util-traefik-ingress-view" for PublishKind -%}
       {%- import "util-traefik-tcp" for PublishStreamRule -%}
@@ -102,8 +100,9 @@ templateSnippets:
           for rule in read.Rules {
             PublishStreamRule(read, rule)
           }
-          options := map[string]any{"ownAnnotations": WithTLSOption(nil, read.View, read.Option)}
-          _ = PublishCertificates(read.View, options, AgeRank(item))
+          view, option := read.View, read.Option
+          own := WithTLSOption(nil, view, option)
+          _ = render "traefik-view-certificates" inherit_context
         }
       -%%}
 
@@ -254,6 +253,7 @@ templateSnippets:
 
   frontends-310-traefik-tcp:
     template: |
+      {% import "util-default-certificate" for LoadDefaultCertificate %}
       {% import "util-internal-socket" for InternalSocket %}
       {% import "util-register-map" for RegisterMap %}
       {% import "util-route-fields" for RouteFields %}
@@ -261,11 +261,15 @@ templateSnippets:
       {% routes := RegisterMap(name, incremental_ranked_text_fragment("routes", name), false) %}
       {% planRegistry.MapFields(name, RouteFields()) %}
       {% if incremental_value_count("routes", "traefik-decrypts") > 0 %}
+      {% ssl := "ssl crt-list " + pathResolver.GetPath("certificates.list", "crt-list") %}
+      {% if LoadDefaultCertificate().Reason != "" %}
+      {% ssl += " strict-sni" %}
+      {% end %}
       {% lookup := "map_str(" + routes + "),field(2,:)" %}
 
       # Ends TLS for IngressRouteTCPs.
       frontend haptic-decrypt from haptic-tcp
-          bind {{ InternalSocket("decrypt") }} name internal accept-proxy {{ strip(render "ssl-bind-options") }}
+          bind {{ InternalSocket("decrypt") }} name internal accept-proxy {{ ssl }}
           tcp-request content set-var(txn.host) ssl_fc_sni,lower
           tcp-request content set-var(txn.backend_name) var(txn.host),{{ lookup }}
           tcp-request content set-var(txn.backend_name,ifnotset) var(txn.host),regsub(^[^.]+,*),{{ lookup }}

@@ -4,6 +4,8 @@
 #   route-inputs: traefik-closed-hosts  NAMESPACE HOST, if a rule for it does not parse
 #   route-inputs: traefik-passthrough   HOST, with the namespace of the oldest object that asks for passthrough
 #   routes: traefik-wide/NAMESPACE      the rules for a wildcard or for any host
+#   routes: traefik-open-prefixes       HOST + PATH of the prefixes that may end within a segment
+#   routes: traefik-prefix-owners/HOST  their namespaces
 templateSnippets:
   util-traefik-rule-summary:
     template: |
@@ -107,16 +109,22 @@ templateSnippets:
           }
         }
 
-        // A rule that leaves some requests for its path to others has the claim of an expression.
-        var draftOf = func(router Router, match RuleMatch) RouteDraft {
-          route := router.Route
+        var claimRequests = func(router Router, match RuleMatch, value string, rank string) {
+          route, view := router.Route, map[string]any{"isRule": true}
           draft := RouteDraft{ID: route.ID, Backend: route.Backend, Steps: route.Steps, Flags: route.Flags}
           draft.Host, draft.Match, draft.Path = match.Host, match.PathType, match.Path
           if match.Conditions != "" or router.Ports not contains "https" {
-            distinction := sha256(match.Conditions + router.Ports[0])[:8]
-            draft.Match, draft.Path = "regex", PathPattern(match.PathType, match.Path) + " " + distinction
+            view["conditions"] = sha256(match.Conditions + router.Ports[0])[:16]
           }
-          return draft
+          if match.PathType == "exact" {
+            // An exact path in the path maps wins at any age.
+            rank = "~" + rank
+          } else if match.PathType == "prefix" and not hasSuffix(match.Path, "/") {
+            namespace := router.Ingress.metadata.namespace
+            shared.Publish("traefik-open-prefixes", match.Host + match.Path, true)
+            shared.Publish("traefik-prefix-owners/" + match.Host, namespace, namespace)
+          }
+          AnnounceRoute(router.Ingress, draft, view, value, rank)
         }
 
         // Keeps another namespace's younger passthrough from taking the host's TLS connections.
@@ -145,7 +153,7 @@ templateSnippets:
               "literal": map[string]any{"host": hostKey, "start": toLower(start)}, "rule": summary,
             },
           })
-          AnnounceRoute(ingress, draftOf(router, match), map[string]any{"isRule": true}, value, age + " " + precedence)
+          claimRequests(router, match, value, age + " " + precedence)
           if hostKey != "" {
             MapEntry("host.map", hostKey, hostKey, router.Rank)
           }

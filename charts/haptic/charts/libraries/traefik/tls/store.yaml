@@ -28,6 +28,54 @@ templateSnippets:
         }
       %%}
 
+  util-traefik-store-options:
+    template: |
+      {%- import "util-certificates" for Certificate -%}
+      {%- import "util-default-certificate" for LoadDefaultCertificate -%}
+      {%- import "util-host-tls" for CertificateOffer -%}
+      {%- import "util-names" for IsHostname -%}
+      {%- import "util-tls-hooks" for HookContext -%}
+      {%- import "util-tls-offers" for OfferedCertificates, SelectOffer, WildcardOffers -%}
+      {%- import "util-tls-proposals" for Proposal, Propose -%}
+      {%- import "util-tls-wildcards" for WildcardOf -%}
+      {%%
+        // Gives a host its TLSOption even if its certificate comes from the store, or is a default that lacks its name.
+        var ProposeWithStore = func(ingress any, options map[string]any, host string) {
+          p := Proposal{Host: host, Offer: SelectOffer("tls-offers", host), AddsSettings: true, HasSettings: true}
+          if p.Offer.name == "default" and p.Offer.namespace == extraContext.traefik.tlsNamespace {
+            p.Certificates = OfferedCertificates(p.Offer, host)
+          } else if wildcard, _ := WildcardOffers(WildcardOf(host)); not p.Offer and not wildcard {
+            p.Offer = CertificateOffer{source: "default"}
+            p.Certificates = []Certificate{LoadDefaultCertificate()} | filter(each => each.Reason == "")
+          }
+          if p.Certificates and IsHostname(host) {
+            _ = Propose(HookContext{ingress, options}, p)
+          }
+        }
+      %%}
+
+  # Proposes the TLS of the hosts of an Ingress view, with the annotation context `own`.
+  # Inherits: option, own, view
+  traefik-view-certificates:
+    template: |
+      {%- import "ingress-certificates" for PublishCertificates -%}
+      {%- import "util-names" for AgeRank -%}
+      {%- import "util-route-owner" for OwnerID -%}
+      {%- import "util-traefik-store-options" for ProposeWithStore -%}
+      {%%-
+        options := map[string]any{"ownAnnotations": own}
+        claims := PublishCertificates(view, options, AgeRank(view))
+        // The user has not asked for the certificate's wildcards, so losing one is no conflict.
+        if named := claims | reject(claim => hasPrefix(claim.key, "*")); named {
+          shared.Publish("traefik-certificate-claims", OwnerID(view.kind, view), named)
+        }
+        if option.Settings {
+          for _, rule := range view.spec.rules {
+            ProposeWithStore(view, options, rule.host)
+          }
+        }
+      -%%}
+
   route-inputs-810-traefik-tls-defaults:
     incremental:
       bindingsTemplate: |
