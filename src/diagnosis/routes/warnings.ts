@@ -30,7 +30,8 @@ export async function collectWarnings(
   effects: RenderEffects | undefined,
 ): Promise<ObjectWarnings> {
   const byObject = new Map<string, Omit<Warning, "object">[]>();
-  const kinds = new Map<string, string>();
+  // These get no status, so nothing else may name them.
+  const kinds = new Map(["IngressRoute", "IngressRouteTCP"].map((kind) => [kind.toLowerCase(), kind]));
   const add = ({ object, reason, message: whole, severity }: Warning): void => {
     const known = byObject.get(object) ?? [];
     const message = whole.slice(0, MAX_MESSAGE_LENGTH);

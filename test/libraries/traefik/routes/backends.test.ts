@@ -2,9 +2,10 @@ import * as assert from "uvu/assert";
 import { createAuthority } from "../../../../src/adapters/pki/index.ts";
 import { configMap, opaque, repeat } from "../../annotations/fixtures.ts";
 import { assertRoutes, endpointSlice, issue, secret, service, startBackend, workload } from "../../harness/index.ts";
+import { basic, BCRYPT } from "../../routes/site.ts";
 import { differentialSuite } from "../differential.ts";
-import { traefikAnnotations, traefikClass, traefikObject } from "../objects.ts";
-import { asTraefik, eventsOf, outcome, site, startPods, traefikIngress } from "./fixtures.ts";
+import { ingressRoute, middleware, traefikAnnotations, traefikClass, traefikObject } from "../objects.ts";
+import { asTraefik, eventsOf, outcome, site, startPods, traefikIngress, when } from "./fixtures.ts";
 
 const authority = await createAuthority("pods", new Date());
 const { certificate: cert, key } = await authority.issue(["pod.internal"], "server");
@@ -33,6 +34,7 @@ const viaTransport = (name, spec, backend = { name: "secure", scheme: "https" })
 ];
 const weighted = (name, ...services) => traefikObject("TraefikService", name, { weighted: { services } });
 const nested = (name) => ({ kind: "TraefikService", name });
+const uses = (...names) => ({ middlewares: names.map((name) => ({ name })) });
 const verified = { serverName: "pod.internal", rootCAs: [{ secret: "ca" }] };
 
 const common = [
@@ -51,6 +53,15 @@ const objects = [
   opaque("wrong-ca", { "ca.crt": (await issue(["pod.internal"])).ca }),
   configMap("ca", { "ca.crt": authority.certificate }),
   secret("client", await authority.issue(["proxy"], "client")),
+  middleware("strip", { stripPrefix: { prefixes: ["/api"] } }),
+  middleware("gzip", { compress: {} }),
+  middleware("auth", { basicAuth: { secret: "users" } }),
+  middleware("https", { redirectScheme: { scheme: "https" } }),
+  opaque("users", { users: `ann:${BCRYPT}` }),
+  ingressRoute("steps", [when("Host('steps.test')", ["web", "web"], uses("auth", "strip", "gzip"))], { tls: {} }),
+  ingressRoute("redirect", [when("Host('steps.test')", nested("noop@internal"), uses("https"))], {
+    entryPoints: ["web"],
+  }),
   site("named", { name: "web", port: "http" }),
   site("h2c", { name: "h2c", scheme: "h2c" }),
   site("split", [{ name: "web", weight: 4 }, "api", { name: "silent", weight: 0 }]),
@@ -141,6 +152,17 @@ differentialSuite("Traefik's services", { objects, hapticOnly, extraContext: asT
     for (const [name, pattern] of Object.entries(expected)) {
       assert.match(eventsOf(rendered, `IngressRoute default/${name}`), pattern);
     }
+  });
+
+  test("a rule's Middlewares run before its services", async ({ same }) => {
+    const request = { host: "steps.test", path: "/api/a", tls: true, ...basic("ann") };
+    const answers = await same(["steps.test/api/a", request]);
+    assert.equal(
+      answers.map((each) => each.url ?? each.outcome),
+      [302, 401, "/a"],
+    );
+    const headers = { ...request.headers, "accept-encoding": "gzip", "x-padding": "a".repeat(2000) };
+    assert.equal(await same([{ ...request, headers }], (response) => response.headers["content-encoding"]), ["gzip"]);
   });
 
   test("internal services and timeouts answer alike", async ({ same }) =>

@@ -1,5 +1,7 @@
+import { mock } from "node:test";
 import { test as plainTest } from "uvu";
 import * as assert from "uvu/assert";
+import { StateStore } from "../../../../src/agent/state/state-store.ts";
 import { native } from "../../annotations/fixtures.ts";
 import { ingress, service } from "../../harness/index.ts";
 import { podSuite } from "../../lifecycle/pod.ts";
@@ -16,9 +18,15 @@ podSuite("changing IngressRoutes", { libraries: ["traefik"] }, (test) => {
   test("edits of rules need no reload, and neither open a guard nor fail a request meanwhile", async (pod) => {
     await pod.deploy(pods, site("shop"), admin("PathPrefix('/admin')"));
     const seen = new Set();
-    const stop = new AbortController();
-    const clients = ["/", "/admin/users", "/admin/users"].map(async (path) => {
-      while (!stop.signal.aborted) seen.add(`${path} ${await pod.outcome("shop.test", { path })}`);
+    const operate = Reflect.get(StateStore.prototype, "operate");
+    // Sends requests after each operation of an update.
+    const stepped = mock.method(StateStore.prototype, "operate", async function (ops, ...rest) {
+      const results = [];
+      for (const op of ops) {
+        results.push(...(await operate.call(this, [op], ...rest)));
+        for (const path of ["/", "/admin/users"]) seen.add(`${path} ${await pod.outcome("shop.test", { path })}`);
+      }
+      return results;
     });
     const edits = [
       admin("PathPrefix('/admin')", 500),
@@ -32,8 +40,7 @@ podSuite("changing IngressRoutes", { libraries: ["traefik"] }, (test) => {
     try {
       for (const edit of edits) assert.is(await pod.deploy(edit), "runtime", pod.reasons());
     } finally {
-      stop.abort();
-      await Promise.all(clients);
+      stepped.mock.restore();
     }
     assert.equal([...seen].sort(), ["/ web", "/admin/users 403"]);
     pod.libraries.remove(edits.at(-1));

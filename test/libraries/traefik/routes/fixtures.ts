@@ -24,5 +24,5 @@ export const outcome = (response) => response.outcome;
 export const eventsOf = ({ events }, object) => events.filter((event) => event.includes(` ${object}: `)).join("\n");
 
 /** An IngressRouteTCP with one rule. */
-export const streamRoute = (id, { kind: _, ...route }, tls) =>
-  traefikObject("IngressRouteTCP", id, { entryPoints: ["websecure"], routes: [route], tls });
+export const streamRoute = (id, route, tls) =>
+  traefikObject("IngressRouteTCP", id, { entryPoints: ["websecure"], routes: [{ ...route, kind: undefined }], tls });

@@ -165,10 +165,12 @@ trafficSuite(
     });
 
     test("IngressRoutes and Ingresses reserve hosts against each other", async ({ proxy, rendered }) => {
-      for (const host of ["shop.test", "plain.test"])
+      for (const host of ["shop.test", "plain.test"]) {
         assert.is((await proxy.request({ host, path: "/b", ...inside })).outcome, "web");
-      for (const kind of ["Ingress", "IngressRoute"])
+      }
+      for (const kind of ["Ingress", "IngressRoute"]) {
         assert.match(eventsOf(rendered, `${kind} b/late`), /HostReserved/);
+      }
     });
 
     test("a route without entry points is only on those with asDefault", ({ proxy }) =>

@@ -67,6 +67,8 @@ const hapticOnly = [
 ];
 
 const over = (name, tls = true, more = {}) => ({ host: `${name}.test`, tls, ...more });
+/** Such a client still speaks HTTP/1.1, so it fails if the server chooses h2. */
+const PREFERS_H2 = { ALPNProtocols: ["h2", "http/1.1"] };
 const TLS12 = { maxVersion: "TLSv1.2" };
 
 /** Traefik ends some handshakes where HAPTIC answers with a status. */
@@ -95,9 +97,9 @@ differentialSuite(
     });
 
     test("a TLSOption limits versions and protocols", async (context) => {
-      await assertServed(context, true, over("modern"), over("old"), over("http1"), over("c.wild"));
+      await assertServed(context, true, over("modern"), over("old"), over("http1", PREFERS_H2), over("c.wild"));
       await assertServed(context, false, over("modern", TLS12), over("old", { minVersion: "TLSv1.3" }));
-      await assertServed(context, false, over("http1", true, { http2: true }), over("c.wild", { servername: "" }));
+      await assertServed(context, false, over("c.wild", { servername: "" }));
     });
 
     test("the operator's default TLSOption limits the ciphers of all other routes", async (context) => {
@@ -136,8 +138,9 @@ differentialSuite(
         "TLSOption tenant/default": /TLSDefaultIgnored/,
         "IngressRouteTCP default/any": /InvalidRule/,
       };
-      for (const [object, pattern] of Object.entries(expected))
+      for (const [object, pattern] of Object.entries(expected)) {
         assert.match(eventsOf(context.rendered, object), pattern);
+      }
     });
 
     test("an IngressRouteTCP passes connections through, or decrypts them", async ({ same }) => {

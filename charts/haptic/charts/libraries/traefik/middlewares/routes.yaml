@@ -11,16 +11,21 @@ templateSnippets:
         }
       -%%}
 
-  # Inherits: annotation, ingress, options, rank, written
+  # Inherits: annotation, entryPoints, ingress, options, rank, written
   traefik-ingress-middlewares:
     template: |
+      {%- import "util-traefik-ingresses" for IsTraefiks -%}
       {%- import "util-traefik-middlewares" for MiddlewareUse, UseMiddlewares -%}
       {%%-
         words := regexp(`[^,\s]+`)
         listed := tostring(ingress.metadata.annotations["traefik.ingress.kubernetes.io/router.entrypoints"])
+        names := words.FindAll(listed, -1)
+        if not names and IsTraefiks(ingress) {
+          names = keys(entryPoints) | filter(name => entryPoints[name].asDefault)
+        }
         chain := UseMiddlewares(MiddlewareUse{
           Object: ingress, Kind: "ingress", Rank: rank, Field: annotation,
-          References: toSlice(words.FindAll(written, -1)), EntryPoints: words.FindAll(listed, -1),
+          References: toSlice(words.FindAll(written, -1)), EntryPoints: names,
         })
         options["middlewareSteps"], options["middlewareProblem"] = chain.Steps, chain.Problem
         options["compressedTypes"] = chain.CompressedTypes

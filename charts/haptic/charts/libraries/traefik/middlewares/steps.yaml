@@ -216,9 +216,4 @@ templateSnippets:
           add("", use)
           return result
         }
-
-        var MiddlewareSteps = func(use MiddlewareUse) (string, bool) {
-          chain := UseMiddlewares(use)
-          return chain.Steps, chain.Problem == ""
-        }
       %%}

@@ -58,7 +58,7 @@ templateSnippets:
       {%- import "util-traefik-fields" for CheckFields, CloseRoute -%}
       {%- import "util-traefik-ingress-view" for PublishKind -%}
       {%- import "util-traefik-matches" for HostCondition, RuleMatch -%}
-      {%- import "util-traefik-middlewares" for MiddlewareSteps, MiddlewareUse -%}
+      {%- import "util-traefik-middlewares" for MiddlewareUse, UseMiddlewares -%}
       {%- import "util-traefik-publish" for PriorityOf, PublishMatch, Router, TopPriority -%}
       {%- import "util-traefik-read" for IngressRoute, Rule -%}
       {%- import "util-traefik-services" for IsDashboard, RuleTarget, UseServices -%}
@@ -81,14 +81,15 @@ templateSnippets:
           return CheckFields(object, "spec", object.spec, "entryPoints ingressClassName routes tls", "") and isTLSKnown
         }
 
-        // Returns the steps of the rule's Middlewares, and whether all of the rule can be enforced.
-        var stepsOf = func(read IngressRoute, rule Rule) (string, bool) {
-          steps, isEnforced := MiddlewareSteps(MiddlewareUse{
+        // Returns the steps of the rule's Middlewares, the types to compress, and whether the rule can be enforced.
+        var stepsOf = func(read IngressRoute, rule Rule) (string, string, bool) {
+          chain := UseMiddlewares(MiddlewareUse{
             Object: read.Object, Kind: "ingressroute", Rank: AgeRank(read.Object), EntryPoints: read.EntryPoints,
             Field: rule.Field + ".middlewares", References: toSlice(rule.Spec.middlewares),
           })
           const fields = "kind match middlewares priority services syntax"
-          return steps, CheckFields(read.Object, rule.Field, rule.Spec, fields, "observability") and isEnforced
+          isKnown := CheckFields(read.Object, rule.Field, rule.Spec, fields, "observability")
+          return chain.Steps, chain.CompressedTypes, isKnown and chain.Problem == ""
         }
 
         // Gives the route its backend and its steps: those of HAPTIC's settings, the Middlewares, and then the split.
@@ -115,17 +116,22 @@ templateSnippets:
 
         var publishRule = func(read IngressRoute, rule Rule, own map[string]any, option TLSOption, isOpen bool) {
           view := read.View
-          namespace, steps := tostring(view.metadata.namespace), ""
+          namespace := tostring(view.metadata.namespace)
+          var steps, compressedTypes string
+          targetFor := func(a map[string]any) RuleTarget {
+            options := map[string]any{"annotations": a, "compressedTypes": compressedTypes}
+            return UseServices(view, rule.Field, rule.Spec.services, options)
+          }
           var ownTarget RuleTarget
           if isOpen {
-            steps, isOpen = stepsOf(read, rule)
-            ownTarget = UseServices(view, rule.Field, rule.Spec.services, own)
+            steps, compressedTypes, isOpen = stepsOf(read, rule)
+            ownTarget = targetFor(own)
           }
           for match in rule.Matches | reject(each => IsReserved(view, each.Host)) {
             a, target := own, ownTarget
             if layer := HostLayer(namespace, match.Host); layer.Values and isOpen {
               a = readSettings(view, layer, option)
-              target = UseServices(view, rule.Field, rule.Spec.services, a)
+              target = targetFor(a)
             }
             suffix := sha256(join_key(" ", match.Host, match.PathType, match.Path, match.Conditions))[:8]
             route := map[string]any{

@@ -99,7 +99,7 @@ templateSnippets:
       -%%}
 
   # Unlike ingress-options-*, this runs for a rejected Ingress too.
-  # Inherits: ingress, options
+  # Inherits: host, ingress, options
   ingress-host-700-traefik:
     template: |
       {%- import "util-traefik-ingresses" for IngressRouter, IsTraefiks, ReadRouter -%}

@@ -111,7 +111,7 @@ templateSnippets:
           return merge(view, map[string]any{"metadata": merge(view.metadata, map[string]any{"namespace": namespace})})
         }
 
-        var useLeaf = func(view any, service leaf, a map[string]any) RuleTarget {
+        var useLeaf = func(view any, service leaf, options map[string]any) RuleTarget {
           name, port := tostring(service.Spec.name), tostring(service.Spec.port)
           if name == "noop@internal" {
             return RuleTarget{Backend: "default_backend", Steps: RespondStep(Response{Status: 418})}
@@ -122,7 +122,7 @@ templateSnippets:
           }
           path := PathTo(service.Spec)
           use := map[string]any{"object": view, "from": service.From, "field": service.Field, "spec": service.Spec}
-          options := map[string]any{"annotations": a, "traefikService": use}
+          options = merge(options, map[string]any{"traefikService": use})
           serverOptions := BackendOptions(InNamespace(view, namespace), options, path)
           if options.backendClosed {
             return RuleTarget{}
@@ -135,12 +135,12 @@ templateSnippets:
           return RuleTarget{backend.Name, options.traefikSteps, path.backend, serverOptions}
         }
 
-        // Requests the backends of a rule. `a` is the context of its settings.
-        var UseServices = func(view any, field string, services any, a map[string]any) RuleTarget {
+        // Requests the backends of a rule. `options` is for the backend-directives-* snippets.
+        var UseServices = func(view any, field string, services any, options map[string]any) RuleTarget {
           var first RuleTarget
           choices := []Choice{}
           for service in listLeaves(view, field, services) {
-            target := useLeaf(view, service, a)
+            target := useLeaf(view, service, options)
             if target.Backend == "" {
               return target
             } else if service.Share == 0 {

@@ -113,6 +113,7 @@ templateSnippets:
           route, view := router.Route, map[string]any{"isRule": true}
           draft := RouteDraft{ID: route.ID, Backend: route.Backend, Steps: route.Steps, Flags: route.Flags}
           draft.Host, draft.Match, draft.Path = match.Host, match.PathType, match.Path
+          draft.Closed = route.Backend == "service_unavailable"
           if match.Conditions != "" or router.Ports not contains "https" {
             view["conditions"] = sha256(match.Conditions + router.Ports[0])[:16]
           }

@@ -1,9 +1,12 @@
-# Finds the winner among a host's rules without Lua, wherever the port and the path decide. path-shortcuts.map has
-#   HOST|PORT + START OF THE PATH   CANDIDATE ID, or - for the requests that route-match.lua must decide
-# The longest key wins, and a "?" stands for the end of the path.
+# Finds the winner among a host's rules without Lua, wherever the port and the path decide.
+#   path-versions.map   HOST                              VERSION
+#   path-shortcuts.map  VERSION|PORT + START OF THE PATH  CANDIDATE ID, or - if route-match.lua must decide
+# The longest key wins, and a "?" stands for the end of the path. So an entry is true only beside all longer ones.
+# Another set of keys is therefore another version, which takes effect once its entries have been added.
 templateSnippets:
   util-traefik-shortcuts:
     template: |
+      {%- import "util-publish" for MapEntry -%}
       {%- import "util-traefik-rule-summary" for RuleSummary -%}
       {%%
         // The rules that a path with some start may match. For each namespace, these are the position of its first rule
@@ -88,19 +91,25 @@ templateSnippets:
 
         var listHost = func(host string) {
           members := shared.SelectValues("routes", "candidates/" + host + "~") | filter(each => each.details.rule)
+          if not members {
+            return
+          }
           members = members | sort_by([]string{"rank"})
           var rules []RuleSummary = members | map(each => each.details.rule)
           _, hasOtherRoutes := shared.Select("routes", "traefik-other-routes", host)
-          wideRules, lines := wideRulesFor(host, rules), []string{}
+          wideRules, ids := wideRulesFor(host, rules), map[string]string{}
           for port in []string{"http", "https"} {
             for start, found := range rivalsByStart(rules, wideRules, port) {
               id := "-"
               if winner := certainWinner(rules, found); winner >= 0 and not hasOtherRoutes {
                 id = members[winner].id
               }
-              lines = append(lines, sprintf("%s|%s%s %s\n", host, port, start, id))
+              ids["|" + port + start] = id
             }
           }
+          version := sha256(host + join(keys(ids), " "))[:24]
+          lines := keys(ids) | map(key => version + key + " " + ids[key] + "\n")
+          MapEntry("path-versions.map", host, version, host)
           shared.PublishRanked("path-shortcuts.map", host, host, join(lines, ""))
         }
 
@@ -150,16 +159,17 @@ templateSnippets:
     template: |
       {%- import "util-register-map" for RegisterMap -%}
       {%%
-        const name = "path-shortcuts.map"
-        RegisterMap(name, incremental_ranked_text_fragment("route-lists", name), false)
-        planRegistry.MapFields(name, map[string]any{"plain": true})
+        for name in []string{"path-shortcuts.map", "path-versions.map"} {
+          RegisterMap(name, incremental_ranked_text_fragment("route-lists", name), false)
+          planRegistry.MapFields(name, map[string]any{"plain": true})
+        }
       %%}
 
   frontend-before-routing-600-traefik:
     template: |
       {% import "util-optional-maps" for MapPath %}
-      {# Only a known host starts the key, because any other text could pose as a part of the path. #}
-      {% key := "var(txn.host),map_str(" + MapPath("host") + "),concat(|,txn.haptic_port),concat(,txn.path,?)" %}
+      {% version := "var(txn.host),map_str(" + MapPath("path-versions") + ")" %}
+      {% key := version + ",concat(|,txn.haptic_port),concat(,txn.path,?)" %}
       {% id := key + ",map_beg(" + MapPath("path-shortcuts") + ")" %}
       {% route := id + ",map_str(" + MapPath("candidate-entries") + "),field(2,:,0)" %}
           # Traefik's rules: an entry point is a port, whichever scheme a proxy reports.
