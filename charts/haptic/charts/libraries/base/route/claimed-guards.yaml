@@ -52,6 +52,17 @@ templateSnippets:
         // These keep no client out, and most routes have them.
         var ignoredSteps = []string{"body_size", "count_body", "https_redirect"}
 
+        // With a rewrite or an NGINX snippet, each path has other steps of the same kinds.
+        var knownNames = map[string]string{}
+
+        // The kind of guard, or "".
+        var nameOf = func(step Step) string {
+          if knownNames not contains step.Name {
+            knownNames[step.Name] = join(GuardNames(step.Name, nil), "")
+          }
+          return knownNames[step.Name]
+        }
+
         // The step without the parts that differ between routes that inherit it.
         var comparableText = func(step Step) string {
           text := step.Name
@@ -71,7 +82,7 @@ templateSnippets:
         var modifiesGuards = func(step Step) bool {
           entry := extraContext.routeSteps[step.Name]
           return entry.affectsGuards or step.Name == "path_as_sent" or step.Name == "passthrough" or
-            entry.guard and not GuardNames(step.Text, nil) and step.Name != "authorize"
+            entry.guard and not nameOf(step) and step.Name != "authorize"
         }
 
         // For the position of each check that is one of several alternatives, the text of them all.
@@ -100,9 +111,9 @@ templateSnippets:
           guards := []ClaimedGuard{}
           origins := []string{GuardOrigins[AnnotationGuards]}
           for position, step := range steps {
-            if names := GuardNames(step.Text, nil); names and step.Name != "passthrough" {
+            if name := nameOf(step); name and step.Name != "passthrough" {
               id := sha256(join([]string{comparableText(step), alternatives[position], modifiers}, " "))[:24]
-              guards = append(guards, ClaimedGuard{name: names[0], id: id})
+              guards = append(guards, ClaimedGuard{name: name, id: id})
               origins = append(origins, GuardOrigins[step.Text])
             }
           }
