@@ -2,6 +2,7 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { native, opaque } from "../annotations/fixtures.ts";
+import { featureNamed } from "../features/features.ts";
 import { guards } from "../features/guards.ts";
 import { featureOptions, objectsOf } from "../features/routes.ts";
 import { gateway, rule, withGatewayClass } from "../gateway/objects.ts";
@@ -74,7 +75,14 @@ const onSet = (annotations) => site("bob/shop", SHOP, "/", annotations, { kind: 
 const onlyGet = { "allowed-methods": "GET" };
 const TAKES_SHOP = ["denied", `This change takes / on "${SHOP}" from another namespace.`, 1];
 
+const fixedResponse = featureNamed("fixed response").policy;
+
 const CASES = {
+  "a fixed response of the Gateway's policy is inherited": [
+    [edge, policy("maintenance", { ...target("edge"), ...fixedResponse }), catchAll],
+    shop,
+    SILENT,
+  ],
   "a body size limit protects no wildcard": [
     [edge, site("ann/all", WILDCARD, "/", { "max-request-body-size": "1k" })],
     shop,

@@ -13,7 +13,11 @@ templateSnippets:
           }
           layer := tostring(a.sources[name].layer)
           isFromGateway := hasPrefix(layer, "Gateway ")
-          if not isFromGateway and layer != "extraContext.routeDefaults" {
+          if hasPrefix(layer, "HAProxyRoutePolicy ") {
+            if origin := GuardOrigins[layer + "!"]; origin and GuardOrigins[AnnotationGuards] != FromRoute {
+              GuardOrigins[AnnotationGuards] = origin
+            }
+          } else if not isFromGateway and layer != "extraContext.routeDefaults" {
             GuardOrigins[AnnotationGuards] = FromRoute
           } else if id := tostring(a.cache[name]); isFromGateway and isList and id and not InheritedLists[id] {
             InheritedLists[id] = layer + toJSON(s[name])

@@ -27,7 +27,7 @@ templateSnippets:
         // These stand for guards whose steps the hook does not have.
         const AnnotationGuards, WAFGuard = "annotations!", "waf!"
 
-        // By the text of a step.
+        // By the text of a step, or by "HAProxyRoutePolicy NAMESPACE/NAME!" for the settings of a policy.
         var GuardOrigins = map[string]string{}
         // Each route has its own copy of a Gateway's address list. This has a common name for each copy's id.
         var InheritedLists = map[string]string{}

@@ -129,7 +129,8 @@ templateSnippets:
         }
 
         // The check for takeovers needs to know where each guard is attached.
-        steps := built.Addresses + built.Steps + built.ConsumerLimits
+        // A fixed response becomes a step later, from a setting that has the policy as its layer.
+        steps := "HAProxyRoutePolicy " + policy.id + "!" + built.Addresses + built.Steps + built.ConsumerLimits
         if policy.waf {
           steps += WAFGuard
         }
