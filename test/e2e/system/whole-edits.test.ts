@@ -22,7 +22,7 @@ const RENAMES = [
   helm("renameRoute", "/admin"),
   helm("renameListener", "/"),
   helm("renameRoute", "/"),
-  helm("renameService", "/api"),
+  helm("renameService", "/"),
   helm("addRouteWithBodyLimit", "/upload"),
 ];
 
