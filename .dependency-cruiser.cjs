@@ -17,7 +17,7 @@ const layers = {
   "src/toolkit": [
     ["authoring"],
     ["migration"],
-    ["doctor", "comparison", "route-tests"],
+    ["doctor", "comparison", "repository", "route-tests"],
     ["deployment"],
     ["input"],
     ["devcluster"],

@@ -47,6 +47,10 @@ const flagSpecs = {
     help: "Files common to both sides; with --cluster, --state or --agent, the new files",
   },
   requests: { help: "Show what the change does to requests, starting with lost protection" },
+  base: {
+    value: "ref",
+    help: "With --requests, render this Git checkout and compare it with its merge base with REF; the arguments are optional paths",
+  },
   "fail-on": {
     value: "what",
     multiple: true,
@@ -133,7 +137,7 @@ function checkMode(flags: Flags): void {
   const ofRequests =
     flags.output === "markdown"
       ? "output markdown"
-      : findGiven("fail-on", "internal", "haproxy", "run-lua", "untrusted");
+      : findGiven("base", "fail-on", "internal", "haproxy", "run-lua", "untrusted");
   if (ofRequests && !flags.requests) throw new UsageError(`--${ofRequests} requires --requests`);
 }
 
@@ -268,6 +272,7 @@ export const command = defineCommand({
   args: [
     { name: "[old]", help: "File or directory before the change" },
     { name: "[new]", help: "File or directory after the change" },
+    { name: "[paths...]", help: "With --base, all arguments are paths; only what uses a file in them is compared" },
   ],
   errorExitCode: 2,
   flags: flagSpecs,
@@ -275,6 +280,12 @@ export const command = defineCommand({
   async run(flags, args) {
     checkMode(flags);
     const output = flags.json ? "json" : flags.output;
+    if (flags.base !== undefined) {
+      const { diffRepository } = await import("./diff/repository/command.ts");
+      return diffRepository(flags.base, args, { ...flags, output });
+    }
+    if (args.length > 2)
+      throw new UsageError("too many arguments", "Pass OLD and NEW, or --base with any number of paths.");
     if (!flags.requests) return compare(flags, args, output === "json");
     const { diffRequests } = await import("./diff/requests.ts");
     return diffRequests(loadVersions(flags, args), { ...flags, output });

@@ -5,7 +5,8 @@ import type { Comparison } from "../../toolkit/comparison/index.ts";
 type Positions = ReadonlyMap<string | undefined, SourcePosition>;
 type Lists = "changes" | "unverified" | "warnings";
 
-export type Located<T> = T & Partial<SourcePosition>;
+/** With --base, an entry names its environments if the repository has several. */
+export type Located<T> = T & Partial<SourcePosition> & { readonly environments?: readonly string[] };
 export type LocatedComparison = Omit<Comparison, Lists> & {
   readonly [List in Lists]: readonly Located<Comparison[List][number]>[];
 };

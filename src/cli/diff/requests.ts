@@ -16,7 +16,7 @@ import { formatMarkdown, formatText, toOneLine } from "./request-report.ts";
 import { describeNoRoutes, explainUnserved, FOREIGN_CLASS } from "./unserved.ts";
 import type { Versions } from "./versions.ts";
 
-interface Options {
+export interface RequestOptions {
   readonly untrusted: boolean;
   readonly values: readonly string[];
   readonly internal: readonly string[];
@@ -38,7 +38,11 @@ function reportProgress(done: number, total: number): void {
   }
 }
 
-async function compareFiles(versions: Versions, options: Options, notes: Set<string>): Promise<LocatedComparison> {
+export async function compareFiles(
+  versions: Versions,
+  options: RequestOptions,
+  notes: Set<string>,
+): Promise<LocatedComparison> {
   const { old, edited } = versions;
   const environment = options.untrusted ? forwardedEnvironment(process.env) : undefined;
   const haproxy = await findHaproxy(options.haproxy, { needsLua: true });
@@ -72,13 +76,23 @@ async function compareFiles(versions: Versions, options: Options, notes: Set<str
 }
 
 /** Returns the exit code. */
-export async function diffRequests(versions: Versions, options: Options): Promise<number> {
+export async function diffRequests(versions: Versions, options: RequestOptions): Promise<number> {
   const allNotes = new Set<string>();
   const comparison = await compareFiles(versions, options, allNotes).finally(() => showProgress(""));
   const notes = foldNotes(allNotes);
-  const { routes, changes, unverified, protection } = comparison;
-  if (options.output === "text" || routes === 0) for (const note of notes) say(toOneLine(note));
-  if (routes === 0) throw describeNoRoutes(unverified);
+  if (comparison.routes > 0) return printComparison(comparison, notes, options);
+  for (const note of notes) say(toOneLine(note));
+  throw describeNoRoutes(comparison.unverified);
+}
+
+/** Returns the exit code. */
+export function printComparison(
+  comparison: LocatedComparison,
+  notes: readonly string[],
+  options: RequestOptions,
+): number {
+  const { changes, unverified, protection } = comparison;
+  if (options.output === "text") for (const note of notes) say(toOneLine(note));
   if (options.output === "json") printJson({ ok: true, ...comparison, notes });
   else process.stdout.write(options.output === "markdown" ? formatMarkdown(comparison, notes) : formatText(comparison));
   const failures: Record<string, boolean> = {

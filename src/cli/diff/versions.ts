@@ -5,12 +5,12 @@ import { UsageError } from "../../common/errors.ts";
 import { loadRepository } from "../../engine/config/index.ts";
 import type { Unverified } from "../../toolkit/comparison/index.ts";
 import type { Loaded } from "../../toolkit/input/loading.ts";
-import { compareUnread, type InputGap } from "../../toolkit/input/unread/unread.ts";
+import { compareUnread, type InputGap, type VersionFiles } from "../../toolkit/input/unread/unread.ts";
 import { holdBack } from "../../toolkit/input/untrusted/hold-back.ts";
 import { assertNoEscapingLinks } from "../../toolkit/input/untrusted/links.ts";
 import { type ApplicationFlags, loadApplication } from "../input/application.ts";
 
-interface Flags extends ApplicationFlags {
+export interface VersionFlags extends ApplicationFlags {
   readonly file: readonly string[];
   readonly fetch: boolean;
   readonly untrusted: boolean;
@@ -22,10 +22,14 @@ export interface Versions {
   readonly listGaps: () => Unverified[];
 }
 
-function checkTrustedInputs(flags: Flags, now: string): void {
+export function assertNoFetch(flags: VersionFlags): void {
   if (flags.fetch) {
     throw new UsageError("--untrusted cannot be combined with --fetch", "NEW could choose the URLs. Remove --fetch.");
   }
+}
+
+function checkTrustedInputs(flags: VersionFlags, now: string): void {
+  assertNoFetch(flags);
   const isInNew = (path: string): boolean =>
     [now, path].every((each) => existsSync(each)) &&
     [relative(now, path), relative(now, realpathSync(path))].some((each) => each.split(sep)[0] !== "..");
@@ -38,7 +42,7 @@ function checkTrustedInputs(flags: Flags, now: string): void {
   }
 }
 
-function loadUntrusted(flags: Flags, old: string, now: string): [Loaded, Loaded, InputGap[]] {
+function loadUntrusted(flags: VersionFlags, old: string, now: string): [Loaded, Loaded, InputGap[]] {
   checkTrustedInputs(flags, now);
   assertNoEscapingLinks(now);
   const files = loadRepository([...flags.file, old], flags.recursive);
@@ -50,7 +54,7 @@ function loadUntrusted(flags: Flags, old: string, now: string): [Loaded, Loaded,
 const toUnverified = (cause: Unverified["cause"], gaps: readonly InputGap[]): Unverified[] =>
   gaps.map((gap) => ({ cause, ...gap, isAffected: true, protection: "unverified" }));
 
-export function loadVersions(flags: Flags, [before, after]: readonly string[]): Versions {
+export function loadVersions(flags: VersionFlags, [before, after]: readonly string[]): Versions {
   if (before === undefined || after === undefined) {
     throw new UsageError("OLD and NEW are required", "Pass files that both sides share with -f.");
   }
@@ -58,9 +62,19 @@ export function loadVersions(flags: Flags, [before, after]: readonly string[]): 
   const [old, edited, held] = flags.untrusted
     ? loadUntrusted(flags, before, after)
     : [loadApplication([...flags.file, before], flags), loadApplication([...flags.file, after], flags), []];
+  return toVersions({ loaded: old, root: before }, { loaded: edited, root: after }, held, flags.recursive);
+}
+
+/** `held` has what --untrusted has held back. */
+export function toVersions(
+  before: VersionFiles,
+  after: VersionFiles,
+  held: readonly InputGap[],
+  recursive: boolean,
+): Versions {
   const listGaps = (): Unverified[] => {
-    const unread = compareUnread({ loaded: old, root: before }, { loaded: edited, root: after }, flags.recursive);
+    const unread = compareUnread(before, after, recursive);
     return [...toUnverified("configuration", held), ...toUnverified("unread", unread)];
   };
-  return { old, edited, listGaps };
+  return { old: before.loaded, edited: after.loaded, listGaps };
 }

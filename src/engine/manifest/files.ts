@@ -37,7 +37,7 @@ function readBytes(descriptor: number): Buffer {
   throw new Error(`the file exceeds the limit of ${maxFileBytes / 2 ** 20} MiB`);
 }
 
-function decode(bytes: Buffer): string {
+export function decodeText(bytes: Buffer): string {
   const mark = bytes.toString("hex", 0, 2);
   if (mark === "fffe" || mark === "feff") {
     return new TextDecoder(mark === "fffe" ? "utf-16le" : "utf-16be").decode(bytes);
@@ -50,10 +50,10 @@ function decode(bytes: Buffer): string {
 
 /** Reads a UTF-8 or UTF-16 file; `-` is standard input. */
 export function readText(path: string): string {
-  if (path === STDIN) return (stdinText ??= decode(readBytes(0)));
+  if (path === STDIN) return (stdinText ??= decodeText(readBytes(0)));
   const descriptor = openSync(path, "r");
   try {
-    return decode(readBytes(descriptor));
+    return decodeText(readBytes(descriptor));
   } finally {
     closeSync(descriptor);
   }

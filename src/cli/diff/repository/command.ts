@@ -1,0 +1,168 @@
+/** `haptic diff --requests --base REF`: compares a Git checkout with its merge base. */
+import { existsSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { basename, join, relative } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import { UsageError } from "../../../common/errors.ts";
+import { loadRepository } from "../../../engine/config/index.ts";
+import { assertValid } from "../../../toolkit/input/problems.ts";
+import {
+  Checkout,
+  compareOmissions,
+  type Content,
+  type Environment,
+  type Gap,
+  indexLibraries,
+  isRouting,
+  listEditedMoves,
+  pairEnvironments,
+  readSettings,
+  renderVersion,
+  resolvePath,
+  SETTINGS_FILE,
+  Tools,
+  type Tree,
+} from "../../../toolkit/repository/index.ts";
+import { showProgress } from "../../output/progress.ts";
+import { foldNotes } from "../notes.ts";
+import type { LocatedComparison } from "../positions.ts";
+import { compareFiles, printComparison, type RequestOptions } from "../requests.ts";
+import { assertNoFetch, type VersionFlags } from "../versions.ts";
+import { Platform } from "./platform.ts";
+import { describeUntouched, mergeResults, type Result } from "./results.ts";
+
+type Flags = RequestOptions & VersionFlags;
+
+const toRepositoryPath = ({ root }: Checkout, path: string): string | undefined =>
+  resolvePath(".", relative(root, path));
+
+function checkTrustedInputs(checkout: Checkout, flags: Flags): void {
+  assertNoFetch(flags);
+  const inside = [...flags.file, ...flags.values, ...flags["schema-dir"]].find(
+    (path) => existsSync(path) && [path, realpathSync(path)].some((each) => toRepositoryPath(checkout, each)),
+  );
+  if (inside === undefined) return;
+  throw new UsageError(
+    `${inside} is part of the checkout, but -f, --values and --schema-dir are trusted`,
+    `With --untrusted, name it in ${SETTINGS_FILE} on the target branch, or keep it outside the checkout.`,
+  );
+}
+
+function resolvePaths(checkout: Checkout, trees: readonly Tree[], words: readonly string[]): string[] {
+  if (words.length === 0) return ["."];
+  return words.map((word) => {
+    const path = toRepositoryPath(checkout, word);
+    if (path !== undefined && trees.some((tree) => tree.list(path).length > 0)) return path;
+    throw new UsageError(
+      `${word} is in neither version of the repository`,
+      "With --base, pass paths in the checkout, or none.",
+    );
+  });
+}
+
+/** Helm needs the values on disk. */
+function extractFiles(tree: Tree, paths: readonly string[], directory: string): string[] {
+  return paths.map((path, index) => {
+    const target = join(directory, `${index}-${basename(path)}`);
+    writeFileSync(target, tree.read(path));
+    return target;
+  });
+}
+
+/** Both versions get the target branch's copy of these files. */
+function compareGivenFiles(old: Tree, edited: Tree, files: readonly string[]): Gap[] {
+  const detail = `${SETTINGS_FILE} names it, so both versions were compared with the target branch's copy.`;
+  return files
+    .filter((file) => differs(old, edited, file))
+    .map((file) => ({ subject: file, position: { file, line: 1 }, detail, isAffected: true }));
+}
+
+function differs(old: Tree, edited: Tree, file: string): boolean {
+  const [before, after] = [old, edited].map((tree) => tree.isFile(file) && tree.text(file));
+  return before !== after;
+}
+
+const objectsOf = ({ objects }: Content): unknown[] => objects.map(({ object }) => object);
+const hasRoutes = ({ before, after }: Environment): boolean =>
+  [before, after].some(({ objects }) => objects.some(isRouting));
+
+async function compareEnvironment(
+  environment: Environment,
+  platform: Platform,
+  flags: Flags,
+  notes: Set<string>,
+): Promise<Result> {
+  const { name, before, after } = environment;
+  if (isDeepStrictEqual(objectsOf(before), objectsOf(after))) {
+    if (hasRoutes(environment))
+      notes.add(`not compared, because its rendered objects are the same: environment ${name}`);
+    return { name, gaps: compareOmissions(before.omissions, after.omissions) };
+  }
+  const { versions, gaps } = platform.load(environment, notes);
+  return { name, gaps, comparison: await compareFiles(versions, flags, notes) };
+}
+
+async function compareCheckout(
+  base: string,
+  words: readonly string[],
+  given: Flags,
+  scratch: string,
+  notes: Set<string>,
+): Promise<LocatedComparison> {
+  const checkout = new Checkout(process.cwd());
+  if (given.untrusted) checkTrustedInputs(checkout, given);
+  const mergeBase = checkout.findMergeBase(base);
+  const old = checkout.readCommit(mergeBase);
+  const edited = given.untrusted ? checkout.readCommit("HEAD") : checkout.readWorkTree();
+  notes.add(`comparing ${given.untrusted ? "HEAD" : "the work tree"} with the merge base ${mergeBase.slice(0, 12)}`);
+
+  const target = checkout.readCommit(checkout.resolve(base));
+  const settings = readSettings(target, base);
+  if (differs(old, edited, SETTINGS_FILE)) notes.add(`the change to ${SETTINGS_FILE} takes effect once ${base} has it`);
+  const values = given.values.length > 0 ? given.values : extractFiles(target, settings.values, scratch);
+  const flags = { ...given, values, internal: [...given.internal, ...(settings.internal ?? [])] };
+  const shared = [loadRepository(flags.file, flags.recursive), ...settings.files.map((path) => target.parse(path))];
+  assertValid(shared.flatMap(({ problems }) => problems));
+  const standIns = shared.flatMap(({ objects }) => objects);
+  const platform = new Platform(flags, settings, standIns);
+
+  const options = {
+    tools: new Tools(flags.untrusted),
+    paths: resolvePaths(checkout, [old, edited], words),
+    exclude: [SETTINGS_FILE, ...settings.exclude, ...settings.files, ...settings.values],
+    environments: settings.environments,
+    variables: settings.variables ?? {},
+    remoteUrls: checkout.remoteUrls,
+    annotationPrefixes: ["haproxy-haptic.org/", ...Object.keys(indexLibraries(platform.defaults))],
+    standIns,
+  };
+  const [before, after] = await Promise.all([renderVersion(old, options), renderVersion(edited, options)]);
+  const environments = pairEnvironments(before, after);
+  const general = [
+    ...compareGivenFiles(old, edited, [...settings.values, ...settings.files]),
+    ...compareOmissions(before.omissions, after.omissions),
+    ...listEditedMoves(environments),
+  ];
+  const results: Result[] = [{ gaps: general }];
+  for (const environment of environments) results.push(await compareEnvironment(environment, platform, flags, notes));
+  for (const note of describeUntouched(results)) notes.add(note);
+
+  const merged = mergeResults(results, environments.filter(hasRoutes).length > 1);
+  const hasFindings = merged.routes + merged.unverified.length > 0 || results.some(({ gaps }) => gaps.length > 0);
+  if (hasFindings || environments.some(hasRoutes)) return merged;
+  throw new UsageError(
+    "neither version has a route, so nothing was compared",
+    `If a chart has routes only with certain values, put those next to it, as in values-production.yaml.`,
+  );
+}
+
+/** Returns the exit code. */
+export async function diffRepository(base: string, words: readonly string[], flags: Flags): Promise<number> {
+  const notes = new Set<string>();
+  const scratch = mkdtempSync(join(tmpdir(), "haptic-values-"));
+  const comparison = await compareCheckout(base, words, flags, scratch, notes).finally(() => {
+    showProgress("");
+    rmSync(scratch, { recursive: true });
+  });
+  return printComparison(comparison, foldNotes(notes), flags);
+}

@@ -1,0 +1,54 @@
+/** Merges the results of several environments into one report. */
+import type { Protection, Unverified } from "../../../toolkit/comparison/index.ts";
+import type { Gap } from "../../../toolkit/repository/index.ts";
+import type { Located, LocatedComparison } from "../positions.ts";
+
+export interface Result {
+  /** Undefined for what belongs to no environment. */
+  readonly name?: string;
+  readonly gaps: readonly Gap[];
+  readonly comparison?: LocatedComparison;
+}
+
+const WORST_FIRST: readonly Protection[] = ["lost", "unverified", "kept"];
+
+function toUnverified({ subject, detail, position: { file, line } }: Gap): Located<Unverified> {
+  return { cause: "unread", subject, detail, isAffected: true, protection: "unverified", file, line };
+}
+
+/** One note for each cause. */
+export function describeUntouched(results: readonly Result[]): string[] {
+  const untouched = results.flatMap(({ gaps }) => gaps).filter(({ isAffected }) => !isAffected);
+  return [...Map.groupBy(untouched, ({ detail }) => detail)].map(
+    ([detail, same]) =>
+      `left out, and unchanged: ${[...new Set(same.map(({ subject }) => subject))].join(", ")}: ${detail}`,
+  );
+}
+
+/** An entry that several environments have appears once. */
+export function mergeResults(results: readonly Result[], namesEnvironments: boolean): LocatedComparison {
+  const merge = <T extends object>(select: (result: Result) => readonly T[] | undefined): T[] => {
+    const all = results.flatMap((result) => (select(result) ?? []).map((entry) => ({ entry, name: result.name })));
+    return [...Map.groupBy(all, ({ entry }) => JSON.stringify(entry)).values()].map((same) => {
+      const environments = [...new Set(same.flatMap(({ name }) => name ?? []))];
+      return { ...same[0]!.entry, ...(namesEnvironments && environments.length > 0 && { environments }) };
+    });
+  };
+  const sum = (field: "routes" | "unchanged" | "requests"): number =>
+    results.reduce((total, { comparison }) => total + (comparison?.[field] ?? 0), 0);
+  const changes = merge(({ comparison }) => comparison?.changes);
+  const unverified = merge(({ gaps, comparison }) => [
+    ...gaps.filter(({ isAffected }) => isAffected).map(toUnverified),
+    ...(comparison?.unverified ?? []),
+  ]);
+  const found = new Set([...changes, ...unverified].map(({ protection }) => protection));
+  return {
+    protection: WORST_FIRST.find((each) => found.has(each)) ?? "kept",
+    changes: WORST_FIRST.flatMap((each) => changes.filter(({ protection }) => protection === each)),
+    unverified,
+    warnings: merge(({ comparison }) => comparison?.warnings),
+    routes: sum("routes"),
+    unchanged: sum("unchanged"),
+    requests: sum("requests"),
+  };
+}

@@ -1,0 +1,78 @@
+/** Renders a Helm release. */
+import { join } from "node:path/posix";
+import { type LoadedObject, parseObjects, type SourcePosition } from "../../../engine/config/index.ts";
+import { GATEWAY_GROUP } from "../../input/model/references.ts";
+import { type Build, placeAt } from "./build.ts";
+import type { Chart } from "./charts.ts";
+import { BuildError, type Files } from "./tools.ts";
+
+export interface Release {
+  readonly name: string;
+  readonly namespace?: string | undefined;
+  /** YAML texts. Later ones win. */
+  readonly values: readonly string[];
+  /** Such as `--set=a=b`. */
+  readonly flags?: readonly string[];
+  readonly kubeVersion?: string | undefined;
+  readonly apiVersions?: readonly string[];
+  /** For the objects whose template is not in the repository. */
+  readonly position: SourcePosition;
+}
+
+const KUBE_VERSION = "1.34.0";
+/** Charts ask for these before they render a route, or fail without them. */
+const API_VERSIONS = Object.entries({
+  "networking.k8s.io/v1": ["Ingress", "IngressClass"],
+  [`${GATEWAY_GROUP}/v1`]: ["Gateway", "GatewayClass", "HTTPRoute", "GRPCRoute", "TLSRoute", "BackendTLSPolicy"],
+  "traefik.io/v1alpha1": ["IngressRoute", "Middleware"],
+  "cert-manager.io/v1": ["Certificate"],
+  "monitoring.coreos.com/v1": ["ServiceMonitor"],
+}).flatMap(([version, kinds]) => [version, ...kinds.map((kind) => `${version}/${kind}`)]);
+
+export function parseOutput(text: string): readonly LoadedObject[] {
+  const { objects, problems } = parseObjects(text, "");
+  if (problems.length > 0) throw new BuildError(`its output is invalid: ${problems[0]!.message}`);
+  return objects;
+}
+
+function locateTemplate(
+  { tree }: Build,
+  { directory }: Chart,
+  output: string,
+  kind: string,
+): SourcePosition | undefined {
+  const template = /^# Source: [^/]+\/(.*)/m.exec(output)?.[1];
+  if (directory === undefined || template === undefined) return undefined;
+  const file = join(directory, template);
+  if (!tree.isFile(file)) return undefined;
+  const index = tree
+    .text(file)
+    .split("\n")
+    .findIndex((line) => line.trimEnd() === `kind: ${kind}`);
+  return { file, line: Math.max(1, index + 1) };
+}
+
+export async function renderChart(build: Build, chart: Chart, release: Release): Promise<LoadedObject[]> {
+  // Helm would take a name with a leading dash for a flag.
+  if (!/^[a-z\d][-.a-z\d]*$/.test(release.name)) throw new BuildError(`"${release.name}" is not a valid release name`);
+  const files: Files = new Map([...chart.files].map(([path, content]) => [`chart/${path}`, content]));
+  for (const [index, text] of release.values.entries()) files.set(`values-${index}.yaml`, text);
+  const args = [
+    release.name,
+    "./chart",
+    "--skip-tests",
+    `--namespace=${release.namespace ?? "default"}`,
+    `--kube-version=${release.kubeVersion ?? KUBE_VERSION}`,
+    ...[...API_VERSIONS, ...(release.apiVersions ?? [])].map((each) => `--api-versions=${each}`),
+    ...release.values.map((_, index) => `--values=values-${index}.yaml`),
+    ...(release.flags ?? []),
+  ];
+  const output = await build.tools.helmTemplate(args, files);
+  return output
+    .split(/^(?=---\n# Source: )/m)
+    .flatMap((text) =>
+      parseOutput(text).map(({ object }) =>
+        placeAt(object, locateTemplate(build, chart, text, object.kind) ?? release.position),
+      ),
+    );
+}

@@ -1,0 +1,132 @@
+/** Groups the parts of two versions into clusters or environments, and pairs them. */
+import { isDeepStrictEqual } from "node:util";
+import type { LoadedObject } from "../../engine/config/index.ts";
+import type { KubeObject } from "../../engine/stores/index.ts";
+import { describeObject, stringsAt } from "../input/model/references.ts";
+import { ROUTING_KIND } from "../input/unread/route-parts.ts";
+import type { Omission } from "./build/build.ts";
+import { isDeployer, type Part } from "./gitops/expand.ts";
+import type { RenderedVersion } from "./render.ts";
+
+export interface Content {
+  readonly objects: readonly LoadedObject[];
+  readonly omissions: readonly Omission[];
+}
+
+export interface Environment {
+  readonly name: string;
+  readonly before: Content;
+  readonly after: Content;
+  /** The old objects that show which classes and libraries it has: its own, or all if it had no route. */
+  readonly precedents: readonly LoadedObject[];
+}
+
+type Pair = Omit<Environment, "precedents">;
+
+const UNLISTED = "unlisted files";
+
+export const isRouting = ({ object }: LoadedObject): boolean =>
+  ROUTING_KIND.test(object.kind) || object.kind.startsWith("IngressRoute");
+
+export const listHosts = ({ object }: LoadedObject): string[] =>
+  ["rules.host", "hostnames", "routes.match"].flatMap((path) => stringsAt(object.spec, path));
+
+/** Parts that define one of these in different ways cannot be in the same cluster. */
+const isDistinctive = (source: LoadedObject): boolean =>
+  isRouting(source) ||
+  /^(Service|Middleware|Kustomization|HelmRelease|HAProxyTemplateConfig)$/.test(source.object.kind);
+
+/** Takes each part that contradicts no earlier one. */
+function selectCompatible(parts: readonly Part[]): Part[] {
+  const defined = new Map<string, KubeObject>();
+  const keyOf = (object: KubeObject): string =>
+    object.kind === "HAProxyTemplateConfig"
+      ? object.kind
+      : describeObject({ ...object, metadata: { namespace: "default", ...object.metadata } });
+  return [...new Set(parts)].filter((part) => {
+    const objects = part.objects.filter(isDistinctive).map(({ object }) => object);
+    if (objects.some((object) => !isDeepStrictEqual(object, defined.get(keyOf(object)) ?? object))) return false;
+    for (const object of objects) defined.set(keyOf(object), object);
+    return true;
+  });
+}
+
+function toContent(parts: readonly Part[]): Content {
+  const all = parts.flatMap(({ objects }) => objects).filter((each) => !isDeployer(each));
+  const byName = Map.groupBy(all, ({ object }) => describeObject(object));
+  const objects = [...byName.values()].flatMap((same) =>
+    same.filter(({ object }, index) => !isDeepStrictEqual(object, same[index + 1]?.object)),
+  );
+  return { objects, omissions: parts.flatMap(({ omissions }) => omissions) };
+}
+
+/** Maps each value of `field` that only the old version has to the new one with the most hosts in common. */
+function followRenames(before: readonly Part[], after: readonly Part[], field: "name" | "environment"): Part[] {
+  const indexHosts = (parts: readonly Part[], others: readonly Part[]): Map<string | undefined, Set<string>> => {
+    const kept = new Set([undefined, ...others.map((part) => part[field])]);
+    const groups = Map.groupBy(
+      parts.filter((part) => !kept.has(part[field])),
+      (part) => part[field],
+    );
+    return new Map(
+      [...groups].map(([name, same]) => [name, new Set(same.flatMap(({ objects }) => objects.flatMap(listHosts)))]),
+    );
+  };
+  const added = indexHosts(after, before);
+  const renames = new Map<string | undefined, string | undefined>();
+  for (const [former, hosts] of indexHosts(before, after)) {
+    const [best] = [...added]
+      .map(([name, others]) => ({ name, common: hosts.intersection(others).size }))
+      .sort((a, b) => b.common - a.common);
+    if (!best?.common) continue;
+    renames.set(former, best.name);
+    added.delete(best.name);
+  }
+  return before.map((part) => ({ ...part, [field]: renames.get(part[field]) ?? part[field] }));
+}
+
+/** A part without an environment belongs to all. One that fits in none forms its own, with the others that fit. */
+function pairParts(
+  old: readonly Part[],
+  edited: readonly Part[],
+  rename: (name: string | undefined) => string,
+): Pair[] {
+  const before = followRenames(followRenames(old, edited, "environment"), edited, "name");
+  // Both versions need the same order. Parts that both have come first, so that a new one displaces none of them.
+  const common = new Set(before.map(({ name }) => name)).intersection(new Set(edited.map(({ name }) => name)));
+  const order = (a: Part, b: Part): number =>
+    Number(common.has(b.name)) - Number(common.has(a.name)) || a.name.localeCompare(b.name, "en");
+  const placed = new Set<Part>();
+  const select = (parts: readonly Part[], environment: string | undefined, first: Part | undefined): Content => {
+    const own = parts.filter((part) => part.environment === environment).sort(order);
+    const shared = parts.filter((part) => part.environment === undefined).sort(order);
+    const leading = own
+      .filter(({ name }) => name === first?.name)
+      .sort((a, b) => Number(placed.has(a)) - Number(placed.has(b)));
+    const selected = selectCompatible([...leading, ...own, ...shared]);
+    for (const part of selected) placed.add(part);
+    return toContent(selected);
+  };
+  const pair = (environment: string | undefined, first?: Part): Pair => ({
+    name: rename(first?.name ?? environment),
+    before: select(before, environment, first),
+    after: select(edited, environment, first),
+  });
+  const names = [...new Set([...before, ...edited].flatMap(({ environment }) => environment ?? []))].sort();
+  const environments = names.length > 0 ? names.map((name) => pair(name)) : [pair(undefined)];
+  for (const part of edited) if (!placed.has(part)) environments.push(pair(part.environment, part));
+  for (const part of before) if (!placed.has(part)) environments.push(pair(part.environment, part));
+  return environments;
+}
+
+export function pairEnvironments(before: RenderedVersion, after: RenderedVersion): Environment[] {
+  const pairs = [
+    ...pairParts(before.deployed, after.deployed, (name) => name ?? "default"),
+    ...pairParts(before.unlisted, after.unlisted, (name) => (name === undefined ? UNLISTED : `${UNLISTED} (${name})`)),
+  ];
+  const everything = [...before.deployed, ...before.unlisted].flatMap(({ objects }) => objects).filter(isRouting);
+  return pairs.map((pair) => {
+    const { objects } = pair.before;
+    return { ...pair, precedents: objects.some(isRouting) ? objects : [...objects, ...everything] };
+  });
+}

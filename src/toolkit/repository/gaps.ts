@@ -1,0 +1,83 @@
+/** Finds what the comparison of the rendered objects cannot show. */
+import { isDeepStrictEqual } from "node:util";
+import { isRecord } from "../../common/json.ts";
+import type { LoadedObject } from "../../engine/config/index.ts";
+import type { Omission, Subject } from "./build/build.ts";
+import { type Content, type Environment, isRouting, listHosts } from "./environments.ts";
+import { subjectOf } from "./gitops/scope.ts";
+
+export interface Gap extends Subject {
+  readonly detail: string;
+  readonly isAffected: boolean;
+}
+
+const MAX_NAMED = 4;
+
+/** The paths of the fields that differ. A key that ends with a colon is a file. */
+function listDifferences(before: unknown, after: unknown, path = ""): string[] {
+  if (isDeepStrictEqual(before, after)) return [];
+  if (Array.isArray(before) && Array.isArray(after) && before.length === after.length) {
+    return before.flatMap((each, index) => listDifferences(each, after[index], path));
+  }
+  if (!isRecord(before) || !isRecord(after)) return [path.replace(/:$/, "")];
+  const prefix = path === "" ? "" : path + (path.endsWith(":") ? " " : ".");
+  return Object.keys({ ...before, ...after }).flatMap((key) => listDifferences(before[key], after[key], prefix + key));
+}
+
+function describeChange(before: Omission | undefined, after: Omission | undefined): string {
+  if (before === undefined) return "In the new version";
+  if (after === undefined) return "In the old version";
+  const paths = [...new Set(listDifferences(before.inputs, after.inputs))].map((path) => path || "its content");
+  const rest = paths.length > MAX_NAMED ? ` and ${paths.length - MAX_NAMED} more` : "";
+  return `The difference is in ${paths.slice(0, MAX_NAMED).join(", ")}${rest}. Cause`;
+}
+
+export function compareOmissions(before: readonly Omission[], after: readonly Omission[]): Gap[] {
+  const keyOf = ({ subject, isAssumption = false }: Omission): string => `${isAssumption} ${subject}`;
+  const oldGroups = Map.groupBy(before, keyOf);
+  const newGroups = Map.groupBy(after, keyOf);
+  const findUnmatched = (own: readonly Omission[], others: readonly Omission[]): Omission | undefined =>
+    own.find(({ inputs }) => !others.some((other) => isDeepStrictEqual(inputs, other.inputs)));
+  return [...new Map([...oldGroups, ...newGroups])].flatMap(([key, [first]]) => {
+    const old = oldGroups.get(key) ?? [];
+    const edited = newGroups.get(key) ?? [];
+    const removed = findUnmatched(old, edited);
+    const added = findUnmatched(edited, old);
+    const { subject, position, reason, isAssumption } = added ?? removed ?? first!;
+    if (isAssumption && !(added && removed)) return [];
+    const isAffected = (added ?? removed) !== undefined;
+    // A tool's message may quote a URL with a password.
+    const cause = reason.replaceAll(/(?<=:\/\/)[^/\s]*@/g, "");
+    return {
+      subject,
+      position,
+      isAffected,
+      detail: isAffected ? `${describeChange(removed, added)}: ${cause}` : cause,
+    };
+  });
+}
+
+/** A host that leaves one environment and enters another is deleted in one comparison, and new in the other. */
+export function listEditedMoves(environments: readonly Environment[]): Gap[] {
+  const listOnlyIn = (own: Content, other: Content): LoadedObject[] => {
+    const hosts = new Set(other.objects.filter(isRouting).flatMap(listHosts));
+    return own.objects.filter((each) => isRouting(each) && listHosts(each).some((host) => !hosts.has(host)));
+  };
+  const settingsOf = ({ object }: LoadedObject): unknown => [object.metadata.annotations ?? {}, object.spec];
+  const left = environments.flatMap(({ name, before, after }) =>
+    listOnlyIn(before, after).map((route) => ({ name, route })),
+  );
+  return environments.flatMap(({ name, before, after }) => {
+    const known = new Set(before.objects.flatMap(listHosts));
+    return listOnlyIn(after, before).flatMap((route) => {
+      const hosts = listHosts(route).filter((host) => !known.has(host));
+      const former = left.filter(
+        (each) => each.name !== name && listHosts(each.route).some((host) => hosts.includes(host)),
+      );
+      if (former.length === 0 || former.some((each) => isDeepStrictEqual(settingsOf(each.route), settingsOf(route))))
+        return [];
+      const detail = `Its host moves from ${former[0]!.name} to ${name}, and its settings change too. Compare its guards yourself.`;
+      return { ...subjectOf(route), detail, isAffected: true };
+    });
+  });
+}

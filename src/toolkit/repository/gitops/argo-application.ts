@@ -1,0 +1,195 @@
+/** Renders an Argo CD Application. */
+import { dirname, join, matchesGlob, relative } from "node:path/posix";
+import type { LoadedObject } from "../../../engine/config/index.ts";
+import { formatYaml } from "../../../engine/manifest/index.ts";
+import { describeObject, stringsAt, valuesAt } from "../../input/model/references.ts";
+import { type Build, withDefaultNamespace } from "../build/build.ts";
+import { pullChart, readChart, readChartFile } from "../build/charts.ts";
+import { type Fields, mergeFields, parseFields, pick, recordAt, recordsAt, textAt } from "../build/fields.ts";
+import { renderChart } from "../build/helm.ts";
+import { findKustomization } from "../build/kustomization.ts";
+import { kustomize, readKustomization } from "../build/kustomize.ts";
+import { BuildError } from "../build/tools.ts";
+import { type Scope, subjectOf } from "./scope.ts";
+
+/** The fields that are applied, or that cannot affect a route. */
+const KNOWN = {
+  spec: [
+    "source",
+    "sources",
+    "destination",
+    "project",
+    "syncPolicy",
+    "ignoreDifferences",
+    "info",
+    "revisionHistoryLimit",
+  ],
+  source: ["repoURL", "targetRevision", "path", "chart", "ref", "name", "helm", "kustomize", "directory", "plugin"],
+  helm: [
+    ...["releaseName", "namespace", "valueFiles", "ignoreMissingValueFiles", "values", "valuesObject", "parameters"],
+    ...["kubeVersion", "apiVersions", "version", "skipCrds", "skipTests", "skipSchemaValidation", "passCredentials"],
+  ],
+  kustomize: [
+    ...["namePrefix", "nameSuffix", "namespace", "commonLabels", "commonAnnotations", "patches", "components"],
+    ...["images", "replicas", "version", "forceCommonLabels", "forceCommonAnnotations"],
+  ],
+  directory: ["recurse", "include", "exclude"],
+} as const;
+
+interface Context {
+  readonly build: Build;
+  readonly scope: Scope;
+  readonly application: LoadedObject;
+}
+
+function resolveIn({ build, scope, application }: Context, source: Fields, path: string): string {
+  const origin = { url: textAt(source, "repoURL"), revision: source["targetRevision"] ?? "HEAD" };
+  return scope.resolveInSource(build, subjectOf(application), origin, path);
+}
+
+/** Returns the paths in this repository, or undefined for a file of a remote chart. */
+function findValueFiles(
+  context: Context,
+  source: Fields,
+  directory: string | undefined,
+  entry: string,
+): string[] | undefined {
+  const [, ref, rest = ""] = /^\$([^/]+)\/(.*)/.exec(entry) ?? [];
+  const other = recordsAt(context.application.object.spec, "sources").find(
+    (each) => ref !== undefined && each["ref"] === ref,
+  );
+  if (other === undefined && directory === undefined) return undefined;
+  const path = other ? join(".", rest) : join(entry.startsWith("/") ? "." : directory!, entry);
+  const { tree } = context.build;
+  const paths = path.includes("*") ? tree.list(".").filter((each) => matchesGlob(each, path)) : [path];
+  const mayBeMissing = recordAt(source, "helm")["ignoreMissingValueFiles"] === true;
+  return paths
+    .filter((each) => !mayBeMissing || tree.isFile(each))
+    .map((each) => resolveIn(context, other ?? source, each));
+}
+
+function toSetFlag(parameter: Fields, { object }: LoadedObject): string {
+  const text = (textAt(parameter, "value") ?? "")
+    .replaceAll(/\$\{?ARGOCD_APP_NAME\b\}?/g, object.metadata.name)
+    .replaceAll(/\$\{?ARGOCD_APP_NAMESPACE\b\}?/g, textAt(object.spec, "destination.namespace") ?? "");
+  // Argo CD escapes commas, except in a list.
+  const value = /^\{.*\}$/s.test(text) ? text : text.replaceAll(/(?<!\\),/g, "\\,");
+  return `--set${parameter["forceString"] === true ? "-string" : ""}=${textAt(parameter, "name")}=${value}`;
+}
+
+async function renderHelm(context: Context, source: Fields, directory?: string): Promise<LoadedObject[]> {
+  const { build, application } = context;
+  const helm = recordAt(source, "helm");
+  // These are read first, so that they count as inputs even if the chart cannot be fetched.
+  const valueFiles = stringsAt(helm, "valueFiles").map((entry) => {
+    const paths = findValueFiles(context, source, directory, entry);
+    return { entry, paths, texts: paths?.map((path) => build.readText(path)) };
+  });
+  const url = textAt(source, "repoURL") ?? "";
+  const remote = {
+    repository: url.includes("://") ? url : `oci://${url}`,
+    name: url.startsWith("oci:") ? undefined : textAt(source, "chart"),
+    version: textAt(source, "targetRevision"),
+  };
+  const chart = await (directory === undefined ? pullChart(build, remote) : readChart(build, directory));
+  const values = valueFiles.flatMap(({ entry, texts }) => {
+    const found = texts ?? readChartFile(chart, entry);
+    if (found === undefined && helm["ignoreMissingValueFiles"] !== true)
+      throw new BuildError(`the values file ${entry} is missing`);
+    return found ?? [];
+  });
+  const inline = helm["valuesObject"] ?? helm["values"] ?? "";
+  const ownValues = directory === undefined ? [] : build.tree.list(join(directory, "values.yaml"));
+  const file = [...ownValues, ...valueFiles.flatMap(({ paths }) => paths ?? [])].at(-1);
+  return renderChart(build, chart, {
+    name: textAt(helm, "releaseName") ?? application.object.metadata.name,
+    namespace: textAt(helm, "namespace") ?? textAt(application.object.spec, "destination.namespace"),
+    values: [...values, typeof inline === "string" ? inline : formatYaml(inline)],
+    flags: recordsAt(helm, "parameters").map((parameter) => toSetFlag(parameter, application)),
+    kubeVersion: textAt(helm, "kubeVersion"),
+    apiVersions: stringsAt(helm, "apiVersions"),
+    position: file === undefined ? application.position : { file, line: 1 },
+  });
+}
+
+function renderKustomize({ build }: Context, options: Fields, file: string): Promise<LoadedObject[]> {
+  const own = readKustomization(build, dirname(file))!;
+  const fields = {
+    ...mergeFields(own, pick(options, ["namePrefix", "nameSuffix", "namespace", "commonLabels", "commonAnnotations"])),
+  };
+  for (const key of ["patches", "components"]) fields[key] = [...valuesAt(own, key), ...valuesAt(options, key)];
+  return kustomize(build, dirname(file), fields, { file, line: 1 });
+}
+
+/** In these patterns, `*` also matches a slash. */
+export function matchesAcrossSlashes(path: string, pattern: string): boolean {
+  const flatten = (text: string): string => `_${text.replaceAll("/", "\u0001")}`;
+  return matchesGlob(flatten(path), flatten(pattern));
+}
+
+function readDirectory({ build }: Context, options: Fields, directory: string): LoadedObject[] {
+  return build.tree.list(directory).flatMap((file) => {
+    const name = relative(directory, file);
+    const isIncluded =
+      matchesAcrossSlashes(name, textAt(options, "include") ?? "*") &&
+      !matchesAcrossSlashes(name, textAt(options, "exclude") ?? "");
+    if (!isIncluded || (name.includes("/") && options["recurse"] !== true)) return [];
+    if (/\.(jsonnet|libsonnet)$/.test(name)) build.omitFile(file, "Jsonnet is not evaluated");
+    const isManifest = /\.(ya?ml|json)$/.test(name) && !build.tree.text(file).includes("+argocd:skip-file-rendering");
+    return isManifest ? build.readObjects(file) : [];
+  });
+}
+
+/** Files in the source's directory can override its settings. */
+function withOverrides({ build, application }: Context, source: Fields, directory: string): Fields {
+  return [".argocd-source.yaml", `.argocd-source-${application.object.metadata.name}.yaml`]
+    .flatMap((name) => build.tree.list(join(directory, name)))
+    .map((file) => parseFields(build.readText(file), file))
+    .reduce(mergeFields, source);
+}
+
+async function renderSource(context: Context, given: Fields): Promise<LoadedObject[]> {
+  const { build, application } = context;
+  const path = textAt(given, "path");
+  const isRemoteChart = textAt(given, "chart") !== undefined || textAt(given, "repoURL")?.startsWith("oci:");
+  if (!isRemoteChart && path === undefined && "ref" in given) return [];
+  const directory = isRemoteChart ? undefined : resolveIn(context, given, path ?? ".");
+  const source = directory === undefined ? given : withOverrides(context, given, directory);
+  build.omitUnknownFields(subjectOf(application), "source", source, KNOWN.source);
+  for (const key of ["helm", "kustomize", "directory"] as const) {
+    build.omitUnknownFields(subjectOf(application), `source.${key}`, recordAt(source, key), KNOWN[key]);
+  }
+  if (source["plugin"]) {
+    // Most plugins wrap Helm or Kustomize, so the usual rendering still shows something.
+    const files = directory === undefined ? [] : build.tree.list(directory);
+    const inputs = { source, ...Object.fromEntries(files.map((file) => [file, build.tree.text(file)])) };
+    build.omissions.push({ ...subjectOf(application), reason: "its plugin is not run", inputs });
+  }
+  if (directory === undefined) return renderHelm(context, source);
+  const kustomization = findKustomization(build.tree, directory);
+  if (kustomization !== undefined && !source["helm"])
+    return renderKustomize(context, recordAt(source, "kustomize"), kustomization);
+  if (build.tree.isFile(join(directory, "Chart.yaml"))) return renderHelm(context, source, directory);
+  return readDirectory(context, recordAt(source, "directory"), directory);
+}
+
+export async function renderApplication(
+  outer: Build,
+  scope: Scope,
+  application: LoadedObject,
+): Promise<LoadedObject[]> {
+  const spec = recordAt(application.object, "spec");
+  const owner = subjectOf(application);
+  outer.omitUnknownFields(owner, "spec", spec, KNOWN.spec);
+  const sources = recordsAt(spec, recordsAt(spec, "sources").length > 0 ? "sources" : "source");
+  let objects: LoadedObject[] = [];
+  for (const source of sources) {
+    const inputs = { source, destination: spec["destination"] };
+    const rendered = await outer.attempt(owner, inputs, (build) => renderSource({ build, scope, application }, source));
+    const output = rendered.map((each) => withDefaultNamespace(each, textAt(spec, "destination.namespace")));
+    // A later source replaces the objects of an earlier one.
+    const names = new Set(output.map(({ object }) => describeObject(object)));
+    objects = [...objects.filter(({ object }) => !names.has(describeObject(object))), ...output];
+  }
+  return objects;
+}

@@ -1,0 +1,142 @@
+/** Renders one version of a repository. */
+import { basename, matchesGlob } from "node:path/posix";
+import { findRouteParts } from "../input/unread/route-parts.ts";
+import { Build, ofPath, type Omission } from "./build/build.ts";
+import type { Tools } from "./build/tools.ts";
+import { type Entry, guessEnvironment, isManifestFile, isUnlisted, listEntries, listTargets } from "./entries.ts";
+import { isWithin, listAncestors, type Tree } from "./git/tree.ts";
+import { expand, type Part } from "./gitops/expand.ts";
+import type { Surroundings } from "./gitops/scope.ts";
+
+export interface RenderOptions extends Omit<Surroundings, "written"> {
+  readonly tools: Tools;
+  /** Only the entry points that use a file at or below one of these count. */
+  readonly paths: readonly string[];
+  readonly exclude: readonly string[];
+  /** The paths of each environment's entry points. */
+  readonly environments: Readonly<Record<string, readonly string[]>>;
+}
+
+export interface RenderedVersion {
+  readonly deployed: readonly Part[];
+  /** What the repository's kustomizations, Flux or Argo CD leave out. It must not replace an object that a change drops. */
+  readonly unlisted: readonly Part[];
+  /** Files that belong to no part, but may define routes. */
+  readonly omissions: readonly Omission[];
+}
+
+interface Rendered {
+  readonly entry: Entry;
+  readonly parts: readonly Part[];
+  readonly usedFiles: ReadonlySet<string>;
+}
+
+const NEVER_DEPLOYED = /(^|\/)(node_modules|\.github\/workflows|\.archive)\//;
+const OTHER_LANGUAGE = /\.(jsonnet|libsonnet|cue|tf|j2|gotmpl|tmpl|tpl|template|nix)$/;
+const ROUTE_WORDS = /kubernetes_ingress|\b(Ingress|HTTPRoute|IngressRoute)\b|ingressClassName|\bingress:/;
+
+const matchesAny = (path: string, patterns: readonly string[]): boolean =>
+  patterns.some(
+    (pattern) => isWithin(path, pattern) || [path, ...listAncestors(path)].some((each) => matchesGlob(each, pattern)),
+  );
+
+async function renderEntry(tree: Tree, tools: Tools, surroundings: Surroundings, entry: Entry): Promise<Rendered> {
+  const build = new Build(tree, tools);
+  const objects = [...(await build.attempt({ ...ofPath(entry.file), subject: entry.name }, {}, entry.render))];
+  const root = { name: entry.name, environment: guessEnvironment(entry), objects, omissions: build.omissions };
+  return { entry, parts: await expand(build, surroundings, root), usedFiles: build.usedFiles };
+}
+
+/** An overlay stays an environment of its own if another overlay builds on it. */
+function uses({ entry, usedFiles }: Rendered, other: Entry): boolean {
+  const areOverlays = [entry, other].every(({ kind, isGitOps }) => kind === "kustomization" && !isGitOps);
+  const isOtherEnvironment = areOverlays && guessEnvironment(entry) !== guessEnvironment(other);
+  return entry.file !== other.file && usedFiles.has(other.file) && !isOtherEnvironment;
+}
+
+/** A chart that needs one of its values files is never installed without one. */
+function isIncompleteChart({ entry, parts }: Rendered, all: readonly Rendered[]): boolean {
+  const variants = all.filter((other) => other.entry.file === entry.file);
+  const hasOutput = (each: Rendered): boolean => each.parts[0]!.objects.length > 0;
+  return variants[0]!.entry === entry && parts[0]!.objects.length === 0 && variants.some(hasOutput);
+}
+
+function listStrayFiles(tree: Tree, files: readonly string[], prefixes: readonly string[]): Omission[] {
+  const reason = "it may configure routes, but no chart, kustomization or release here uses it";
+  return files.flatMap((file) => {
+    if (basename(file) === ".sourceignore")
+      return { ...ofPath(file), reason: "it is not applied", inputs: { "its content": tree.text(file) } };
+    if (OTHER_LANGUAGE.test(file)) {
+      const text = tree.text(file);
+      const mayRoute = ROUTE_WORDS.test(text) || prefixes.some((prefix) => text.includes(prefix));
+      return mayRoute
+        ? { ...ofPath(file), reason: "files of its type are not rendered", inputs: { "its content": text } }
+        : [];
+    }
+    const parts = /\.ya?ml$/.test(file) ? findRouteParts(tree.text(file), prefixes) : new Map<string, unknown>();
+    return parts.size > 0 ? { ...ofPath(file), reason, inputs: Object.fromEntries(parts) } : [];
+  });
+}
+
+export async function renderVersion(tree: Tree, options: RenderOptions): Promise<RenderedVersion> {
+  const isCandidate = (file: string): boolean => !NEVER_DEPLOYED.test(file) && !matchesAny(file, options.exclude);
+  const isWanted = (file: string): boolean => options.paths.some((path) => isWithin(file, path));
+  const files = tree.list(".").filter(isCandidate);
+  const written = files.filter((file) => isManifestFile(tree, file)).flatMap((file) => tree.parse(file).objects);
+  const entries = listEntries(tree, files, Object.values(options.environments).flat());
+
+  const targets = entries
+    .filter(({ isGitOps }) => isGitOps)
+    .map((entry) => ({ entry, paths: listTargets(tree, entry) }));
+  const countOwners = (entry: Entry): number =>
+    targets.filter((other) => other.entry !== entry && other.paths.some((path) => isWithin(entry.file, path))).length;
+  // Those that may use others come first, so that little is rendered without the settings that its user gives it.
+  const stages = [
+    ...targets
+      .map(({ entry }) => ({ entry, owners: countOwners(entry) }))
+      .sort((a, b) => a.owners - b.owners)
+      .map(({ entry }) => [entry]),
+    ...(["kustomization", "manifests", "chart"] as const).map((kind) =>
+      entries.filter((entry) => entry.kind === kind && !entry.isGitOps && entry.files.some(isWanted)),
+    ),
+  ];
+  let roots: Rendered[] = [];
+  for (const stage of stages) {
+    const unused = stage.filter((entry) => !roots.some((root) => uses(root, entry)));
+    for (const result of await Promise.all(
+      unused.map((entry) => renderEntry(tree, options.tools, { ...options, written }, entry)),
+    )) {
+      if (!roots.some((root) => uses(root, result.entry)))
+        roots = [...roots.filter(({ entry }) => !uses(result, entry)), result];
+    }
+  }
+  const used = new Set(roots.flatMap(({ usedFiles }) => [...usedFiles]));
+  roots = roots.filter((root) => root.usedFiles.values().some(isWanted) && !isIncompleteChart(root, roots));
+
+  const gitOps = roots.filter(({ entry }) => entry.isGitOps);
+  const isDisabled = (entry: Entry): boolean =>
+    gitOps.some(
+      (root) =>
+        root.entry !== entry &&
+        targets.find((each) => each.entry === root.entry)!.paths.some((path) => isWithin(entry.file, path)),
+    );
+  const deployed: Part[] = [];
+  const unlisted: Part[] = [];
+  for (const { entry, parts } of roots) {
+    const named = Object.entries(options.environments).filter(([, paths]) => matchesAny(entry.name, paths));
+    const isLeftOut = isUnlisted(tree, entry) || isDisabled(entry);
+    if (named.length > 0 && !isLeftOut)
+      deployed.push(...named.flatMap(([environment]) => parts.map((part) => ({ ...part, environment }))));
+    else if (isLeftOut || (gitOps.length > 0 && !entry.isGitOps)) unlisted.push(...parts);
+    else deployed.push(...parts);
+  }
+  const links = [...tree.brokenLinks]
+    .filter(([path]) => isCandidate(path) && isWanted(path))
+    .map(([path, target]) => ({
+      ...ofPath(path),
+      reason: "it is a submodule, or a link to no file of the repository",
+      inputs: { "its target": target },
+    }));
+  const stray = files.filter((file) => isWanted(file) && !used.has(file));
+  return { deployed, unlisted, omissions: [...links, ...listStrayFiles(tree, stray, options.annotationPrefixes)] };
+}
