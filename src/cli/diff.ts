@@ -284,8 +284,9 @@ export const command = defineCommand({
       const { diffRepository } = await import("./diff/repository/command.ts");
       return diffRepository(flags.base, args, { ...flags, output });
     }
-    if (args.length > 2)
+    if (args.length > 2) {
       throw new UsageError("too many arguments", "Pass OLD and NEW, or --base with any number of paths.");
+    }
     if (!flags.requests) return compare(flags, args, output === "json");
     const { diffRequests } = await import("./diff/requests.ts");
     return diffRequests(loadVersions(flags, args), { ...flags, output });

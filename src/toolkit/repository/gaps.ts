@@ -5,6 +5,7 @@ import type { LoadedObject } from "../../engine/config/index.ts";
 import type { Omission, Subject } from "./build/build.ts";
 import { type Content, type Environment, isRouting, listHosts } from "./environments.ts";
 import { subjectOf } from "./gitops/scope.ts";
+import type { RenderedVersion } from "./render.ts";
 
 export interface Gap extends Subject {
   readonly detail: string;
@@ -57,6 +58,15 @@ export function compareOmissions(before: readonly Omission[], after: readonly Om
   });
 }
 
+/** A file that only gains or loses its user is untouched: the rendered objects show that effect. */
+export function compareStrayFiles(before: RenderedVersion, after: RenderedVersion): Gap[] {
+  const isSame = (file: string): boolean =>
+    before.tree.isFile(file) && after.tree.isFile(file) && before.tree.text(file) === after.tree.text(file);
+  return compareOmissions(before.omissions, after.omissions).filter(
+    ({ subject, isAffected }) => !isAffected || !isSame(subject),
+  );
+}
+
 /** A host that leaves one environment and enters another is deleted in one comparison, and new in the other. */
 export function listEditedMoves(environments: readonly Environment[]): Gap[] {
   const listOnlyIn = (own: Content, other: Content): LoadedObject[] => {
@@ -70,12 +80,11 @@ export function listEditedMoves(environments: readonly Environment[]): Gap[] {
   return environments.flatMap(({ name, before, after }) => {
     const known = new Set(before.objects.flatMap(listHosts));
     return listOnlyIn(after, before).flatMap((route) => {
-      const hosts = listHosts(route).filter((host) => !known.has(host));
-      const former = left.filter(
-        (each) => each.name !== name && listHosts(each.route).some((host) => hosts.includes(host)),
-      );
-      if (former.length === 0 || former.some((each) => isDeepStrictEqual(settingsOf(each.route), settingsOf(route))))
+      const hosts = new Set(listHosts(route).filter((host) => !known.has(host)));
+      const former = left.filter((each) => each.name !== name && listHosts(each.route).some((host) => hosts.has(host)));
+      if (former.length === 0 || former.some((each) => isDeepStrictEqual(settingsOf(each.route), settingsOf(route)))) {
         return [];
+      }
       const detail = `Its host moves from ${former[0]!.name} to ${name}, and its settings change too. Compare its guards yourself.`;
       return { ...subjectOf(route), detail, isAffected: true };
     });

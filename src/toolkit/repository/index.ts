@@ -1,7 +1,7 @@
 /** Renders two versions of a Git repository as Kustomize, Helm, Flux and Argo CD would deploy them. */
 export { Tools } from "./build/tools.ts";
 export { type Content, type Environment, isRouting, pairEnvironments } from "./environments.ts";
-export { compareOmissions, type Gap, listEditedMoves } from "./gaps.ts";
+export { compareOmissions, compareStrayFiles, type Gap, listEditedMoves } from "./gaps.ts";
 export { Checkout } from "./git/checkout.ts";
 export { resolvePath, type Tree } from "./git/tree.ts";
 export { indexLibraries, inferClasses, inferLibraries, withClasses, withoutInvalid } from "./platform.ts";

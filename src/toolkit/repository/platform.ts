@@ -24,9 +24,12 @@ export const indexLibraries = ({ spec }: Loaded): Readonly<Record<string, string
 
 export function inferLibraries(objects: readonly LoadedObject[], defaults: Loaded): string[] {
   const keys = objects.flatMap(({ object }) => Object.keys(object.metadata.annotations ?? {}));
-  const libraries = Object.entries(indexLibraries(defaults))
+  // A prefix that several libraries read names them as "a or b".
+  const choices = Object.entries(indexLibraries(defaults))
     .filter(([prefix]) => keys.some((key) => key.startsWith(prefix)))
-    .map(([, name]) => name);
+    .map(([, names]) => names.split(" or "));
+  const certain = new Set(choices.filter(({ length }) => length === 1).flat());
+  const libraries = choices.map((names) => names.find((name) => certain.has(name)) ?? names[0]!);
   if (objects.some(({ object }) => TRAEFIK_API.test(object.apiVersion))) libraries.push("traefik");
   return [...new Set(libraries)].sort();
 }

@@ -18,6 +18,7 @@ export interface RenderOptions extends Omit<Surroundings, "written"> {
 }
 
 export interface RenderedVersion {
+  readonly tree: Tree;
   readonly deployed: readonly Part[];
   /** What the repository's kustomizations, Flux or Argo CD leave out. It must not replace an object that a change drops. */
   readonly unlisted: readonly Part[];
@@ -64,8 +65,9 @@ function isIncompleteChart({ entry, parts }: Rendered, all: readonly Rendered[])
 function listStrayFiles(tree: Tree, files: readonly string[], prefixes: readonly string[]): Omission[] {
   const reason = "it may configure routes, but no chart, kustomization or release here uses it";
   return files.flatMap((file) => {
-    if (basename(file) === ".sourceignore")
+    if (basename(file) === ".sourceignore") {
       return { ...ofPath(file), reason: "it is not applied", inputs: { "its content": tree.text(file) } };
+    }
     if (OTHER_LANGUAGE.test(file)) {
       const text = tree.text(file);
       const mayRoute = ROUTE_WORDS.test(text) || prefixes.some((prefix) => text.includes(prefix));
@@ -106,8 +108,9 @@ export async function renderVersion(tree: Tree, options: RenderOptions): Promise
     for (const result of await Promise.all(
       unused.map((entry) => renderEntry(tree, options.tools, { ...options, written }, entry)),
     )) {
-      if (!roots.some((root) => uses(root, result.entry)))
+      if (!roots.some((root) => uses(root, result.entry))) {
         roots = [...roots.filter(({ entry }) => !uses(result, entry)), result];
+      }
     }
   }
   const used = new Set(roots.flatMap(({ usedFiles }) => [...usedFiles]));
@@ -125,10 +128,13 @@ export async function renderVersion(tree: Tree, options: RenderOptions): Promise
   for (const { entry, parts } of roots) {
     const named = Object.entries(options.environments).filter(([, paths]) => matchesAny(entry.name, paths));
     const isLeftOut = isUnlisted(tree, entry) || isDisabled(entry);
-    if (named.length > 0 && !isLeftOut)
+    if (named.length > 0 && !isLeftOut) {
       deployed.push(...named.flatMap(([environment]) => parts.map((part) => ({ ...part, environment }))));
-    else if (isLeftOut || (gitOps.length > 0 && !entry.isGitOps)) unlisted.push(...parts);
-    else deployed.push(...parts);
+    } else if (isLeftOut || (gitOps.length > 0 && !entry.isGitOps)) {
+      unlisted.push(...parts);
+    } else {
+      deployed.push(...parts);
+    }
   }
   const links = [...tree.brokenLinks]
     .filter(([path]) => isCandidate(path) && isWanted(path))
@@ -138,5 +144,10 @@ export async function renderVersion(tree: Tree, options: RenderOptions): Promise
       inputs: { "its target": target },
     }));
   const stray = files.filter((file) => isWanted(file) && !used.has(file));
-  return { deployed, unlisted, omissions: [...links, ...listStrayFiles(tree, stray, options.annotationPrefixes)] };
+  return {
+    tree,
+    deployed,
+    unlisted,
+    omissions: [...links, ...listStrayFiles(tree, stray, options.annotationPrefixes)],
+  };
 }

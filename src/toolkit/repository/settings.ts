@@ -12,6 +12,7 @@ export interface Settings {
   readonly classes?: readonly string[];
   readonly libraries?: readonly string[];
   readonly internal?: readonly string[];
+  readonly plainPlugins?: readonly string[];
   readonly variables?: Readonly<Record<string, string>>;
   readonly values: readonly string[];
   readonly files: readonly string[];
@@ -34,7 +35,9 @@ const mappingOf = (what: string, test: Form["test"]): Form => ({
   test: (value) => isRecord(value) && Object.values(value).every(test),
 });
 const FORMS = new Map<string, Form>([
-  ...["classes", "libraries", "internal", "values", "files", "exclude"].map((key) => [key, LIST] as const),
+  ...["classes", "libraries", "internal", "values", "files", "exclude", "plainPlugins"].map(
+    (key) => [key, LIST] as const,
+  ),
   ["environments", mappingOf("lists of paths", LIST.test)],
   ["variables", mappingOf("texts; quote a number", isText)],
 ]);
@@ -49,8 +52,9 @@ export function readSettings(tree: Tree, ref: string): Settings {
   const toError = (key: string, message: string): InputError =>
     new InputError([ofFile(file, message, documents[0]!.locate(key).line)]);
   const content = documents[0]?.value ?? {};
-  if (!isRecord(content) || documents.length > 1)
+  if (!isRecord(content) || documents.length > 1) {
     throw toError("", "the settings must be one mapping, such as classes: [nginx]");
+  }
   const entries = Object.entries(content).filter(([, value]) => value !== null);
   for (const [key, value] of entries) {
     const form = FORMS.get(key);
@@ -58,12 +62,14 @@ export function readSettings(tree: Tree, ref: string): Settings {
     if (!form.test(value)) throw toError(key, `${key} must be ${form.description}`);
   }
   const given = Object.fromEntries(entries) as Partial<Settings>;
-  if (given.values && given.libraries)
+  if (given.values && given.libraries) {
     throw toError("libraries", "libraries cannot be combined with values; enable them in the values");
+  }
   for (const key of ["values", "files"] as const) {
     const missing = normalize(given[key]).find((path) => !tree.isFile(path));
-    if (missing !== undefined)
+    if (missing !== undefined) {
       throw toError(key, `${key}: ${ref} has no file ${missing}; give its path from the repository's root`);
+    }
   }
   const environments = Object.fromEntries(
     Object.entries(given.environments ?? {}).map(([name, paths]) => [name, normalize(paths)]),

@@ -6,6 +6,7 @@ import { stringify } from "yaml";
 import {
   Checkout,
   compareOmissions,
+  compareStrayFiles,
   listEditedMoves,
   pairEnvironments,
   renderVersion,
@@ -68,8 +69,9 @@ export class Repository extends Folder {
   /** A file is a text, a document, a list of documents, or null to delete it. */
   edit(files) {
     for (const [path, content] of Object.entries(files)) {
-      if (content === null) rmSync(join(this.path, path), { recursive: true });
-      else
+      if (content === null) {
+        rmSync(join(this.path, path), { recursive: true });
+      } else {
         this.write({
           [path]:
             typeof content === "string"
@@ -79,6 +81,7 @@ export class Repository extends Folder {
                   .map((each) => stringify(each))
                   .join("---\n"),
         });
+      }
     }
     return this;
   }
@@ -101,16 +104,20 @@ export class Repository extends Folder {
   /** What the command would compare, without running HAProxy. */
   async render(overrides = {}) {
     const checkout = new Checkout(this.path);
-    const lists = { exclude: [], remoteUrls: [], standIns: [], annotationPrefixes: ["haproxy-haptic.org/"] };
+    const lists = {
+      exclude: [],
+      plainPlugins: [],
+      remoteUrls: [],
+      standIns: [],
+      annotationPrefixes: ["haproxy-haptic.org/"],
+    };
     const options = { tools: new Tools(true), paths: ["."], environments: {}, variables: {}, ...lists, ...overrides };
     const [before, after] = await Promise.all(
       ["main", "HEAD"].map((ref) => renderVersion(checkout.readCommit(ref), options)),
     );
     const environments = pairEnvironments(before, after);
-    const omitted = [{ before, after }, ...environments].flatMap((each) =>
-      compareOmissions(each.before.omissions, each.after.omissions),
-    );
-    const gaps = [...omitted, ...listEditedMoves(environments)];
+    const omitted = environments.flatMap((each) => compareOmissions(each.before.omissions, each.after.omissions));
+    const gaps = [...compareStrayFiles(before, after), ...omitted, ...listEditedMoves(environments)];
     const describe = ({ subject, detail }) => `${subject}: ${detail}`;
     const listsOf = ({ objects }) =>
       objects

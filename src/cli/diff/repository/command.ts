@@ -9,6 +9,7 @@ import { assertValid } from "../../../toolkit/input/problems.ts";
 import {
   Checkout,
   compareOmissions,
+  compareStrayFiles,
   type Content,
   type Environment,
   type Gap,
@@ -94,8 +95,9 @@ async function compareEnvironment(
 ): Promise<Result> {
   const { name, before, after } = environment;
   if (isDeepStrictEqual(objectsOf(before), objectsOf(after))) {
-    if (hasRoutes(environment))
+    if (hasRoutes(environment)) {
       notes.add(`not compared, because its rendered objects are the same: environment ${name}`);
+    }
     return { name, gaps: compareOmissions(before.omissions, after.omissions) };
   }
   const { versions, gaps } = platform.load(environment, notes);
@@ -132,6 +134,7 @@ async function compareCheckout(
     exclude: [SETTINGS_FILE, ...settings.exclude, ...settings.files, ...settings.values],
     environments: settings.environments,
     variables: settings.variables ?? {},
+    plainPlugins: settings.plainPlugins ?? [],
     remoteUrls: checkout.remoteUrls,
     annotationPrefixes: ["haproxy-haptic.org/", ...Object.keys(indexLibraries(platform.defaults))],
     standIns,
@@ -140,7 +143,7 @@ async function compareCheckout(
   const environments = pairEnvironments(before, after);
   const general = [
     ...compareGivenFiles(old, edited, [...settings.values, ...settings.files]),
-    ...compareOmissions(before.omissions, after.omissions),
+    ...compareStrayFiles(before, after),
     ...listEditedMoves(environments),
   ];
   const results: Result[] = [{ gaps: general }];

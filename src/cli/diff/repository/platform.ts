@@ -55,8 +55,9 @@ export class Platform {
     if (this.#isGiven || precedents.some(isConfig)) return [];
     const given = new Set(this.#shared.map(({ object }) => describeObject(object)));
     const classes = inferClasses(precedents, this.defaults).filter((each) => !given.has(describeObject(each)));
-    for (const each of classes)
+    for (const each of classes) {
       notes.add(`assuming that HAPTIC serves the ${describeObject(each)}, which the old version uses`);
+    }
     return classes;
   }
 

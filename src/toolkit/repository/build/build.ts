@@ -20,6 +20,8 @@ export interface Omission extends Subject {
   readonly inputs: Fields;
   /** It matters only if both versions have it, with different inputs. */
   readonly isAssumption?: boolean;
+  /** It stands for objects that the enclosing part may patch, so it depends on that part's inputs too. */
+  readonly hidesObjects?: boolean;
 }
 
 export const ofPath = (file: string): Subject => ({ subject: file, position: { file, line: 1 } });
@@ -106,11 +108,14 @@ export class Build {
       const files = Object.fromEntries(
         [...inner.usedFiles].map((path) => [`${path}:`, toComparable(this.tree.text(path))]),
       );
-      this.omissions.push({ ...owner, reason: error.message, inputs: { ...inputs, ...files } });
+      this.omissions.push({ ...owner, reason: error.message, inputs: { ...inputs, ...files }, hidesObjects: true });
       return [];
     } finally {
       for (const path of inner.usedFiles) this.usedFiles.add(path);
-      this.omissions.push(...inner.omissions);
+      for (const each of inner.omissions) {
+        const inherited = { ...each.inputs, parent: [each.inputs["parent"], inputs] };
+        this.omissions.push(each.hidesObjects ? { ...each, inputs: inherited } : each);
+      }
     }
   }
 }

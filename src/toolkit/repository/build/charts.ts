@@ -13,6 +13,8 @@ export interface Chart {
   readonly files: Files;
   /** Only for a chart of this repository. */
   readonly directory?: string;
+  /** The dependencies that could not be fetched. An empty chart stands in for each. */
+  readonly unfetched?: readonly { readonly dependency: RemoteChart; readonly reason: string }[];
 }
 
 export interface RemoteChart {
@@ -71,12 +73,12 @@ export async function pullChart(
 function listMissingDependencies(files: Files): RemoteChart[] {
   const read = (path: string): Fields => parseFields(String(files.get(path) ?? ""), path);
   const listIn = (...paths: string[]): Fields[] => paths.flatMap((path) => recordsAt(read(path), "dependencies"));
-  const vendored = [...files.keys()]
-    .filter((path) => /^charts\/[^/]+\/Chart\.yaml$/.test(path))
-    .map((path) => read(path)["name"]);
+  const vendored = new Set(
+    [...files.keys()].filter((path) => /^charts\/[^/]+\/Chart\.yaml$/.test(path)).map((path) => read(path)["name"]),
+  );
   const locked = listIn("Chart.lock", "requirements.lock");
   return listIn("Chart.yaml", "requirements.yaml")
-    .filter(({ name }) => !vendored.includes(name))
+    .filter(({ name }) => !vendored.has(name))
     .map((dependency) => {
       const name = textAt(dependency, "name");
       const wanted = textAt(dependency, "version");
@@ -103,16 +105,27 @@ export async function readChart(build: Build, directory: string, dependents: rea
   const isLocal = ({ repository }: RemoteChart): boolean => repository.startsWith("file://");
   // Local ones come first, so that their files count as inputs even if a download fails.
   const ordered = [...missing.values()].sort((a, b) => Number(isLocal(b)) - Number(isLocal(a)));
+  const unfetched: { dependency: RemoteChart; reason: string }[] = [];
+  const pullOrStandIn = async (dependency: RemoteChart): Promise<Chart> => {
+    try {
+      return await pullChart(build, dependency);
+    } catch (error) {
+      if (!(error instanceof BuildError) || dependents.length > 0) throw error;
+      unfetched.push({ dependency, reason: error.message });
+      const version = /\d+\.\d+\.\d+/.exec(dependency.version ?? "")?.[0] ?? "0.0.0";
+      return { files: new Map([["Chart.yaml", JSON.stringify({ apiVersion: "v2", name: dependency.name, version })]]) };
+    }
+  };
   for (const [index, dependency] of ordered.entries()) {
     const chart = isLocal(dependency)
       ? await readChart(build, build.resolve(directory, dependency.repository.slice("file://".length)), [
           ...dependents,
           directory,
         ])
-      : await pullChart(build, dependency);
+      : await pullOrStandIn(dependency);
     for (const [name, content] of chart.files) files.set(join(`charts/dependency-${index}`, name), content);
   }
-  return { files, directory };
+  return { files, directory, unfetched };
 }
 
 export function readChartFile({ files }: Chart, path: string): string | undefined {

@@ -1,9 +1,10 @@
 /** Renders a Helm release. */
 import { join } from "node:path/posix";
 import { type LoadedObject, parseObjects, type SourcePosition } from "../../../engine/config/index.ts";
-import { GATEWAY_GROUP } from "../../input/model/references.ts";
+import { GATEWAY_GROUP, stringsAt, valuesAt } from "../../input/model/references.ts";
 import { type Build, placeAt } from "./build.ts";
-import type { Chart } from "./charts.ts";
+import { type Chart, readChartFile } from "./charts.ts";
+import { type Fields, mergeFields, parseFields, pick, recordsAt, textAt } from "./fields.ts";
 import { BuildError, type Files } from "./tools.ts";
 
 export interface Release {
@@ -52,6 +53,29 @@ function locateTemplate(
   return { file, line: Math.max(1, index + 1) };
 }
 
+/** A dependency sees only its own and the global values, and the named templates of its parent. */
+function omitUnfetched(build: Build, chart: Chart, release: Release): void {
+  const read = (path: string): Fields => parseFields(readChartFile(chart, path) ?? "", path);
+  for (const { dependency, reason } of chart.unfetched ?? []) {
+    const values = release.values
+      .map((text) => parseFields(text, "its values"))
+      .reduce(mergeFields, read("values.yaml"));
+    const entries = ["Chart.yaml", "requirements.yaml"]
+      .flatMap((path) => recordsAt(read(path), "dependencies"))
+      .filter(({ name }) => name === dependency.name);
+    const keys = entries.map((entry) => textAt(entry, "alias") ?? dependency.name ?? "");
+    const conditions = entries.flatMap((entry) => stringsAt(entry, "condition")).flatMap((text) => text.split(","));
+    const inputs = {
+      dependency: [dependency, entries],
+      values: pick(values, [...keys, "global", "tags"]),
+      condition: conditions.map((path) => valuesAt(values, path.trim())),
+      helpers: [...chart.files].filter(([path]) => path.startsWith("templates/_")).map(([, text]) => String(text)),
+    };
+    const subject = `dependency ${dependency.name} of ${chart.directory}`;
+    build.omissions.push({ subject, position: release.position, reason, inputs, hidesObjects: true });
+  }
+}
+
 export async function renderChart(build: Build, chart: Chart, release: Release): Promise<LoadedObject[]> {
   // Helm would take a name with a leading dash for a flag.
   if (!/^[a-z\d][-.a-z\d]*$/.test(release.name)) throw new BuildError(`"${release.name}" is not a valid release name`);
@@ -67,7 +91,11 @@ export async function renderChart(build: Build, chart: Chart, release: Release):
     ...release.values.map((_, index) => `--values=values-${index}.yaml`),
     ...(release.flags ?? []),
   ];
-  const output = await build.tools.helmTemplate(args, files);
+  const output = await build.tools.helmTemplate(args, files).catch((error: unknown) => {
+    // The chart probably needs that dependency's named templates.
+    throw chart.unfetched?.[0] ? new BuildError(chart.unfetched[0].reason) : error;
+  });
+  omitUnfetched(build, chart, release);
   return output
     .split(/^(?=---\n# Source: )/m)
     .flatMap((text) =>

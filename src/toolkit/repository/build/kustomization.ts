@@ -10,26 +10,42 @@ const FILE_NAMES = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 export const PLUGIN_FIELDS = ["generators", "transformers", "validators"];
 /** These can change the routes among a kustomization's resources. */
 export const TRANSFORMING_FIELDS = [
-  ...["namespace", "namePrefix", "nameSuffix", "labels", "commonLabels", "commonAnnotations", "components"],
-  ...["patches", "patchesJson6902", "patchesStrategicMerge", "replacements", "vars", "transformers"],
+  "namespace",
+  "namePrefix",
+  "nameSuffix",
+  "labels",
+  "commonLabels",
+  "commonAnnotations",
+  "components",
+  "patches",
+  "patchesJson6902",
+  "patchesStrategicMerge",
+  "replacements",
+  "vars",
+  "transformers",
 ];
 const FIELDS = [
   ...PLUGIN_FIELDS,
   ...TRANSFORMING_FIELDS,
-  ...[
-    "apiVersion",
-    "kind",
-    "metadata",
-    "resources",
-    "bases",
-    "crds",
-    "openapi",
-    "configurations",
-    "images",
-    "imageTags",
-  ],
-  ...["replicas", "configMapGenerator", "secretGenerator", "generatorOptions", "helmCharts", "helmGlobals"],
-  ...["buildMetadata", "sortOptions"],
+
+  "apiVersion",
+  "kind",
+  "metadata",
+  "resources",
+  "bases",
+  "crds",
+  "openapi",
+  "configurations",
+  "images",
+  "imageTags",
+  "replicas",
+  "configMapGenerator",
+  "secretGenerator",
+  "generatorOptions",
+  "helmCharts",
+  "helmGlobals",
+  "buildMetadata",
+  "sortOptions",
 ];
 
 export const isKustomizationFile = (path: string): boolean => FILE_NAMES.includes(basename(path));
@@ -49,12 +65,14 @@ export function parseKustomization(text: string, file: string): Fields {
 
 /** The files that these fields name, directly or through other kustomizations. It also works for those that do not build. */
 export function listReferences(tree: Tree, directory: string, fields: unknown, found = new Set<string>()): Set<string> {
-  const directories = ["resources", "bases", "components", ...PLUGIN_FIELDS].flatMap((key) => stringsAt(fields, key));
+  const directories = new Set(
+    ["resources", "bases", "components", ...PLUGIN_FIELDS].flatMap((key) => stringsAt(fields, key)),
+  );
   for (const text of listTexts(fields)) {
     // A generator's file may follow "KEY=".
     const path = resolvePath(directory, text.replace(/^[^=]*=/, ""));
     if (path === undefined) continue;
-    const file = (directories.includes(text) ? findKustomization(tree, path) : undefined) ?? path;
+    const file = (directories.has(text) ? findKustomization(tree, path) : undefined) ?? path;
     if (!tree.isFile(file) || found.has(file)) continue;
     found.add(file);
     if (isKustomizationFile(file)) listReferences(tree, dirname(file), toComparable(tree.text(file)), found);

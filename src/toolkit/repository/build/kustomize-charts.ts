@@ -9,8 +9,21 @@ import { type Fields, recordAt, textAt } from "./fields.ts";
 import { renderChart } from "./helm.ts";
 
 const KNOWN_FIELDS = [
-  ...["name", "repo", "version", "releaseName", "namespace", "valuesFile", "valuesInline", "valuesMerge"],
-  ...["additionalValuesFiles", "apiVersions", "kubeVersion", "includeCRDs", "skipTests", "skipHooks", "debug"],
+  "name",
+  "repo",
+  "version",
+  "releaseName",
+  "namespace",
+  "valuesFile",
+  "valuesInline",
+  "valuesMerge",
+  "additionalValuesFiles",
+  "apiVersions",
+  "kubeVersion",
+  "includeCRDs",
+  "skipTests",
+  "skipHooks",
+  "debug",
 ];
 
 export async function inflateChart(

@@ -1,216 +1,17 @@
-/**
- * Builds a kustomization from a copy in which every reference is checked and rewritten. Charts and remote resources are
- * rendered first, so that one which fails leaves the others intact.
- */
-import { join, relative } from "node:path/posix";
-import { isRecord } from "../../../common/json.ts";
+/** Builds a kustomization, and traces each object back to its file. */
+import { join } from "node:path/posix";
 import type { LoadedObject, SourcePosition } from "../../../engine/config/index.ts";
-import { formatYaml } from "../../../engine/manifest/index.ts";
 import type { KubeObject } from "../../../engine/stores/index.ts";
 import { withObject } from "../../input/loading.ts";
-import { stringsAt, valuesAt } from "../../input/model/references.ts";
 import { isWithin } from "../git/tree.ts";
 import { type Build, placeAt } from "./build.ts";
-import { type Fields, omit, parseAll, parseFields, pick, recordsAt, textAt, toComparable } from "./fields.ts";
+import { type Fields, parseFields, textAt, toComparable } from "./fields.ts";
 import { parseOutput } from "./helm.ts";
-import {
-  findKustomization,
-  listReferences,
-  parseKustomization,
-  PLUGIN_FIELDS,
-  TRANSFORMING_FIELDS,
-} from "./kustomization.ts";
-import { inflateChart } from "./kustomize-charts.ts";
-import { BuildError, type Files } from "./tools.ts";
+import { findKustomization, listReferences, parseKustomization } from "./kustomization.ts";
+import { KustomizationCopy } from "./kustomize-copy.ts";
+import { BuildError } from "./tools.ts";
 
 const ORIGIN = "config.kubernetes.io/origin";
-const REMOTE = /^((git::)?https?:\/\/|ssh:\/\/|git@|github\.com[/:])/;
-
-/** Kustomize also tries an address as a path, and passes its `ref` to Git as an argument. */
-const isRemote = (reference: string): boolean => REMOTE.test(reference) && !/\.\.|=(-|%2d)/i.test(reference);
-const isInline = (entry: string): boolean => /\n|^\s*\{/.test(entry);
-const formatObjects = (objects: readonly LoadedObject[]): string =>
-  objects.map(({ object }) => formatYaml(object)).join("---\n");
-
-interface Layer {
-  readonly directory: string;
-  readonly fields: Fields;
-  readonly position: SourcePosition;
-  /** What the enclosing kustomizations do to its resources. */
-  readonly transforms: Fields;
-}
-
-class Copy {
-  readonly files: Files = new Map();
-  /** The rewritten kustomization of each directory. */
-  readonly kustomizations = new Map<string, string>();
-  /** The objects of each resource file. */
-  readonly sources = new Map<string, readonly LoadedObject[]>();
-  readonly #build: Build;
-  readonly #visited = new Set<string>();
-
-  constructor(build: Build) {
-    this.#build = build;
-  }
-
-  /** Flux lets a kustomization read files outside its directory. They move inside, where Kustomize permits them. */
-  #addFile({ directory }: Layer, reference: string): string {
-    if (isRemote(reference)) return reference;
-    const path = this.#build.resolve(directory, reference);
-    const target = isWithin(path, directory) ? path : join(directory, ".outside", path);
-    this.files.set(target, this.#build.readText(path));
-    return `./${relative(directory, target)}`;
-  }
-
-  /** Leaves out an empty or encrypted file. */
-  #addUnlessEmpty(layer: Layer, reference: string): string[] {
-    const name = this.#addFile(layer, reference);
-    return this.files.get(join(layer.directory, name)) === "" ? [] : [name];
-  }
-
-  addObjects(directory: string, objects: readonly LoadedObject[]): string {
-    const name = `./.rendered-${this.sources.size}.yaml`;
-    this.files.set(join(directory, name), formatObjects(objects));
-    this.sources.set(join(directory, name), objects);
-    return name;
-  }
-
-  async #addDirectory({ directory: parent, transforms }: Layer, directory: string): Promise<string> {
-    const file = findKustomization(this.#build.tree, directory);
-    if (file === undefined) throw new BuildError(`${directory} has no kustomization.yaml`);
-    if (!this.#visited.has(directory)) {
-      const fields = parseKustomization(this.#build.readText(file), file);
-      await this.addLayer({ directory, fields, position: { file, line: 1 }, transforms });
-    }
-    return `./${relative(`/${parent}`, `/${directory}`)}`;
-  }
-
-  async #addRemote({ directory, position, transforms }: Layer, url: string): Promise<string> {
-    const owner = { subject: `a remote resource of ${directory}`, position };
-    const objects = await this.#build.attempt(owner, { url, ...transforms }, async ({ tools }) => {
-      const output = await tools.kustomize(".", new Map([["kustomization.yaml", formatYaml({ resources: [url] })]]));
-      return parseOutput(output).map(({ object }) => placeAt(object, position));
-    });
-    return this.addObjects(directory, objects);
-  }
-
-  async #addResource(layer: Layer, reference: string): Promise<string[]> {
-    if (isRemote(reference)) return [await this.#addRemote(layer, reference)];
-    const { tree } = this.#build;
-    const path = this.#build.resolve(layer.directory, reference);
-    if (tree.isDirectory(path)) return [await this.#addDirectory(layer, path)];
-    const names = this.#addUnlessEmpty(layer, reference);
-    for (const name of names) this.sources.set(join(layer.directory, name), tree.parse(path).objects);
-    return names;
-  }
-
-  /** Only Kustomize's built-in plugins run. */
-  async #addPlugin(layer: Layer, entry: string): Promise<string[]> {
-    const { tree } = this.#build;
-    const { directory, position } = layer;
-    const path = isInline(entry) ? undefined : this.#build.resolve(directory, entry);
-    if (path !== undefined && tree.isDirectory(path)) return [await this.#addDirectory(layer, path)];
-    const configs = parseAll(path === undefined ? entry : this.#build.readText(path), path ?? position.file);
-    const files = [...listReferences(tree, directory, configs)].map((file) => [file, this.#build.read(file)] as const);
-    if (configs.every((each) => textAt(each, "apiVersion") === "builtin")) {
-      for (const [file, content] of files) this.files.set(file, content);
-      const name = `./.plugin-${this.files.size}.yaml`;
-      this.files.set(join(directory, name), configs.map(formatYaml).join("---\n"));
-      return [name];
-    }
-    const inputs = {
-      "its configuration": configs,
-      ...Object.fromEntries(files.map(([file, content]) => [file, String(content)])),
-    };
-    this.#build.omissions.push({
-      subject: path ?? position.file,
-      position,
-      reason: "Kustomize plugins are not run",
-      inputs,
-    });
-    return [];
-  }
-
-  #addGenerator(layer: Layer, generator: Fields): Fields {
-    const files = stringsAt(generator, "files").map((entry) => {
-      const [, key = "", path = ""] = /^([^=]*=)?(.*)$/s.exec(entry)!;
-      return key + this.#addFile(layer, path);
-    });
-    const envs = [...stringsAt(generator, "envs"), ...stringsAt(generator, "env")].map((path) =>
-      this.#addFile(layer, path),
-    );
-    return { ...omit(generator, ["env"]), files, envs };
-  }
-
-  /** Returns the fields that name files, with their new paths. */
-  #addNamedFiles(layer: Layer): Fields {
-    const { fields } = layer;
-    const withPath = (entry: unknown): unknown[] => {
-      if (typeof entry === "string") return isInline(entry) ? [entry] : this.#addUnlessEmpty(layer, entry);
-      const reference = textAt(entry, "path");
-      if (!isRecord(entry) || reference === undefined) return [entry];
-      return this.#addUnlessEmpty(layer, reference).map((path) => ({ ...entry, path }));
-    };
-    const result: Record<string, unknown> = { openapi: valuesAt(fields, "openapi").flatMap(withPath)[0] };
-    for (const key of [
-      "patches",
-      "patchesJson6902",
-      "patchesStrategicMerge",
-      "replacements",
-      "configurations",
-      "crds",
-    ]) {
-      result[key] = valuesAt(fields, key).flatMap(withPath);
-    }
-    for (const key of ["configMapGenerator", "secretGenerator"]) {
-      result[key] = recordsAt(fields, key).map((generator) => this.#addGenerator(layer, generator));
-    }
-    return pick(result, Object.keys(fields));
-  }
-
-  #withOwnTransforms(layer: Layer): Layer {
-    const { tree } = this.#build;
-    const own = pick(layer.fields, TRANSFORMING_FIELDS);
-    const files = [...listReferences(tree, layer.directory, own)].map(
-      (file) => [`${file}:`, toComparable(tree.text(file))] as const,
-    );
-    return {
-      ...layer,
-      transforms: { ...layer.transforms, [`${layer.directory}:`]: own, ...Object.fromEntries(files) },
-    };
-  }
-
-  async addLayer(given: Layer, rendered: readonly string[] = []): Promise<void> {
-    const layer = this.#withOwnTransforms(given);
-    const { directory, fields, position, transforms } = layer;
-    this.#visited.add(directory);
-    const resources = [...rendered];
-    for (const reference of [...stringsAt(fields, "resources"), ...stringsAt(fields, "bases")]) {
-      resources.push(...(await this.#addResource(layer, reference)));
-    }
-    for (const entry of recordsAt(fields, "helmCharts")) {
-      const owner = { subject: `chart ${textAt(entry, "name")} of ${directory}`, position };
-      const inflate = (build: Build): Promise<LoadedObject[]> => inflateChart(build, owner, directory, fields, entry);
-      resources.push(
-        this.addObjects(directory, await this.#build.attempt(owner, { helmCharts: entry, ...transforms }, inflate)),
-      );
-    }
-    const components: string[] = [];
-    for (const reference of stringsAt(fields, "components")) {
-      components.push(
-        isRemote(reference) ? reference : await this.#addDirectory(layer, this.#build.resolve(directory, reference)),
-      );
-    }
-    const plugins: Record<string, string[]> = {};
-    for (const key of PLUGIN_FIELDS) {
-      plugins[key] = [];
-      for (const entry of stringsAt(fields, key)) plugins[key].push(...(await this.#addPlugin(layer, entry)));
-    }
-    const kept = omit(fields, ["bases", "helmCharts", "helmGlobals"]);
-    const rewritten = { ...kept, ...this.#addNamedFiles(layer), ...plugins, resources, components };
-    this.kustomizations.set(directory, formatYaml(rewritten));
-  }
-}
 
 /** Kustomize may have added a prefix and a suffix to the name. */
 function findSource({ kind, metadata }: KubeObject, candidates: readonly LoadedObject[]): LoadedObject | undefined {
@@ -226,8 +27,9 @@ export function readKustomization(build: Build, directory: string): Fields | und
   const file = findKustomization(build.tree, directory);
   if (file === undefined) return undefined;
   // If the build fails early, a change to any of these files must still count.
-  for (const each of listReferences(build.tree, directory, toComparable(build.tree.text(file))))
+  for (const each of listReferences(build.tree, directory, toComparable(build.tree.text(file)))) {
     build.usedFiles.add(each);
+  }
   return parseKustomization(build.readText(file), file);
 }
 
@@ -240,11 +42,15 @@ export async function kustomize(
   objects: readonly LoadedObject[] = [],
 ): Promise<LoadedObject[]> {
   for (const file of listReferences(build.tree, directory, fields)) build.usedFiles.add(file);
-  const copy = new Copy(build);
+  const copy = new KustomizationCopy(build);
   const root = { directory, fields: { ...fields, buildMetadata: ["originAnnotations"] }, position, transforms: {} };
   await copy.addLayer(root, [copy.addObjects(directory, objects)]);
   // These come last, because a generator that names a kustomization file would restore its unchecked text.
   for (const [path, text] of copy.kustomizations) copy.files.set(join(path, "kustomization.yaml"), text);
+  const ambiguous = copy.remotePaths.find((path) => copy.files.keys().some((file) => isWithin(file, path)));
+  if (ambiguous !== undefined) {
+    throw new BuildError(`${ambiguous} is both an address and a directory; rename the directory`);
+  }
   const everySource = [...copy.sources.values()].flat();
   return parseOutput(await build.tools.kustomize(directory, copy.files)).map(({ object: built }) => {
     const { annotations: { [ORIGIN]: origin = "", ...annotations } = {}, ...metadata } = built.metadata;

@@ -33,6 +33,8 @@ function writeFiles(directory: string, files: Files): void {
 function describeFailure(error: unknown): string {
   const { killed, stderr, message } = error as Error & { killed?: boolean; stderr?: Buffer };
   if (killed) return `no result within ${TIMEOUT_MS / 1000} s`;
+  const [, host, cause] = /"https?:\/\/(?:[^/"]*@)?([^/"]+)[^"]*": dial tcp.*: (.*)/.exec(String(stderr)) ?? [];
+  if (host !== undefined) return `${host} cannot be reached (${cause})`;
   const lines = (stderr?.toString() || message)
     .split("\n")
     .filter((line) => !/^(# )?warning|^Use --debug|^level=/i.test(line));
@@ -90,11 +92,12 @@ export class Tools {
   #run(program: string, args: readonly string[], files: Files, result: "output" | "file"): Promise<Buffer> {
     const digests = [...files].map(([path, content]) => `${hash("sha256", content)} ${path}`).sort();
     const key = hash("sha256", JSON.stringify([program, args, digests]));
-    if (!this.#results.has(key))
+    if (!this.#results.has(key)) {
       this.#results.set(
         key,
         this.#limit(() => this.#execute(program, args, files, result)),
       );
+    }
     return this.#results.get(key)!;
   }
 

@@ -47,22 +47,24 @@ class Generator {
 
   #fillText(text: string, parameters: Fields): string {
     return text.replaceAll(PLACEHOLDER, (placeholder, name: string) => {
-      if (this.#isGoTemplate)
+      if (this.#isGoTemplate) {
         return (name.startsWith(".") ? textAt(parameters, name.slice(1)) : undefined) ?? placeholder;
+      }
       const flat = parameters[name];
       return typeof flat === "string" ? flat : (textAt(parameters, name) ?? placeholder);
     });
   }
 
-  async fill(template: Fields, parameters: Fields): Promise<Fields> {
+  async evaluate(template: Fields, parameters: Fields): Promise<Fields> {
     const results = new Map<string, string>();
     mapTexts(template, (text) => {
       results.set(text, this.#fillText(text, parameters));
       return text;
     });
     for (const [text, result] of results) {
-      if (this.#isGoTemplate && result.includes("{{"))
+      if (this.#isGoTemplate && result.includes("{{")) {
         results.set(text, await evaluateWithHelm(this.#build, text, parameters));
+      }
     }
     return mapTexts(template, (text) => results.get(text)!) as Fields;
   }
@@ -97,8 +99,9 @@ class Generator {
       });
     const directories = select("directories", tree.directories, matchesGlob);
     const files = select("files", tree.list("."), matchesAcrossSlashes);
-    if (directories.length + files.length === 0)
+    if (directories.length + files.length === 0) {
       throw new BuildError("its Git generator matches nothing in this repository");
+    }
     const readFile = (file: string): Fields[] => {
       const [content = {}] = parseAll(this.#build.readText(file), file);
       return [content]
@@ -112,7 +115,8 @@ class Generator {
   async #generateMatrix([first = {}, second = {}]: readonly Fields[]): Promise<Fields[]> {
     const results: Fields[] = [];
     for (const left of await this.generate(first)) {
-      for (const right of await this.generate(await this.fill(second, left))) results.push(mergeFields(right, left));
+      for (const right of await this.generate(await this.evaluate(second, left)))
+        results.push(mergeFields(right, left));
     }
     return results;
   }
@@ -138,7 +142,7 @@ class Generator {
       : this.#generateFromGit(options);
     if (!options["values"]) return results;
     return Promise.all(
-      results.map(async (each) => ({ ...each, values: await this.fill(recordAt(options, "values"), each) })),
+      results.map(async (each) => ({ ...each, values: await this.evaluate(recordAt(options, "values"), each) })),
     );
   }
 }
@@ -152,7 +156,7 @@ export async function renderApplicationSet(outer: Build, _scope: Scope, set: Loa
       const template = mergeFields(recordAt(spec, "template"), recordAt(Object.values(entry)[0], "template"));
       const applications: LoadedObject[] = [];
       for (const parameters of await generator.generate(entry)) {
-        const filled = await generator.fill({ template, patch: spec["templatePatch"] }, parameters);
+        const filled = await generator.evaluate({ template, patch: spec["templatePatch"] }, parameters);
         const patched = mergeFields(
           recordAt(filled, "template"),
           parseFields(textAt(filled, "patch") ?? "", "templatePatch"),

@@ -26,12 +26,34 @@ const KNOWN = {
   ],
   source: ["repoURL", "targetRevision", "path", "chart", "ref", "name", "helm", "kustomize", "directory", "plugin"],
   helm: [
-    ...["releaseName", "namespace", "valueFiles", "ignoreMissingValueFiles", "values", "valuesObject", "parameters"],
-    ...["kubeVersion", "apiVersions", "version", "skipCrds", "skipTests", "skipSchemaValidation", "passCredentials"],
+    "releaseName",
+    "namespace",
+    "valueFiles",
+    "ignoreMissingValueFiles",
+    "values",
+    "valuesObject",
+    "parameters",
+    "kubeVersion",
+    "apiVersions",
+    "version",
+    "skipCrds",
+    "skipTests",
+    "skipSchemaValidation",
+    "passCredentials",
   ],
   kustomize: [
-    ...["namePrefix", "nameSuffix", "namespace", "commonLabels", "commonAnnotations", "patches", "components"],
-    ...["images", "replicas", "version", "forceCommonLabels", "forceCommonAnnotations"],
+    "namePrefix",
+    "nameSuffix",
+    "namespace",
+    "commonLabels",
+    "commonAnnotations",
+    "patches",
+    "components",
+    "images",
+    "replicas",
+    "version",
+    "forceCommonLabels",
+    "forceCommonAnnotations",
   ],
   directory: ["recurse", "include", "exclude"],
 } as const;
@@ -94,8 +116,9 @@ async function renderHelm(context: Context, source: Fields, directory?: string):
   const chart = await (directory === undefined ? pullChart(build, remote) : readChart(build, directory));
   const values = valueFiles.flatMap(({ entry, texts }) => {
     const found = texts ?? readChartFile(chart, entry);
-    if (found === undefined && helm["ignoreMissingValueFiles"] !== true)
+    if (found === undefined && helm["ignoreMissingValueFiles"] !== true) {
       throw new BuildError(`the values file ${entry} is missing`);
+    }
     return found ?? [];
   });
   const inline = helm["valuesObject"] ?? helm["values"] ?? "";
@@ -159,16 +182,21 @@ async function renderSource(context: Context, given: Fields): Promise<LoadedObje
   for (const key of ["helm", "kustomize", "directory"] as const) {
     build.omitUnknownFields(subjectOf(application), `source.${key}`, recordAt(source, key), KNOWN[key]);
   }
-  if (source["plugin"]) {
+  const plugin = textAt(source, "plugin.name") ?? "without a name";
+  if (context.scope.surroundings.plainPlugins.includes(plugin)) {
+    build.omitUnknownFields(subjectOf(application), "source.plugin", recordAt(source, "plugin"), ["name"]);
+  } else if (source["plugin"]) {
     // Most plugins wrap Helm or Kustomize, so the usual rendering still shows something.
     const files = directory === undefined ? [] : build.tree.list(directory);
     const inputs = { source, ...Object.fromEntries(files.map((file) => [file, build.tree.text(file)])) };
-    build.omissions.push({ ...subjectOf(application), reason: "its plugin is not run", inputs });
+    const reason = `the plugin ${plugin} is not run; if it only calls Kustomize or Helm, add it to the setting plainPlugins`;
+    build.omissions.push({ ...subjectOf(application), reason, inputs });
   }
   if (directory === undefined) return renderHelm(context, source);
   const kustomization = findKustomization(build.tree, directory);
-  if (kustomization !== undefined && !source["helm"])
+  if (kustomization !== undefined && !source["helm"]) {
     return renderKustomize(context, recordAt(source, "kustomize"), kustomization);
+  }
   if (build.tree.isFile(join(directory, "Chart.yaml"))) return renderHelm(context, source, directory);
   return readDirectory(context, recordAt(source, "directory"), directory);
 }

@@ -89,13 +89,15 @@ export async function expand(build: Build, surroundings: Surroundings, root: Par
       const key = formatYaml([part.environment ?? "", describeObject(deployer.object), deployer.object.spec]);
       if (seen.has(key)) continue;
       seen.add(key);
-      if (depth < MAX_DEPTH && seen.size < MAX_DEPLOYERS) tasks.add({ deployer, part, depth });
-      else
+      if (depth < MAX_DEPTH && seen.size < MAX_DEPLOYERS) {
+        tasks.add({ deployer, part, depth });
+      } else {
         part.omissions.push({
           ...subjectOf(deployer),
           reason: "it is nested too deeply, or one of too many",
           inputs: deployer.object,
         });
+      }
     }
   };
 

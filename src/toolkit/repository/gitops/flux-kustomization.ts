@@ -26,8 +26,20 @@ const APPLIED = [
   "kubeConfig",
 ];
 const WITHOUT_EFFECT = [
-  ...["interval", "retryInterval", "timeout", "prune", "wait", "force", "suspend", "dependsOn", "decryption"],
-  ...["healthChecks", "healthCheckExprs", "serviceAccountName", "deletionPolicy", "validation"],
+  "interval",
+  "retryInterval",
+  "timeout",
+  "prune",
+  "wait",
+  "force",
+  "suspend",
+  "dependsOn",
+  "decryption",
+  "healthChecks",
+  "healthCheckExprs",
+  "serviceAccountName",
+  "deletionPolicy",
+  "validation",
 ];
 
 /** Follows an ArtifactGenerator's copy of a directory back to the repository. */
@@ -101,11 +113,6 @@ export function renderFluxKustomization(
       );
     }
     const output = await kustomize(build, directory, fields, source.position);
-    // What the build has left out, such as a remote base, may use any variable.
-    for (const [index, omission] of build.omissions.entries()) {
-      if (!("url" in omission.inputs)) continue;
-      build.omissions[index] = { ...omission, inputs: { ...omission.inputs, postBuild: spec["postBuild"], variables } };
-    }
     return withCommonMetadata(await applyPostBuild(build, scope, source, output), spec);
   });
 }

@@ -38,26 +38,22 @@ const APPLIED = [
   "kubeConfig",
 ];
 const WITHOUT_EFFECT = [
-  ...[
-    "interval",
-    "timeout",
-    "suspend",
-    "dependsOn",
-    "install",
-    "upgrade",
-    "rollback",
-    "uninstall",
-    "test",
-    "maxHistory",
-  ],
-  ...[
-    "driftDetection",
-    "storageNamespace",
-    "serviceAccountName",
-    "persistentClient",
-    "healthCheckExprs",
-    "waitStrategy",
-  ],
+  "interval",
+  "timeout",
+  "suspend",
+  "dependsOn",
+  "install",
+  "upgrade",
+  "rollback",
+  "uninstall",
+  "test",
+  "maxHistory",
+  "driftDetection",
+  "storageNamespace",
+  "serviceAccountName",
+  "persistentClient",
+  "healthCheckExprs",
+  "waitStrategy",
 ];
 const CHART_FIELDS = [
   "chart",
@@ -99,8 +95,9 @@ function collectValues(scope: Scope, release: LoadedObject): Values {
     }
     if (path === undefined) {
       texts.push(text);
-      if (data.entries.keys().every((each) => /values|\.ya?ml$/.test(each)))
+      if (data.entries.keys().every((each) => /values|\.ya?ml$/.test(each))) {
         scope.valueSources.add(scope.find(reference, release));
+      }
     } else {
       flags.push(toSetFlag(path, text, reference["literal"] === true));
       targets.push({ path, textsBefore: texts.length });
@@ -117,8 +114,9 @@ function collectValues(scope: Scope, release: LoadedObject): Values {
       .slice(textsBefore)
       .map((text) => getPath(toComparable(text), ...keys))
       .filter((each) => each !== undefined);
-    if (rivals.length > 0)
+    if (rivals.length > 0) {
       unknown.push({ reason: `${path} is set twice, and only its targetPath is applied`, inputs: { [path]: rivals } });
+    }
   }
   return { texts, flags, unknown };
 }
@@ -135,15 +133,18 @@ function fetchChart(build: Build, scope: Scope, release: LoadedObject, chartSpec
   const sourceRef = recordAt(chartSpec, "sourceRef");
   const kind = textAt(sourceRef, "kind") ?? "source";
   const name = textAt(chartSpec, "chart");
-  if (kind === "GitRepository" || kind === "ExternalArtifact")
+  if (kind === "GitRepository" || kind === "ExternalArtifact") {
     return readChart(build, resolveFluxPath(build, scope, release, sourceRef, name));
+  }
   const source = scope.find(sourceRef, release)?.spec;
   const url = textAt(source, "url");
-  if (url === undefined)
+  if (url === undefined) {
     throw new BuildError(`the repository lacks the URL of its ${kind} ${textAt(sourceRef, "name") ?? ""}`);
+  }
   const isPlainHttp = isTrueAt(source, "insecure");
-  if (kind !== "OCIRepository")
+  if (kind !== "OCIRepository") {
     return pullChart(build, { repository: url, name, version: textAt(chartSpec, "version"), isPlainHttp });
+  }
   const digest = textAt(source, "ref.digest");
   if (digest !== undefined) return pullChart(build, { repository: `${url}@${digest}`, isPlainHttp });
   return pullChart(build, {
@@ -158,8 +159,9 @@ function withValuesFiles(build: Build, chart: Chart, chartSpec: Fields): Chart {
   const readLocal = (path: string): string | undefined => (build.tree.isFile(path) ? build.readText(path) : undefined);
   const layers = stringsAt(chartSpec, "valuesFiles").map((path) => {
     const text = chart.directory === undefined ? readChartFile(chart, path) : readLocal(join(".", path));
-    if (text === undefined && chartSpec["ignoreMissingValuesFiles"] !== true)
+    if (text === undefined && chartSpec["ignoreMissingValuesFiles"] !== true) {
       throw new BuildError(`the values file ${path} is missing`);
+    }
     return parseFields(text ?? "", path);
   });
   if (layers.length === 0) return chart;

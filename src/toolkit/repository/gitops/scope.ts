@@ -16,6 +16,8 @@ export interface Surroundings {
   /** From the settings: they take the place of missing or encrypted ones. */
   readonly standIns: readonly LoadedObject[];
   readonly variables: Readonly<Record<string, string>>;
+  /** The plugins of Argo CD that do nothing but run Kustomize or Helm. */
+  readonly plainPlugins: readonly string[];
   readonly annotationPrefixes: readonly string[];
 }
 
