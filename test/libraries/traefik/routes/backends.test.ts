@@ -1,3 +1,4 @@
+// runner: tier full
 import * as assert from "uvu/assert";
 import { createAuthority } from "../../../../src/adapters/pki/index.ts";
 import { configMap, opaque, repeat } from "../../annotations/fixtures.ts";

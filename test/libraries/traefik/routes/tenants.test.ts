@@ -2,6 +2,7 @@
 import { test as plainTest } from "uvu";
 import * as assert from "uvu/assert";
 import { closedFormOf } from "../../../../src/engine/stores/index.ts";
+import { isFullTier } from "../../../support/tier.ts";
 import { native } from "../../annotations/fixtures.ts";
 import { assertRoutes, explainedSuite, ingress, issue, secret, trafficSuite } from "../../harness/index.ts";
 import { observe, withTraefik } from "../differential.ts";
@@ -37,8 +38,9 @@ const objects = [
   ingressRoute("nameless", [when("Host('nameless.test')"), when("PathPrefix(/admin)")]),
   ingressRoute(
     "many",
-    times(600, (index) => when(`Host('many.test') && PathPrefix('/${index}')`)),
+    times(isFullTier ? 3000 : 501, (index) => when(`Host('many${index}.test') && PathPrefix('/admin')`)),
   ),
+  site("many500"),
   ingressRoute("shop", [
     when("Host('shop.test')"),
     when("Host('shop.test') && PathPrefix('/lost')", "absent"),
@@ -89,7 +91,7 @@ explainedSuite(
         "alone.test/": 503,
         "sibling.test/x": "web",
         "nameless.test/": 503,
-        "many.test/1": 503,
+        "many500.test/admin": 503,
         "victim.test/": "web",
       }));
 

@@ -1,3 +1,5 @@
+import { once } from "node:events";
+import { createServer } from "node:net";
 import * as assert from "uvu/assert";
 import { createAuthority } from "../../../../src/adapters/pki/index.ts";
 import { opaque } from "../../annotations/fixtures.ts";
@@ -18,7 +20,25 @@ const withOption = (name, spec) => [
 const clientAuth = (clientAuthType, ...secretNames) => ({ clientAuth: { clientAuthType, secretNames } });
 const passthrough = { passthrough: true };
 
+/** Answers with the first bytes of the connection. */
+const greeter = createServer((socket) =>
+  socket
+    .on("error", () => {})
+    .once("data", (bytes) =>
+      socket.end(`HTTP/1.1 200 OK\r\nContent-Length: 11\r\n\r\n${bytes.toString("latin1", 0, 11)}`),
+    ),
+);
+await once(greeter.listen(0, "127.0.0.1").unref(), "listening");
+
 const objects = [
+  workload({ name: "greeter", ...greeter.address() }),
+  [1, 2].map((version) =>
+    streamRoute(
+      `v${version}`,
+      when(`HostSNI('v${version}.test')`, { name: "greeter", proxyProtocol: { version } }),
+      {},
+    ),
+  ),
   await startPods("web"),
   workload(await startBackend("secure", { tls: asOptions(await issue(["pod"])) })),
   traefikClass,
@@ -148,6 +168,9 @@ differentialSuite(
       const answers = await same(["through.test", over("also"), over("decrypted")], read);
       assert.equal(answers, ["undefined web true", "pod secure false", "pod secure false", "own.test web false"]);
     });
+
+    test("proxyProtocol sends the header of its version", async ({ same }) =>
+      assert.equal(await same([over("v1"), over("v2")], ({ body }) => body), ["PROXY TCP4 ", "\r\n\r\n\0\r\nQUIT"]));
 
     test("a MiddlewareTCP admits only its addresses", async ({ same }) => {
       const requests = ["office", "desk"].flatMap((name) => [over(name), over(name, true, { from: "127.0.5.9" })]);

@@ -170,7 +170,9 @@ templateSnippets:
           for rule in read.Rules | reject(each => IsDashboard(object, each.Field, each.Spec.services)) {
             publishRule(read, rule, own, option, isOpen)
           }
-          for host in read.ClosedHosts | reject(each => each == "" or IsReserved(view, each)) {
+          // More could exceed the work budget, which would also undo the closing of the namespace's other routes.
+          firstClosed := read.ClosedHosts[:min(len(read.ClosedHosts), 50)]
+          for host in firstClosed | reject(each => each == "" or IsReserved(view, each)) {
             closeHost(read, host)
           }
           if view.spec.tls or option.Settings {
