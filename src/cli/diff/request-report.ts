@@ -12,6 +12,7 @@ type Section = readonly [title: string, items: readonly Item[]];
 const MAX_VALUE_LENGTH = 400;
 /** A comment on GitHub has at most 65,536 characters. */
 const MAX_MARKDOWN_LENGTH = 60_000;
+const MAX_QUESTIONS = 5;
 const UNTOUCHED = "Unverified, but not touched by this change";
 const NOTES = "Input";
 
@@ -51,18 +52,37 @@ function describeValues(before: string | undefined, after: string | undefined, q
   return `${before ? quote(before) : "none"} becomes ${after ? quote(after) : "none"}`;
 }
 
-function summarizeSetting({ setting, change, protection }: SettingChange, quote: Quote): string {
+/** Of a long list, each value has only the items that the other lacks, and `…` for the rest. */
+function describeEdit(before: string, after: string, quote: Quote): string {
+  const isLongList = [before, after].some(
+    (value) => value.endsWith("…") || (value.length > MAX_VALUE_LENGTH && value.includes(", ")),
+  );
+  if (!isLongList) return describeValues(before, after, quote);
+  const describe = (verb: string, own: string, other: string): string[] => {
+    const items = new Set(own.split(", ")).difference(new Set([...other.split(", "), "…", ""]));
+    return items.size === 0 ? [] : [`${verb} ${[...items].map(quote).join(", ")}`];
+  };
+  return [...describe("adds", after, before), ...describe("drops", before, after)].join(" and ") || "changes";
+}
+
+const listAfter = (label: string, items: readonly string[] | undefined, quote: Quote): string[] =>
+  items?.length ? [`${label}: ${[...new Set(items)].map(quote).join(", ")}`] : [];
+
+function summarizeSetting({ kind, setting, change, protection }: SettingChange, quote: Quote): string {
+  if (kind === "exposed_path") return "a path that was kept from the pods now reaches them";
   const verbs = { added: "is new", removed: "is gone", changed: protection === "lost" ? "is looser" : "changes" };
   return `the ${quote(setting)} ${verbs[change]}`;
 }
 
 function describeFields({ kind, setting, change, fields }: SettingChange, quote: Quote): string[] {
+  if (kind === "text_guard") return [`HAPTIC cannot run the ${quote(setting)}, so only its text was compared`];
+  if (kind === "ignored_text") return [];
   const parts = fields
     .filter(({ before, after }) => change === "changed" || before + after !== "***")
     // Most options of a whole backend are the platform's defaults.
     .filter(({ name }) => change === "changed" || kind !== "pods" || name !== "options")
     .map(({ name, before, after }) => {
-      const value = change === "changed" ? describeValues(before, after, quote) : quote(before + after);
+      const value = change === "changed" ? describeEdit(before, after, quote) : quote(before + after);
       return setting.endsWith(name) ? value : `${quote(name)} ${value}`;
     });
   const prefix = { added: "new ", removed: "former ", changed: "" }[change];
@@ -80,6 +100,7 @@ function describeChange(change: Located<RouteChange>, quote: Quote): Item {
   ]);
   const details = new Set([
     objects + describePosition(change, quote) + (gateways.length > 0 ? ` on ${gateways.map(quote).join(" and ")}` : ""),
+    ...listAfter("edited annotations", change.annotations, quote),
     ...settings.flatMap((setting) => describeFields(setting, quote)),
     ...requests.map(
       (each) => `${quote(each.request)}: ${quote(each.field)} ${describeValues(each.before, each.after, quote)}`,
@@ -95,15 +116,46 @@ function describeGap(gap: Located<Unverified>, quote: Quote): Item {
     `${quote(subject)}${object === undefined ? position : ""}: ${CAUSES[cause]}`,
     ...(object === undefined ? [] : [quote(object) + position]),
     ...(detail === undefined ? [] : [quote(detail)]),
+    ...listAfter("edited annotations", gap.annotations, quote),
   ];
 }
 
-function listSections({ changes, unverified, warnings }: LocatedComparison, quote: Quote): Section[] {
+/** Groups the routes of an object whose protection changes in the same way. */
+function groupChanges<T extends RouteChange>(changes: readonly T[]): T[][] {
+  const keyOf = (change: T): unknown =>
+    change.protection === "kept" || change.settings.length === 0
+      ? change
+      : JSON.stringify({ ...change, route: "", host: "", requests: [] });
+  return [...Map.groupBy(changes, keyOf).values()];
+}
+
+/** Groups the routes of an object that are unverified for the same reason. */
+const groupGaps = <T extends Unverified>(gaps: readonly T[]): T[][] => [
+  ...Map.groupBy(gaps, (gap) => JSON.stringify({ ...gap, subject: gap.object ?? gap.subject })).values(),
+];
+
+function listSections(comparison: LocatedComparison, quote: Quote): Section[] {
+  const { changes, unverified, warnings } = comparison;
   const changed = (test: (each: RouteChange) => boolean): Item[] =>
-    changes.filter(test).map((change) => describeChange(change, quote));
+    groupChanges(changes.filter(test)).map(([first, ...others]) => [
+      ...describeChange(first!, quote),
+      ...listAfter(
+        "also",
+        others.map(({ route }) => route),
+        quote,
+      ),
+    ]);
   const unknown = (test: (each: Unverified) => boolean): Item[] =>
-    unverified.filter(test).map((gap) => describeGap(gap, quote));
+    groupGaps(unverified.filter(test)).map(([first, ...others]) => [
+      ...describeGap(first!, quote),
+      ...listAfter(
+        "also",
+        others.map(({ subject }) => subject),
+        quote,
+      ),
+    ]);
   return [
+    ["To decide", listQuestions(comparison, quote)],
     ["Lost protection", changed(({ protection }) => protection === "lost")],
     [
       "Unverified protection",
@@ -123,11 +175,39 @@ function listSections({ changes, unverified, warnings }: LocatedComparison, quot
   ];
 }
 
+/** One question for each object and kind of finding, the worst first. */
+function listQuestions({ changes, unverified }: Comparison, quote: Quote): Item[] {
+  const routesOf = (test: (each: RouteChange) => boolean): string[] =>
+    [...Map.groupBy(changes.filter(test), ({ before, after }) => after ?? before).values()].map((same) => {
+      const others = new Set(same.map(({ route }) => route)).size - 1;
+      return quote(same[0]!.route) + (others > 0 ? ` and ${count(others, "other route")}` : "");
+    });
+  const gaps = groupGaps(unverified.filter(({ protection }) => protection !== "kept")).map((same) => same[0]!);
+  const ask = ({ cause, subject, object = subject }: Unverified): string => {
+    if (cause === "bypass") return `Should ${quote(subject)} reach its pods without their other routes' guards?`;
+    if (cause === "gateway" || cause === "assumed") {
+      return `Should ${quote(subject)} be open to the clients of its new Gateway, listener or class?`;
+    }
+    return `Is the change safe for ${quote(object)}, which could not be compared?`;
+  };
+  const questions = new Set([
+    ...routesOf(({ protection }) => protection === "lost").map((routes) => `Should ${routes} admit more requests?`),
+    ...routesOf(({ protection }) => protection === "unverified").map(
+      (routes) => `Are the guards of ${routes} still strict enough?`,
+    ),
+    ...gaps.map(ask),
+    ...routesOf(({ isBroken }) => isBroken).map((routes) => `Should requests for ${routes} fail?`),
+  ]);
+  const rest = questions.size > MAX_QUESTIONS ? [`See below for ${questions.size - MAX_QUESTIONS} more.`] : [];
+  return [...[...questions].slice(0, MAX_QUESTIONS), ...rest].map((line) => [line]);
+}
+
 function summarize({ routes, requests, changes, unverified, unchanged }: Comparison): string {
   const countOf = (wanted: Protection): number => changes.filter(({ protection }) => protection === wanted).length;
+  const touched = unverified.filter(({ isAffected }) => isAffected);
   return (
     `Compared ${count(routes, "route")} with ${count(requests, "request")}: ${countOf("lost")} lost protection, ` +
-    `${countOf("unverified") + unverified.length} unverified, ${countOf("kept")} changed, ${unchanged} unchanged.\n`
+    `${countOf("unverified") + touched.length} unverified, ${countOf("kept")} changed, ${unchanged} unchanged.\n`
   );
 }
 
@@ -140,7 +220,8 @@ export function formatText(comparison: LocatedComparison): string {
 
 export function formatMarkdown(comparison: LocatedComparison, notes: readonly string[]): string {
   const sections: Section[] = [...listSections(comparison, asCode), [NOTES, notes.map((note) => [asCode(note)])]];
-  let text = `## Changes to requests\n\n${summarize(comparison)}`;
+  const hasQuestions = listQuestions(comparison, asCode).length > 0;
+  let text = `## Changes to requests\n\n${hasQuestions ? "" : "**Nothing to decide.** "}${summarize(comparison)}`;
   for (const [title, items] of sections.filter((section) => section[1].length > 0)) {
     const isFolded = title === UNTOUCHED || title === NOTES;
     const end = isFolded ? "\n</details>\n" : "";

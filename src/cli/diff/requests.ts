@@ -1,5 +1,5 @@
 /** `haptic diff --requests`: shows what a change does to requests. */
-import { compareVersions, type Version } from "../../toolkit/comparison/index.ts";
+import { compareVersions, renderVersions, type Version } from "../../toolkit/comparison/index.ts";
 import { renderForRequests } from "../../toolkit/deployment/index.ts";
 import { forwardedEnvironment } from "../../adapters/haproxy/index.ts";
 import { compile } from "../../toolkit/input/compile.ts";
@@ -62,7 +62,7 @@ export async function compareFiles(
     const assumesLibraries = options.values.length === 0;
     return { outcome, extraContext, objects, assumed, unserved, assumesLibraries, warnings: listMistakes(objects) };
   };
-  const [before, after] = await Promise.all([render(models[0], "old"), render(models[1], "new")]);
+  const [before, after] = await renderVersions(models, render);
   const comparison = await compareVersions(before, after, {
     binary: haproxy.path,
     runLua: options["run-lua"],

@@ -1,10 +1,12 @@
 /** Collects the differences between the rules that get the same requests, as one change for each route. */
 import { nameOf } from "../../diagnosis/explain/index.ts";
 import type { ExposureChanges } from "./exposure/changes.ts";
+import type { ObjectChanges } from "./object-changes.ts";
 import { gatewayOf, isGuarded, keyOfListener, type Rule, type RuleIndex } from "./rules/rules.ts";
 import { compareSettings, PROTECTIONS, worstOf } from "./rules/setting-changes.ts";
 import { type Setting, valueOf } from "./rules/setting.ts";
 import type { Side } from "./sides.ts";
+import { textGuardsOf } from "./text-guards/settings.ts";
 import type { RequestDifference } from "./traffic/differences.ts";
 import type { Listener, Probe } from "./traffic/probe.ts";
 import type { Protection, RouteChange, SettingChange } from "./types.ts";
@@ -35,7 +37,7 @@ const changeOfRoute = (change: SettingChange["change"]): SettingChange => ({
   fields: [],
 });
 
-/** A redirect, an error or a missing route is no protection. The settings tell whether a redirect was a guard's. */
+/** An error or a missing route is no protection. The settings and `HiddenPaths` tell whether a redirect was one. */
 const wasRefused = (status = "", rule: Rule | undefined): boolean =>
   rule === undefined || rule.isImplicit
     ? /^40[13]$/.test(status)
@@ -56,12 +58,14 @@ export class Changes {
   readonly #before: RuleIndex;
   readonly #after: RuleIndex;
   readonly #exposure: ExposureChanges;
+  readonly #objects: ObjectChanges;
   readonly #unserved: ReadonlySet<string>;
   readonly #drafts = new Map<string, Draft>();
   readonly #exposed = new Set<string>();
   readonly #compared = new Set<string>();
 
-  constructor(before: Side, after: Side, exposure: ExposureChanges) {
+  constructor(before: Side, after: Side, exposure: ExposureChanges, objects: ObjectChanges) {
+    this.#objects = objects;
     this.#before = before.rules;
     this.#after = after.rules;
     this.#exposure = exposure;
@@ -128,6 +132,21 @@ export class Changes {
     for (const change of this.#compareRules(before, after)) {
       this.#draftOf(pair).settings.set(JSON.stringify(change), change);
     }
+    // The requests were sent without such guards, but in a cluster they close the rule.
+    const wasServed = before && !before.isImplicit && !before.isClosed && !before.alwaysAnswers;
+    if (wasServed && after && textGuardsOf(before).length === 0 && textGuardsOf(after).length > 0) {
+      this.#draftOf(pair).isBroken = true;
+    }
+  }
+
+  /** Keeps the first example of a path that the old rule kept from the pods. */
+  addExposedPath(pair: Pair, path: string): void {
+    this.#exposed.add(pair.source.key);
+    const { settings } = this.#draftOf(pair);
+    const kind = "exposed_path";
+    if (settings.has(kind)) return;
+    const fields = [{ name: "path", before: "", after: path }];
+    settings.set(kind, { kind, setting: "exposed path", change: "added", protection: "lost", fields });
   }
 
   /** Whether a request that a pod answered now fails, although its route was not deleted or given a fixed response. */
@@ -142,7 +161,7 @@ export class Changes {
   addRequest(pair: Pair, probe: Probe, difference: RequestDifference): void {
     const isExposed = difference.isExposed && wasRefused(difference.before, pair.before);
     if (isExposed) this.#exposed.add(pair.source.key);
-    const isBroken = !probe.withoutPods && this.#breaks(pair, difference);
+    const isBroken = !probe.withoutPods && probe.upstreamStatus === undefined && this.#breaks(pair, difference);
     const draft = this.#draftOf(pair);
     draft.isBroken ||= isBroken;
     const { requests } = draft;
@@ -166,7 +185,9 @@ export class Changes {
       const protection = requests[0]?.isExposed ? "lost" : worstOf(settings);
       const listeners = [...draft.listeners.values()];
       const gateways = [...draft.gateways];
-      return { route, host, protection, isBroken, before, after, listeners, gateways, settings, requests };
+      const change = { route, host, protection, isBroken, before, after, listeners, gateways, settings, requests };
+      if (protection === "kept" || before === undefined || before !== after) return change;
+      return { ...change, annotations: this.#objects.listAnnotations(before) };
     });
     return [...changes].sort((a, b) => rankOf(a) - rankOf(b) || a.route.localeCompare(b.route, "en"));
   }

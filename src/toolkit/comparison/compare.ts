@@ -2,8 +2,10 @@
 import { isDeepStrictEqual } from "node:util";
 import { Changes, type Pair } from "./changes.ts";
 import { ExposureChanges } from "./exposure/changes.ts";
+import { type Delivery, deliveryOf, HiddenPaths } from "./exposure/hidden-paths.ts";
 import { Gaps } from "./gaps.ts";
 import { maskComparison } from "./masking.ts";
+import { ObjectChanges } from "./object-changes.ts";
 import { behaviorProbes, plainProbe, routingProbes } from "./rules/probes.ts";
 import { coversHost, isGuarded, keyOfListener, type Rule, type RuleIndex } from "./rules/rules.ts";
 import { worstOf } from "./rules/setting-changes.ts";
@@ -25,6 +27,7 @@ export interface ComparisonOptions extends SideOptions {
 interface Trial {
   readonly before: Observed["log"];
   readonly after: Observed["log"];
+  readonly deliveries: readonly [Delivery, Delivery];
   readonly differences: readonly RequestDifference[];
 }
 
@@ -69,6 +72,7 @@ class Run {
   readonly #after: Side;
   readonly #exposure: ExposureChanges;
   readonly #changes: Changes;
+  readonly #hiddenPaths: HiddenPaths;
   readonly #gaps: Gaps;
   readonly #changed: ReadonlySet<Rule>;
   readonly #trials = new Map<string, Trial>();
@@ -80,8 +84,10 @@ class Run {
     this.#before = before;
     this.#after = after;
     this.#exposure = new ExposureChanges(before, after, internal);
-    this.#changes = new Changes(before, after, this.#exposure);
-    this.#gaps = new Gaps(before.version, after.version);
+    this.#hiddenPaths = new HiddenPaths(before, this.#exposure);
+    const objects = new ObjectChanges(before.version, after.version);
+    this.#changes = new Changes(before, after, this.#exposure, objects);
+    this.#gaps = new Gaps(before.version, after.version, objects);
     this.#changed = new Set([
       ...listChangedRules(before.rules, after.rules),
       ...listChangedRules(after.rules, before.rules),
@@ -93,7 +99,8 @@ class Run {
     const all = listDifferences(probe, before.outcome, after.outcome);
     // If only one version asks a pod, every header differs as a result.
     const cause = all.find((each) => each.field === "upstream Service" && !(each.before && each.after));
-    return { before: before.log, after: after.log, differences: cause ? [cause] : all };
+    const deliveries = [deliveryOf(before.outcome), deliveryOf(after.outcome)] as const;
+    return { before: before.log, after: after.log, deliveries, differences: cause ? [cause] : all };
   }
 
   /** A header that both versions send may hold the time or a random value, so it must differ in the same way twice. */
@@ -129,6 +136,10 @@ class Run {
     const isStillServed = !pair.after && before !== undefined && before.id === trial.after["route_id"];
     if (!probe.guardOnly && !isStillServed) this.#changes.addSettings(pair);
     for (const difference of trial.differences) this.#changes.addRequest(pair, probe, difference);
+    if (!this.#changes.isExposed(source)) {
+      const path = await this.#hiddenPaths.findExposed(probe, pair, trial.deliveries);
+      if (path !== undefined) this.#changes.addExposedPath(pair, path);
+    }
     return pair;
   }
 

@@ -7,13 +7,12 @@ import type { KubeObject } from "../../engine/stores/index.ts";
 import { listWarnings, nameOf, needsCluster, type Warning } from "../../diagnosis/explain/index.ts";
 import { bundledRouteMaps } from "../../diagnosis/route-maps/index.ts";
 import { PodIndex } from "./exposure/pods.ts";
+import { listDifferentKeys, type ObjectChanges } from "./object-changes.ts";
 import { readFile } from "./rules/connection-settings.ts";
 import { coversHost, coversPath, type Rule } from "./rules/rules.ts";
 import type { Unverified, Version } from "./types.ts";
 
 const ROUTING_KIND = /^Ingress$|Route$|Policy$/;
-/** A route can inherit guards from these. */
-const PARENT_NAME = /^(\w*Policy|Gateway|ListenerSet) /;
 
 const planOf = ({ outcome }: Version): RenderPlan => outcome.result!.plan;
 
@@ -21,12 +20,6 @@ const toGap = (gap: Omit<Unverified, "protection">): Unverified => ({
   ...gap,
   protection: gap.isAffected ? "unverified" : "kept",
 });
-
-function listDifferentKeys(before: ReadonlyMap<string, unknown>, after: ReadonlyMap<string, unknown>): string[] {
-  return [...new Set([...before.keys(), ...after.keys()])].filter(
-    (key) => !isDeepStrictEqual(before.get(key), after.get(key)),
-  );
-}
 
 /** By object, the lines of its annotations that appear in the sections which all routes share. */
 function indexRawLines(version: Version): Map<string, string[]> {
@@ -73,10 +66,10 @@ export class Gaps {
   readonly shared: readonly Unverified[];
   readonly #before: Version;
   readonly #after: Version;
-  readonly #changedObjects: ReadonlySet<string>;
+  readonly #changedObjects: ObjectChanges;
   readonly #warnings = new Map<Version, Warning[]>();
 
-  constructor(before: Version, after: Version) {
+  constructor(before: Version, after: Version, changedObjects: ObjectChanges) {
     this.#before = before;
     this.#after = after;
     for (const version of [before, after]) {
@@ -85,9 +78,7 @@ export class Gaps {
         ...(version.warnings ?? []),
       ]);
     }
-    const index = ({ objects }: Version): Map<string, unknown> =>
-      new Map(objects.map((each) => [nameOf(each), [each.metadata.annotations ?? {}, each.spec]]));
-    this.#changedObjects = new Set(listDifferentKeys(index(before), index(after)));
+    this.#changedObjects = changedObjects;
 
     const isSameConfiguration = planOf(before).origins?.configuration.id === planOf(after).origins?.configuration.id;
     const routeMaps = (after.extraContext.routeMaps ?? bundledRouteMaps()).split(/\s+/);
@@ -150,7 +141,8 @@ export class Gaps {
 
   get newWarnings(): Warning[] {
     const known = new Set(this.#warnings.get(this.#before)!.map((each) => JSON.stringify(each)));
-    return this.#warnings.get(this.#after)!.filter((each) => !needsCluster(each) && !known.has(JSON.stringify(each)));
+    const distinct = new Map(this.#warnings.get(this.#after)!.map((each) => [JSON.stringify(each), each]));
+    return [...distinct.values()].filter((each) => !needsCluster(each) && !known.has(JSON.stringify(each)));
   }
 
   /** Whether only a conflict between listeners kept the old version from serving a route, whose guards are the same. */
@@ -164,9 +156,7 @@ export class Gaps {
   }
 
   #inheritsSameGuards(route: KubeObject): boolean {
-    const namespaces = new Set([route.metadata, ...listParents(route)].map(({ namespace }) => namespace));
-    const isNearPolicy = (name: string): boolean => namespaces.has(/^\w*Policy (.*)\//.exec(name)?.[1]);
-    return this.shared.length === 0 && !this.#changedObjects.values().some(isNearPolicy);
+    return this.shared.length === 0 && !this.#changedObjects.mayInheritOtherGuards(nameOf(route));
   }
 
   /** The routes that named a port which their Service lacked, and that differ in nothing but ports. */
@@ -194,9 +184,7 @@ export class Gaps {
       const own = warnings.get(name) ?? [];
       return reasons.get(name) ?? (own.find(({ severity }) => severity === "error") ?? own[0])?.message;
     };
-    const hasOtherParents = this.#changedObjects.values().some((name) => PARENT_NAME.test(name));
-    const isAffected = (name: string): boolean =>
-      this.#changedObjects.has(name) || this.shared.length > 0 || (hasOtherParents && !name.startsWith("Ingress "));
+    const isAffected = (name: string): boolean => this.shared.length > 0 || this.#changedObjects.touches(name);
     // The new version reports such a rule itself if it is still closed.
     const wrongPorts = version === this.#before ? this.#listWrongPorts() : new Set();
     const gaps = rules
@@ -209,6 +197,7 @@ export class Gaps {
           subject,
           object,
           detail: explain(object),
+          annotations: this.#changedObjects.listAnnotations(object),
           isAffected: isAffected(object) || hasChanged(rule),
         });
       });

@@ -39,6 +39,8 @@ export function maskComparison(comparison: Comparison, objects: readonly KubeObj
     if (field.endsWith(" set-cookie")) return mask(value.replaceAll(/(?<=(^|, )[^=;]+=)[^;,]*/g, "***"));
     return mask(field === "upstream request" ? value.replace(/\?.+/, "?***") : value);
   };
+  // Only the values of its conditions can be credentials.
+  const maskRoute = (route: string): string => route.replace(/(?<= \(.* [=~] ).*(?=\)$)/, mask);
   const maskRequest = ({ field, before, after, ...rest }: RequestDifference): RequestDifference => ({
     ...rest,
     field,
@@ -57,10 +59,15 @@ export function maskComparison(comparison: Comparison, objects: readonly KubeObj
     ...comparison,
     changes: comparison.changes.map((change) => ({
       ...change,
+      route: maskRoute(change.route),
       settings: change.settings.map(maskSetting),
       requests: change.requests.map(maskRequest),
     })),
-    unverified: comparison.unverified.map((each) => ({ ...each, detail: each.detail && mask(each.detail) })),
+    unverified: comparison.unverified.map((each) => ({
+      ...each,
+      subject: maskRoute(each.subject),
+      detail: each.detail && mask(each.detail),
+    })),
     warnings: comparison.warnings.map((each) => ({ ...each, message: mask(each.message) })),
   };
 }

@@ -6,6 +6,22 @@ import type { RequestDifference } from "./traffic/differences.ts";
 import type { Listener } from "./traffic/probe.ts";
 import type { ProxySettings } from "./traffic/proxy.ts";
 
+/** A guard that HAPTIC does not run, and that is compared as text. */
+export interface TextGuard {
+  /** The object that has it, as `Kind namespace/name`. */
+  readonly object: string;
+  readonly label: string;
+  /** It may hold credentials. */
+  readonly text: string;
+  /** The operator has chosen to do without it. */
+  readonly isIgnored: boolean;
+  readonly annotation?: string;
+  /** The position of a route's filter. */
+  readonly filter?: { readonly rule: number; readonly index: number };
+  /** A Middleware is replaced with one that removes this header, which shows the rules that it applies to. */
+  readonly marker?: string;
+}
+
 export interface Version {
   /** It must have a result. */
   readonly outcome: RenderOutcome;
@@ -20,6 +36,8 @@ export interface Version {
   readonly warnings?: readonly Warning[];
   /** The paths of rendered files that HAProxy does not read. */
   readonly ignoredFiles?: readonly string[];
+  /** The render did not get these, although `objects` has them. */
+  readonly textGuards?: readonly TextGuard[];
   /** The cluster may have more libraries than this render. */
   readonly assumesLibraries?: boolean;
 }
@@ -53,6 +71,8 @@ export interface RouteChange {
   /** Requests that a pod answered now fail, although the route was not deleted. */
   readonly isBroken: boolean;
   readonly settings: readonly SettingChange[];
+  /** The keys that differ in its object, if protection is not kept. */
+  readonly annotations?: readonly string[];
   /** One example of each difference. */
   readonly requests: readonly RequestDifference[];
 }
@@ -83,6 +103,8 @@ export interface Unverified {
   readonly subject: string;
   readonly object?: string;
   readonly detail?: string | undefined;
+  /** The keys that differ in the object of a closed rule. */
+  readonly annotations?: readonly string[];
   /** False if everything that it depends on is equal in both versions. */
   readonly isAffected: boolean;
   readonly protection: Exclude<Protection, "lost">;

@@ -28,6 +28,7 @@ import { InputError } from "../../common/input-error.ts";
 import { assertValid, ofConfig, ofFile, type ReportedProblem } from "./problems.ts";
 import { decodeConfigObject, REQUIRED } from "./config-schema.ts";
 import { loadOfflineApi, type OfflineApi, type SchemaSources } from "./schemas.ts";
+import { createConverter } from "./served-versions.ts";
 import { locateSetting } from "./settings.ts";
 
 export interface LoadOptions extends SchemaSources {
@@ -167,6 +168,7 @@ export function loadObjects(files: LoadedFiles, name: string, options: LoadOptio
     resources.map(({ object }) => object),
   );
   const { assembled, resolution } = resolveConfig(checked.assembled, api.catalog(checked.assembled.spec));
+  const convert = createConverter(assembled.spec);
   return {
     config,
     merged: checked.assembled,
@@ -177,7 +179,10 @@ export function loadObjects(files: LoadedFiles, name: string, options: LoadOptio
     sources: toTemplateSources(assembled, members),
     locateSetting: (path) => locateSetting(members, assembled.spec, path),
     members,
-    resources,
+    resources: resources.map((each) => {
+      const converted = convert(each.object);
+      return converted ? withObject(each, converted) : each;
+    }),
     namespace: options.namespace ?? configNamespace,
     api,
     warnings: problems.map(ofConfig),

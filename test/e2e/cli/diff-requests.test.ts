@@ -53,7 +53,7 @@ test("a removed allow list fails the check, in files without an IngressClass", a
   const { code, out, err } = await diff("--requests --fail-on protection old.yaml open.yaml");
   assert.match(
     out,
-    /^Lost protection\n {2}shop\.example\.com\/admin: 403 becomes 200; the allow list is gone\n/,
+    /^To decide\n(.+\n)+\nLost protection\n {2}shop\.example\.com\/admin: 403 becomes 200; the allow list is gone\n/,
     out + err,
   );
   assert.match(out, /1 lost protection, 0 unverified, 0 changed, 1 unchanged/);
@@ -102,7 +102,7 @@ if (isFullTier) {
       JSON.stringify(route("shop", [rule("/", "shop")], { hostnames: ["shop.example.com"], parentRefs: [{ name }] }));
     folder.write({ "internal.yaml": attachedTo("internal"), "public.yaml": attachedTo("public") });
     const { code, out } = await diff("--requests --fail-on protection internal.yaml public.yaml");
-    assert.match(out, /^Unverified protection\n {2}shop\.example\.com: it gains a listener/);
+    assert.match(out, /^To decide\n(.+\n)+\nUnverified protection\n {2}shop\.example\.com: it gains a listener/);
     assert.equal(code, 1);
   });
 
@@ -115,7 +115,11 @@ if (isFullTier) {
       "typo.yaml": documents(shop, pod, service("hsop")),
     });
     const both = await diff("--requests --fail-on protection,broken works.yaml typo.yaml");
-    assert.match(both.out, /^Broken\n {2}shop\.example\.com\/: 200 becomes 503/, both.out + both.err);
+    assert.match(
+      both.out,
+      /^To decide\n(.+\n)+\nBroken\n {2}shop\.example\.com\/: 200 becomes 503/,
+      both.out + both.err,
+    );
     const codeOf = async (words) => (await diff(`--requests --fail-on ${words}`)).code;
     assert.deepEqual(
       [
@@ -145,7 +149,7 @@ if (isFullTier) {
     const { code, out } = await diff("--requests --fail-on protection nginx.yaml open.yaml");
     assert.match(
       out,
-      /^Unverified protection\n {2}Ingress default\/admin .*--library[^]*nginx-ingress[^]* 1 unchanged/,
+      /^To decide\n(.+\n)+\nUnverified protection\n {2}Ingress default\/admin .*--library[^]*nginx-ingress[^]* 1 unchanged/,
     );
     assert.equal(code, 1);
   });
@@ -154,7 +158,7 @@ if (isFullTier) {
     const guarded = admin.replace("haproxy-haptic.org", "nginx.ingress.kubernetes.io");
     folder.write({ "one.yaml": guarded, "two.yaml": documents(guarded, shop.replace("shop.example", "www.example")) });
     const { code, out } = await diff("--requests --fail-on protection one.yaml two.yaml");
-    assert.match(out, /^Unverified protection\n {2}Ingress default\/admin .*--library/);
+    assert.match(out, /^To decide\n(.+\n)+\nUnverified protection\n {2}Ingress default\/admin .*--library/);
     assert.equal(code, 1);
   });
 

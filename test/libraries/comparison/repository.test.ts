@@ -3,35 +3,27 @@
 /** Everyday commits to a repository, as `haptic diff --requests` reports them. Each case has a namespace of its own. */
 import assert from "node:assert/strict";
 import { test } from "uvu";
-import { Folder } from "../../e2e/cli/harness.ts";
-import { testHaproxy } from "../../support/parts.ts";
-import { clusterVersion } from "../../support/tier.ts";
 import { formatMarkdown, formatText } from "../../../src/cli/diff/request-report.ts";
 import { backendRef, filter, gateway, listener, route, rule } from "../gateway/objects.ts";
-import { ingress, service } from "../harness/index.ts";
+import { service } from "../harness/index.ts";
 import { policy, routeTarget } from "../policies/fixtures.ts";
+import {
+  annotated,
+  attached,
+  forbidden,
+  gateways,
+  haproxyIngress,
+  haproxytech,
+  http,
+  native,
+  nginx,
+  object,
+  office,
+  signIn,
+  site,
+  testCommits,
+} from "./commits.ts";
 
-const prefixed = (prefix) => (settings) =>
-  Object.fromEntries(Object.entries(settings).map(([name, value]) => [`${prefix}/${name}`, String(value)]));
-const [native, nginx, haproxyIngress, haproxytech] = [
-  "haproxy-haptic.org",
-  "nginx.ingress.kubernetes.io",
-  "haproxy-ingress.github.io",
-  "haproxy.org",
-].map(prefixed);
-const office = { "allowlist-source-range": "10.0.0.0/8" };
-const signIn = { "auth-url": "http://login.auth.svc.cluster.local/check" };
-const forbidden = native({ "fixed-response": true, "fixed-response-code": 403 });
-
-/** HOST stands for the case's own domain. */
-const site = (name, url, annotations = {}, backend = "web", spec = {}) =>
-  ingress(name, { [url]: backend }, { ingressClassName: "haptic", ...spec }, annotations);
-const annotated = (object, annotations) => ({ ...object, metadata: { ...object.metadata, annotations } });
-const attached = (name, parents, rules = [rule("/", "web")], host = "HOST") =>
-  route(name, rules, { hostnames: [host], parentRefs: [parents].flat().map((each) => ({ name: each })) });
-const http = listener("http", "HTTP", 80);
-const gateways = [gateway("internal", [http]), gateway("public", [http])];
-const object = (apiVersion, kind, name, content) => ({ apiVersion, kind, metadata: { name }, ...content });
 const deployment = (app, containerPort = 8080) =>
   object("apps/v1", "Deployment", app, {
     spec: {
@@ -158,8 +150,7 @@ const cases = {
       attached("a", "public", [rule("/", "web"), { matches: [{ path: { value: "/metrics" } }] }]),
       isNew ? attached("b", "public", undefined, "b.HOST") : [],
     ],
-    // Other cases change Gateways, which touches every closed HTTPRoute.
-    "bypass closed",
+    "bypass",
   ],
   "a new host lacks the denied location": [
     (isNew) => [
@@ -453,52 +444,7 @@ const cases = {
   ],
 };
 
-const titles = Object.keys(cases);
-const namespaceOf = (title) => `case-${titles.indexOf(title)}-x`;
-const manifests = (isNew) =>
-  Object.entries(cases)
-    .flatMap(([title, [build]]) =>
-      [build(isNew)].flat(Infinity).map(({ metadata, ...rest }) => {
-        const namespace = rest.kind === "IngressClass" ? undefined : namespaceOf(title);
-        return JSON.stringify({ ...rest, metadata: { ...metadata, namespace } })
-          .replaceAll("HOST", `${namespace}.test`)
-          .replaceAll("NAMESPACE", namespace);
-      }),
-    )
-    .join("\n");
-
-const folder = new Folder().write({ "old.json": manifests(false), "new.json": manifests(true) });
-const libraries = ["default", "nginx-ingress", "haproxy-ingress", "haproxytech"].flatMap((name) => ["--library", name]);
-const words = ["diff", "--requests", "--haproxy", testHaproxy(clusterVersion), ...libraries, "-o", "json"];
-const { out, err } = await folder.haptic([...words, "old.json", "new.json"]).finally(() => folder.remove());
-const report = JSON.parse(out || "{}");
-assert.ok(report.ok, out + err);
-
-function reportOf(title) {
-  const own = (entries) => entries.filter((each) => JSON.stringify(each).includes(namespaceOf(title)));
-  return {
-    ...report,
-    changes: own(report.changes),
-    unverified: own(report.unverified),
-    warnings: own(report.warnings),
-  };
-}
-
-for (const [title, [, expected]] of Object.entries(cases)) {
-  test(`${title}: ${expected || "passes"}`, () => {
-    const own = reportOf(title);
-    const found = [
-      ...[...own.changes, ...own.unverified]
-        .filter(({ protection }) => protection !== "kept")
-        .map(({ cause, protection }) => cause ?? protection),
-      ...own.changes.filter(({ isBroken }) => isBroken).map(() => "broken"),
-      ...own.warnings
-        .map(({ reason }) => reason)
-        .filter((reason) => /^(TargetPortNotDeclared|HostNotInCertificate)$/.test(reason)),
-    ];
-    assert.equal([...new Set(found)].sort().join(" "), expected, `${found}\n${formatText(own)}`);
-  });
-}
+const { report, reportOf } = await testCommits(cases);
 
 test("no case changes the configuration outside its routes", () => {
   assert.deepEqual(

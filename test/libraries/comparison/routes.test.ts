@@ -120,7 +120,7 @@ const cases = {
         isNew ? {} : office,
       );
     },
-    "lost / (method PUT, header x-v, query q): 403 200, allow list removed",
+    "lost / (method PUT, header x-v ~ v[2-3], query q = a b): 403 200, allow list removed",
   ],
   "a narrower expression of a guarded rule is unverified": [
     (host, isNew) => httpRoute(host, host, [regex(isNew ? "/v[1]/admin" : "/v[12]/admin")], office),

@@ -2,14 +2,23 @@
 import { isDeepStrictEqual } from "node:util";
 import { nameOf } from "../../../diagnosis/explain/index.ts";
 import { coversHost, coversPath, isGuarded, type Rule } from "../rules/rules.ts";
-import type { Setting } from "../rules/setting.ts";
+import { type Setting, TEXT_GUARD, valueOf } from "../rules/setting.ts";
 import type { Side } from "../sides.ts";
+import { textGuardsOf } from "../text-guards/settings.ts";
 import type { Unverified } from "../types.ts";
 import { describeEntrance, Exposure, sharesEntrance, sharesListener, type Way } from "./table.ts";
 
 type Finding = Pick<Unverified, "cause" | "subject" | "object" | "detail">;
 
-const rewritesOf = ({ rule }: Way): Setting[] => rule.settings.filter(({ label }) => label.startsWith("rewrite"));
+const mayRewrite = (setting: Setting): boolean =>
+  setting.label.startsWith("rewrite") ||
+  (setting.kind === TEXT_GUARD && /rewrite|replacePath|(add|strip)Prefix/i.test(valueOf(setting, "text")));
+
+const rewritesOf = ({ rule }: Way): Setting[] => rule.settings.filter(mayRewrite);
+
+/** What such a guard admits is unknown, so only the same guard can stand in for it. */
+const keepsTextGuards = (old: Way, way: Way): boolean =>
+  textGuardsOf(old.rule).every((guard) => way.rule.settings.some((each) => isDeepStrictEqual(each, guard)));
 
 const hasUnknownPaths = (way: Way): boolean => /^(regex|stream)$/.test(way.rule.match) || rewritesOf(way).length > 0;
 
@@ -73,14 +82,29 @@ export class ExposureChanges {
     return keys.some((key) => this.#after.toPods(key).some((way) => way.isOpen && this.#isNew(way, key)));
   }
 
+  /** Whether no route of the old version names the pods of a new rule. */
+  hasOnlyNewPods(rule: Rule): boolean {
+    const keys = [...this.#after.wayOf(rule)!.pods.keys()];
+    return keys.length > 0 && !keys.some((key) => this.#before.namesPods(key));
+  }
+
+  /** The old rules that led the clients of a new one to its pods. */
+  listFormerRules(rule: Rule): Rule[] {
+    const way = this.#after.wayOf(rule)!;
+    const former = new Set(way.pods.keys().flatMap((key) => this.#before.toPods(key)));
+    return [...former]
+      .filter((old) => (way.isInternal || sharesEntrance(old, way)) && keepsTextGuards(old, way))
+      .map((old) => old.rule);
+  }
+
   /** What an open way newly lets anonymous clients reach of the pods with this key. */
   #checkPods(way: Way, key: string): Finding | undefined {
     const { route: subject, object } = way.rule;
     const former = this.#before.toPods(key);
-    const open = former.filter(({ isOpen }) => isOpen);
+    const open = former.filter((old) => old.isOpen && keepsTextGuards(old, way));
     const guarded = this.#findOverlap(
       way,
-      former.filter(({ isOpen }) => !isOpen),
+      former.filter((old) => !open.includes(old)),
       open,
     );
     if (guarded !== undefined) {

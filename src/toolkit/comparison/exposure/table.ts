@@ -31,6 +31,13 @@ const isRestricted = ({ needsCredentials, settings, handshake }: Rule): boolean 
 const hasFixedRefusal = ({ settings }: Rule): boolean =>
   settings.some(({ kind, isGuard }) => kind === "respond" && isGuard);
 
+/** A rewrite that only strips a prefix still leads to every path. */
+const hasNarrowingRewrite = ({ settings }: Rule): boolean =>
+  settings.some((each) => {
+    const target = valueOf(each, "replacement") || valueOf(each, "target");
+    return each.kind === "set_path" || (each.label === "rewrite" && /^\/[-.\w]/.test(target));
+  });
+
 export const sharesListener = (a: Rule, b: Rule): boolean => keyOfListener(a.listener) === keyOfListener(b.listener);
 
 /** The Gateways on the shared address have the same clients as the Ingresses. */
@@ -49,6 +56,7 @@ export class Exposure {
   readonly proxied: readonly Way[];
   readonly #byRule: ReadonlyMap<Rule, Way>;
   readonly #byPods = new Map<string, Way[]>();
+  readonly #namedPods: ReadonlySet<string>;
   readonly #refusing: ReadonlyMap<string, readonly Rule[]>;
 
   /** `former` has the objects of the old version. `internal` names Gateways and classes. */
@@ -100,11 +108,33 @@ export class Exposure {
     for (const way of this.ways) {
       for (const key of way.pods.keys()) (this.#byPods.get(key) ?? this.#byPods.set(key, []).get(key)!).push(way);
     }
-    const refusing = this.ways.filter(({ rule, pods }) => hasFixedRefusal(rule) || (rule.isClosed && pods.size > 0));
+    const named = objects
+      .flatMap(listBackends)
+      .flatMap(({ namespace, name, port }) => index.resolve(`${namespace}/${name}`, port) ?? []);
+    this.#namedPods = new Set(named.flatMap((service) => index.keysOf(service)));
+    const refusing = this.ways.filter((way) => this.#hidesPath(way));
     this.#refusing = Map.groupBy(
       refusing.map(({ rule }) => rule),
       ({ host }) => host,
     );
+  }
+
+  #hidesPath({ rule, pods }: Way): boolean {
+    if (hasFixedRefusal(rule)) return true;
+    if (rule.isClosed) return pods.size > 0;
+    if (rule.isImplicit || rule.path === "/") return false;
+    if (rule.alwaysAnswers) return true;
+    const wouldServe = (wider: Way): boolean =>
+      wider.rule.path !== rule.path &&
+      sharesListener(wider.rule, rule) &&
+      coversPath(wider.rule, pathsOf(rule)[0]!) &&
+      wider.pods.keys().some((key) => pods.has(key));
+    return hasNarrowingRewrite(rule) && this.toHost(rule.host).some(wouldServe);
+  }
+
+  /** Whether a route names these pods, even if it sends them no request. */
+  namesPods(key: string): boolean {
+    return this.#byPods.has(key) || this.#namedPods.has(key);
   }
 
   wayOf(rule: Rule | undefined): Way | undefined {
@@ -119,10 +149,10 @@ export class Exposure {
     return (this.rules.byHost.get(host) ?? []).map((rule) => this.#byRule.get(rule)!);
   }
 
-  /** Examples of the paths within the rule's that its NGINX snippet or another rule of its host refuses. */
+  /** Examples of the paths within the rule's that its NGINX snippet or another rule of its host keeps from the pods. */
   listRefused({ rule }: Way): string[] {
     const isWithin = (each: Rule): boolean =>
-      each.match === "regex" || rule.match === "regex" || coversPath(rule, each.path);
+      each === rule || each.match === "regex" || rule.match === "regex" || coversPath(rule, each.path);
     const others = (this.#refusing.get(rule.host) ?? []).filter((each) => sharesListener(each, rule) && isWithin(each));
     return [...others.flatMap(pathsOf), ...listRefusedPaths(rule.settings)];
   }

@@ -11,8 +11,9 @@ import {
   WORD,
 } from "../traffic/requests.ts";
 import { addressIn, type Network } from "./addresses.ts";
+import { hostOfHeader, isHostCondition } from "./conditions.ts";
 import { directivesOf } from "./nginx-snippets.ts";
-import { isGuarded, type Rule } from "./rules.ts";
+import { coversHost, isGuarded, type Rule } from "./rules.ts";
 import { type Setting, valueOf } from "./setting.ts";
 
 const MAX_NEIGHBORS = 16;
@@ -35,14 +36,22 @@ export function plainProbe(rule: Rule, path = pathsOf(rule)[0]!): Probe {
   const query = new URLSearchParams(ofKind(conditions, /^if_(any_)?query$/).map(toPair)).toString();
   const hostPattern = rule.host === "" ? valueOf(ofKind(conditions, /^if_(unclaimed_)?host$/)[0], "pattern") : "";
   const [client] = valueOf(ofKind(conditions, /^if_client$/)[0], "value").split("/");
+  const headers = ofKind(conditions, /^if_(any_)?header$/).filter((each) => !isHostCondition(each));
+  const authority = conditions
+    .filter(isHostCondition)
+    .map((each) => toPair(each)[1])
+    .find((value) => coversHost(rule.host, hostOfHeader(value)));
+  const ownHost = hostPattern === "" ? rule.host : exampleTexts(hostPattern)[0]!;
+  const host = exampleHost(authority === undefined ? ownHost : hostOfHeader(authority));
   return {
     ...listener,
-    host: exampleHost(hostPattern === "" ? rule.host : exampleTexts(hostPattern)[0]!),
+    host,
     method: valueOf(ofKind(conditions, /^if_method$/)[0], "value") || (isGrpc ? "POST" : "GET"),
     target: encodePath(path) + (query && `?${query}`),
     headers: {
       ...(isGrpc && { "content-type": "application/grpc" }),
-      ...Object.fromEntries(ofKind(conditions, /^if_(any_)?header$/).map(toPair)),
+      ...Object.fromEntries(headers.map(toPair)),
+      ...(authority !== undefined && authority !== host && { host: authority }),
     },
     client: client || OUTSIDER,
     variant: "",
@@ -132,5 +141,6 @@ export function behaviorProbes(rule: Rule, plain: Probe): Probe[] {
   const trusted = authorize(rule, plain);
   const variants = varyProbe(trusted, sensitivitiesOf(rule));
   const isOpaque = plain.isStream === true || plain.passesThrough === true;
-  return [trusted, ...variants.filter(({ client }) => !isOpaque || client !== trusted.client)];
+  const special = isOpaque ? [] : rule.specialPaths.map((path) => authorize(rule, plainProbe(rule, path)));
+  return [trusted, ...special, ...variants.filter(({ client }) => !isOpaque || client !== trusted.client)];
 }

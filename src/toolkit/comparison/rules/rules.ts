@@ -8,6 +8,7 @@ import type { Listener, Probe } from "../traffic/probe.ts";
 import { publicPort } from "../traffic/proxy.ts";
 import { snippetPaths } from "../traffic/requests.ts";
 import type { Version } from "../types.ts";
+import { describeValue, listRequiredHosts } from "./conditions.ts";
 import { ConnectionSettings } from "./connection-settings.ts";
 import { directivesOf, pathsOfDirective } from "./nginx-snippets.ts";
 import { RouteSettings } from "./route-settings.ts";
@@ -60,9 +61,10 @@ export const isGuarded = ({ settings, handshake }: Rule): boolean =>
 export const gatewayOf = ({ listener, server }: Rule): string | undefined =>
   listener.gateway === undefined ? gatewayOfServer(server) : `Gateway ${listener.gateway}`;
 
-function describeMatch({ host, path, match, conditions, listener }: RouteEntry): string {
+function describeMatch({ host, path, match, conditions, listener }: RouteEntry, values: readonly string[]): string {
   if (match === "stream") return `${host || "*"}:${listener?.port}`;
-  const details = [...(match === "exact" ? ["exact"] : []), ...conditions.map(describeCondition)];
+  const described = conditions.map((step, index) => describeCondition(step) + values[index]);
+  const details = [...(match === "exact" ? ["exact"] : []), ...described];
   return `${host || "*"}${match === "regex" ? " ~ " : ""}${path}${details.length > 0 ? ` (${details.join(", ")})` : ""}`;
 }
 
@@ -79,6 +81,9 @@ export async function listRules(version: Version, gateways: ReadonlyMap<number, 
 
   return (await listEntries(plan, data)).flatMap((entry) => {
     const { host, path, match, value, listener: own } = entry;
+    const conditions = entry.conditions.map((step) => reader.ofStep(step)[0]);
+    // A route's rules exist for each of its hosts, even one that matches only another Host header.
+    if (listRequiredHosts(conditions).some((required) => !coversHost(host, required))) return [];
     const route = isEncodedRoute(value) ? decodeRoute(value) : { backend: value, id: value, flags: "", chain: "" };
     const source = parseRouteId(route.id);
     const owner = owners.get(`${source.kind}/${source.namespace}/${source.name}`);
@@ -110,10 +115,10 @@ export async function listRules(version: Version, gateways: ReadonlyMap<number, 
         match,
         matcher,
         key: matcher + keyOfListener(listener),
-        route: describeMatch(entry),
+        route: describeMatch(entry, conditions.map(describeValue)),
         listener,
         server: own?.server,
-        conditions: entry.conditions.map((step) => reader.ofStep(step)[0]),
+        conditions,
         id: route.id,
         backend: tunnel ?? route.backend,
         object: owner ? nameOf(owner) : (plan.backends.get(route.backend)?.origin ?? route.id),

@@ -2,7 +2,7 @@
 import type { Protection, SettingChange } from "../types.ts";
 import { containsAll } from "./addresses.ts";
 import { keepsSnippetGuards } from "./nginx-snippets.ts";
-import { type Field, type Setting, shown, valueOf } from "./setting.ts";
+import { type Field, type Setting, shown, TEXT_GUARD, valueOf } from "./setting.ts";
 
 type Rating = (before: Field, after: Field) => Protection;
 
@@ -83,6 +83,8 @@ function ratingOf({ kind, isGuard, looser = "" }: Setting, field: string): Ratin
 
 /** The settings that weaken a route's guards by being there. */
 function rateAddition({ kind, fields }: Setting, former: readonly Setting[]): Protection {
+  // It may switch another guard off, as an exception to a WAF does.
+  if (kind === TEXT_GUARD) return "unverified";
   if (kind === "any") return lostIf(former.some(({ label }) => fields["any of"]!.items.includes(label)));
   if (kind === "client_header") return lostIf(former.some((each) => /^(allow|deny)$|_limit$/.test(each.kind)));
   if (kind === "path_as_sent") return lostIf(former.some(({ label }) => label === "external auth"));
@@ -93,7 +95,7 @@ function describeField(own: Field, other: Field): string {
   if (own.items.length === 0) return "";
   if (!own.isPublic) return "***";
   if (Math.max(own.items.length, other.items.length) <= MAX_ITEMS) return own.items.join(", ");
-  const differing = [...new Set(own.items).difference(new Set(other.items))].slice(0, 2 * MAX_ITEMS);
+  const differing = [...new Set(own.items).difference(new Set(other.items))];
   return [...differing, ...(differing.length < own.items.length ? ["…"] : [])].join(", ");
 }
 
@@ -136,6 +138,15 @@ function blockedHeader(setting: Setting): string | undefined {
   return isBlocked ? name : undefined;
 }
 
+function reordersTextGuards(before: readonly Setting[], after: readonly Setting[]): boolean {
+  const orderOf = (own: readonly Setting[], other: readonly Setting[]): string =>
+    own
+      .filter(({ kind, label }) => kind === TEXT_GUARD && other.some((each) => each.label === label))
+      .map(({ label }) => label)
+      .join();
+  return orderOf(before, after) !== orderOf(after, before);
+}
+
 export function compareSettings(before: readonly Setting[], after: readonly Setting[]): SettingChange[] {
   const added = [...after];
   const isEqual = (a: Setting, b: Setting): boolean => a.label === b.label && compareFields(a, b).fields.length === 0;
@@ -149,8 +160,8 @@ export function compareSettings(before: readonly Setting[], after: readonly Sett
       if (header !== undefined && !after.some((each) => blockedHeader(each) === header)) {
         return { ...change, change: "removed", protection: "unverified" };
       }
-      // An NGINX snippet or a backend's rules may only have set headers.
-      const loss = /^(nginx_|pod_rules$|flag$)/.test(old.kind) ? "unverified" : "lost";
+      // An NGINX snippet, a backend's rules or another controller's filter may only have set headers.
+      const loss = old.kind === TEXT_GUARD || /^(nginx_|pod_rules$|flag$)/.test(old.kind) ? "unverified" : "lost";
       const protects = old.isGuard && !wasAlternative(old, before, after);
       return { ...change, change: "removed", protection: protects ? loss : "kept" };
     });
@@ -162,6 +173,15 @@ export function compareSettings(before: readonly Setting[], after: readonly Sett
       change: "added",
       protection: rateAddition(now, before),
       fields,
+    });
+  }
+  if (reordersTextGuards(before, after)) {
+    changes.push({
+      kind: "order",
+      setting: "order of guards",
+      change: "changed",
+      protection: "unverified",
+      fields: [],
     });
   }
   const isOfSnippet = ({ kind }: SettingChange): boolean => /^nginx_(server|location|access)$/.test(kind);

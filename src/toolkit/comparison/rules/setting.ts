@@ -19,6 +19,9 @@ export interface Setting {
   readonly looser?: string | undefined;
 }
 
+/** The kind of a guard that HAPTIC cannot run. */
+export const TEXT_GUARD = "text_guard";
+
 type Values = readonly (string | undefined)[];
 
 export const shown = (...values: Values): Field => ({

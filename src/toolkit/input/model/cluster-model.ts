@@ -25,11 +25,12 @@ import {
 } from "./references.ts";
 import { listSecretSources, type SecretSource } from "./secret-sources.ts";
 import { createCertificates, createNamespaces, createServices } from "./stand-ins.ts";
+import { listDeclaredSecrets, listUndeclaredSecrets } from "./undeclared-secrets.ts";
 
 export interface ModelOptions {
   /** Also assumes pods, TLS Secrets, Services and Namespaces, besides classes and Gateways. */
   readonly standIns: boolean;
-  /** With `standIns`, also assumes auth Services, and the Secrets whose source is in the files. */
+  /** With `standIns`, also assumes auth Services, and the Secrets that guards need. */
   readonly guardInputs?: boolean;
   /** When the assumed certificates are valid, in milliseconds since 1970. Default: the current time. */
   readonly now?: number | undefined;
@@ -117,7 +118,7 @@ async function assumeShared(
   return [...gateways, ...certificates, ...services, ...grants, ...createNamespaces(all)];
 }
 
-/** For each version, the Secrets that are encrypted, and those that are referred to and have a source in its files. */
+/** For each version, the Secrets that are encrypted, and those that are referred to but not defined. */
 function provideSecrets(versions: readonly Version[], now: Date): Promise<Provided[][]> {
   const { extraContext } = versions[0]!.loaded.spec.templatingSettings ?? {};
   const watched = versions.flatMap(({ objects, loaded }) => keepWatched(objects, loaded));
@@ -130,12 +131,16 @@ function provideSecrets(versions: readonly Version[], now: Date): Promise<Provid
   ];
   const words = new Set(JSON.stringify(texts).match(/[-.a-z\d]+/g));
   const standIns = new SecretStandIns(certificates, extraContext, now);
+  // A name that only the new version has may be misspelled.
+  const undeclared = listUndeclaredSecrets(versions[0]!.objects, versions[0]!.loaded.spec);
   const provide = ({ objects }: Version): Promise<Provided[]> => {
     const defined = new Set(objects.map(describeObject));
     const sources = listSecretSources(objects).filter(
       ({ object, metadata }) =>
         object.kind === "Secret" || (words.has(metadata.name) && !defined.has(keyOf("Secret", metadata))),
     );
+    const declared = listDeclaredSecrets(objects);
+    sources.push(...undeclared.filter(({ metadata }) => !declared.has(keyOf("Secret", metadata))));
     return Promise.all(
       sources.map(async (source) => ({
         source,

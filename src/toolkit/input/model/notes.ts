@@ -31,7 +31,8 @@ export const describeAuthServices = (services: readonly KubeObject[]): string[] 
   services.map((service) => `that the ${describeObject(service)} exists, and checks the requests that guards send it`);
 
 /** Completes "assuming …". */
-export function describeSource({ object, metadata }: SecretSource, { data }: KubeObject): string {
+export function describeSource({ object, metadata, isUndeclared }: SecretSource, { data }: KubeObject): string {
+  if (isUndeclared) return `valid content in the ${keyOf("Secret", metadata)}, which the files do not declare`;
   if (object.kind === "Secret" && Object.keys(data as object).length === 0) {
     return `unknown content in the encrypted ${keyOf("Secret", metadata)}`;
   }

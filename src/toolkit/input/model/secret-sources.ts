@@ -12,6 +12,8 @@ export interface SecretSource {
   readonly hasUnnamedEntries?: boolean;
   readonly type: string | undefined;
   readonly isImmutable: boolean;
+  /** The object only names the Secret. */
+  readonly isUndeclared?: boolean;
   /** The content can differ only if this does. */
   readonly origin: unknown;
 }
