@@ -75,10 +75,10 @@ test("the README and the home page show the example's edit, and what haptic diff
   const env = { ...process.env, HAPTIC_HAPROXY: testHaproxy("3.4") };
   const result = spawnSync(process.execPath, ["bin/haptic.mjs", ...words], { cwd: root, env, encoding: "utf8" });
   assert.equal(result.status, 1, result.stderr);
-  const [firstSection] = result.stdout.split("\n\n");
+  const firstSections = result.stdout.split("\n\n", 2).join("\n\n");
   for (const page of ["README.md", "docs/index.md"]) {
     const [, edit, session] = /^```diff\n(.*?)^```$.*?^```console\n(.*?)\n```$/ms.exec(read(page));
-    assert.equal(session, `$ npx --no -- haptic ${words.join(" ")}\n${firstSection}`);
+    assert.equal(session, `$ npx --no -- haptic ${words.join(" ")}\n${firstSections}`);
     const before = edit.replaceAll(/^\+.*\n|^./gm, "");
     const after = edit.replaceAll(/^-.*\n|^./gm, "");
     assert.equal(read(files[0]).replace(before, after), read(files[1]));
