@@ -230,8 +230,10 @@ export class Proxy {
         ...headerFields(prefix, each.headersDistinct),
       ];
     });
+    // A gRPC client gets every error with status 200, which would look like a served request.
+    const grpcError = /^HTTP status (\d+) from the proxy$/.exec(sent["grpc-message"]?.[0] ?? "")?.[1];
     const outcome = Object.fromEntries([
-      ["status", String(status)],
+      ["status", grpcError ?? String(status)],
       ["guards", (sent[GUARD_HEADER] ?? []).toSorted().join("; ")],
       ["certificate", certificate?.names.join(" ") ?? ""],
       ...upstream,
