@@ -70,7 +70,8 @@ const allowing = (isWide) => native({ "allowlist-source-range": isWide ? "0.0.0.
 const guards = {
   "a WAF": [waf, [], "unverified"],
   "a Lua snippet": [lua("check()"), [], "unverified"],
-  "a plugin": [middlewares(), plugin("live"), "unverified"],
+  // Without its last Traefik annotation, the Ingress also matches paths differently, which makes its rules new ways.
+  "a plugin": [middlewares(), plugin("live"), "bypass unverified"],
   "passwords made by hand": [basicAuth(), [], "lost"],
   "users made by hand": [haproxytech({ "auth-type": "basic-auth", "auth-secret": "by-hand" }), [], "lost"],
   "API keys made by hand": [native({ "api-key-secret": "by-hand" }), [], "lost"],
