@@ -38,6 +38,7 @@ export const command = defineCommand({
     },
     values: { value: "file", multiple: true, help: "Check with these Helm values instead of the suggested ones" },
     "go-values": { value: "file", multiple: true, help: "Translate and check these Helm values of Go HAPTIC" },
+    "traefik-values": { value: "file", multiple: true, help: "Translate these Helm values of Traefik's chart" },
     accept: { value: "key", multiple: true, help: "Count findings with this key only as differences" },
     compare: { help: "Send the same GET, HEAD and OPTIONS requests to both addresses and report the differences" },
     concurrency: { value: "count", default: "8", parse: integer(1, 256), help: "Concurrent requests per address" },
@@ -65,18 +66,22 @@ export const command = defineCommand({
     if (flags.compare && (flags.output === "values" || flags.values.length > 0 || accept.length > 0)) {
       throw new UsageError("--compare takes none of -o values, --values and --accept");
     }
-    if (flags.compare && flags["go-values"].length > 0) throw new UsageError("--compare takes no --go-values");
+    for (const name of ["go-values", "traefik-values"] as const) {
+      if (flags.compare && flags[name].length > 0) throw new UsageError(`--compare takes no --${name}`);
+    }
     const [old, next] = args.map(parseAddress);
     const failing = new Set(VERDICTS.slice(VERDICTS.indexOf(flags["fail-on"])));
     const rules = loadRules();
     const settings = flags.values.length === 0 ? undefined : readSettings(flags.values);
     const goValues = flags["go-values"].length === 0 ? undefined : readSettings(flags["go-values"]).values;
+    const traefikValues =
+      flags["traefik-values"].length === 0 ? undefined : readSettings(flags["traefik-values"]).values;
     const input =
       file.length > 0
         ? fromFiles(loadRepository(file, flags.recursive), rules, namespace)
         : await withCluster(flags, async ({ kube }) => {
             const ingresses = await fromCluster(kube, rules, namespace);
-            return flags.compare ? ingresses : withGatewayApi(ingresses, kube, namespace);
+            return withGatewayApi(ingresses, kube, namespace);
           });
     if (old !== undefined && next !== undefined) {
       const probes = await deriveProbes(input, rules, { classes: flags.class, namespace });
@@ -89,7 +94,14 @@ export const command = defineCommand({
       else process.stdout.write(formatComparison(comparison));
       return comparison.differences.some(({ verdict }) => failing.has(verdict)) ? 1 : 0;
     }
-    const report = await checkMigration(input, rules, { classes: flags.class, accept, namespace, settings, goValues });
+    const report = await checkMigration(input, rules, {
+      classes: flags.class,
+      accept,
+      namespace,
+      settings,
+      goValues,
+      traefikValues,
+    });
     if (flags.output === "json") printJson(report);
     else process.stdout.write(flags.output === "values" ? formatHelmValues(report) : formatReport(report));
     const failed = report.objects.filter(({ verdict }) => failing.has(verdict)).length;

@@ -28,10 +28,12 @@ include:
   - migrate-nginx/annotations.yaml
   - migrate-requests.yaml
 events:
-  missingReference: '(?<kind>Secret|ConfigMap|Service) "?(?:(?<namespace>[-\w]+)/)?(?<name>[-.\w]+)"? does not exist'
-  optIn: 'extraContext\.(annotations\.allow\w+|externalName\.enabled)'
+  missingReference: '(?<kind>Secret|ConfigMap|Service|Middleware|ServersTransport|TLSOption|TraefikService) "?(?:(?<namespace>[-\w]+)/)?(?<name>[-.@\w]+)"? does not exist'
+  optIn: 'extraContext\.(annotations\.allow\w+|externalName\.enabled|traefik\.allowCrossNamespace)'
   # Like an Event with the severity `error`, these close a route.
-  blockingReasons: [InvalidBackend, InvalidRoutePolicy, ServiceNotFound, ServicePortNotFound, UnsupportedService]
+  blockingReasons:
+    [InvalidBackend, InvalidRoutePolicy, MiddlewareUnavailable, ServiceNotFound, ServicePortNotFound, UnknownEntryPoint,
+     UnsupportedService]
   # These say nothing about the migration.
   ignoredReasons:
     [IngressClassNotFound, CertificateExpiring, CertificateExpired, CertificateHostMismatch, AnnotationUnused]

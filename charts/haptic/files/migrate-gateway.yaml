@@ -160,4 +160,4 @@ protectiveOptions: 'verif|mutual|client|version|cipher'
 # The labels with which implementations name a Gateway on its pods and its Service.
 gatewayLabels: [gateway.networking.k8s.io/gateway-name, istio.io/gateway-name, gateway.envoyproxy.io/owning-gateway-name]
 # Routes of their own, which HAPTIC does not read.
-ownRoutes: [traefik.io/IngressRoute, traefik.io/IngressRouteTCP, networking.istio.io/VirtualService, projectcontour.io/HTTPProxy]
+ownRoutes: [networking.istio.io/VirtualService, projectcontour.io/HTTPProxy]

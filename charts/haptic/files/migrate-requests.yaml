@@ -53,5 +53,6 @@ files:
           site := map[string]any{"object": ID("Ingress", ingress), "origin": origin, "snippets": snippets, "rules": rules}
           sites = append(sites, site)
         }
+        _ = render_glob "migration-sites-*" inherit_context
         show toJSON(sites)
       -%%}

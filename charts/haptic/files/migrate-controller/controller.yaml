@@ -38,7 +38,9 @@ files:
         }
         ambiguous := "The input has several controllers, so this one was not translated. Select one with --class, or pass its files alone."
 
-        ingresses := resources.ingresses.List() | filter(ingress => IsSelected(ingress))
+        // Traefik ignores the annotations of other controllers, so they do not show who serves its classes.
+        ingresses := resources.ingresses.List() | filter(ingress => IsSelected(ingress)) |
+          reject(ingress => toSlice(extraContext.migration.traefik.classes) contains ClassOf(ingress))
         ingressClasses := unique(toStringSlice(ingresses | map(ingress => ClassOf(ingress))))
         workloads := Workloads()
 
@@ -156,6 +158,15 @@ files:
             }
           }
           _ = render_glob "migration-step-*" inherit_context
+        }
+
+        // src/toolkit/migration/check/traefik translates all of Traefik's settings apart from its Service.
+        if traefik := extraContext.migration.traefik; traefik.controller and isFound {
+          message := "The input has several controllers, so Traefik's Service was not copied. Select one with --class."
+          skipped(traefik.controller.kind, traefik.controller.object, "controller", "lost", message, true)
+        } else if traefik.controller {
+          profile, controller, flags = traefik.profile, traefik.controller, to_str_map(traefik.flags)
+          _ = render "migration-step-250-service" inherit_context
         }
 
         // A library stays off if only the classes of another HAProxy controller have its annotations. HAProxy Ingress

@@ -124,7 +124,7 @@ templateSnippets:
         }
 
         for name, usual := range map[string]int{"http": 80, "https": 443} {
-          port, key := PortOf(service, name, usual), "spec.ports." + name
+          port, key := PortOf(service, dig_string(profile, name, "portNames", name), usual), "spec.ports." + name
           if not spec.ports {
             continue
           }

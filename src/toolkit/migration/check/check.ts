@@ -1,14 +1,8 @@
 /** Renders the input with the annotation libraries and builds the report. */
 import { HELM_SETTINGS, withSettingPaths } from "../../../common/setting-paths.ts";
-import { mergeAll, PODS_ALIAS } from "../../../engine/config/index.ts";
-import { capabilitiesOf } from "../../../adapters/haproxy/index.ts";
-import { joinBlocks } from "../../../engine/plan/index.ts";
-import type { RenderResult } from "../../../engine/render/index.ts";
-import { compile } from "../../input/compile.ts";
-import { type Loaded, loadObjects } from "../../input/loading.ts";
-import { loadStores } from "../../input/resources.ts";
-import { InputError } from "../../../common/input-error.ts";
-import { assertValid, ofFile, ofTemplate } from "../../input/problems.ts";
+import { mergeAll } from "../../../engine/config/index.ts";
+import { loadObjects } from "../../input/loading.ts";
+import { assertValid } from "../../input/problems.ts";
 import { applyEvents, applyLibraries, describeObject, renderFailure, VERDICTS, worstVerdict } from "./findings.ts";
 import { textAt } from "./gateway/objects.ts";
 import { renderedObjects, renderFindings } from "./gateway/rendering.ts";
@@ -16,8 +10,13 @@ import { GatewayCheck } from "./gateway/subjects.ts";
 import { goAnnotationFindings } from "./go/annotations.ts";
 import { loadGoCatalog } from "./go/catalog.ts";
 import { translateGoValues } from "./go/values.ts";
-import { classOf, noteUnusedClasses, nothingFound } from "./input.ts";
+import { classOf, loadSpec, noteUnusedClasses, nothingFound } from "./input.ts";
 import { type Probe, probesOf, type Site } from "./probes.ts";
+import { loadWithRules, type Options, readJson, render } from "./rendering.ts";
+import { forGatewayCheck, isInstallation, MIDDLEWARE_TYPES, withSelection } from "./traefik/input.ts";
+import { isTraefikKind, type Selection, selectTraefik } from "./traefik/selection.ts";
+import { TraefikFindings } from "./traefik/subjects.ts";
+import { addTraefikSettings, describeWorkload } from "./traefik/translation.ts";
 import type { Dialect, Finding, Input, Report, Rules, Subject, Translation } from "./types.ts";
 import {
   applyValues,
@@ -34,111 +33,35 @@ import {
 
 const CONTROLLER_NAME = "haproxy-haptic.org/controller";
 
-interface Options {
-  readonly classes?: readonly string[];
-  readonly accept?: readonly string[];
-  readonly namespace?: string | undefined;
-  /**
-   * Default: the annotations of every supported controller are enabled, with the translated settings of the old
-   * controller.
-   */
-  readonly settings?: Settings | undefined;
-  /** The Helm values of a release of Go HAPTIC. */
-  readonly goValues?: object | undefined;
-}
-
-function loadWithRules(
+async function translateSettings(
   input: Input,
   rules: Rules,
-  { classes = [], namespace, settings }: Options,
-  migration: object,
-): Loaded {
-  // The keys of findings come from Events, so paths stay short until `conclude`.
-  const extraContext = {
-    ...settings?.extraContext,
-    settingsPath: "extraContext",
-    migration: { classes, ...migration },
-  };
-  const spec = mergeAll([rules.spec, { templatingSettings: { extraContext } }]);
-  return loadObjects({ ...input, objects: [configOf(spec, settings), ...input.objects] }, "the input", {
-    bundled: [...rules.dialects, ...(settings?.libraries ?? [])],
-    namespace,
-  });
-}
-
-interface Rendered {
-  readonly result: RenderResult;
-  readonly warnings: readonly string[];
-  /** The render errors of the checked objects, by object. */
-  readonly failures: ReadonlyMap<string, string>;
-}
-
-/** The report and the requests of `--compare` are rendered for all objects at once, so their errors name none. */
-function blameLargest({ objects }: Input, kind: string): InputError["problems"] {
-  const sizes = objects
-    .map(({ object }) => object)
-    .filter((object) => object.kind === kind)
-    .map((object) => ({ object, size: JSON.stringify(object).length }));
-  const [largest] = sizes.sort((a, b) => b.size - a.size);
-  if (largest === undefined) return [];
-  const { namespace = "", name } = largest.object.metadata;
-  const advice = `Split it if it has thousands of paths, or check fewer objects with --namespace or --class.`;
-  return [
-    ofFile(
-      describeObject({ kind, namespace, name }),
-      `The input is too large, and this is its largest ${kind}. ${advice}`,
-    ),
-  ];
-}
-
-/**
- * Throws if anything other than a checked object fails to render, because its missing Events would look like a pass.
- */
-async function render(
-  loaded: Loaded,
-  { subject }: Rules,
-  input: Input,
-  kinds: readonly string[] = [subject.kind],
-): Promise<Rendered> {
-  const { stores, warnings } = loadStores(loaded);
-  const snapshot = stores.snapshot();
-  const service = (await compile(loaded)).createService();
-  const { result, problems, isolated } = await service.render(
-    { renderMode: "reconcile", capabilities: capabilitiesOf("3.4"), snapshot, haproxyPods: snapshot.alias(PODS_ALIAS) },
-    new AbortController().signal,
-  );
-  if (result !== undefined && isolated.every(({ object }) => kinds.includes(object.kind))) {
-    const failures = isolated.map(({ object: { kind, metadata }, problem }): [string, string] => [
-      describeObject({ kind, namespace: metadata.namespace ?? "", name: metadata.name }),
-      problem.message,
-    ]);
-    return { result, warnings: warnings.map(({ text }) => text), failures: new Map(failures) };
-  }
-  throw new InputError([
-    ...(problems.some(({ code }) => code === "HAPTIC_E_TEMPLATE_LIMIT") ? blameLargest(input, subject.kind) : []),
-    ...problems.map(ofTemplate),
-    ...isolated.map(({ source, id, problem }) => ofFile(`${source} ${id}`, problem.message)),
-  ]);
-}
-
-const readJson = ({ plan }: RenderResult, name: string): unknown =>
-  JSON.parse(joinBlocks(plan.files.get(`general/${name}`)!.blocks).toString());
-
-async function translateSettings(input: Input, rules: Rules, options: Options): Promise<Translation> {
+  options: Options,
+  traefik?: Selection,
+): Promise<Translation> {
+  const migration = { translate: true, traefik: traefik && describeWorkload(traefik) };
   const { result } = await render(
-    loadWithRules(input, rules, { ...options, settings: undefined }, { translate: true }),
+    loadWithRules(input, rules, { ...options, settings: undefined }, migration),
     rules,
     input,
   );
-  return readJson(result, "migration-values.json") as Translation;
+  const translation = readJson(result, "migration-values.json") as Translation;
+  return traefik ? addTraefikSettings(translation, traefik, input) : translation;
 }
 
-export async function deriveProbes(input: Input, rules: Rules, options: Options): Promise<Probe[]> {
-  const { result } = await render(
-    loadWithRules(input, rules, options, { translate: true, probes: true }),
-    rules,
-    input,
-  );
+export async function deriveProbes(input: Input, given: Rules, options: Options): Promise<Probe[]> {
+  const { classes = [], namespace } = options;
+  const traefik = selectTraefik(new GatewayCheck(input, given, classes, namespace), classes);
+  const ingressRoutes = traefik?.objects.map(({ object }) => object).filter(({ kind }) => kind === "IngressRoute");
+  const rules = traefik
+    ? {
+        ...given,
+        dialects: [...given.dialects, "traefik"],
+        spec: mergeAll([given.spec, loadSpec("migrate-traefik.yaml")]),
+      }
+    : given;
+  const migration = { translate: true, probes: true, ingressRoutes };
+  const { result } = await render(loadWithRules(input, rules, options, migration), rules, input);
   const probes = probesOf(readJson(result, "migration-requests.json") as Site[]);
   if (probes.length === 0) throw nothingFound(input);
   return probes;
@@ -162,13 +85,14 @@ async function checkIngresses(
   rules: Rules,
   options: Options,
   differences: readonly Finding[] = [],
+  traefik?: Selection,
 ): Promise<Omit<Report, "summary">> {
-  const translation = await translateSettings(input, rules, options);
+  const translation = await translateSettings(input, rules, options, traefik);
   const translated = nestValues(translation);
   const unused = translation.unusedDialects;
   const libraries = rules.dialects.filter((name) => !unused.includes(name));
   const settings = options.settings ?? {
-    libraries,
+    libraries: traefik ? [...libraries, "traefik"] : libraries,
     extraContext: extraContextOf(translated),
     values: translated,
   };
@@ -179,9 +103,12 @@ async function checkIngresses(
     { ...options, settings },
     { old: oldScopeOf(translated), classesOf: classesOf(translated), libraries: settings.libraries, unused },
   );
-  const { result, warnings, failures } = await render(loaded, rules, input);
-  const subjects = [...(readJson(result, "migration.json") as Subject[]), ...translation.subjects];
-  if (!subjects.some(({ kind }) => kind === rules.subject.kind)) throw nothingFound(input);
+  const ownKinds = input.objects.flatMap(({ object }) => (isTraefikKind(object) ? object.kind : []));
+  const { result, warnings, failures } = await render(loaded, rules, input, [rules.subject.kind, ...new Set(ownKinds)]);
+  const ingresses = readJson(result, "migration.json") as Subject[];
+  if (ingresses.length === 0 && !traefik) throw nothingFound(input);
+  const ofTraefik = traefik && new TraefikFindings(traefik, settings, input);
+  const subjects = [...(ofTraefik?.declare(ingresses) ?? ingresses), ...translation.subjects];
 
   const events = Map.groupBy(result.effects.events.values(), ({ object }) => describeObject(object));
   const byKey = new Map(differences.map((each) => [`${each.object} ${each.key}`, each]));
@@ -190,15 +117,18 @@ async function checkIngresses(
       ? { ...finding, ...byKey.get(`${finding.object} ${finding.key}`) }
       : finding;
   const objects = subjects.map((subject) => {
-    const findings = applyEvents(subject, events, rules, input).map((finding) =>
-      applyValues(applyLibraries(withDifference(finding), settings.libraries), translation, settings),
-    );
+    const findings = applyEvents(subject, events, rules, input)
+      .map((finding) => ofTraefik?.weigh(finding) ?? finding)
+      .map((finding) =>
+        applyValues(applyLibraries(withDifference(finding), settings.libraries), translation, settings),
+      );
     return conclude({ ...subject, findings }, failures.get(describeObject(subject)), options);
   });
 
   const notes = [...input.notes, ...translation.notes, ...warnings];
   const classes = [...new Set(subjects.flatMap((subject) => subject.class ?? []))].sort();
-  if (classes.length > 1) {
+  // Traefik serves objects without a class together with those of its class.
+  if (classes.filter((name) => name !== "" || !traefik).length > 1) {
     notes.push(
       `The classes ${JSON.stringify(classes)} were checked as one release. Use --class to keep internal and public classes apart.`,
     );
@@ -240,14 +170,22 @@ export async function checkMigration(input: Input, rules: Rules, given: Options 
   const go = given.goValues && translateGoValues(given.goValues, given.settings);
   const options = { ...given, settings: given.settings ?? (go && settingsOf(go.helmValues)) };
   const { classes = [], namespace } = options;
-  const gateways = new GatewayCheck(input, rules, classes, namespace);
+  const all = new GatewayCheck(input, rules, classes, namespace);
+  const traefik = selectTraefik(all, classes, options.traefikValues);
+  const readsTraefik = traefik !== undefined && (options.settings?.libraries.includes("traefik") ?? true);
+  const gateways = new GatewayCheck(forGatewayCheck(input, traefik, all), rules, classes, namespace, {
+    isReported: (object) => traefik !== undefined && (isTraefikKind(object) || isInstallation(object, traefik)),
+    filterTypes: readsTraefik ? MIDDLEWARE_TYPES : [],
+  });
   const hasIngresses = input.objects.some(
     ({ object }) => object.kind === rules.subject.kind && (classes.length === 0 || classes.includes(classOf(object))),
   );
-  if (!hasIngresses && !gateways.hasSelection) throw nothingFound(input);
-  const report = hasIngresses
-    ? await checkIngresses(input, rules, options, goAnnotationFindings(gateways.index, go !== undefined))
-    : { objects: [], helmValues: {}, optInValues: {}, notes: input.notes };
+  if (!hasIngresses && !traefik && !gateways.hasSelection) throw nothingFound(input);
+  const differences = goAnnotationFindings(gateways.index, go !== undefined);
+  const report =
+    hasIngresses || traefik
+      ? await checkIngresses(withSelection(input, traefik), rules, options, differences, traefik)
+      : { objects: [], helmValues: {}, optInValues: {}, notes: input.notes };
   const settings = options.settings ?? settingsOf(report.helmValues);
   const objects = [
     ...report.objects,
@@ -257,7 +195,7 @@ export async function checkMigration(input: Input, rules: Rules, given: Options 
   const { controller } = loadGoCatalog();
   const lacksGoValues = !go && input.objects.some(({ object }) => textAt(object, "spec", "controller") === controller);
   const goNote = "An IngressClass is Go HAPTIC's. Pass --go-values to check its Helm values and changed defaults.";
-  const found = objects.map((each) => each.class);
+  const found = [...objects.map((each) => each.class), ...(traefik ? ["traefik", ...traefik.ingressClasses] : [])];
   return {
     objects,
     summary: Object.fromEntries(

@@ -17,11 +17,12 @@ export function asLoaded(object: KubeObject, file: string): LoadedObject {
   return { object, position, templates: new Map(), locate: () => position };
 }
 
+export const loadSpec = (name: string): object =>
+  parseYaml(readFileSync(packagePath(`charts/haptic/files/${name}`), "utf8"))[0] as object;
+
 export function loadRules(): Rules {
-  const read = (name: string): object =>
-    parseYaml(readFileSync(packagePath(`charts/haptic/files/${name}`), "utf8"))[0] as object;
-  const rules = read("migrate-check.yaml") as Rules;
-  return { ...rules, spec: mergeAll([rules.spec, ...rules.include.map(read)]) };
+  const rules = loadSpec("migrate-check.yaml") as Rules;
+  return { ...rules, spec: mergeAll([rules.spec, ...rules.include.map(loadSpec)]) };
 }
 
 /** Matches the annotations of controllers that have no library. */

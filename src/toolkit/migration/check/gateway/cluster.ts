@@ -1,11 +1,11 @@
-/** Reads the Gateway API objects of a cluster, and the policies and filters of other implementations. */
+/** Reads the Gateway API objects of a cluster, the policies and filters of other implementations, and Traefik's kinds. */
 import { KubeError } from "../../../../common/errors.ts";
 import type { LoadedObject } from "../../../../engine/config/index.ts";
 import type { KubeClient, ServedResource } from "../../../../adapters/kube/index.ts";
 import { asLoaded } from "../input.ts";
 import type { Input } from "../types.ts";
 import { loadCatalog } from "./catalog.ts";
-import { GATEWAY_GROUP } from "./objects.ts";
+import { GATEWAY_GROUP, TRAEFIK_GROUPS } from "./objects.ts";
 
 const typeOf = ({ group, kind }: ServedResource): string => `${group}/${kind}`;
 
@@ -43,13 +43,14 @@ export async function withGatewayApi(input: Input, kube: KubeClient, namespace: 
   for (const each of served.filter(({ group }) => group === GATEWAY_GROUP)) await list(each);
   const isForeign = (each: ServedResource): boolean =>
     Object.keys(kinds).some((type) => type.startsWith(`${each.group}/`)) ||
+    TRAEFIK_GROUPS.includes(each.group) ||
     [...ownRoutes, "/Namespace"].includes(typeOf(each)) ||
     (each.group.includes(".") &&
       !each.group.endsWith(".k8s.io") &&
       /(Policy|Filter|Options?|XListenerSet)$/.test(each.kind));
   const usesGateways = others.some(({ object }) => object.kind !== "GatewayClass");
   for (const each of served.filter((other) => other.group !== GATEWAY_GROUP && isForeign(other))) {
-    if (usesGateways || kinds[typeOf(each)]?.defaultOf) await list(each);
+    if (usesGateways || TRAEFIK_GROUPS.includes(each.group)) await list(each);
   }
   return {
     ...input,

@@ -12,7 +12,6 @@ import {
   isKind,
   itemsAt,
   type ObjectIndex,
-  POLICY_TYPE,
   type Reference,
   referenceOf,
   rulesOf,
@@ -35,11 +34,15 @@ export const lost = (object: string, key: string, message: string, impact?: Find
 
 const finds = (pattern: string, value: unknown): boolean => new RegExp(pattern, "i").test(JSON.stringify(value ?? ""));
 
-export const isForeignFilter = (filter: Fields, route: KubeObject): boolean =>
-  itemsAt(filter, "extensionRef").some((each) => referenceOf(each, route, "/").type !== POLICY_TYPE);
+/** `ownTypes` are the kinds of filters that the enabled libraries read. */
+export const isForeignFilter = (filter: Fields, route: KubeObject, ownTypes: readonly string[]): boolean =>
+  itemsAt(filter, "extensionRef").some((each) => !ownTypes.includes(referenceOf(each, route, "/").type));
 
 function filterFindings(reference: Reference, index: ObjectIndex, catalog: Catalog): Finding[] {
-  const problem = "HAPTIC does not implement this filter, so its rule answers 500.";
+  const cause = reference.type.startsWith("traefik.")
+    ? "The values do not enable the library traefik"
+    : "HAPTIC does not implement this filter";
+  const problem = `${cause}, so its rule answers 500.`;
   const object = index.find(reference);
   const features = object === undefined ? [] : featuresOf(object, catalog);
   const id = describeReference(reference);
@@ -54,7 +57,12 @@ function filterFindings(reference: Reference, index: ObjectIndex, catalog: Catal
   }));
 }
 
-export function routeFindings(route: KubeObject, index: ObjectIndex, catalog: Catalog): Finding[] {
+export function routeFindings(
+  route: KubeObject,
+  index: ObjectIndex,
+  catalog: Catalog,
+  filterTypes: readonly string[],
+): Finding[] {
   if (route.kind === "UDPRoute") {
     return [
       lost(
@@ -77,7 +85,7 @@ export function routeFindings(route: KubeObject, index: ObjectIndex, catalog: Ca
     filters.flatMap((each) => itemsAt(each, field, "backendRef")).map((each) => referenceOf(each, route, "/Service"));
   return [
     ...filters
-      .filter((filter) => isForeignFilter(filter, route))
+      .filter((filter) => isForeignFilter(filter, route, filterTypes))
       .flatMap((filter) =>
         filterFindings(referenceOf(itemsAt(filter, "extensionRef")[0]!, route, "/"), index, catalog),
       ),

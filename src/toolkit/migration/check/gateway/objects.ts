@@ -3,6 +3,7 @@ import { isRecord } from "../../../../common/json.ts";
 import type { KubeObject } from "../../../../engine/stores/index.ts";
 
 export const GATEWAY_GROUP = "gateway.networking.k8s.io";
+export const TRAEFIK_GROUPS = ["traefik.io", "traefik.containo.us"];
 export const POLICY_TYPE = "haproxy-haptic.org/HAProxyRoutePolicy";
 export const ROUTE_KINDS = ["HTTPRoute", "GRPCRoute", "TLSRoute", "TCPRoute", "UDPRoute"];
 

@@ -14,7 +14,6 @@ import {
   isKind,
   itemsAt,
   type ObjectIndex,
-  POLICY_TYPE,
   referenceOf,
   rulesOf,
   textAt,
@@ -22,13 +21,13 @@ import {
 } from "./objects.ts";
 import type { GatewayCheck } from "./subjects.ts";
 
-const SUPPORTING_TYPES = new Set(["/Service", "/Secret", "/ConfigMap", "/Namespace", POLICY_TYPE]);
+const SUPPORTING_TYPES = new Set(["/Service", "/Secret", "/ConfigMap", "/Namespace"]);
 const SUPPORTED_KINDS = "Gateway ListenerSet HTTPRoute GRPCRoute TLSRoute TCPRoute ReferenceGrant BackendTLSPolicy";
 
 /** Reasons for which HAPTIC rejects what another implementation may serve. Any other depends on the input. */
 const REJECTIONS = new Set(["UnsupportedValue", "UnsupportedProtocol", "UnsupportedAddress", "InvalidParameters"]);
 /** Another finding has the cause, or the reason only follows from a render without a cluster. */
-const IMPLIED = /^(InvalidKind|ListenersNot\w+|ParentNotAccepted|Pending|AddressNot\w+)$/;
+const IMPLIED = /^(InvalidKind|MiddlewareUnavailable|ListenersNot\w+|ParentNotAccepted|Pending|AddressNot\w+)$/;
 const IGNORED_SETTINGS = new Set(["UnsupportedField", "InvalidSessionPersistence", "UnsupportedAnnotation"]);
 
 /** The status of a route does not show that an unsupported field has closed its listener. */
@@ -36,7 +35,7 @@ const isClosedByField = ({ kind }: Pick<Subject, "kind">, { reason, message }: N
   kind.endsWith("Route") && reason === "UnsupportedValue" && message.startsWith("Listener ");
 
 /** Removes what has a finding of its own, so that the render reaches the rest of the object. */
-function withoutForeignFields(source: KubeObject, index: ObjectIndex): KubeObject {
+function withoutForeignFields(source: KubeObject, index: ObjectIndex, filterTypes: readonly string[]): KubeObject {
   const { status: _, ...object } = structuredClone(source);
   const writable = (fields: unknown): Record<string, unknown> => fields as Record<string, unknown>;
   if (object.kind === "Gateway") {
@@ -49,13 +48,18 @@ function withoutForeignFields(source: KubeObject, index: ObjectIndex): KubeObjec
   }
   for (const owner of rulesOf(object).flatMap((rule) => [rule, ...itemsAt(rule, "backendRefs")])) {
     if (Array.isArray(owner["filters"])) {
-      writable(owner)["filters"] = itemsAt(owner, "filters").filter((each) => !isForeignFilter(each, source));
+      writable(owner)["filters"] = itemsAt(owner, "filters").filter(
+        (each) => !isForeignFilter(each, source, filterTypes),
+      );
     }
   }
   return { ...object, apiVersion: `${GATEWAY_GROUP}/v1` };
 }
 
-export function renderedObjects({ checked, index, sources }: GatewayCheck, controllerName: string): LoadedObject[] {
+export function renderedObjects(
+  { checked, index, sources, filterTypes }: GatewayCheck,
+  controllerName: string,
+): LoadedObject[] {
   const isRendered = (object: KubeObject): boolean =>
     groupOf(object) === GATEWAY_GROUP &&
     SUPPORTED_KINDS.split(" ").includes(object.kind) &&
@@ -72,8 +76,10 @@ export function renderedObjects({ checked, index, sources }: GatewayCheck, contr
   });
   return [
     asLoaded(gatewayClass, "the input"),
-    ...index.all.filter(isRendered).map((each) => located(each, withoutForeignFields(each, index))),
-    ...index.all.filter((each) => SUPPORTING_TYPES.has(typeOf(each))).map((each) => located(each)),
+    ...index.all.filter(isRendered).map((each) => located(each, withoutForeignFields(each, index, filterTypes))),
+    ...index.all
+      .filter((each) => SUPPORTING_TYPES.has(typeOf(each)) || filterTypes.includes(typeOf(each)))
+      .map((each) => located(each)),
   ];
 }
 

@@ -35,12 +35,21 @@ function parentKindsOf(object: KubeObject): readonly string[] {
   return object.kind === "Gateway" ? [] : ["Gateway"];
 }
 
+/** What optional libraries read of another implementation's objects. */
+interface Extensions {
+  /** Whether another part of the report has the object. */
+  readonly isReported: (object: KubeObject) => boolean;
+  readonly filterTypes: readonly string[];
+}
+
 export class GatewayCheck {
   readonly index: ObjectIndex;
   /** The objects of the index as the input has them. */
   readonly sources = new Map<KubeObject, LoadedObject>();
   /** The checked objects, with the class of their first selected Gateway, or "" if it is not in the input. */
   readonly checked = new Map<KubeObject, string>();
+  /** The `GROUP/KIND` of the objects that an ExtensionRef filter may name. */
+  readonly filterTypes: readonly string[];
   readonly #unmatched: readonly KubeObject[];
   readonly #input: Input;
   readonly #rules: Rules;
@@ -48,7 +57,14 @@ export class GatewayCheck {
   readonly #catalog: Catalog = loadCatalog();
   readonly #attachments: ReadonlyMap<string, Attachment[]>;
 
-  constructor(input: Input, rules: Rules, classes: readonly string[], namespace: string | undefined) {
+  constructor(
+    input: Input,
+    rules: Rules,
+    classes: readonly string[],
+    namespace: string | undefined,
+    extensions?: Extensions,
+  ) {
+    this.filterTypes = [POLICY_TYPE, ...(extensions?.filterTypes ?? [])];
     this.#input = input;
     this.#rules = rules;
     this.#classes = classes;
@@ -79,7 +95,8 @@ export class GatewayCheck {
     ];
     const named = new Set(findings.map(({ object }) => object));
     this.#unmatched = this.index.all.filter(
-      (each) => isForeign(each) && (!named.has(idOf(each)) || this.#coversIngresses(each)),
+      (each) =>
+        isForeign(each) && !extensions?.isReported(each) && (!named.has(idOf(each)) || this.#coversIngresses(each)),
     );
   }
 
@@ -155,7 +172,7 @@ export class GatewayCheck {
         ...this.#policyFindings(each.type, describeReference(each)),
         ...this.#annotationFindings(this.index.find(each)),
       ]);
-      return [...own, ...routeFindings(object, this.index, this.#catalog), ...ofBackends];
+      return [...own, ...routeFindings(object, this.index, this.#catalog, this.filterTypes), ...ofBackends];
     }
     const className = textAt(object, "spec", "gatewayClassName");
     return [

@@ -1,0 +1,26 @@
+# Adds the hosts and paths of IngressRoutes to migrate-requests.yaml. It is loaded together with the library traefik.
+templateSnippets:
+  # Inherits: sites
+  migration-sites-traefik:
+    template: |
+      {%- import "util-migration" for ID -%}
+      {%- import "util-traefik-matches" for ReadMatches -%}
+      {%- import "util-traefik-parser" for GuessHosts -%}
+      {%- import "util-traefik-read" for UsesVersion2 -%}
+      {%%-
+        const maxMatchers = 1000
+        for route in toSlice(extraContext.migration.ingressRoutes) {
+          rules := []any{}
+          for rule in toSlice(route.spec.routes) {
+            matches, _, problem := ReadMatches(tostring(rule.match), UsesVersion2(route, rule), maxMatchers)
+            if problem != "" {
+              rules = append(rules, map[string]any{"hosts": GuessHosts(tostring(rule.match)), "paths": []string{}})
+            }
+            for match in matches {
+              rules = append(rules, map[string]any{"hosts": []string{match.Host}, "paths": []string{match.Path}})
+            }
+          }
+          site := map[string]any{"object": ID(route.kind, route), "origin": "", "snippets": []string{}, "rules": rules}
+          sites = append(sites, site)
+        }
+      -%%}

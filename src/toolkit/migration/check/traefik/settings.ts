@@ -1,0 +1,95 @@
+/** Translates the static options of Traefik into Helm values. */
+import { ACME_ADVICE, translateEntryPoints } from "./entry-points.ts";
+import { isTrue, splitList } from "./options.ts";
+import { SETTINGS, Translator } from "./translator.ts";
+import type { Installation } from "./workload.ts";
+
+const PROVIDERS = ["providers.kubernetesCRD", "providers.kubernetesIngress", "providers.kubernetesGateway"];
+
+/** The library's setting has the last part of the name. */
+const SWITCHES = [
+  "providers.kubernetesCRD.allowCrossNamespace",
+  "providers.kubernetesIngress.strictPrefixMatching",
+  "serversTransport.insecureSkipVerify",
+];
+
+/** These concern only Traefik's own process, or describe what HAPTIC does anyway. */
+const HARMLESS = [
+  /^(global|api|ping|log|accesslog|metrics|tracing|experimental|configfile)(\.|$)/,
+  /^entrypoints\.(traefik|metrics)\./,
+  /^entrypoints\.[^.]+\.(address$|http\.tls($|\.domains|\.options)|transport\.lifecycle|observability|reuseport)/,
+  /^providers\.(providersthrottleduration|kubernetes(crd|ingress|gateway))$/,
+  /^providers\.\w+\.(allow(empty|externalname)services|ingressendpoint|publishedservice|statusaddress|ingressclass)/,
+  /^providers\.\w+\.(endpoint|token|certauthfilepath|throttleduration|experimentalchannel|defaulttlsresourcesnamespace)/,
+];
+
+/** Traefik can limit each provider to some objects. Serving the others would publish them. */
+function translateScope(translator: Translator): void {
+  const { options } = translator;
+  const providers = PROVIDERS.filter((name) => options.isEnabled(name));
+  const namespacesOf = (provider: string): string[] => splitList(options.get(`${provider}.namespaces`)).sort();
+  const isUniform = new Set(providers.map((provider) => namespacesOf(provider).join())).size === 1;
+  for (const provider of providers) {
+    if (options.get(`${provider}.labelSelector`) !== "") {
+      translator.skip(
+        `${provider}.labelSelector`,
+        "exposed",
+        "Objects without these labels would be served too. Use a class.",
+      );
+    }
+    const namespaces = namespacesOf(provider);
+    if (namespaces.length === 0) continue;
+    if (isUniform) {
+      const difference = "The release's namespace is watched too.";
+      translator.carry(
+        `${provider}.namespaces`,
+        { "controller.watchNamespaces": namespaces },
+        { security: true, difference },
+      );
+    } else {
+      const message = "The providers differ, so all namespaces would be served. Set controller.watchNamespaces.";
+      translator.skip(`${provider}.namespaces`, "exposed", message);
+    }
+  }
+}
+
+function reportUntranslated(translator: Translator): void {
+  for (const [name, value] of translator.options.all) {
+    // For these options, false is the strict value.
+    const isFilter = /\.encodedcharacters\./i.test(name);
+    if (value === "" || value === (isFilter ? "true" : "false") || translator.covers(name)) continue;
+    if (HARMLESS.some((pattern) => pattern.test(name.toLowerCase()))) continue;
+    const section = name.split(".", 2).join(".");
+    if (/^certificatesresolvers\./i.test(name)) {
+      translator.skip(section, "lost", ACME_ADVICE);
+    } else if (/^providers\.(?!kubernetes(crd|ingress|gateway)\.)/i.test(name)) {
+      translator.skip(
+        section,
+        "lost",
+        "The routes, middlewares and TLS options of this provider are not read. Create objects for them.",
+      );
+    } else {
+      translator.skip(name, "unverified", "This option is not translated.");
+    }
+  }
+}
+
+export function translateOptions(installation: Installation): Translator {
+  const translator = new Translator(installation);
+  const { options, unread } = installation;
+  for (const cause of unread) {
+    const message = `${cause}, so the values may lack settings, such as the middlewares of an entry point.`;
+    translator.skip("configuration", "unverified", message);
+  }
+  translateEntryPoints(translator);
+  translateScope(translator);
+  for (const name of SWITCHES.filter((each) => isTrue(options.get(each)))) {
+    translator.carry(name, { [`${SETTINGS}.${name.split(".").at(-1)}`]: true });
+  }
+  const classOption = "providers.kubernetesCRD.ingressClass";
+  if (options.get(classOption) !== "") {
+    translator.carry(classOption, { [`${SETTINGS}.ingressClass`]: options.get(classOption) }, { security: true });
+  }
+  reportUntranslated(translator);
+  return translator;
+}

@@ -1,0 +1,111 @@
+/** The findings for Traefik's objects and annotations. What the library supports follows from its Events. */
+import type { KubeObject } from "../../../../engine/stores/index.ts";
+import { describeObject } from "../findings.ts";
+import { lost } from "../gateway/fields.ts";
+import { dig, idOf, itemsAt, textAt } from "../gateway/objects.ts";
+import { classOf } from "../input.ts";
+import type { Finding, Input, Subject } from "../types.ts";
+import type { Settings } from "../values.ts";
+import { ACME_ADVICE } from "./entry-points.ts";
+import { ANNOTATION_PREFIX, isRoute, isTraefikKind, type Selection } from "./selection.ts";
+import { subjectOf } from "./translation.ts";
+import { LIBRARY } from "./translator.ts";
+
+const GUARDING_ANNOTATION = /\.(middlewares|entrypoints|tls\.options)$/i;
+
+/** It becomes `lost` if the library is off. */
+const supported = (object: string, key: string, security: boolean): Finding => ({
+  object,
+  key,
+  status: "same",
+  message: "",
+  security,
+  library: LIBRARY,
+});
+
+const servesClass = (wanted: string, route: KubeObject): boolean =>
+  classOf(route) === wanted || (wanted === "" && classOf(route) === "traefik");
+
+/** Whether the route serves only Traefik's dashboard, metrics or health check. */
+function isInternal(route: KubeObject): boolean {
+  const services = itemsAt(route, "spec", "routes").flatMap((rule) => itemsAt(rule, "services"));
+  return services.length > 0 && services.every((service) => /^(?!noop@).*@internal$/.test(textAt(service, "name")));
+}
+
+export class TraefikFindings {
+  readonly #selection: Selection;
+  readonly #settings: Settings;
+  readonly #input: Input;
+  readonly #byId: ReadonlyMap<string, KubeObject>;
+
+  constructor(selection: Selection, settings: Settings, input: Input) {
+    this.#selection = selection;
+    this.#settings = settings;
+    this.#input = input;
+    const own = selection.objects.map(({ object }) => object).filter(isTraefikKind);
+    this.#byId = new Map([...own, ...selection.ingresses].map((each) => [idOf(each), each]));
+  }
+
+  #routeFindings(route: KubeObject): Finding[] {
+    const id = idOf(route);
+    if (route.kind === "IngressRouteUDP") {
+      return [
+        lost(id, "kind", "HAProxy does not forward UDP. Give the Service a load balancer of its own.", "blocked"),
+      ];
+    }
+    if (!this.#settings.libraries.includes(LIBRARY)) {
+      const isGuarded = itemsAt(route, "spec", "routes").some((rule) => itemsAt(rule, "middlewares").length > 0);
+      const risk = "Without the library traefik, its guards are lost, and a wider Ingress may serve its requests.";
+      return [
+        lost(id, "spec.routes", "The values do not enable the library traefik.", "blocked"),
+        ...(isGuarded ? [lost(id, "middlewares", risk, "exposed")] : []),
+      ];
+    }
+    if (servesClass(textAt(this.#settings.extraContext, "traefik", "ingressClass"), route)) return [];
+    const { installation } = this.#selection;
+    if (
+      installation?.unread.length === 0 &&
+      !servesClass(installation.options.get("providers.kubernetesCRD.ingressClass"), route)
+    ) {
+      return [{ ...lost(id, "class", "This installation of Traefik ignores its class too."), status: "different" }];
+    }
+    return [lost(id, "class", "extraContext.traefik.ingressClass does not select it.", "blocked")];
+  }
+
+  /** Declares Traefik's annotations as supported, and adds Traefik's own kinds. */
+  declare(ingresses: readonly Subject[]): Subject[] {
+    const redeclare = (finding: Finding): Finding =>
+      finding.key.startsWith(ANNOTATION_PREFIX) && !finding.ignored
+        ? supported(finding.object, finding.key, GUARDING_ANNOTATION.test(finding.key))
+        : finding;
+    const own = [...this.#byId.values()].filter(isTraefikKind).map((object): Subject => {
+      if (isRoute(object)) return { ...subjectOf(object, this.#routeFindings(object)), class: classOf(object) };
+      // No route names the default TLSOption, so none would report its loss.
+      const guardsAll = object.kind === "TLSOption" && object.metadata.name === "default";
+      return { ...subjectOf(object, [supported(idOf(object), "spec", guardsAll)]), class: "" };
+    });
+    return [
+      ...ingresses.map((each) =>
+        this.#byId.has(describeObject(each)) ? { ...each, findings: each.findings.map(redeclare) } : each,
+      ),
+      ...own,
+    ];
+  }
+
+  /** Corrects the impact of a finding from an Event, where that depends on the object. */
+  weigh(finding: Finding): Finding {
+    const object = this.#byId.get(finding.object);
+    if (object === undefined || finding.status !== "lost") return finding;
+    const { key, message } = finding;
+    const { impact: _, ...harmless } = finding;
+    if (isInternal(object)) return harmless;
+    if (key === "TLSDefaultIgnored") return { ...finding, impact: object.kind === "TLSOption" ? "exposed" : "blocked" };
+    if (key === "FieldIgnored" && /certresolver/i.test(message)) {
+      const hasSecret = itemsAt(object, "spec", "tls").some((tls) => dig(tls, "secretName"));
+      return hasSecret ? finding : lost(finding.object, "certResolver", ACME_ADVICE, "blocked");
+    }
+    // Files may lack the routes that use a Middleware. In a cluster, those routes are reported themselves.
+    const mayLackRoutes = !this.#input.knows("Ingress", undefined, "");
+    return key === "InvalidMiddleware" && mayLackRoutes ? { ...finding, impact: "blocked" } : finding;
+  }
+}

@@ -1,0 +1,119 @@
+/** The Helm values with which HAPTIC serves what Traefik serves. */
+import type { KubeObject } from "../../../../engine/stores/index.ts";
+import { lost } from "../gateway/fields.ts";
+import { idOf } from "../gateway/objects.ts";
+import { classOf } from "../input.ts";
+import type { Finding, Input, Subject, Translation } from "../types.ts";
+import { INGRESS_CONTROLLER } from "./chart.ts";
+import { choosePortNames } from "./entry-points.ts";
+import { isRoute, type Selection } from "./selection.ts";
+import { translateOptions } from "./settings.ts";
+import { SETTINGS, type Translator } from "./translator.ts";
+
+const CLASS_OPTION = "providers.kubernetesIngress.ingressClass";
+const SEVERAL =
+  "The input has several installations of Traefik, so none was translated. Select one with --class, or pass its files alone.";
+const NOT_FOUND =
+  "Traefik's installation is not in the input, so the values lack its Service and its entry points, whose middlewares may protect every route. " +
+  "Add its Deployment, HelmChartConfig or HelmRelease, or pass --traefik-values.";
+
+export const subjectOf = ({ kind, metadata }: KubeObject, findings: readonly Finding[]): Subject => ({
+  kind,
+  namespace: metadata.namespace ?? "",
+  name: metadata.name,
+  findings,
+});
+
+/** Both controllers serve the existing IngressClass. */
+function classValues({ installation, ingresses, ingressClasses }: Selection, input: Input): Record<string, unknown> {
+  const ignoresIngresses =
+    installation?.unread.length === 0 && !installation.options.isEnabled("providers.kubernetesIngress");
+  if (ignoresIngresses) return { "ingressClass.classless": "ignore" };
+  const filter = installation?.options.get(CLASS_OPTION) ?? "";
+  const name = filter || "traefik";
+  const used = new Set(ingresses.map(classOf));
+  // Traefik needs no IngressClass for a class in an annotation, but HAPTIC does.
+  const knowsClasses = ingressClasses.length > 0 || input.knows("IngressClass", undefined, name);
+  const isMissing = knowsClasses && used.has(name) && !ingressClasses.includes(name);
+  return {
+    ...(isMissing && { "ingressClass.name": name, "gatewayClass.name": "haptic" }),
+    "ingressClass.controller": INGRESS_CONTROLLER,
+    "ingressClass.classless": filter === "" ? "serve" : "ignore",
+    "gatewayClass.controllerName": "haproxy-haptic.org/controller",
+  };
+}
+
+/** All installations of Traefik have the same controller name, by which HAPTIC selects classes. */
+function reportOtherClasses(translator: Translator, { ingressClasses }: Selection, input: Input): void {
+  const filter = translator.options.get(CLASS_OPTION);
+  const used = new Set(input.objects.map(({ object }) => classOf(object)));
+  const others = ingressClasses.filter((name) => name !== filter && used.has(name));
+  if (filter === "" || others.length === 0) return;
+  const advice = "Give HAPTIC a class and an ingressClass.controller of its own.";
+  translator.skip(CLASS_OPTION, "exposed", `The Ingresses of ${others.join(", ")} would be served too. ${advice}`);
+}
+
+/** The settings that follow from Traefik's objects. */
+function inferredValues({ installation, objects }: Selection): Record<string, unknown> {
+  const all = objects.map(({ object }) => object);
+  const namespaces = ["TLSOption", "TLSStore"]
+    .flatMap((kind) => all.filter((each) => each.kind === kind && each.metadata.name === "default"))
+    .map(({ metadata }) => metadata.namespace);
+  const tlsNamespace =
+    installation?.options.get("providers.kubernetesCRD.defaultTLSResourcesNamespace") ||
+    (namespaces.find((each) => each === installation?.source.metadata.namespace) ?? namespaces[0]);
+  const [routeClass, ...otherClasses] = new Set(all.filter(isRoute).map(classOf));
+  const infersClass = installation === undefined && otherClasses.length === 0 && routeClass !== "traefik";
+  return {
+    ...(tlsNamespace && { [`${SETTINGS}.tlsNamespace`]: tlsNamespace }),
+    ...(infersClass && routeClass && { [`${SETTINGS}.ingressClass`]: routeClass }),
+  };
+}
+
+/** `extraContext.migration.traefik`, with which the templates find and copy Traefik's Service. */
+export function describeWorkload({ installation, classes }: Selection): object {
+  if (installation === undefined) return { classes };
+  const { source, podTemplate, options } = installation;
+  const { namespace, name } = source.metadata;
+  return {
+    classes,
+    profile: {
+      name: "Traefik",
+      label: "traefik",
+      names: "traefik",
+      httpPort: "web",
+      portNames: choosePortNames(options),
+    },
+    controller: { kind: source.kind, object: { metadata: { namespace, name }, spec: { template: podTemplate } } },
+    flags: { "publish-service": options.get("providers.kubernetesIngress.ingressEndpoint.publishedService") },
+  };
+}
+
+/** `rendered` has Traefik's Service, or else the settings of another controller, which then come first. */
+export function addTraefikSettings(rendered: Translation, selection: Selection, input: Input): Translation {
+  const { installation, candidates } = selection;
+  const translator = installation && translateOptions(installation);
+  if (translator) reportOtherClasses(translator, selection, input);
+  const own = candidates.map(({ source }) =>
+    subjectOf(source, translator?.findings ?? [lost(idOf(source), "controller", SEVERAL, "exposed")]),
+  );
+  const byObject = Map.groupBy(
+    [...own, ...rendered.subjects],
+    ({ kind, namespace, name }) => `${kind} ${namespace}/${name}`,
+  );
+  return {
+    ...rendered,
+    values: {
+      "controller.templateLibraries.traefik.enabled": true,
+      ...classValues(selection, input),
+      ...inferredValues(selection),
+      ...translator?.values,
+      ...rendered.values,
+    },
+    subjects: [...byObject.values()].map((same) => ({
+      ...same[0]!,
+      findings: same.flatMap(({ findings }) => findings),
+    })),
+    notes: [...rendered.notes, ...(candidates.length === 0 ? [NOT_FOUND] : [])],
+  };
+}
