@@ -3,15 +3,14 @@
 // runner: limit 600 s
 /** Runs the commands of docs/guides/migrate-from-go-haptic.md. There is no node, so no Job, controller or webhook runs. */
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
 import { appendFileSync, readFileSync, symlinkSync } from "node:fs";
 import { test as base } from "uvu";
 import { Folder, root } from "../../e2e/cli/harness.ts";
 import { native } from "../../libraries/annotations/fixtures.ts";
 import { ingress, service } from "../../libraries/harness/objects.ts";
-import { programPath } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
 import { definitions, ingressClass, stored, values } from "./go-installation.ts";
+import { runCommands } from "./guide-commands.ts";
 import { HelmCluster, missingParts } from "./helm-cluster.ts";
 import { renderChart } from "./render.ts";
 
@@ -29,23 +28,7 @@ const folder = new Folder().write({
 });
 symlinkSync(`${root}/charts`, `${folder.path}/charts`);
 
-/** Runs each line, compares the exit codes, and returns the output. */
-function run(commands, ...codes) {
-  const programs = `haptic() { "${process.execPath}" "${root}/bin/haptic.mjs" "$@"; }`;
-  const folders = ["helm", "kubectl"].map((name) => programPath(name).replace(/\/[^/]+$/, ""));
-  const env = { ...process.env, KUBECONFIG: cluster.plane.kubeconfig, PATH: [...folders, process.env.PATH].join(":") };
-  const results = commands
-    .trim()
-    .split("\n")
-    .map((line) => spawnSync("sh", ["-c", `${programs}; ${line}`], { cwd: folder.path, env, encoding: "utf8" }));
-  const output = results.map(({ stdout, stderr }) => stdout + stderr).join("");
-  assert.deepEqual(
-    results.map(({ status }) => status),
-    codes,
-    output,
-  );
-  return output;
-}
+const run = (commands, ...codes) => runCommands(cluster, folder, commands, codes);
 
 test.before(async () => {
   await cluster.start("127.98.45.1");
