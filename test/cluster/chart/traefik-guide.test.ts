@@ -52,7 +52,7 @@ test("the check reads Traefik's objects and its Deployment from the cluster, and
   assert.match(report, /IngressRoute default\/shop: same/);
   assert.match(report, /same +entryPoints.websecure.http.middlewares/);
   folder.write({ "image.yaml": "image: {repository: example.com/haptic}" });
-  run("haptic preflight -f migration.yaml -f image.yaml", 0);
+  run("haptic preflight -f migration.yaml -f image.yaml --offline", 0);
 });
 
 test("the release serves Traefik's class on the ports that the comparison names", () => {

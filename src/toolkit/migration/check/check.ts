@@ -108,7 +108,8 @@ async function checkIngresses(
   const ingresses = readJson(result, "migration.json") as Subject[];
   if (ingresses.length === 0 && !traefik) throw nothingFound(input);
   const ofTraefik = traefik && new TraefikFindings(traefik, settings, input);
-  const subjects = [...(ofTraefik?.declare(ingresses) ?? ingresses), ...translation.subjects];
+  const enabled = (options.settings ?? settingsOf(translated)).libraries;
+  const subjects = [...(ofTraefik?.declare(ingresses, enabled) ?? ingresses), ...translation.subjects];
 
   const events = Map.groupBy(result.effects.events.values(), ({ object }) => describeObject(object));
   const byKey = new Map(differences.map((each) => [`${each.object} ${each.key}`, each]));

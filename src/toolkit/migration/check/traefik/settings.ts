@@ -18,7 +18,7 @@ const HARMLESS = [
   /^(global|api|ping|log|accesslog|metrics|tracing|experimental|configfile)(\.|$)/,
   /^entrypoints\.(traefik|metrics)\./,
   /^entrypoints\.[^.]+\.(address$|http\.tls($|\.domains|\.options)|transport\.lifecycle|observability|reuseport)/,
-  /^providers\.(providersthrottleduration|kubernetes(crd|ingress|gateway))$/,
+  /^providers(\.providersthrottleduration|\.kubernetes(crd|ingress|gateway))?$/,
   /^providers\.\w+\.(allow(empty|externalname)services|ingressendpoint|publishedservice|statusaddress|ingressclass)/,
   /^providers\.\w+\.(endpoint|token|certauthfilepath|throttleduration|experimentalchannel|defaulttlsresourcesnamespace)/,
 ];

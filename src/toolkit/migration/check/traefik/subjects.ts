@@ -72,24 +72,29 @@ export class TraefikFindings {
     return [lost(id, "class", "extraContext.traefik.ingressClass does not select it.", "blocked")];
   }
 
-  /** Declares Traefik's annotations as supported, and adds Traefik's own kinds. */
-  declare(ingresses: readonly Subject[]): Subject[] {
-    const redeclare = (finding: Finding): Finding =>
-      finding.key.startsWith(ANNOTATION_PREFIX) && !finding.ignored
-        ? supported(finding.object, finding.key, GUARDING_ANNOTATION.test(finding.key))
-        : finding;
+  #declareAnnotations(ingress: Subject, libraries: readonly string[]): Subject {
+    if (!this.#byId.has(describeObject(ingress))) return ingress;
+    const isOnlyTraefiks = this.#selection.classes.includes(ingress.class ?? "");
+    const findings = ingress.findings.map((finding): Finding => {
+      const { object, key, library = "", security, ignored } = finding;
+      if (ignored) return finding;
+      if (key.startsWith(ANNOTATION_PREFIX)) return supported(object, key, GUARDING_ANNOTATION.test(key));
+      if (!isOnlyTraefiks || libraries.includes(library) || key.startsWith("haproxy-haptic.org/")) return finding;
+      const message = security ? "Traefik ignores this too, so it protects nothing." : "Traefik ignores this too.";
+      return { object, key, status: security ? "different" : "same", message, security: false, ignored: true };
+    });
+    return { ...ingress, findings };
+  }
+
+  /** Declares Traefik's annotations as supported, and adds its own kinds. The values enable `libraries`. */
+  declare(ingresses: readonly Subject[], libraries: readonly string[]): Subject[] {
     const own = [...this.#byId.values()].filter(isTraefikKind).map((object): Subject => {
       if (isRoute(object)) return { ...subjectOf(object, this.#routeFindings(object)), class: classOf(object) };
       // No route names the default TLSOption, so none would report its loss.
       const guardsAll = object.kind === "TLSOption" && object.metadata.name === "default";
       return { ...subjectOf(object, [supported(idOf(object), "spec", guardsAll)]), class: "" };
     });
-    return [
-      ...ingresses.map((each) =>
-        this.#byId.has(describeObject(each)) ? { ...each, findings: each.findings.map(redeclare) } : each,
-      ),
-      ...own,
-    ];
+    return [...ingresses.map((each) => this.#declareAnnotations(each, libraries)), ...own];
   }
 
   /** Corrects the impact of a finding from an Event, where that depends on the object. */
