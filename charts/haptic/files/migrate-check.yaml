@@ -28,7 +28,7 @@ include:
   - migrate-nginx/annotations.yaml
   - migrate-requests.yaml
 events:
-  missingReference: '(?<kind>Secret|ConfigMap|Service|Middleware|ServersTransport|TLSOption|TraefikService) "?(?:(?<namespace>[-\w]+)/)?(?<name>[-.@\w]+)"? does not exist'
+  missingReference: '(?<kind>Secret|ConfigMap|Service|Middleware|ServersTransport|TLSOption|TraefikService) "?(?:(?<namespace>[-\w]+)/)?(?<name>[-.@\w]+)"? (does not exist|(of rootCAs )?is missing or)'
   optIn: 'extraContext\.(annotations\.allow\w+|externalName\.enabled|traefik\.allowCrossNamespace)'
   # Like an Event with the severity `error`, these close a route.
   blockingReasons:

@@ -2,6 +2,7 @@
 /** migrate-check names what Gateways and routes of other implementations would lose. */
 import assert from "node:assert/strict";
 import { test } from "uvu";
+import { settingsOf } from "../../../src/toolkit/migration/check/values.ts";
 import { formatReport } from "../../../src/toolkit/migration/check/format.ts";
 import { backendRef, certificates, filter, gateway, listener, resource, route, rule } from "../gateway/objects.ts";
 import { ingress, service } from "../harness/objects.ts";
@@ -56,7 +57,7 @@ const input = [
     rateLimit: { requests: 5 },
   }),
   plain("filtered", {}, extension("traefik.io", "Middleware", "office")),
-  foreign("traefik.io/Middleware", "office", { ipAllowList: {} }),
+  foreign("traefik.io/Middleware", "office", { ipAllowList: { sourceRange: ["10.0.0.0/8"] } }),
   route("outside", [{ backendRefs: [backendRef("api", { group: "gateway.envoyproxy.io", kind: "Backend" })] }]),
   route("lookahead", [rule({ path: { type: "RegularExpression", value: "/(?!admin).*" } }, "web")]),
   route("secured", [rule("/secured", "mtls")]),
@@ -112,7 +113,8 @@ const expected = {
   "HTTPRoute default/tuned": { "BackendTrafficPolicy.retry": "lost", "BackendTrafficPolicy.tcpKeepalive": "lost" },
   "HTTPRoute default/unknown": { MagicPolicy: "exposed" },
   "HTTPRoute default/replaced": { "TrafficPolicy.rateLimit": "unverified", "TrafficPolicy.newField": "exposed" },
-  "HTTPRoute default/filtered": { "Middleware.ipAllowList": "blocked" },
+  "HTTPRoute default/filtered": {},
+  "Middleware default/office": { spec: "same" },
   "HTTPRoute default/outside": { Backend: "blocked" },
   "HTTPRoute default/lookahead": { UnsupportedValue: "blocked" },
   "HTTPRoute default/secured": { "DestinationRule.tls": "exposed" },
@@ -290,9 +292,24 @@ test("protections without a target expose the Gateways and routes that they may 
   });
 });
 
-test("Traefik's default TLSOption is also reported for its Ingresses", async () => {
+test("a Middleware blocks its rule without the library, or if the library cannot run it", async () => {
+  const objects = [
+    service("web"),
+    gateway("edge", http, { gatewayClassName: "traefik" }),
+    plain("api", {}, extension("traefik.io", "Middleware", "guard")),
+    foreign("traefik.io/Middleware", "guard", { digestAuth: {} }),
+  ];
+  assert.match(formatReport(await check(objects)), /api \(class traefik\): blocked\n.*MiddlewareUnavailable/);
+  const withoutLibrary = formatReport(await check(objects, { settings: settingsOf({}) }));
+  assert.match(withoutLibrary, /BLOCKED +Middleware.digestAuth.*\n.*do not enable the library traefik/);
+});
+
+test("Traefik's default TLSOption is lost for its Ingresses without the library", async () => {
   const shop = ingress("shop", { "shop.test/": "web" }, { ingressClassName: "traefik" });
-  assert.equal(verdictsOf(await check([service("web"), shop, clientAuth])).default, "exposed");
+  assert.equal(
+    verdictsOf(await check([service("web"), shop, clientAuth], { settings: settingsOf({}) })).default,
+    "exposed",
+  );
 });
 
 test("the report says why an HAProxyRoutePolicy closes a route", async () => {

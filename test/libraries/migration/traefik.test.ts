@@ -6,7 +6,7 @@ import { formatReport } from "../../../src/toolkit/migration/check/format.ts";
 import { settingsOf } from "../../../src/toolkit/migration/check/values.ts";
 import { nginx } from "../annotations/fixtures.ts";
 import { ingress, service } from "../harness/objects.ts";
-import { ingressRoute, middleware, rule, traefikClass, traefikObject } from "../traefik/objects.ts";
+import { ingressRoute, middleware, rule, traefikAnnotations, traefikClass, traefikObject } from "../traefik/objects.ts";
 import { check, contextOf } from "./controller.ts";
 import { installation, routes, traefikDeployment, USUAL_FLAGS } from "./traefik-installation.ts";
 
@@ -19,7 +19,7 @@ const using = (name, reference = { name }) => routeTo(name, { middlewares: [refe
 test("supported objects stay the same under the suggested values, which also copy the Service", async () => {
   const report = await check(site);
   assert.equal(report.summary.same, 6, formatReport(report));
-  assert.deepEqual(report.notes, []);
+  assert.doesNotMatch(report.notes.join(), /not checked|not in the input|--class/);
   assert.deepEqual(report.helmValues.haproxy.service, { externalTrafficPolicy: "Local" });
   assert.deepEqual(verdictsOf(await check(site, { settings: settingsOf(report.helmValues) })), verdictsOf(report));
 });
@@ -133,6 +133,21 @@ test("annotations of other controllers, which Traefik ignores, stay without effe
   ]);
   assert.deepEqual(report.helmValues.controller.templateLibraries, { traefik: { enabled: true } });
   assert.equal(verdictsOf(report)["Ingress blog"], "different", formatReport(report));
+});
+
+test("settings without effect are not lost, and a CA that the files lack is only unverified", async () => {
+  const report = await check([
+    service("web"),
+    ingress("old", { "old.test/": "web" }, {}, traefikAnnotations({ "ssl-redirect": true })),
+    middleware("limit", { rateLimit: { average: 5, sourceCriterion: { ipStrategy: {} } } }),
+    traefikObject("TLSOption", "mutual", { clientAuth: { secretNames: ["sealed"] } }),
+    routeTo("mutual", {}, { tls: { options: { name: "mutual" } } }),
+  ]);
+  assert.partialDeepStrictEqual(verdictsOf(report), {
+    "Ingress old": "different",
+    "Middleware limit": "same",
+    "IngressRoute mutual": "unverified",
+  });
 });
 
 test.run();

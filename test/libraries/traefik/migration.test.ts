@@ -28,11 +28,13 @@ const compare = ({ traefik, proxy }, file) =>
     `${proxy.address}:8080:8443`,
   ]);
 
+const extraContext = contextOf(await check([installation, routes]));
 const site = {
   objects: [workload(await startBackend("web")), routes],
   traefikOnly: [forgotten],
   flags: SITE_FLAGS,
-  settings: contextOf(await check([installation, routes])).traefik,
+  extraContext,
+  settings: extraContext.traefik,
 };
 
 differentialSuite("suggested values", site, (test) => {
@@ -43,6 +45,8 @@ differentialSuite("suggested values", site, (test) => {
     );
     assert.deepEqual(answers.slice(0, 2), ["301 undefined", "200 DENY"]);
   });
+
+  test("responses get no Server header", ({ same }) => same(["shop.test/"], ({ headers }) => headers.server));
 
   test("--compare finds no difference", async (proxies) => {
     const { out, err } = await compare(proxies, "routes.json");

@@ -25,6 +25,10 @@ templateSnippets:
         }
         settings := extraContext.traefik
         for name, entryPoint := range settings.entryPoints {
+          // null removes a default entry point.
+          if isNil(entryPoint) {
+            continue
+          }
           if entryPoint.port != "http" and entryPoint.port != "https" {
             invalid("entryPoints." + name + ".port", entryPoint.port, "http or https")
           }

@@ -68,6 +68,12 @@ function reportUntranslated(translator: Translator): void {
         "lost",
         "The routes, middlewares and TLS options of this provider are not read. Create objects for them.",
       );
+    } else if (/timeouts\./i.test(name)) {
+      translator.skip(
+        name,
+        "unverified",
+        "HAProxy limits pauses instead of whole transfers. Review extraContext.timeouts.",
+      );
     } else {
       translator.skip(name, "unverified", "This option is not translated.");
     }

@@ -104,6 +104,9 @@ export class TraefikFindings {
     const { key, message } = finding;
     const { impact: _, ...harmless } = finding;
     if (isInternal(object)) return harmless;
+    if (key === "UnknownAnnotation" && message.startsWith(ANNOTATION_PREFIX)) {
+      return { ...harmless, status: "different", ignored: true };
+    }
     if (key === "TLSDefaultIgnored") return { ...finding, impact: object.kind === "TLSOption" ? "exposed" : "blocked" };
     if (key === "FieldIgnored" && /certresolver/i.test(message)) {
       const hasSecret = itemsAt(object, "spec", "tls").some((tls) => dig(tls, "secretName"));

@@ -1,4 +1,5 @@
 /** The Helm values with which HAPTIC serves what Traefik serves. */
+import { HELM_SETTINGS } from "../../../../common/setting-paths.ts";
 import type { KubeObject } from "../../../../engine/stores/index.ts";
 import { lost } from "../gateway/fields.ts";
 import { idOf } from "../gateway/objects.ts";
@@ -13,6 +14,8 @@ import { SETTINGS, type Translator } from "./translator.ts";
 const CLASS_OPTION = "providers.kubernetesIngress.ingressClass";
 const SEVERAL =
   "The input has several installations of Traefik, so none was translated. Select one with --class, or pass its files alone.";
+const TIMEOUT_NOTE =
+  "Traefik waits for a pod without a limit. Raise the setting timeouts.server if responses can pause for over 60 s.";
 const NOT_FOUND =
   "Traefik's installation is not in the input, so the values lack its Service and its entry points, whose middlewares may protect every route. " +
   "Add its Deployment, HelmChartConfig or HelmRelease, or pass --traefik-values.";
@@ -105,6 +108,8 @@ export function addTraefikSettings(rendered: Translation, selection: Selection, 
     ...rendered,
     values: {
       "controller.templateLibraries.traefik.enabled": true,
+      // Traefik adds no Server header.
+      [`${HELM_SETTINGS}.serverHeader`]: "",
       ...classValues(selection, input),
       ...inferredValues(selection),
       ...translator?.values,
@@ -114,6 +119,6 @@ export function addTraefikSettings(rendered: Translation, selection: Selection, 
       ...same[0]!,
       findings: same.flatMap(({ findings }) => findings),
     })),
-    notes: [...rendered.notes, ...(candidates.length === 0 ? [NOT_FOUND] : [])],
+    notes: [...rendered.notes, TIMEOUT_NOTE, ...(candidates.length === 0 ? [NOT_FOUND] : [])],
   };
 }

@@ -102,7 +102,7 @@ templateSnippets:
         var CheckFields = func(m Middleware, settings any) {
           check := func(field string, value any, kind string) {
             switch {
-            case isNil(value):
+            case isNil(value) or kind == "tuning" and toJSON(value) == "{}":
             case kind == "" and guards contains m.kind:
               Unsupported(m, field, "is not supported. Remove it")
             case kind == "" or kind == "tuning":

@@ -174,7 +174,7 @@ templateSnippets:
         var entryPointReferences = func(names []string) map[string][]any {
           byPort := map[string][]any{}
           for name, entryPoint := range extraContext.traefik.entryPoints {
-            if not names or names contains name {
+            if entryPoint and (not names or names contains name) {
               earlier := toSlice(byPort[entryPoint.port])
               added := toSlice(entryPoint.middlewares) | reject(each => earlier contains each)
               byPort[entryPoint.port] = append(earlier, added...)

@@ -9,7 +9,7 @@ templateSnippets:
             names = keys(known) | filter(name => known[name].asDefault)
           }
           if not names {
-            names = keys(known)
+            names = keys(known) | filter(name => known[name])
           }
           if unknown := names | reject(name => known[name]); unknown {
             problem := sprintf("%s: nothing is served on %q.", field, abbreviate(join(unknown, ", "), 200))
