@@ -6,13 +6,16 @@ templateSnippets:
       {%- import "util-migration" for ID -%}
       {%- import "util-traefik-matches" for ReadMatches -%}
       {%- import "util-traefik-parser" for GuessHosts -%}
-      {%- import "util-traefik-read" for UsesVersion2 -%}
       {%%-
         const maxMatchers = 1000
         for route in toSlice(extraContext.migration.ingressRoutes) {
           rules := []any{}
           for rule in toSlice(route.spec.routes) {
-            matches, _, problem := ReadMatches(tostring(rule.match), UsesVersion2(route, rule), maxMatchers)
+            matches, _, problem := ReadMatches(tostring(rule.match), false, maxMatchers)
+            // The old proxy may read the syntax of Traefik 2 in any object.
+            if problem != "" {
+              matches, _, problem = ReadMatches(tostring(rule.match), true, maxMatchers)
+            }
             if problem != "" {
               rules = append(rules, map[string]any{"hosts": GuessHosts(tostring(rule.match)), "paths": []string{}})
             }

@@ -287,6 +287,8 @@ test("protections without a target expose the Gateways and routes that they may 
   const exposed = ["canonical", "for-beside", "extended", "future", "proxied", "global", "traefik"];
   assert.deepEqual(verdictsOf(report), {
     ...Object.fromEntries(exposed.map((name) => [name, "exposed"])),
+    // The library applies the TLSOption to other routes than those of Gateways.
+    default: "same",
     beside: "same",
     edge: "lost",
   });

@@ -74,15 +74,15 @@ function serviceOf(values: Fields, { name, namespace }: Release, [key, service]:
       port: Number(exposedPort ?? port) || 0,
       ...(typeof nodePort === "number" && { nodePort }),
     }));
-  const fields = [
+  const fields = new Set([
     "type",
     "loadBalancerSourceRanges",
     "loadBalancerClass",
     "externalIPs",
     "ipFamilyPolicy",
     "ipFamilies",
-  ];
-  const spec = Object.fromEntries(Object.entries(service).filter(([field]) => fields.includes(field)));
+  ]);
+  const spec = Object.fromEntries(Object.entries(service).filter(([field]) => fields.has(field)));
   return {
     apiVersion: "v1",
     kind: "Service",
@@ -99,11 +99,11 @@ function serviceOf(values: Fields, { name, namespace }: Release, [key, service]:
 function objectsOf(values: Fields, release: Release): KubeObject[] {
   const { namespace } = release;
   const tlsObjects = (field: string, kind: string): KubeObject[] =>
-    sectionsAt(values, field).map(([name, { labels: _, ...spec }]) => ({
+    sectionsAt(values, field).map(([name, fields]) => ({
       apiVersion: "traefik.io/v1alpha1",
       kind,
       metadata: { namespace, name },
-      spec,
+      spec: Object.fromEntries(Object.entries(fields).filter(([key]) => key !== "labels")),
     }));
   const classes = itemsAt(values, "ingressClass")
     .filter(({ enabled }) => enabled === true)

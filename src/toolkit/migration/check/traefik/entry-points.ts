@@ -52,14 +52,16 @@ function translateEntryPoint(translator: Translator, name: string, port: string)
   const option = (field: string): string => translator.options.get(`${key}.${field}`);
   const setting = `${SETTINGS}.${key}`;
   translator.values[`${setting}.port`] = port;
-  if (isTrue(option("asDefault")))
+  if (isTrue(option("asDefault"))) {
     translator.carry(`${key}.asDefault`, { [`${setting}.asDefault`]: true }, { security: true });
+  }
   const middlewares = splitList(option("http.middlewares"));
   if (middlewares.length > 0) {
     translator.carry(`${key}.http.middlewares`, { [`${setting}.middlewares`]: middlewares }, { security: true });
   }
-  if (translator.options.isEnabled(`${key}.http3`))
+  if (translator.options.isEnabled(`${key}.http3`)) {
     translator.carry(`${key}.http3`, { [`${HELM_SETTINGS}.http3.enabled`]: true });
+  }
   if (option("http.tls.certResolver") !== "") translator.skip(`${key}.http.tls.certResolver`, "blocked", ACME_ADVICE);
   if (!["", "default"].includes(option("http.tls.options"))) {
     translator.skip(
@@ -82,11 +84,14 @@ function translateTrust(
     isTrue(options.get(`${key}.insecure`)) ? ["0.0.0.0/0", "::/0"] : splitList(options.get(`${key}.trustedIPs`));
   const networks = [...new Set(keys.flatMap(networksOf))];
   const differences: string[] = [];
-  if (keys.some((key) => new Set(networksOf(key)).size < networks.length))
+  if (keys.some((key) => new Set(networksOf(key)).size < networks.length)) {
     differences.push("It applies to both ports.");
-  if (section === "proxyProtocol")
+  }
+  if (section === "proxyProtocol") {
     differences.push("These sources must send the header, which Traefik does not require.");
-  else differences.push("Allow lists and rate limits see the address that these proxies report.");
+  } else {
+    differences.push("Allow lists and rate limits see the address that these proxies report.");
+  }
   const values =
     section === "proxyProtocol"
       ? { [`${HELM_SETTINGS}.proxyProtocol`]: { enabled: true, sources: networks } }

@@ -149,8 +149,9 @@ export function findWorkloads(index: ObjectIndex): Installation[] {
     // Some applications run a Traefik of their own, which reads no Kubernetes objects.
     const isController = options.all.some(([name]) => /^providers\.kubernetes/i.test(name));
     const mayBeController = reader.unread.length > 0 || options.all.length === 0;
-    if (options.all.length === 0 && reader.unread.length === 0)
+    if (options.all.length === 0 && reader.unread.length === 0) {
       reader.unread.push("Its container has no configuration");
+    }
     return isController || mayBeController
       ? { source, podTemplate, options, unread: reader.unread, generated: [] }
       : [];
