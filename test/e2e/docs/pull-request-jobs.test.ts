@@ -19,7 +19,7 @@ import { Folder, root } from "../cli/harness.ts";
 
 const test = needing(
   base,
-  missingHaproxy("3.4") ?? missingPrograms("helm", "kubectl", "actionlint") ?? missingTools("git", "curl", "jq"),
+  missingHaproxy("3.4") ?? missingPrograms("helm", "kubectl", "actionlint") ?? missingTools("git", "curl"),
 );
 const page = readFileSync(join(root, "docs/guides/pull-request-checks.md"), "utf8");
 const block = (title) => [...page.matchAll(/^```\w+\n(# (.*)\n[^]*?)^```/gm)].find((each) => each[2] === title)[1];
@@ -148,6 +148,7 @@ const LAYOUTS = {
         metadata: { name: "apps" },
         spec: {
           path: "./apps/production",
+          postBuild: { substitute: { DOMAIN: "example.com" } },
           components: ["../guards"],
           patches: [{ target: { kind: "HelmRelease", name: "admin" }, patch: stringify(valuesFrom) }],
         },
@@ -179,35 +180,31 @@ async function checkOut(name, layout, admin, files = {}) {
     return run(at(name), `git add --all && ${git} commit -qm edit && git rev-parse HEAD`);
   };
   await run(scratch.path, `git init -q -b main ${name}`);
-  const start = await commit({
-    ...LAYOUTS[layout]({ admin: ALLOW, blog: {} }),
-    "ci/render.sh": block(`ci/render.sh for ${layout}`),
-    "ci/check-routes.sh": block("ci/check-routes.sh COMMIT"),
-  });
+  const start = await commit(LAYOUTS[layout]({ admin: ALLOW, blog: {} }));
   await commit(LAYOUTS[layout]({ admin: ALLOW, blog: ALLOW }));
   await run(at(name), `git checkout -qb change ${start}`);
-  const head = await commit({ ...LAYOUTS[layout]({ admin, blog: {} }), ...files });
+  await commit({ ...LAYOUTS[layout]({ admin, blog: {} }), ...files });
   await run(scratch.path, `git clone -q ${name} ${name}-job`);
-  return { cwd: at(`${name}-job`), start, head };
+  return { cwd: at(`${name}-job`) };
 }
 
 const JOBS = {
-  async GitHub({ cwd, head }, variables) {
-    const expressions = { "github.base_ref": "main", "github.event.pull_request.head.sha": head };
-    const { jobs } = parse(workflow.replaceAll(/\$\{\{ (github\S+) \}\}/g, (_, name) => expressions[name]));
-    const summary = `${cwd}.md`;
-    let result = { code: 0, log: "" };
-    for (const step of jobs.routes.steps.filter((each) => each.run)) {
-      if (result.code !== 0 && step.if !== "${{ !cancelled() }}") continue;
-      const { code, log } = await shell(cwd, step.run, { ...step.env, ...variables, GITHUB_STEP_SUMMARY: summary });
-      result = { code: result.code || code, log: result.log + log };
+  async GitHub({ cwd }, variables) {
+    const RUNNER_TEMP = `${cwd}-temp`;
+    scratch.write({ [`${basename(RUNNER_TEMP)}/summary.md`]: "" });
+    const runner = { RUNNER_TEMP, GITHUB_BASE_REF: "main", GITHUB_STEP_SUMMARY: join(RUNNER_TEMP, "summary.md") };
+    let result;
+    for (const step of parse(workflow).jobs.routes.steps.filter((each) => each.run)) {
+      const directory = step["working-directory"]?.replace("${{ runner.temp }}", RUNNER_TEMP) ?? cwd;
+      result = await shell(directory, step.run, { ...runner, ...variables });
+      if (result.code !== 0) break;
     }
-    return { ...result, report: readFileSync(summary, "utf8") };
+    return { ...result, report: readFileSync(runner.GITHUB_STEP_SUMMARY, "utf8") };
   },
-  async GitLab({ cwd, start, head }) {
+  async GitLab({ cwd }) {
     const { script, artifacts } = parse(block(".gitlab-ci.yml")).routes;
     assert.equal(artifacts.when, "always");
-    const result = await shell(cwd, script.join("\n"), { CI_MERGE_REQUEST_DIFF_BASE_SHA: start, CI_COMMIT_SHA: head });
+    const result = await shell(cwd, script.join("\n"), { CI_MERGE_REQUEST_TARGET_BRANCH_NAME: "main" });
     return { ...result, report: readFileSync(join(cwd, artifacts.paths[0]), "utf8") };
   },
 };
@@ -222,9 +219,9 @@ for (const [layout, failing, passing] of [
   ["Kustomize", "GitLab", "GitHub"],
   ["Flux", "GitLab", "GitHub"],
 ]) {
-  test(`${layout} on ${failing}: a removed allow list fails the job, whatever the branch does to the scripts`, async () => {
-    const scripts = { "ci/check-routes.sh": "exit 0", "ci/render.sh": "exit 0" };
-    const { code, log, report } = await JOBS[failing](await checkOut(`${layout}-open`, layout, {}, scripts));
+  test(`${layout} on ${failing}: a removed allow list fails the job, whatever the branch does to the settings`, async () => {
+    const settings = { ".haptic-diff.yaml": "exclude: [.]" };
+    const { code, log, report } = await JOBS[failing](await checkOut(`${layout}-open`, layout, {}, settings));
     assert.match(report, /Lost protection\n\n- `admin\.example\.com\/`/, report + log);
     assert.match(report, /: 1 lost protection, 0 unverified/);
     assert.equal(code, 1);
@@ -256,11 +253,11 @@ test("a Service's selector with a typo fails the job", async () => {
   assert.equal(code, 1);
 });
 
-test("a tarball with another checksum is not run, and the report says that nothing was compared", async () => {
+test("a tarball with another checksum is not run", async () => {
   const checkout = await checkOut("checksum", "Kustomize", {});
   const { code, log, report } = await JOBS.GitHub(checkout, { HAPTIC_SHA256: "0".repeat(64) });
   assert.match(log, /did NOT match/);
-  assert.match(report, /^The routes were not compared/);
+  assert.equal(report, "");
   assert.notEqual(code, 0);
 });
 

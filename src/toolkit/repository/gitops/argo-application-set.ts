@@ -115,8 +115,9 @@ class Generator {
   async #generateMatrix([first = {}, second = {}]: readonly Fields[]): Promise<Fields[]> {
     const results: Fields[] = [];
     for (const left of await this.generate(first)) {
-      for (const right of await this.generate(await this.evaluate(second, left)))
+      for (const right of await this.generate(await this.evaluate(second, left))) {
         results.push(mergeFields(right, left));
+      }
     }
     return results;
   }

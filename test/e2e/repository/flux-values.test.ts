@@ -1,19 +1,13 @@
 // runner: tier full
 // runner: needs helm kubectl
-/** The pull request guide's script for Flux gives a chart the values that Flux would, or fails. */
+/** A HelmRelease's chart gets the values that Flux would give it, and unknown ones are named. */
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { test as base } from "uvu";
-import { parseAllDocuments, stringify } from "yaml";
-import { kubernetesFolder, missingPrograms } from "../../parts/programs.ts";
-import { missingTools, needing } from "../../support/skip.ts";
-import { Folder, root } from "../cli/harness.ts";
+import { missingPrograms } from "../../parts/programs.ts";
+import { needing } from "../../support/skip.ts";
+import { flux, Repository } from "./harness.ts";
 
-const test = needing(base, missingPrograms("helm", "kubectl") ?? missingTools("jq"));
-const page = readFileSync(join(root, "docs/guides/pull-request-checks.md"), "utf8");
-const block = (title) => [...page.matchAll(/^```\w+\n(# (.*)\n[^]*?)^```/gm)].find((each) => each[2] === title)[1];
+const test = needing(base, missingPrograms("helm", "kubectl"));
 const object = (kind, name, fields, namespace = "shop") => ({
   apiVersion: "v1",
   kind,
@@ -22,33 +16,26 @@ const object = (kind, name, fields, namespace = "shop") => ({
 });
 const ENCRYPTED = "ENC[AES256_GCM,data:AAAA,type:str]";
 
-/** Returns the values that the chart got, or the script's error. */
-function render(spec, objects, { files = {}, secretGenerator, valuesFiles } = {}) {
+/** Returns the values that the chart got, and what was left out. */
+async function render(spec, objects, { files = {}, standIns = [], secretGenerator, valuesFiles } = {}) {
   const chart = { spec: { chart: "chart", sourceRef: { kind: "GitRepository", name: "flux-system" }, valuesFiles } };
   const release = {
     ...object("HelmRelease", "shop", { spec: { chart, ...spec } }),
     apiVersion: "helm.toolkit.fluxcd.io/v2",
   };
-  const folder = new Folder().write({
-    kubeconfig: "",
-    "ci/render.sh": block("ci/render.sh for Flux"),
-    "clusters/production/apps.yaml": stringify(object("Kustomization", "apps", { spec: { path: "./apps" } })),
-    "apps/kustomization.yaml": stringify({ resources: ["all.yaml"], secretGenerator }),
-    "apps/all.yaml": [release, ...objects].map((each) => stringify(each)).join("---\n"),
+  using repository = new Repository({
+    "clusters/production/apps.yaml": flux("apps", { path: "./apps" }),
+    "apps/kustomization.yaml": { resources: ["all.yaml"], secretGenerator },
+    "apps/all.yaml": [release, ...objects],
     "chart/Chart.yaml": "{apiVersion: v2, name: shop, version: 1.0.0}",
     "chart/templates/values.yaml": "apiVersion: v1\nkind: Values\nmetadata: {name: got}\nspec: {{ toJson .Values }}\n",
     ...files,
   });
-  const { path } = folder;
-  const PATH = `${kubernetesFolder()}:${process.env["PATH"]}`;
-  const env = { PATH, HOME: path, TMPDIR: path, KUBECONFIG: join(path, "kubeconfig") };
-  const options = { cwd: path, env, encoding: "utf8" };
-  const { status, stdout, stderr } = spawnSync("bash", ["-euo", "pipefail", join(path, "ci/render.sh")], options);
-  folder.remove();
-  return status === 0 ? parseAllDocuments(stdout).at(-1).toJS().spec : stderr;
+  const { objects: output, untouched } = await repository.render({ standIns });
+  return { values: output.find((each) => each.object.kind === "Values")?.object.spec, untouched };
 }
 
-test("values come from ConfigMaps and Secrets of the release's namespace in order, and inline values win", () => {
+test("values come from ConfigMaps and Secrets of the release's namespace in order, and inline values win", async () => {
   const long = "x".repeat(200);
   const valuesFrom = [
     { kind: "ConfigMap", name: "a" },
@@ -72,11 +59,11 @@ test("values come from ConfigMaps and Secrets of the release's namespace in orde
       options: { disableNameSuffixHash: true },
     },
   ];
-  const values = render({ valuesFrom, values: { d: "inline" } }, objects, { secretGenerator });
+  const { values } = await render({ valuesFrom, values: { d: "inline" } }, objects, { secretGenerator });
   assert.deepEqual(values, { a: "map", b: "data", c: "plain", d: "inline", e: long });
 });
 
-test("a targetPath sets one value with Helm's syntax, as text if it is quoted, or unchanged if it is literal", () => {
+test("a targetPath sets one value with Helm's syntax, as text if it is quoted, or unchanged if it is literal", async () => {
   const data = {
     flag: "true",
     single: "'true'",
@@ -92,7 +79,7 @@ test("a targetPath sets one value with Helm's syntax, as text if it is quoted, o
     from("flag", "rules[0].open"),
     { ...from("raw"), literal: true },
   ];
-  const values = render({ valuesFrom, values: { annotations: { b: "c" } } }, [
+  const { values } = await render({ valuesFrom, values: { annotations: { b: "c" } } }, [
     object("Secret", "a", { stringData: data }),
   ]);
   assert.deepEqual(values, {
@@ -111,13 +98,18 @@ const secret = (fields) => [object("Secret", ref.name, fields)];
 const readable = secret({ stringData: { "values.yaml": "a: b" } });
 const encrypted = secret({ stringData: { "values.yaml": ENCRYPTED }, sops: { mac: ENCRYPTED } });
 
-test("a stand-in replaces an encrypted Secret, but never a readable one", () => {
-  const files = { "ci/stand-ins.yaml": block("ci/stand-ins.yaml") };
-  assert.deepEqual(render({ valuesFrom: [ref] }, encrypted, { files }), { database: { password: "stand-in" } });
-  assert.deepEqual(render({ valuesFrom: [ref] }, readable, { files }), { a: "b" });
+test("a stand-in replaces an encrypted Secret, but never a readable one", async () => {
+  const standIns = [{ object: secret({ stringData: { "values.yaml": "a: stand-in" } })[0] }];
+  assert.deepEqual((await render({ valuesFrom: [ref] }, encrypted, { standIns })).values, { a: "stand-in" });
+  assert.deepEqual((await render({ valuesFrom: [ref] }, readable, { standIns })).values, { a: "b" });
 });
 
-const UNREADABLE = /HelmRelease shop: Secret shop-credentials is missing or encrypted/;
+test("valuesFiles replace the chart's defaults", async () => {
+  const files = { "chart/values.yaml": "a: default", "chart/production.yaml": "b: file" };
+  assert.deepEqual((await render({}, [], { files, valuesFiles: ["./chart/production.yaml"] })).values, { b: "file" });
+});
+
+const UNREADABLE = /HelmRelease shop\/shop: values.yaml of the Secret shop-credentials is missing or encrypted/;
 const targeted = { ...ref, targetPath: "a.b\\.c" };
 for (const [title, spec, objects, message, options] of [
   ["an absent optional Secret", { valuesFrom: [{ ...ref, optional: true }] }, [], UNREADABLE],
@@ -129,17 +121,17 @@ for (const [title, spec, objects, message, options] of [
     secret({ data: { "values.yaml": btoa(`a: ${ENCRYPTED}`) } }),
     UNREADABLE,
   ],
-  ["a missing key", { valuesFrom: [{ ...ref, valuesKey: "absent" }] }, readable, /lacks the key/],
-  ["values after a targetPath", { valuesFrom: [targeted, ref] }, readable, /before the entries with a targetPath/],
+  ["a missing key", { valuesFrom: [{ ...ref, valuesKey: "absent" }] }, readable, /absent of the Secret/],
+  ["values after a targetPath", { valuesFrom: [{ ...ref, targetPath: "a" }, ref] }, readable, /set twice/],
   [
     "a targetPath with an inline value",
     { valuesFrom: [targeted], values: { a: { "b.c": false } } },
     readable,
     /set twice/,
   ],
-  ["valuesFiles", {}, [], /move its valuesFiles/, { valuesFiles: ["chart/production.yaml"] }],
+  ["a missing values file", {}, [], /production.yaml is missing/, { valuesFiles: ["chart/production.yaml"] }],
 ]) {
-  test(`the script fails for ${title}`, () => assert.match(render(spec, objects, options), message));
+  test(`a note names ${title}`, async () => assert.match((await render(spec, objects, options)).untouched, message));
 }
 
 test.run();
