@@ -22,8 +22,16 @@ export const indexLibraries = ({ spec }: Loaded): Readonly<Record<string, string
     string
   >;
 
+/** On an Ingress of NGINX or Traefik, the generic prefix is a leftover, and no sign of an HAProxy controller. */
+function listAnnotations(object: KubeObject): string[] {
+  const isForOtherProxy = /nginx|traefik/.test(classOf(object)?.name ?? "");
+  return Object.keys(object.metadata.annotations ?? {}).filter(
+    (key) => !(isForOtherProxy && key.startsWith("ingress.kubernetes.io/")),
+  );
+}
+
 export function inferLibraries(objects: readonly LoadedObject[], defaults: Loaded): string[] {
-  const keys = objects.flatMap(({ object }) => Object.keys(object.metadata.annotations ?? {}));
+  const keys = objects.flatMap(({ object }) => listAnnotations(object));
   // A prefix that several libraries read names them as "a or b".
   const choices = Object.entries(indexLibraries(defaults))
     .filter(([prefix]) => keys.some((key) => key.startsWith(prefix)))

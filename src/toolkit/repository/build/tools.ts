@@ -33,7 +33,7 @@ function writeFiles(directory: string, files: Files): void {
 function describeFailure(error: unknown): string {
   const { killed, stderr, message } = error as Error & { killed?: boolean; stderr?: Buffer };
   if (killed) return `no result within ${TIMEOUT_MS / 1000} s`;
-  const [, host, cause] = /"https?:\/\/(?:[^/"]*@)?([^/"]+)[^"]*": dial tcp.*: (.*)/.exec(String(stderr)) ?? [];
+  const [, host, cause] = /"https?:\/\/(?:[^/"]*@)?([^/"]+)[^"]*": dial tcp[^']*: ([^'\n]*)/.exec(String(stderr)) ?? [];
   if (host !== undefined) return `${host} cannot be reached (${cause})`;
   const lines = (stderr?.toString() || message)
     .split("\n")
