@@ -44,8 +44,10 @@ const asCode: Quote = (text) => {
 
 const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? "" : "s"}`;
 
-const describePosition = ({ file, line }: Located<object>, quote: Quote): string =>
-  file === undefined ? "" : ` (${quote(`${file}:${line}`)})`;
+function describePosition({ file, line, environments }: Located<object>, quote: Quote): string {
+  const position = file === undefined ? "" : ` (${quote(`${file}:${line}`)})`;
+  return environments === undefined ? position : `${position} in ${environments.map(quote).join(" and ")}`;
+}
 
 function describeValues(before: string | undefined, after: string | undefined, quote: Quote): string {
   if (before === after) return "changes";

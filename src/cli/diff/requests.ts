@@ -43,11 +43,11 @@ export async function compareFiles(
   options: RequestOptions,
   notes: Set<string>,
 ): Promise<LocatedComparison> {
-  const { old, edited } = versions;
+  const { old, edited, isIncomplete } = versions;
   const environment = options.untrusted ? forwardedEnvironment(process.env) : undefined;
   const haproxy = await findHaproxy(options.haproxy, { needsLua: true });
   const now = Date.now();
-  const models = await modelVersions(old, edited, { standIns: true, guardInputs: true, now });
+  const models = await modelVersions(old, edited, { standIns: true, guardInputs: true, isIncomplete, now });
   const external = httpSources(options.fetch, (note) => notes.add(note));
   const program = identifyConfiguration(old) === identifyConfiguration(edited) ? await compile(edited) : undefined;
   const given = new Set([...old.resources, ...edited.resources]);

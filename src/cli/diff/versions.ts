@@ -19,6 +19,8 @@ export interface VersionFlags extends ApplicationFlags {
 export interface Versions {
   readonly old: Loaded;
   readonly edited: Loaded;
+  /** A part of the old version could not be rendered. */
+  readonly isIncomplete?: boolean;
   readonly listGaps: () => Unverified[];
 }
 

@@ -7,7 +7,7 @@ import { test as base } from "uvu";
 import { missingPrograms } from "../../parts/programs.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
-import { ALLOW, flux, ingress, object, OFFICE, Repository } from "./harness.ts";
+import { ALLOW, flux, ingress, object, OFFICE, release, Repository } from "./harness.ts";
 
 const test = needing(base, missingHaproxy("3.4") ?? missingPrograms("helm", "kubectl"));
 const NGINX = { "nginx.ingress.kubernetes.io/whitelist-source-range": "10.0.0.0/8" };
@@ -85,6 +85,35 @@ test("a file that git-crypt has locked gets a note, and is unverified only if it
   assert.match(same.notes.join(), /secret\.yaml: it is encrypted/);
   const changed = await repository.commit({ "secret.yaml": "\0GITCRYPT\0two" }).diff();
   assert.deepEqual([changed.code, changed.unverified.map(({ file }) => file)], [1, ["secret.yaml"]]);
+});
+
+test("a route to the Service of a chart that is not rendered is still compared, and the text names its environment", async () => {
+  const database = object("v1", "Service", "database", { spec: { ports: [{ port: 5432 }] } });
+  using repository = new Repository({
+    "all.yaml": [database, release("shop", { chart: "absent" })],
+    "dev/shop.yaml": ingress("shop"),
+    "prod/shop.yaml": ingress("shop", OFFICE),
+  });
+  const { log } = await repository.commit({ "prod/shop.yaml": ingress("shop") }).diff(["-o", "text"]);
+  assert.match(log, /403 becomes 200.*\n.*\(prod\/shop\.yaml:1\) in prod\n/);
+});
+
+test("an Ingress of Traefik gets that library, and no other for a generic annotation", async () => {
+  const guard = object("traefik.io/v1alpha1", "Middleware", "office", {
+    spec: { ipAllowList: { sourceRange: ["10.0.0.0/8"] } },
+  });
+  const files = (annotations) => ({
+    "shop.yaml": [
+      guard,
+      ingress("shop", { "ingress.kubernetes.io/ssl-redirect": "false", ...annotations }, undefined, "traefik"),
+    ],
+  });
+  using repository = new Repository(
+    files({ "traefik.ingress.kubernetes.io/router.middlewares": "default-office@kubernetescrd" }),
+  );
+  const { protection, notes, log } = await repository.commit(files({})).diff();
+  assert.equal(protection, "lost", log);
+  assert.deepEqual(notes.join().match(/(?<=assuming the library )[-\w]+/g), ["traefik"]);
 });
 
 const BASE = {

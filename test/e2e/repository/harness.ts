@@ -98,7 +98,7 @@ export class Repository extends Folder {
       HAPTIC_HAPROXY: testHaproxy("3.4"),
       ...env,
     });
-    return { ...(code !== 2 && JSON.parse(out)), code, log: out + err };
+    return { ...(out.startsWith("{") && JSON.parse(out)), code, log: out + err };
   }
 
   /** What the command would compare, without running HAProxy. */

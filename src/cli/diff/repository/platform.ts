@@ -90,6 +90,7 @@ export class Platform {
     const edited = loadApplication([environment.name], flags, held.files);
     // Like standard input, rendered objects have no directory with skipped files.
     const versions = toVersions({ loaded, root: "-" }, { loaded: edited, root: "-" }, held.gaps, false);
-    return { versions, gaps: compareOmissions(before.omissions, after.omissions) };
+    const isIncomplete = before.omissions.some(({ hidesObjects }) => hidesObjects);
+    return { versions: { ...versions, isIncomplete }, gaps: compareOmissions(before.omissions, after.omissions) };
   }
 }

@@ -32,6 +32,8 @@ export interface ModelOptions {
   readonly standIns: boolean;
   /** With `standIns`, also assumes auth Services, and the Secrets that guards need. */
   readonly guardInputs?: boolean;
+  /** A chart was not rendered, so it may have any Service that the first version refers to but lacks. */
+  readonly isIncomplete?: boolean | undefined;
   /** When the assumed certificates are valid, in milliseconds since 1970. Default: the current time. */
   readonly now?: number | undefined;
 }
@@ -86,7 +88,7 @@ function listDefaultCertificate({ loaded: { spec } }: Version): CertificateRefer
 /** The objects that any version needs. All versions get the same ones, so that they do not show up as a change. */
 async function assumeShared(
   versions: readonly Version[],
-  { standIns, guardInputs }: ModelOptions,
+  { standIns, guardInputs, isIncomplete }: ModelOptions,
   now: Date,
 ): Promise<KubeObject[]> {
   const given = versions.flatMap(({ objects }) => objects);
@@ -103,10 +105,13 @@ async function assumeShared(
   if (!standIns) return [...gateways, ...certificates];
   // Next to other Services of its namespace, a missing one is more likely a mistake.
   const described = new Set(versions[0]!.objects.filter(isService).map(({ metadata }) => metadata.namespace));
-  const backends = versions.flatMap(({ objects, loaded }) => {
+  const backends = versions.flatMap(({ objects, loaded }, index) => {
     for (const { metadata } of objects.filter(isService)) described.add(metadata.namespace);
     const ofGuards = guardInputs ? listAuthServices(objects, loaded.spec) : [];
-    return [...objects.flatMap(listBackends), ...ofGuards].filter(({ namespace }) => !described.has(namespace));
+    return [...objects.flatMap(listBackends), ...ofGuards].filter((each) => {
+      const mayBeUnrendered = isIncomplete === true && index === 0 && !defined.has(keyOf("Service", each));
+      return mayBeUnrendered || !described.has(each.namespace);
+    });
   });
   const services = createServices(backends);
   // Files that have a namespace's grants are taken to have all of them.
