@@ -3,7 +3,7 @@ import { hash } from "node:crypto";
 import type { LoadedObject, SourcePosition } from "../../../engine/config/index.ts";
 import type { KubeObject } from "../../../engine/stores/index.ts";
 import { withObject } from "../../input/loading.ts";
-import { isLocked, resolvePath, type Tree } from "../git/tree.ts";
+import { isLocked, mayHoldObjects, resolvePath, type Tree } from "../git/tree.ts";
 import { type Fields, omit, toComparable } from "./fields.ts";
 import { BuildError, type Tools } from "./tools.ts";
 
@@ -36,10 +36,18 @@ export function withDefaultNamespace(source: LoadedObject, namespace: string | u
   return withObject(source, { ...object, metadata: { namespace, ...object.metadata } });
 }
 
+/** A template is compared as text even if it is valid YAML, because Helm also runs the actions in its comments. */
+function toInput(path: string, text: string): unknown {
+  const isTemplate = /(^|\/)templates\//.test(path) && text.includes("{{");
+  return isTemplate ? text : toComparable(text);
+}
+
 export class Build {
   readonly tree: Tree;
   readonly tools: Tools;
   readonly usedFiles = new Set<string>();
+  /** Files that a template may read. They count as inputs if the rendering fails. */
+  readonly offeredFiles = new Set<string>();
   readonly omissions: Omission[] = [];
 
   constructor(tree: Tree, tools: Tools) {
@@ -71,10 +79,11 @@ export class Build {
 
   readObjects(path: string): readonly LoadedObject[] {
     const text = this.readText(path);
-    if (!text.includes("apiVersion")) return [];
+    if (!mayHoldObjects(text)) return [];
     const { objects, problems } = this.tree.parse(path);
     const [problem] = problems;
-    if (problem && /\bmetadata\b/.test(text)) this.omitFile(path, problem.message, problem.position?.line);
+    const isManifest = text.includes("apiVersion") && /\bmetadata\b/.test(text);
+    if (problem && isManifest) this.omitFile(path, problem.message, problem.position?.line);
     return objects;
   }
 
@@ -106,12 +115,13 @@ export class Build {
     } catch (error) {
       if (!(error instanceof BuildError)) throw error;
       const files = Object.fromEntries(
-        [...inner.usedFiles].map((path) => [`${path}:`, toComparable(this.tree.text(path))]),
+        [...inner.usedFiles, ...inner.offeredFiles].map((path) => [`${path}:`, toInput(path, this.tree.text(path))]),
       );
       this.omissions.push({ ...owner, reason: error.message, inputs: { ...inputs, ...files }, hidesObjects: true });
       return [];
     } finally {
       for (const path of inner.usedFiles) this.usedFiles.add(path);
+      for (const path of inner.offeredFiles) this.offeredFiles.add(path);
       for (const each of inner.omissions) {
         const inherited = { ...each.inputs, parent: [each.inputs["parent"], inputs] };
         this.omissions.push(each.hidesObjects ? { ...each, inputs: inherited } : each);

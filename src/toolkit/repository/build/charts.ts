@@ -101,6 +101,11 @@ export async function readChart(build: Build, directory: string, dependents: rea
     if (isLocked(content)) build.omitFile(path, "it is encrypted");
     else await addFile(files, name, content, 0);
   }
+  if (files.values().some((content) => content.includes(".Files"))) {
+    for (const path of build.tree.list(directory)) {
+      if (files.has(relative(directory, path))) build.offeredFiles.add(path);
+    }
+  }
   const missing = new Map(listMissingDependencies(files).map((each) => [JSON.stringify(each), each]));
   const isLocal = ({ repository }: RemoteChart): boolean => repository.startsWith("file://");
   // Local ones come first, so that their files count as inputs even if a download fails.

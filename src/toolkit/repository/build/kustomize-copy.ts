@@ -8,7 +8,7 @@ import type { LoadedObject, SourcePosition } from "../../../engine/config/index.
 import { formatYaml } from "../../../engine/manifest/index.ts";
 import { stringsAt, valuesAt } from "../../input/model/references.ts";
 import { isWithin } from "../git/tree.ts";
-import { type Build, placeAt } from "./build.ts";
+import { type Build, type Omission, placeAt } from "./build.ts";
 import { type Fields, omit, parseAll, pick, recordsAt, textAt, toComparable } from "./fields.ts";
 import { parseOutput } from "./helm.ts";
 import {
@@ -46,7 +46,8 @@ export class KustomizationCopy {
   /** Where Kustomize would look for each remote component if it took the address for a path. */
   readonly remotePaths: string[] = [];
   readonly #build: Build;
-  readonly #visited = new Set<string>();
+  /** For each directory that is copied, the charts and remote resources that it lacks. */
+  readonly #visited = new Map<string, readonly Omission[]>();
 
   constructor(build: Build) {
     this.#build = build;
@@ -77,6 +78,10 @@ export class KustomizationCopy {
   async #addDirectory({ directory: parent, transforms }: Layer, directory: string): Promise<string> {
     const file = findKustomization(this.#build.tree, directory);
     if (file === undefined) throw new BuildError(`${directory} has no kustomization.yaml`);
+    // A base is copied once, but each of its users may patch the missing objects in another way.
+    for (const omission of this.#visited.get(directory) ?? []) {
+      this.#build.omissions.push({ ...omission, inputs: { ...omission.inputs, ...transforms } });
+    }
     if (!this.#visited.has(directory)) {
       const fields = parseKustomization(this.#build.readText(file), file);
       await this.addLayer({ directory, fields, position: { file, line: 1 }, transforms });
@@ -182,7 +187,8 @@ export class KustomizationCopy {
   async addLayer(given: Layer, rendered: readonly string[] = []): Promise<void> {
     const layer = this.#withOwnTransforms(given);
     const { directory, fields, position, transforms } = layer;
-    this.#visited.add(directory);
+    this.#visited.set(directory, []);
+    const firstOmission = this.#build.omissions.length;
     const resources = [...rendered];
     for (const reference of [...stringsAt(fields, "resources"), ...stringsAt(fields, "bases")]) {
       resources.push(...(await this.#addResource(layer, reference)));
@@ -209,5 +215,7 @@ export class KustomizationCopy {
     const kept = omit(fields, ["bases", "helmCharts", "helmGlobals"]);
     const rewritten = { ...kept, ...this.#addNamedFiles(layer), ...plugins, resources, components };
     this.kustomizations.set(directory, formatYaml(rewritten));
+    const missing = this.#build.omissions.slice(firstOmission).filter(({ hidesObjects }) => hidesObjects);
+    this.#visited.set(directory, missing);
   }
 }

@@ -18,6 +18,9 @@ export const isWithin = (path: string, directory: string): boolean =>
 
 export const isLocked = (content: Buffer): boolean => content.toString("latin1", 0, 10) === "\0GITCRYPT\0";
 
+/** Saves parsing most other files. YAML can also spell a key with escapes. */
+export const mayHoldObjects = (text: string): boolean => /apiVersion|\\[xuU\r\n]/.test(text);
+
 /** Undefined if the path leaves the repository. */
 export function resolvePath(directory: string, path: string): string | undefined {
   const joined = join(directory, path, ".");

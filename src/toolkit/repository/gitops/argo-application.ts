@@ -193,12 +193,16 @@ async function renderSource(context: Context, given: Fields): Promise<LoadedObje
     build.omissions.push({ ...subjectOf(application), reason, inputs });
   }
   if (directory === undefined) return renderHelm(context, source);
+  // Any of these options switches off the detection of Kustomize and Helm.
+  const options = recordAt(source, "directory");
+  const namesTool = ["helm", "kustomize", "plugin"].some((key) => source[key]);
+  if (!namesTool && KNOWN.directory.some((key) => options[key])) return readDirectory(context, options, directory);
   const kustomization = findKustomization(build.tree, directory);
   if (kustomization !== undefined && !source["helm"]) {
     return renderKustomize(context, recordAt(source, "kustomize"), kustomization);
   }
   if (build.tree.isFile(join(directory, "Chart.yaml"))) return renderHelm(context, source, directory);
-  return readDirectory(context, recordAt(source, "directory"), directory);
+  return readDirectory(context, options, directory);
 }
 
 export async function renderApplication(
