@@ -1,3 +1,5 @@
+import { constants } from "node:os";
+
 /** SIGUSR1 is the image's stop signal, because HAProxy runs from the same image and stops gracefully on it. */
 const NAMES = ["SIGTERM", "SIGUSR1", "SIGINT", "SIGHUP"] as const;
 
@@ -11,6 +13,14 @@ function endAtOnce(): void {
  */
 export function endAtSignals(): void {
   for (const name of NAMES) process.on(name, endAtOnce);
+}
+
+/** Exits on a stop signal with the code that a shell reports for it. Unlike the default, this runs `exit` listeners. */
+export function failAtSignals(): void {
+  for (const name of NAMES) {
+    process.on(name, () => process.exit(128 + constants.signals[name]));
+    process.off(name, endAtOnce);
+  }
 }
 
 /** Resolves with the name of the first stop signal. Later signals are ignored. */

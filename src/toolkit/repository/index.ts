@@ -1,8 +1,9 @@
 /** Renders two versions of a Git repository as Kustomize, Helm, Flux and Argo CD would deploy them. */
+export { withScratch } from "./build/scratch.ts";
 export { Tools } from "./build/tools.ts";
 export { type Content, type Environment, isRouting, pairEnvironments } from "./environments.ts";
 export { compareOmissions, compareStrayFiles, type Gap, listEditedMoves } from "./gaps.ts";
-export { Checkout } from "./git/checkout.ts";
+export { Checkout, findCheckoutRoot } from "./git/checkout.ts";
 export { resolvePath, type Tree } from "./git/tree.ts";
 export { indexLibraries, inferClasses, inferLibraries, withClasses, withoutInvalid } from "./platform.ts";
 export { renderVersion } from "./render.ts";

@@ -1,6 +1,5 @@
 /** `haptic diff --requests --base REF`: compares a Git checkout with its merge base. */
-import { existsSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { basename, join, relative } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { UsageError } from "../../../common/errors.ts";
@@ -12,6 +11,7 @@ import {
   compareStrayFiles,
   type Content,
   type Environment,
+  findCheckoutRoot,
   type Gap,
   indexLibraries,
   isRouting,
@@ -23,36 +23,24 @@ import {
   SETTINGS_FILE,
   Tools,
   type Tree,
+  withScratch,
 } from "../../../toolkit/repository/index.ts";
 import { showProgress } from "../../output/progress.ts";
+import { failAtSignals } from "../../program/signals.ts";
 import { foldNotes } from "../notes.ts";
 import type { LocatedComparison } from "../positions.ts";
 import { compareFiles, printComparison, type RequestOptions } from "../requests.ts";
-import { assertNoFetch, type VersionFlags } from "../versions.ts";
+import type { VersionFlags } from "../versions.ts";
 import { Platform } from "./platform.ts";
 import { describeUntouched, mergeResults, type Result } from "./results.ts";
+import { checkTrustedInputs, removeFromSearchPath } from "./untrusted.ts";
 
 type Flags = RequestOptions & VersionFlags;
-
-const toRepositoryPath = ({ root }: Checkout, path: string): string | undefined =>
-  resolvePath(".", relative(root, path));
-
-function checkTrustedInputs(checkout: Checkout, flags: Flags): void {
-  assertNoFetch(flags);
-  const inside = [...flags.file, ...flags.values, ...flags["schema-dir"]].find(
-    (path) => existsSync(path) && [path, realpathSync(path)].some((each) => toRepositoryPath(checkout, each)),
-  );
-  if (inside === undefined) return;
-  throw new UsageError(
-    `${inside} is part of the checkout, but -f, --values and --schema-dir are trusted`,
-    `With --untrusted, name it in ${SETTINGS_FILE} on the target branch, or keep it outside the checkout.`,
-  );
-}
 
 function resolvePaths(checkout: Checkout, trees: readonly Tree[], words: readonly string[]): string[] {
   if (words.length === 0) return ["."];
   return words.map((word) => {
-    const path = toRepositoryPath(checkout, word);
+    const path = resolvePath(".", relative(checkout.root, word));
     if (path !== undefined && trees.some((tree) => tree.list(path).length > 0)) return path;
     throw new UsageError(
       `${word} is in neither version of the repository`,
@@ -111,8 +99,9 @@ async function compareCheckout(
   scratch: string,
   notes: Set<string>,
 ): Promise<LocatedComparison> {
+  if (given.untrusted) removeFromSearchPath(findCheckoutRoot(process.cwd()), notes);
   const checkout = new Checkout(process.cwd());
-  if (given.untrusted) checkTrustedInputs(checkout, given);
+  if (given.untrusted) checkTrustedInputs(checkout.root, given);
   const mergeBase = checkout.findMergeBase(base);
   const old = checkout.readCommit(mergeBase);
   const edited = given.untrusted ? checkout.readCommit("HEAD") : checkout.readWorkTree();
@@ -162,10 +151,9 @@ async function compareCheckout(
 /** Returns the exit code. */
 export async function diffRepository(base: string, words: readonly string[], flags: Flags): Promise<number> {
   const notes = new Set<string>();
-  const scratch = mkdtempSync(join(tmpdir(), "haptic-values-"));
-  const comparison = await compareCheckout(base, words, flags, scratch, notes).finally(() => {
-    showProgress("");
-    rmSync(scratch, { recursive: true });
-  });
+  failAtSignals();
+  const comparison = await withScratch("haptic-values-", (scratch) =>
+    compareCheckout(base, words, flags, scratch, notes),
+  ).finally(() => showProgress(""));
   return printComparison(comparison, foldNotes(notes), flags);
 }

@@ -1,18 +1,20 @@
 /** Runs the user's Helm and Kustomize, each time in a new directory that holds only the inputs of that call. */
 import { execFile } from "node:child_process";
 import { hash } from "node:crypto";
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, isAbsolute, join } from "node:path";
 import { promisify } from "node:util";
 import { createLimiter } from "../../../common/concurrency.ts";
 import { resolvePath } from "../git/tree.ts";
+import { withScratch } from "./scratch.ts";
 
 export type Files = Map<string, Buffer | string>;
 
 /** A part of the repository cannot be rendered. The other parts still are. */
 export class BuildError extends Error {}
 
+/** Holds a kustomization's files, because a version manager such as asdf obeys those in the working directory. */
+const COPY = "repository";
 const CONCURRENCY = 4;
 const TIMEOUT_MS = 120_000;
 const MAX_OUTPUT_BYTES = 256 * 2 ** 20;
@@ -26,7 +28,8 @@ function writeFiles(directory: string, files: Files): void {
   for (const [path, content] of files) {
     if (resolvePath(".", path) === undefined) throw new BuildError(`${path} is outside the repository`);
     mkdirSync(dirname(join(directory, path)), { recursive: true });
-    writeFileSync(join(directory, path), content);
+    // Where names ignore case, an unchecked KUSTOMIZATION.yaml could otherwise replace the checked file.
+    writeFileSync(join(directory, path), content, { flag: "wx" });
   }
 }
 
@@ -74,19 +77,25 @@ export class Tools {
 
   async #execute(program: string, args: readonly string[], files: Files, result: "output" | "file"): Promise<Buffer> {
     if (!isInstalled(program)) throw new BuildError(`${program} is not on PATH; install it`);
-    const scratch = mkdtempSync(join(tmpdir(), "haptic-build-"));
-    const cwd = join(scratch, "input");
-    try {
-      writeFiles(cwd, files);
-      const env = this.#createEnvironment(scratch);
-      const limits = { timeout: TIMEOUT_MS, maxBuffer: MAX_OUTPUT_BYTES, killSignal: "SIGKILL" } as const;
-      const { stdout } = await promisify(execFile)(program, args, { cwd, env, encoding: "buffer", ...limits });
-      return result === "output" ? stdout : readFileSync(join(cwd, readdirSync(cwd)[0]!));
-    } catch (error) {
-      throw new BuildError(`${program} ${args[0]}: ${describeFailure(error).replaceAll(`${cwd}/`, "")}`);
-    } finally {
-      rmSync(scratch, { recursive: true, force: true });
-    }
+    return withScratch("haptic-build-", async (scratch, signal) => {
+      const cwd = join(scratch, "input");
+      try {
+        writeFiles(cwd, files);
+        const env = this.#createEnvironment(scratch);
+        const limits = { timeout: TIMEOUT_MS, maxBuffer: MAX_OUTPUT_BYTES, killSignal: "SIGKILL" } as const;
+        const { stdout } = await promisify(execFile)(program, args, {
+          cwd,
+          env,
+          signal,
+          encoding: "buffer",
+          ...limits,
+        });
+        return result === "output" ? stdout : readFileSync(join(cwd, readdirSync(cwd)[0]!));
+      } catch (error) {
+        const cause = describeFailure(error).replaceAll(`${cwd}/${COPY}/`, "").replaceAll(`${cwd}/`, "");
+        throw new BuildError(`${program} ${args[0]}: ${cause}`);
+      }
+    });
   }
 
   #run(program: string, args: readonly string[], files: Files, result: "output" | "file"): Promise<Buffer> {
@@ -104,7 +113,8 @@ export class Tools {
   /** Kustomize's defaults stay: it runs no plugin, and reads no file outside a kustomization's directory. */
   async kustomize(directory: string, files: Files): Promise<string> {
     const [program, command] = isInstalled("kustomize") ? ["kustomize", "build"] : ["kubectl", "kustomize"];
-    return String(await this.#run(program, [command, `./${directory}`], files, "output"));
+    const copy = new Map([...files].map(([path, content]) => [`${COPY}/${path}`, content]));
+    return String(await this.#run(program, [command, `./${COPY}/${directory}`], copy, "output"));
   }
 
   async helmTemplate(args: readonly string[], files: Files): Promise<string> {

@@ -1,7 +1,7 @@
 /** Reads a Git checkout with commands that write nothing, and that run no hook or filter. */
 import { spawnSync } from "node:child_process";
-import { lstatSync, readFileSync, readlinkSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, lstatSync, readFileSync, readlinkSync, type Stats } from "node:fs";
+import { dirname, join } from "node:path";
 import { UsageError } from "../../../common/errors.ts";
 import { isLocked, Tree, type TreeFile } from "./tree.ts";
 
@@ -10,12 +10,39 @@ const LINK_MODE = "120000";
 const LIKELY_NEEDED = /\.(ya?ml|json|tpl|tf|jsonnet|libsonnet|j2)$/;
 const FETCH_HINT = "Fetch the branch with its history: fetch-depth: 0 on GitHub, or GIT_DEPTH: 0 on GitLab.";
 
+/** Git's own search would stop at committed files that look like a bare repository, and obey their configuration. */
+export function findCheckoutRoot(directory: string): string {
+  for (let each = directory; each !== dirname(each); each = dirname(each)) {
+    if (existsSync(join(each, ".git"))) return each;
+  }
+  return directory;
+}
+
+function statIfPresent(path: string): Stats | undefined {
+  try {
+    return lstatSync(path, { throwIfNoEntry: false });
+  } catch (error) {
+    // A file has replaced one of its directories.
+    if ((error as NodeJS.ErrnoException).code === "ENOTDIR") return undefined;
+    throw error;
+  }
+}
+
+/** Undoes what Git does to a file when it checks it out, so that this does not count as an edit. */
+function readCheckedOut(path: string, stored: Buffer | undefined): Buffer {
+  // The old version of a file that git-crypt has unlocked is still encrypted, so only commits are comparable.
+  if (stored && isLocked(stored)) return stored;
+  const content = readFileSync(path);
+  if (stored === undefined || !content.includes("\r\n")) return content;
+  return content.toString("latin1").replaceAll("\r\n", "\n") === stored.toString("latin1") ? stored : content;
+}
+
 export class Checkout {
   readonly root: string;
   readonly #blobs = new Map<string, Buffer>();
 
   constructor(directory: string) {
-    this.root = directory;
+    this.root = process.env["GIT_DIR"] ? directory : findCheckoutRoot(directory);
     this.root = this.#query(
       ["rev-parse", "--show-toplevel"],
       "--base requires a Git checkout",
@@ -113,15 +140,13 @@ export class Checkout {
     for (const entry of this.#list("ls-files", "-t", "--cached", "--others", "--exclude-standard")) {
       const path = entry.slice(2);
       const absolute = join(this.root, path);
-      const stats = lstatSync(absolute, { throwIfNoEntry: false });
+      const stats = statIfPresent(absolute);
       const stored = committed.get(path);
       const isOutsideSparseCheckout = entry.startsWith("S");
       if (stats?.isSymbolicLink()) {
         files.set(path, { isLink: true, read: () => readlinkSync(absolute, "buffer") });
       } else if (stats?.isFile()) {
-        // The old version of a file that git-crypt has unlocked is still encrypted, so only commits are comparable.
-        const read = (): Buffer => (stored && isLocked(stored.read()) ? stored.read() : readFileSync(absolute));
-        files.set(path, { isLink: false, read });
+        files.set(path, { isLink: false, read: () => readCheckedOut(absolute, stored?.read()) });
       } else if (stored && (isOutsideSparseCheckout || (stored.isLink && stats?.isDirectory()))) {
         files.set(path, stored);
       }
