@@ -246,6 +246,20 @@ test("a kept rule leaves the paths of hundreds of other routes alone, and does n
   libraries.remove(paths);
 });
 
+test("a rule that keeps its match stays served beside hundreds of previews of the same path", async () => {
+  const previews = Array.from({ length: 210 }, (_, index) => {
+    const match = { path: { value: "/main" }, queryParams: [{ name: "preview", value: String(index) }] };
+    return route(`preview-${index}`, [block(match)]);
+  });
+  libraries.put(site("main"), previews);
+  await interrupt("backendTLSPolicies");
+  libraries.put(route("main", [rule("/main", "other")]));
+  await assertAnswers({ "a/main": "web", "a/main?preview=0": 500 });
+  libraries.remove(previews[0]);
+  await assertAnswers({ "a/main": "web", "a/main?preview=0": 503, "a/main?preview=1": 500 });
+  libraries.remove(previews);
+});
+
 test("policies are read only for what is new, and only in the namespaces where they could be", async () => {
   await interrupt("");
   libraries.put(

@@ -71,14 +71,17 @@ templateSnippets:
           return unchanged, changed
         }
 
-        var rivalsForHostname = func(attachment Attachment, hostname string, paths []string) []Rival {
+        var rivalsForHostname = func(attachment Attachment, hostname string, paths []string, keepsRank bool) []Rival {
           hostnames := []string{hostname}
           if hostname == attachment.Listener.hostname {
             hostnames = append(CoveringHostnames(hostname), "")
           }
           unchanged, changed := peersWith(attachment.Route, "spec.hostnames[*]", hostnames)
-          peers := unchanged | filter(each => mayOverlap(each, paths, false))
-          peers = append(peers, (changed | filter(each => mayOverlap(each, paths, true)))...)
+          peers := changed | filter(each => mayOverlap(each, paths, true))
+          // An unchanged peer still wins by itself against a match that has kept its rank.
+          if not keepsRank {
+            peers = append(peers, (unchanged | filter(each => mayOverlap(each, paths, false)))...)
+          }
           rivals := []Rival{}
           for peer in peers {
             if len(rivals) <= maxRivalMatches and isAttached(peer, attachment.Listener) {
@@ -108,9 +111,9 @@ templateSnippets:
           return rivals
         }
 
-        var findRivals = func(attachment Attachment, hostname string, own []RuleMatch) []Rival {
+        var findRivals = func(attachment Attachment, hostname string, own []RuleMatch, keepsRank bool) []Rival {
           paths := unique(own | map(each => fallback(each.Match.Path, "/")))
-          rivals := rivalsForHostname(attachment, hostname, paths)
+          rivals := rivalsForHostname(attachment, hostname, paths, keepsRank)
           if IsWildcard(hostname) {
             rivals = append(rivals, rivalsBelowWildcard(attachment, hostname, paths)...)
           }
@@ -123,14 +126,14 @@ templateSnippets:
 
         // The earlier matches of the other routes for a hostname. `options` keeps them for the route's further rules.
         var RivalMatches = func(
-          attachment Attachment, hostname string, own []RuleMatch, options map[string]any,
+          attachment Attachment, hostname string, own []RuleMatch, keepsRank bool, options map[string]any,
         ) []Rival {
           if IsStreamRoute(attachment.Route) {
             return nil
           }
-          key := "rivals " + attachment.Listener.id + " " + hostname
+          key := "rivals " + attachment.Listener.id + " " + hostname + " " + tostring(keepsRank)
           if isNil(options[key]) {
-            options[key] = findRivals(attachment, hostname, own)
+            options[key] = findRivals(attachment, hostname, own, keepsRank)
           }
           return options[key].([]Rival)
         }
