@@ -23,6 +23,12 @@ interface Claim {
   /** Taking them needs consent. */
   readonly isProtected?: boolean;
   readonly isTLSOnly?: boolean;
+  /** The route refuses all requests, so its guards are unknown. */
+  readonly isClosed?: boolean;
+  /** Covers the annotations that could replace an inherited guard. */
+  readonly annotationsHash?: string;
+  /** In a loss to a closed route, the key of that route's claim. */
+  readonly closedTaker?: string;
 }
 
 interface Loss extends Claim {
@@ -43,6 +49,8 @@ export interface Takeovers {
 
 const MAX_HOSTS = 4;
 const MAX_PATHS = 5;
+const CLOSED_ADVICE =
+  "The route would answer 503, so its guards cannot be compared. If it lacks a Secret or a policy, create that first.";
 const consentOf = (namespace = ""): string =>
   `The object that serves it can consent by listing ${namespace} in its annotation hosts.haproxy-haptic.org/allow-takeover.`;
 
@@ -51,8 +59,17 @@ const claimIn = (state: RenderTransaction, key: string): Claim | undefined =>
 const lossIn = (state: RenderTransaction, key: string): Loss | undefined =>
   state.published("takeovers", "losses", key) as Loss | undefined;
 
+/** Whether a served route closes without a change to its annotations, so that it will open with the same guards. */
+function isOnlyClosing({ base, transaction }: Trial, key: string): boolean {
+  const before = claimIn(base, key);
+  const after = claimIn(transaction, key);
+  if (before === undefined || after === undefined || before.isClosed === true) return false;
+  return before.namespace === after.namespace && before.annotationsHash === after.annotationsHash;
+}
+
 /** What was served before the trial, and now goes elsewhere or has another handshake. */
-export function listLostClaims({ base, transaction }: Trial): Claim[] {
+export function listLostClaims(trial: Trial): Claim[] {
+  const { base, transaction } = trial;
   const replaced = transaction.changedKeys("routes", "request-claims").flatMap((key) => {
     const before = claimIn(base, key);
     if (before === undefined || lossIn(base, `${before.namespace} ${key}`) !== undefined) return [];
@@ -64,6 +81,7 @@ export function listLostClaims({ base, transaction }: Trial): Claim[] {
   const narrowed = transaction.changedKeys("takeovers", "losses").flatMap((key) => {
     const loss = lossIn(transaction, key);
     if (loss === undefined || claimIn(base, loss.claim)?.namespace !== loss.namespace) return [];
+    if (loss.closedTaker && isOnlyClosing(trial, loss.closedTaker)) return [];
     return [key, ...loss.within].some((each) => lossIn(base, each) !== undefined) ? [] : loss;
   });
   const handshakes = transaction.changedKeys("takeovers", "handshakes").flatMap((key) => {
@@ -114,8 +132,9 @@ export function findTakeovers({ request: { object } }: Proposal, trial: Trial): 
     consents?.some((each) => each === "*" || each === namespace) === true ||
     parents?.includes(`${object.kind}/${namespace}/${name}`) === true;
   const refused = lost.filter((claim) => !isAllowed(claim));
+  const advice = refused.some(({ closedTaker }) => closedTaker) ? [CLOSED_ADVICE] : [];
   return {
     warnings: describe(lost).map((text) => `Takeover: ${text}`),
-    denial: refused.length > 0 ? [...describe(refused), consentOf(namespace)].join("\n") : undefined,
+    denial: refused.length > 0 ? [...describe(refused), ...advice, consentOf(namespace)].join("\n") : undefined,
   };
 }

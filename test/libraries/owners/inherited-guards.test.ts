@@ -77,7 +77,26 @@ const TAKES_SHOP = ["denied", `This change takes / on "${SHOP}" from another nam
 
 const fixedResponse = featureNamed("fixed response").policy;
 
+const annotatedShop = (annotations) => site("bob/shop", SHOP, "/", annotations);
+const withKeys = [annotated(edge, officeOnly), catchAll, annotatedShop({ "api-key-secret": "keys" })];
+
 const CASES = {
+  "a route may switch to a Secret that comes later": [withKeys, annotatedShop(MISSING_SECRET), SILENT],
+  "a route cannot replace a guard as it closes": [
+    withKeys,
+    annotatedShop({ ...MISSING_SECRET, ...EVERYONE }),
+    ["denied", "allow list", 0],
+  ],
+  "a route cannot gain an alternative to a check as it closes": [
+    [annotated(edge, officeOnly), catchAll, annotatedShop({ satisfy: "any" })],
+    annotatedShop({ ...MISSING_SECRET, satisfy: "any" }),
+    ["denied", "allow list", 0],
+  ],
+  "other tools may annotate a closed route": [
+    [...guarded, annotatedShop(MISSING_SECRET)],
+    annotated(shop, { ...native(MISSING_SECRET), "external-dns.alpha.kubernetes.io/ttl": "60" }),
+    SILENT,
+  ],
   "a fixed response of the Gateway's policy is inherited": [
     [edge, policy("maintenance", { ...target("edge"), ...fixedResponse }), catchAll],
     shop,
@@ -162,6 +181,12 @@ test("a route that is applied before its policy gets no warning", async () => {
   const early = sharedRoute("bob/shop", SHOP, [rule("/", "new", uses("absent"))], [EDGE]);
   assert.equal(await review(denying, guarded, annotated(early, { "meta.helm.sh/release-name": "shop" })), SILENT);
   assert.equal(await review(warning, guarded, annotated(early, native({ "cors-enable": "true" }))), SILENT);
+});
+
+test("the denial of a closed route says what to create first", async () => {
+  await denying.put(guarded).render();
+  const [{ message }] = await denying.review(annotatedShop(MISSING_SECRET));
+  assert.match(message, "If it lacks a Secret or a policy, create that first");
 });
 
 test.run();

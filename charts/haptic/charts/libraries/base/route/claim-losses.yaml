@@ -5,8 +5,8 @@ templateSnippets:
       {%- import "util-route-claim" -%}
       {%%
         // Why a claim gets no requests, or with `isTLSOnly` none over TLS. `event` is the start of an Event's message.
-        // A loss with a `variant` includes no other loss.
-        type Obstacle record { isHidden, isTLSOnly, isAgreed, isSilent bool; by, event, variant string }
+        // A loss with a `variant` includes no other loss. `closedTaker` is the key of a claim with unknown guards.
+        type Obstacle record { isHidden, isTLSOnly, isAgreed, isSilent bool; by, event, variant, closedTaker string }
 
         var SelectClaim = func(key string) RequestClaim {
           claim, _ := shared.Select("routes", "request-claims", key)
@@ -20,7 +20,7 @@ templateSnippets:
           wider := Prefixes(lost.path) | map(p => keyOf(RequestClaim{scope: lost.scope, host: lost.host, path: p}))
           loss := merge(loser, map[string]any{
             "host": lost.host, "path": lost.path, "exactPath": lost.exactPath, "isTLSOnly": obstacle.isTLSOnly,
-            "claim": ClaimKey(loser), "within": append(wider, keyOf(loser)),
+            "claim": ClaimKey(loser), "within": append(wider, keyOf(loser)), "closedTaker": obstacle.closedTaker,
             "yields": loser.yields or obstacle.isSilent, "isProtected": loser.isProtected and not obstacle.isAgreed,
           })
           key := keyOf(lost) + obstacle.variant

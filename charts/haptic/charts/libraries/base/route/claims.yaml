@@ -54,7 +54,7 @@ templateSnippets:
           guardOrigin string
           // The route refuses all requests, and its guards are unknown until that ends.
           isClosed bool
-          // Of a closed route, with denyTakeovers. Only annotations can replace an inherited guard.
+          // Set with denyTakeovers. Only annotations can replace an inherited guard.
           annotationsHash string
           // The namespaces of its ConsentAnnotation.
           consents []string
@@ -122,15 +122,26 @@ templateSnippets:
           }
         }
 
-        // "" if the object has only the annotations that deployment tools add.
+        // "" if the object has only the annotations of other tools.
         var hashAnnotations = func(object any) string {
-          const ofTools = `^(meta\.helm\.sh|kubectl\.kubernetes\.io|argocd\.argoproj\.io)/`
+          const ofTools = `^([^/]+\.)?(helm\.sh|argoproj\.io|fluxcd\.io|cattle\.io|cert-manager\.io|` +
+            `(kubectl|external-dns\.alpha)\.kubernetes\.io)/`
+          const ownCredentials = `^[^=]+/(auth|api-key|jwt|hmac)-secret=[a-z0-9.-]+$`
           all := to_str_map(object.metadata.annotations)
-          entries := keys(all) | reject(key => regex_search(key, ofTools)) | map(key => key + "=" + all[key])
+          entries := []string{}
+          for key in keys(all) | reject(key => key == ConsentAnnotation or regex_search(key, ofTools)) {
+            entry := key + "=" + all[key]
+            // A namespace can change the content of its own Secret without a review, so the name does not matter.
+            if regex_search(entry, ownCredentials) {
+              entry = key
+            }
+            entries = append(entries, entry)
+          }
           if not entries {
             return ""
           }
-          return sha256(toJSON(entries))[:24]
+          // The class decides which annotations are read.
+          return sha256(toJSON(entries) + dig_string(object, "", "spec", "ingressClassName"))[:24]
         }
 
         // Like PublishClaim, for the same claim on each of these hosts.
@@ -150,7 +161,7 @@ templateSnippets:
           if text := meta.annotations[ConsentAnnotation]; text {
             claim.consents = regexp(`[^,\s]+`).FindAll(tostring(text), -1)
           }
-          if claim.isClosed and claim.isProtected {
+          if claim.isProtected {
             compute := func() any { return hashAnnotations(object) }
             claim.annotationsHash, _ = shared.ComputeIfAbsent("haptic-annotations-hash " + meta.name, compute)
           }

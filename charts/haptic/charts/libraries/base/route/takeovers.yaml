@@ -61,6 +61,7 @@ templateSnippets:
             // A closed route opens without a review when its Secret arrives, so each version of it needs consent.
             if taker.isClosed and taker.server == loser.server {
               obstacle.event, obstacle.variant = "", " closed " + taker.annotationsHash
+              obstacle.closedTaker = ClaimKey(taker)
             }
           }
           if obstacleTo(loser).isHidden {
