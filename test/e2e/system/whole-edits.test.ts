@@ -36,7 +36,7 @@ for (const seed of scenarioSeeds()) {
   const assertUpgrades = async (latencyMs: number, choices: readonly Choice[]) =>
     assert.equal(await cluster.upgradeAll(latencyMs, choices), []);
   const assertRandomUpgrades = async (latencyMs: number) => {
-    const edits = sampleOf(random, Object.keys(EDITS), isLong ? Infinity : 3);
+    const edits = sampleOf(random, Object.keys(EDITS), Infinity);
     while (edits.length > 0) {
       const choices = edits.splice(0, cluster.releases.length).map((edit, index) => {
         const path = pick(Object.keys(cluster.releases[index]!.rules));
@@ -52,12 +52,13 @@ for (const seed of scenarioSeeds()) {
     await assertUpgrades(400, RENAMES);
   });
 
-  for (const latencyMs of [0, 400]) {
+  for (const latencyMs of isLong ? [0, 400] : []) {
     test(`at ${latencyMs} ms, random edits are served as a whole`, () => assertRandomUpgrades(latencyMs));
   }
 
   test("at 5 s, only the moved requests may fail, and none passes a block or reaches another pod", async () => {
-    await assertUpgrades(OVERDUE_MS, [...RENAMES.slice(0, 4), helm("mergeRoutes", "/admin")]);
+    const renames = RENAMES.slice(0, isLong ? 4 : 1);
+    await assertUpgrades(OVERDUE_MS, [...renames, helm("mergeRoutes", "/admin")]);
     if (isLong) await assertRandomUpgrades(OVERDUE_MS);
   });
 
