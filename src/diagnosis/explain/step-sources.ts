@@ -3,6 +3,7 @@
  *
  * A step is one action of a route, such as checking a password or setting a header.
  */
+import { isRecord } from "../../common/json.ts";
 import { parseRouteId } from "../../common/route-format.ts";
 import type { RenderPlan } from "../../engine/plan/index.ts";
 import type { KubeObject } from "../../engine/stores/index.ts";
@@ -19,9 +20,14 @@ interface Setting {
   readonly without: KubeObject;
 }
 
+interface Reference {
+  readonly kind?: string;
+  readonly name: string;
+}
+
 interface RouteRule {
   readonly name?: string;
-  readonly filters?: readonly { readonly type: string; readonly extensionRef?: { readonly name: string } }[];
+  readonly filters?: readonly { readonly type: string; readonly extensionRef?: Reference }[];
   readonly sessionPersistence?: unknown;
 }
 
@@ -97,13 +103,30 @@ function ruleFieldsOf(object: KubeObject, position: number): Setting[] {
   const { filters = [] } = rule;
   const { sessionPersistence, ...withoutSessions } = rule;
   return [
-    ...filters.flatMap(({ type }, i) =>
-      type === "ExtensionRef"
+    ...filters.flatMap(({ type, extensionRef }, i) =>
+      type === "ExtensionRef" && extensionRef?.kind !== "Middleware"
         ? []
         : [setting(`filters[${i}] (${type})`, { ...rule, filters: filters.toSpliced(i, 1) })],
     ),
     ...(sessionPersistence === undefined ? [] : [setting("sessionPersistence", withoutSessions)]),
   ];
+}
+
+const recordsAt = (parent: unknown, field: string): Record<string, unknown>[] =>
+  isRecord(parent) && Array.isArray(parent[field]) ? parent[field].filter(isRecord) : [];
+
+/** An IngressRoute's route id has no position, so each Middleware is removed from all rules at once. */
+function middlewaresOf(object: KubeObject): Setting[] {
+  const rules = recordsAt(object.spec, "routes");
+  const names = new Set(rules.flatMap((rule) => recordsAt(rule, "middlewares")).map(({ name }) => name));
+  return [...names].map((removed) => {
+    const routes = rules.map((rule) => ({
+      ...rule,
+      middlewares: recordsAt(rule, "middlewares").filter(({ name }) => name !== removed),
+    }));
+    const without = { ...object, spec: { ...specOf(object), routes } };
+    return { name: `the Middleware ${String(removed)}`, object, without };
+  });
 }
 
 function sectionsOf(policy: KubeObject): Setting[] {
@@ -156,7 +179,10 @@ export async function findStepSources(
   const steps = await stepsWith(owner, owner);
   if (steps === undefined || steps.size === 0) return new Map();
 
-  const trials = await tryEach([...layers.flatMap(annotationsOf), ...ruleFieldsOf(owner, positionOf(id))], steps);
+  const trials = await tryEach(
+    [...layers.flatMap(annotationsOf), ...ruleFieldsOf(owner, positionOf(id)), ...middlewaresOf(owner)],
+    steps,
+  );
   for (const policy of policies) {
     const { targetRefs } = specOf(policy);
     const emptied = { ...policy, spec: { ...NEUTRAL_POLICY, ...(targetRefs && { targetRefs }) } };

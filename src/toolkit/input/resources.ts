@@ -46,6 +46,12 @@ export function allWatches(spec: HAProxyTemplateConfigSpec): readonly WatchSpec[
 
 const groupOf = (apiVersion: string): string => apiVersion.replace(/\/?[^/]*$/, "");
 
+/** How to have a kind watched that an optional library serves. */
+export function suggestLibrary({ apiVersion, kind }: KubeObject): string | undefined {
+  const isServed = apiVersion.startsWith("traefik.") && /^(IngressRoute|Middleware)(TCP)?$/.test(kind);
+  return isServed ? "Pass --library traefik, or --values that enable it." : undefined;
+}
+
 /** Whether a watch is for the object's resource, in any version. The plural of an unknown kind is guessed. */
 export function watchesKind({ target }: WatchSpec, object: KubeObject, api: OfflineApi | undefined): boolean {
   const known = api?.kindOf(object)?.plural;
@@ -89,19 +95,21 @@ export function fillStores(options: FillOptions): FilledStores {
   const stores = new Map(
     options.watches.map((watch) => [watch.alias, new ObjectStore(watch, watch.target.apiVersion)]),
   );
-  const skipped = new Map<string, { readonly first: string; count: number }>();
+  const skipped = new Map<string, { readonly first: string; readonly advice: string | undefined; count: number }>();
   for (const input of options.objects) {
     const watches = options.watches.filter((watch) => watchesKind(watch, input, options.api));
     const object = withScope(input, watches, options);
     const reasons = watches.map((watch) => insert(object, watch, stores.get(watch.alias)!));
     if (reasons.includes(undefined) || object.kind === "CustomResourceDefinition" || options.isUsed?.(object)) continue;
     const reason = `${object.kind} of ${object.apiVersion}: ${reasons.join("; ") || "not watched by the configuration"}`;
-    if (!skipped.has(reason)) skipped.set(reason, { first: objectId(object).replace(/^\//, ""), count: 0 });
+    const advice = watches.length === 0 ? suggestLibrary(object) : undefined;
+    if (!skipped.has(reason)) skipped.set(reason, { first: objectId(object).replace(/^\//, ""), advice, count: 0 });
     skipped.get(reason)!.count++;
   }
-  const notes = [...skipped].map(
-    ([reason, { first, count }]) => `${reason} (${count === 1 ? first : `${count} objects, such as ${first}`})`,
-  );
+  const notes = [...skipped].map(([reason, { first, advice, count }]) => {
+    const note = `${reason} (${count === 1 ? first : `${count} objects, such as ${first}`})`;
+    return advice === undefined ? note : `${note}. ${advice}`;
+  });
   return { stores: createStoreSet(stores), notes };
 }
 

@@ -10,6 +10,16 @@ import type { KubeObject } from "../../../engine/stores/index.ts";
 import { deepEqual, type Fields } from "../../../engine/schema/index.ts";
 import type { ObjectName, ObjectsApi } from "./objects-api.ts";
 
+/** The fixes for errors of the API. */
+const HINTS: readonly (readonly [RegExp, string])[] = [
+  [
+    /^no matches for kind .* "gateway\.networking\./,
+    "; add its CRD to the folder, from a Gateway API release or, for HTTPRoutes, examples/gateway/crds.yaml",
+  ],
+  [/^no matches for kind .* "traefik\./, "; add its CRD to the folder, from Traefik's chart or your cluster"],
+  [/^namespaces ".*" not found/, "; add the Namespace to the folder"],
+];
+
 /** The debounce delay, because editors write a file in several steps. */
 const SETTLE_MS = 30;
 
@@ -141,10 +151,7 @@ export class ManifestsFolder {
       return true;
     } catch (error) {
       const where = file === "" ? "" : `${join(this.#folder, file)}:${line}: `;
-      const lacksCrd = /^no matches for kind .* "gateway\.networking\./.test(messageOf(error));
-      const hint = lacksCrd
-        ? "; add its CRD to the folder, from a Gateway API release or, for HTTPRoutes, examples/gateway/crds.yaml"
-        : "";
+      const hint = HINTS.find(([pattern]) => pattern.test(messageOf(error)))?.[1] ?? "";
       this.#log(`manifests: ${where}${target.kind} ${target.name}: ${messageOf(error)}${hint}`);
       return false;
     }

@@ -8,7 +8,7 @@ import { readSkipped } from "../../../engine/manifest/index.ts";
 import type { KubeObject } from "../../../engine/stores/index.ts";
 import type { Loaded } from "../loading.ts";
 import { describeObject, stringsAt } from "../model/references.ts";
-import { allWatches, watchesKind } from "../resources.ts";
+import { allWatches, suggestLibrary, watchesKind } from "../resources.ts";
 import { listLostKeys } from "./foreign-guards.ts";
 import { areUsersRendered, findRenderer, type Renderer } from "./releases.ts";
 import { findRouteParts, type RouteParts, ROUTING_KIND, targetsRoutes } from "./route-parts.ts";
@@ -77,7 +77,7 @@ function listObjects(loaded: Loaded, prefixes: readonly string[]): Unread[] {
       (watch) => watch.target.apiVersion === object.apiVersion && watchesKind(watch, object, loaded.api),
     );
     if (isWatched && last.get(object.apiVersion + subject) === object) return [];
-    const unwatchedAdvice = targetsRoutes(object.spec) ? POLICY_ADVICE : RENDER_ADVICE;
+    const unwatchedAdvice = targetsRoutes(object.spec) ? POLICY_ADVICE : (suggestLibrary(object) ?? RENDER_ADVICE);
     const advice = isWatched ? "A later object has its name. Pass the output of kubectl kustomize." : unwatchedAdvice;
     return {
       subject,

@@ -12,7 +12,7 @@ import { native } from "../../annotations/fixtures.ts";
 import { compare, versionOf } from "../../comparison/versions.ts";
 import { defaultCertificate } from "../../routes/site.ts";
 import { withTraefik } from "../differential.ts";
-import { ingressRoute } from "../objects.ts";
+import { ingressRoute, middleware } from "../objects.ts";
 import { site, startPods, streamRoute, when } from "./fixtures.ts";
 
 const pods = await startPods("web", "api");
@@ -70,6 +70,24 @@ test("haptic explain and haptic test need only the routes' files", () => {
   } finally {
     rmSync(folder, { recursive: true });
   }
+});
+
+test("haptic explain names the Middleware of a step, or else the missing library", () => {
+  const items = [
+    middleware("office", { ipAllowList: { sourceRange: ["10.0.0.0/8"] } }),
+    middleware("prefix", { addPrefix: { prefix: "/a" } }),
+    ingressRoute("shop", [when("Host('shop.test')", "web", { middlewares: [{ name: "prefix" }, { name: "office" }] })]),
+  ];
+  const program = join(import.meta.dirname, "../../../../bin/haptic.mjs");
+  const explain = (...flags) =>
+    spawnSync(process.execPath, [program, "explain", "http://shop.test/", "-f", "-", ...flags], {
+      input: JSON.stringify({ apiVersion: "v1", kind: "List", items }),
+      env: { ...process.env, HAPTIC_HAPROXY: testHaproxy("3.4") },
+      encoding: "utf8",
+    });
+  const { stdout } = explain("--library", "traefik");
+  assert.match(stdout, /from the Middleware prefix of IngressRoute default\/shop.*from the Middleware office/s, stdout);
+  assert.match(explain().stderr, /IngressRoute .*Pass --library traefik/);
 });
 
 test("the request diff finds what a priority, an entry point and a condition change", async () => {

@@ -62,6 +62,12 @@ test("the dev API server loads JSON manifest files, and reports a file with inva
   await writeFile(join(folder, "rejected.json"), JSON.stringify({ ...map("d"), kind: "ConfigMop" }));
   const route = { apiVersion: "gateway.networking.k8s.io/v1", kind: "HTTPRoute", metadata: { name: "e" } };
   await writeFile(join(folder, "route.json"), JSON.stringify(route));
+  const middleware = { apiVersion: "traefik.io/v1alpha1", kind: "Middleware", metadata: { name: "f" } };
+  await writeFile(join(folder, "middleware.json"), JSON.stringify(middleware));
+  await writeFile(
+    join(folder, "shop.json"),
+    JSON.stringify({ ...map("g"), metadata: { name: "g", namespace: "shop" } }),
+  );
   const api = await startEmbeddedApi({ host: "127.11.4.1", manifests: folder, log: (line) => said.push(line) });
   try {
     assert.equal(
@@ -74,6 +80,8 @@ test("the dev API server loads JSON manifest files, and reports a file with inva
     assert.ok(said.some((line) => line.includes("broken.json:")));
     assert.match(said.join("\n"), "rejected.json:1: ConfigMop d: ");
     assert.match(said.join("\n"), /HTTPRoute e: .*add its CRD to the folder, from a Gateway API release/);
+    assert.match(said.join("\n"), /Middleware f: .*add its CRD to the folder, from Traefik's chart/);
+    assert.match(said.join("\n"), /ConfigMap g: .*add the Namespace/);
   } finally {
     await api.close();
     await rm(folder, { recursive: true, force: true });
