@@ -2,6 +2,7 @@
 import { globSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { packagePath } from "../../common/package-path.ts";
+import { withoutLuaComments } from "../../engine/config/index.ts";
 
 const COMMENT_OR_STRING = /(--)?\[(=*)\[[^]*?\]\2\]|(--).*|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'/g;
 
@@ -19,8 +20,13 @@ function isDataOnly(script: string): boolean {
 /** The scripts that are neither part of the bundled libraries nor plain data. */
 export function findForeignScripts(scripts: Iterable<string>, files: ReadonlyMap<string, Buffer>): string[] {
   const cwd = packagePath("charts/haptic/charts/libraries");
-  const read = (path: string): string => readFileSync(join(cwd, path), "utf8").trim();
-  const bundled = new Map(globSync("**/*.lua", { cwd }).map((path) => [read(path), path]));
+  const bundled = new Map<string, string>();
+  for (const path of globSync("**/*.lua", { cwd })) {
+    const text = readFileSync(join(cwd, path), "utf8");
+    bundled.set(withoutLuaComments(text).trim(), path);
+    // A user's copy of the file still has its comments.
+    bundled.set(text.trim(), path);
+  }
   return [...scripts].filter((path) => {
     const script = files.get(path)?.toString().trim();
     if (script === undefined) return true;

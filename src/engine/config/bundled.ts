@@ -145,13 +145,17 @@ const listFiles = (folder: string): string[] =>
     .sort()
     .map((file) => join(folder, file));
 
+/**
+ * A Lua file as the chart installs it, with empty lines in place of its comments. Commands load this form too, so that
+ * they render the same files as a controller.
+ */
+export const withoutLuaComments = (script: string): string => script.replace(/^ *--( .*)?$/gm, "");
+
 /** A library's spec as the chart installs it, with empty lines in place of its snippets' comments. */
 export function withoutComments(spec: JsonMap): JsonMap {
   const snippets = Object.entries((spec["templateSnippets"] ?? {}) as Record<string, { template?: string }>);
   const stripped = snippets.flatMap(([name, { template }]) =>
-    template === undefined || name.endsWith(".lua")
-      ? []
-      : [[name, { template: template.replace(/^ *\/\/ .*$/gm, "") }]],
+    template === undefined ? [] : [[name, { template: template.replace(/^ *\/\/ .*$/gm, "") }]],
   );
   return stripped.length === 0 ? spec : mergeAll([spec, { templateSnippets: Object.fromEntries(stripped) }]);
 }
@@ -204,7 +208,7 @@ function mergeFragments(folder: string, fragments: readonly Document[]): Library
 /** The spec fields of one file. */
 function parseFragment(file: string, source: string): Document[] {
   if (file.endsWith(".lua")) {
-    const value = { templateSnippets: { [basename(file)]: { template: source } } };
+    const value = { templateSnippets: { [basename(file)]: { template: withoutLuaComments(source) } } };
     return [{ value, file, line: 1, locate: () => ({ line: 1, valueLine: 1 }) }];
   }
   const { documents, problems } = parseDocuments(source, file);

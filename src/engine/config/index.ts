@@ -16,6 +16,7 @@ export {
   mergeAll,
   readCatalog,
   withBundledLibraries,
+  withoutLuaComments,
 } from "./bundled.ts";
 export {
   compressionThresholdOf,

@@ -39,13 +39,14 @@
 {{- $omitted := list -}}
 {{- range $path, $_ := $files.Glob (printf "%s/**.{lua,yaml}" $library.name) -}}
   {{- $checksums = print $checksums ($files.Get $path | sha256sum) -}}
+  {{- /* Comments would fill Helm's release Secret. Their lines stay, so that positions in errors match the files. */ -}}
   {{- if hasSuffix ".lua" $path -}}
-    {{- $_ := mustMergeOverwrite $spec (dict "templateSnippets" (dict (base $path) (dict "template" ($files.Get $path)))) -}}
+    {{- $script := regexReplaceAll "(?m)^ *--( .*)?$" ($files.Get $path) "" -}}
+    {{- $_ := mustMergeOverwrite $spec (dict "templateSnippets" (dict (base $path) (dict "template" $script))) -}}
   {{- else -}}
     {{- $fragment := $files.Get $path | fromYaml -}}
     {{- with $fragment.Error }}{{ fail (printf "%s: %s" $path .) }}{{ end -}}
     {{- range keys $fragment }}{{ if hasPrefix "_" . }}{{ $_ := unset $fragment . }}{{ end }}{{ end -}}
-    {{- /* Comments would fill Helm's release Secret. Their lines stay, so that positions in errors match the files. */ -}}
     {{- range $fragment.templateSnippets -}}
       {{- if .template }}{{ $_ := set . "template" (regexReplaceAll "(?m)^ *// .*$" .template "") }}{{ end -}}
     {{- end -}}

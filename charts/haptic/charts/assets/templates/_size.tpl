@@ -26,7 +26,7 @@ compress, so the size is estimated. test/cluster/chart/size.test.ts compares the
 {{- if include "haptic.storesCopies" . }}{{ $objects = concat $objects (include "haptic.preflightObjects" . | fromJsonArray) }}{{ end -}}
 {{- range $objects -}}
   {{- if eq .kind "HAProxyTemplateLibrary" -}}
-    {{- $size = addf $size (mulf (len (toRawJson .)) 0.345) -}}
+    {{- $size = addf $size (mulf (len (toRawJson .)) 0.337) -}}
   {{- else -}}
     {{- $size = addf $size (include "haptic.storedSize" .) -}}
   {{- end -}}
@@ -39,7 +39,7 @@ compress, so the size is estimated. test/cluster/chart/size.test.ts compares the
 {{- $text := toRawJson . -}}
 {{- $withoutKeys := regexReplaceAll "[A-Za-z0-9+/]{40,}" $text "" -}}
 {{- $prose := regexReplaceAll "[0-9a-f.:/-]{7,}" $withoutKeys "" -}}
-{{- addf (mulf (len $prose) 0.36) (mulf (sub (len $withoutKeys) (len $prose)) 0.7) (mulf (sub (len $text) (len $withoutKeys)) 1.05) | int -}}
+{{- addf (mulf (len $prose) 0.35) (mulf (sub (len $withoutKeys) (len $prose)) 0.7) (mulf (sub (len $text) (len $withoutKeys)) 1.05) | int -}}
 {{- end -}}
 
 {{/* "true" if the stored release holds the preflight Job's copies of the configuration. `helm template` stores nothing. */}}
