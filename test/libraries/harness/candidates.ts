@@ -82,3 +82,23 @@ end
     .map((header) => `    http-after-response set-header ${header}\n`)
     .join(""),
 };
+
+/** Once it has read its first list, a request waits for a line from the loopback port in its header X-Pause. */
+export const PAUSE_SEARCH = loads(
+  "pause-search.lua",
+  902,
+  `local walk = Routes.walk_index
+function Routes.walk_index(index, query, visit)
+  local port = query.txn.f:req_fhdr("x-pause")
+  if port and not query.txn:get_var("txn.has_paused") then
+    query.txn:set_var("txn.has_paused", 1)
+    local socket = core.tcp()
+    socket:settimeout(60)
+    socket:connect("127.0.0.1", tonumber(port))
+    socket:receive("*l")
+    socket:close()
+  end
+  return walk(index, query, visit)
+end
+`,
+);

@@ -11,9 +11,11 @@ local UNDECIDED = "BACKEND:service_unavailable:"
 local MIN_INDEXED_BYTES = 64
 -- A build ends with its request if the client goes away.
 local BUILD_RETRY_MS = 5000
+local MAX_SEARCHES = 8
 
 -- A query describes one request to a matcher: txn, path, and the counts of route-regex.lua. For the request that a
--- CORS preflight announces, it also has its method, and maybe announced_headers: names whose values are unknown.
+-- CORS preflight announces, it also has its method, the query of the preflight, and maybe announced_headers: names
+-- whose values are unknown.
 function R.new_query(txn) return { txn = txn, path = txn:get_var("txn.path") or "", counts = {} } end
 
 local function compare(query, candidate, step, value)
@@ -131,6 +133,25 @@ local function holds(query, candidate)
   return result
 end
 
+local function note_removal(query, id)
+  query = query.preflight or query
+  query.removed = query.removed or {}
+  if not query.removed[id] then query.removed[id], query.is_stale = true, true end
+end
+
+-- An edit replaces a candidate with another, or with an entry of a path map, so a search that began before it may find
+-- neither. The replacement is there before the old entry goes. So this matcher starts over when it misses an entry.
+function R.restarting(match)
+  return function(query)
+    for _ = 1, MAX_SEARCHES do
+      local route = match(query)
+      if not query.is_stale then return route end
+      query.is_stale = nil
+    end
+    R.fail("route_changed", 503)
+  end
+end
+
 -- Returns the route and the candidate that win among those under a key. In each group of the list, that is the first
 -- one that matches and that `accepts`, if given, lets win. It replaces the winner of the earlier groups. `accepts` gets
 -- the candidate, whether its id has the mark "+", and the winner so far.
@@ -144,6 +165,7 @@ function R.find_candidate(query, key, accepts)
     local result = candidate ~= nil and holds(query, candidate)
     local is_chosen = result ~= false and (not accepts or accepts(candidate, mark ~= "", best))
     local route = is_chosen and (entries:lookup(id) or ""):match(":(.*)")
+    if not candidate or is_chosen and not route then note_removal(query, id) end
     if not route then return nil end
     best_route, best = result and route or UNDECIDED .. R.decode_route(route).id .. ":,undecided,", candidate
     return list.ids:find("|", position, true) or false

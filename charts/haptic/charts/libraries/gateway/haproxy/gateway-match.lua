@@ -41,7 +41,7 @@ end
 -- values, so a match on headers is a guess, which never displaces the CORS settings of the preflight's `own` route.
 local function match_announced(query, method, own)
   local txn = query.txn
-  local announced = { txn = txn, path = query.path, counts = query.counts, method = method }
+  local announced = { txn = txn, path = query.path, counts = query.counts, method = method, preflight = query }
   local route = match_request(announced)
   if R.answers_preflight(txn, route) then return route end
   local names = txn.f:req_fhdr("access-control-request-headers")
@@ -53,10 +53,11 @@ local function match_announced(query, method, own)
 end
 
 -- A rule that names the method OPTIONS keeps its preflights.
-function R.matchers.gateway(query)
+local function match_with_preflight(query)
   local route = match_request(query)
   local method = not query.matched_method and R.preflight_method(query.txn)
   return method and match_announced(query, method, route) or route
 end
 
+R.matchers.gateway = R.restarting(match_with_preflight)
 R.register_matcher("gateway_match", R.matchers.gateway)

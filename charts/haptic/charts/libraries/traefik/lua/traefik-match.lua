@@ -72,8 +72,7 @@ function condition.if_not(query, candidate, step)
   return not result
 end
 
-local find_candidate, lists = R.find_candidate, Map.new(R.maps.candidate_lists, Map._str)
-local MAX_SEARCHES = 4
+local find_candidate = R.find_candidate
 
 local function priority_of(candidate) return candidate.named.if_priority and candidate.named.if_priority.value end
 
@@ -92,22 +91,11 @@ local function only_first_rules(accepts)
   end
 end
 
--- An edited rule is a new candidate, and a search that began with the previous list may find neither.
-local function find_in_current_list(query, key, accepts)
-  for _ = 1, MAX_SEARCHES do
-    local list = lists:lookup(key)
-    if not list then return nil end
-    local route, winner = find_candidate(query, key, only_first_rules(accepts))
-    if lists:lookup(key) == list then return route, winner end
-  end
-  R.fail("route_changed", 503)
-end
-
 -- A rule for a wildcard or for any host outranks a rule for the host itself, but only one of its own namespace.
 function R.find_candidate(query, key, accepts)
   -- Only the matcher of Gateways passes no function.
   if not accepts then return find_candidate(query, key) end
-  local route, winner = find_in_current_list(query, key, accepts)
+  local route, winner = find_candidate(query, key, only_first_rules(accepts))
   if not winner or not priority_of(winner) or not R.data:lookup("wide-rules/" .. winner.namespace) then
     return route, winner
   end
@@ -117,7 +105,7 @@ function R.find_candidate(query, key, accepts)
   end
   for _, wider_key in ipairs({ host_of(query):match("^[^.]*(.*)") .. "~", "~" }) do
     if #wider_key < #key then
-      local wider_route, wider = find_in_current_list(query, wider_key, outranks_winner)
+      local wider_route, wider = find_candidate(query, wider_key, only_first_rules(outranks_winner))
       if wider then route, winner = wider_route, wider end
     end
   end
