@@ -37,6 +37,18 @@ test("without the library, the guards of routes, entry points and the default TL
   });
 });
 
+test("a route is exposed if another namespace's guarded rule outranks it only in Traefik", async () => {
+  const guard = rule("PathPrefix(`/admin`)", "web", { priority: 1000, middlewares: [{ name: "office" }] });
+  const report = await check([
+    ...site,
+    service("kube-system/web"),
+    ingressRoute("kube-system/guard", [guard]),
+    routeTo("open"),
+  ]);
+  assert.equal(verdictsOf(report)["IngressRoute open"], "exposed", formatReport(report));
+  assert.match(formatReport(report), /priority 1000/);
+});
+
 test("values that only enable the library lose the middlewares of an entry point", async () => {
   const settings = settingsOf({ controller: { templateLibraries: { traefik: { enabled: true } } } });
   assert.match(formatReport(await check(site, { settings })), /EXPOSED +entryPoints.websecure.http.middlewares/);

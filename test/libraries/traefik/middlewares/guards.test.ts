@@ -5,12 +5,13 @@ import { opaque } from "../../annotations/fixtures.ts";
 import { issue, startBackend, startDns, workload } from "../../harness/index.ts";
 import { basic, BCRYPT } from "../../routes/site.ts";
 import { differentialSuite } from "../differential.ts";
-import { middleware } from "../objects.ts";
+import { ingressRoute, middleware, rule } from "../objects.ts";
 import { headersLike, requestsFor, sites, using } from "./sites.ts";
 
 function answer({ headers }, response) {
   response.statusCode = Number(headers["x-verdict"] ?? 200);
   response.setHeader("x-user", "ann").setHeader("x-auth-group", ["a", "b"]).setHeader("set-cookie", ["a=1", "b=2"]);
+  if (headers["x-chunked"]) response.setHeader("transfer-encoding", "chunked");
   response.setHeader("location", "/login?a=1").setHeader("content-type", "text/plain").end("verdict");
 }
 const identity = await issue(["localhost", "login.example.test", "secure.default.svc"]);
@@ -31,6 +32,8 @@ function authTable(address, secureAddress, externalAddress = secureAddress) {
     listed: [strip, asking({ authRequestHeaders: ["X-Verdict"], trustForwardHeader: true })],
     cookies: asking({ addAuthCookiesToResponse: ["b"], preserveLocationHeader: true }),
     body: asking({ forwardBody: true, maxBodySize: 100, preserveRequestMethod: true }),
+    fitting: asking({ maxResponseBodySize: 7 }),
+    oversized: asking({ maxResponseBodySize: 6 }),
     signin: asking({ authSigninURL: "https://login.test/" }),
     verified: asking({ address: secureAddress, tls: { caSecret: "ca" } }),
     unverified: asking({ address: secureAddress, tls: { insecureSkipVerify: true } }),
@@ -68,6 +71,8 @@ const LIMITS = {
   rate: limit(),
   keyed: limit({ requestHeaderName: "X-Key" }),
   hostwide: limit({ requestHost: true }),
+  deep: limit({ ipStrategy: { depth: 2 } }),
+  excluding: limit({ ipStrategy: { excludedIPs: ["10.0.0.0/8"] } }),
   unlimited: { rateLimit: { average: 0 } },
 };
 
@@ -80,9 +85,11 @@ const guardOptions = {
     opaque("ca", { "tls.ca": identity.ca }),
     sites({ ...ADDRESSES, ...STRATEGIES, ...PASSWORDS, ...LIMITS }),
     sites({
+      proxies: { ipAllowList: { sourceRange: [PROXY] } },
       size: { buffering: { maxRequestBodyBytes: 50_000 } },
       hosts: { headers: { allowedHosts: ["hosts.test"], hostsProxyHeaders: ["X-Site"] } },
     }),
+    ingressRoute("client", [rule("Host(`client.test`) && ClientIP(`192.0.2.0/24`)")]),
     middleware("team-a/office.only", ADDRESSES.allow),
     using("foreign", "team-a-office-only@kubernetescrd"),
   ],
@@ -100,7 +107,7 @@ differentialSuite("Middlewares that guard", guardOptions, (test) => {
         path: "/api/a?b",
         headers: { "x-verdict": status, ...spoofed },
       })),
-      { method: "POST", body: "text" },
+      { method: "POST", body: "text", headers: { "x-chunked": "1" } },
     ];
     const described = /^x-(a|real-ip|forwarded-(for|host|method|prefix|proto|uri))$/;
     const names = Object.keys(AUTH).filter((name) => !UNTRUSTED.includes(name));
@@ -145,6 +152,25 @@ differentialSuite("Middlewares that guard", guardOptions, (test) => {
       requestsFor(LIMITS, clients).map((each) => ({ ...each, tls: each.host === "keyed.test" })),
     );
     assert.is(answers[3].outcome, 429);
+  });
+
+  test("behind a trusted proxy, its own address counts unless an ipStrategy says otherwise", async ({ same }) => {
+    const via = (client) => ({ from: PROXY, tls: false, headers: { "x-forwarded-for": `${client}, 10.0.0.1` } });
+    const outcomes = (names, variants) => same(requestsFor(names, variants), ({ outcome }) => outcome);
+    const direct = {
+      from: PROXY,
+      tls: false,
+      headers: { "x-forwarded-for": "192.0.2.1", "x-forwarded-proto": "https" },
+    };
+    assert.equal(await outcomes(["allow", "proxies", "client"], [direct]), [403, "web", 404]);
+    const clients = [1, 1, 1, 1, 2].map((last) => via(`192.0.2.${last}`));
+    assert.equal((await outcomes(["rate"], [...clients, direct])).slice(2), ["web", 429, 429, 429]);
+    for (const name of ["deep", "excluding"]) {
+      assert.equal((await outcomes([name], clients)).slice(2), ["web", 429, "web"]);
+    }
+    await same(requestsFor(["plain", "distrust"], [direct]), () =>
+      headersLike(/^x-forwarded-(for|proto)$/, auth.requests.at(-1).headers),
+    );
   });
 
   test("buffering limits bodies, also those of unknown length", async ({ same }) => {

@@ -38,9 +38,10 @@ const objects = [
   ingressRoute("nameless", [when("Host('nameless.test')"), when("PathPrefix(/admin)")]),
   ingressRoute(
     "many",
-    times(isFullTier ? 3000 : 501, (index) => when(`Host('many${index}.test') && PathPrefix('/admin')`)),
+    times(isFullTier ? 20_000 : 8000, (index) => when(`Host('many${index}.test') && PathPrefix('/admin')`)),
   ),
   site("many500"),
+  ingress("many", { "many7000.test/": "web" }),
   ingressRoute("shop", [
     when("Host('shop.test')"),
     when("Host('shop.test') && PathPrefix('/lost')", "absent"),
@@ -91,9 +92,16 @@ explainedSuite(
         "alone.test/": 503,
         "sibling.test/x": "web",
         "nameless.test/": 503,
-        "many500.test/admin": 503,
         "victim.test/": "web",
       }));
+
+    test("an object with too many rules closes all of their hosts", async ({ proxy, rendered }) => {
+      for (const index of [0, 500, 7000, 7999]) await assertRoutes(proxy, { [`many${index}.test/admin`]: 503 });
+      assert.match(
+        eventsOf(rendered, "IngressRoute default/many"),
+        /^InvalidRule .*1000 matchers. Split the object.*$/,
+      );
+    });
 
     test("a rule that cannot be enforced answers 503 for its own matches only", ({ proxy }) =>
       assertRoutes(proxy, {

@@ -66,6 +66,9 @@ const objects = [
   withOption("http1", { alpnProtocols: ["http/1.1"] }),
   traefikObject("TLSOption", "strict", { sniStrict: true }),
   site("c.wild", "web", { tls: { options: { name: "strict" } } }),
+  site("uncertified", "web", { tls: { options: { name: "strict" } } }),
+  streamRoute("strict", when("HostSNI('tcp.wild.test') || HostSNI('tcp.test')"), { options: { name: "strict" } }),
+  ingressRoute("hostless", [when("HostRegexp('^hostless')")], { tls: {} }),
   withOption("mutual", clientAuth("RequireAndVerifyClientCert", "first", "second")),
   withOption("optional", clientAuth("VerifyClientCertIfGiven", "first")),
   withOption("no-ca", clientAuth("RequireAndVerifyClientCert", "absent")),
@@ -122,9 +125,31 @@ differentialSuite(
       await assertServed(context, false, over("c.wild", { servername: "" }));
     });
 
+    test("sniStrict refuses a name that has only the default certificate", async (context) => {
+      await assertServed(context, true, over("tcp.wild"));
+      await assertServed(context, false, over("uncertified"), over("tcp"));
+      assert.match(eventsOf(context.rendered, "IngressRoute default/uncertified"), /sniStrict .*acceptedDifferences/);
+      assert.is(eventsOf(context.rendered, "IngressRoute default/c.wild"), "");
+    });
+
+    test("alpnProtocols without h2 refuses a client that insists on it", (context) =>
+      assertServed(
+        context,
+        false,
+        ...[true, { servername: "own.test" }].map((tls) => over("http1", tls, { http2: true })),
+      ));
+
+    test("another name or none avoids neither the ciphers nor maxVersion", async (context) => {
+      const weak = { ...TLS12, ciphers: "ECDHE-ECDSA-AES128-GCM-SHA256" };
+      await assertServed(context, true, over("own", { ...TLS12, servername: "" }));
+      for (const servername of ["", "other.example"]) {
+        await assertServed(context, false, over("own", { ...weak, servername }), over("old", { servername }));
+      }
+    });
+
     test("the operator's default TLSOption limits the ciphers of all other routes", async (context) => {
-      for (const name of ["own", "plain", "b.wild", "listed", "not.covered"]) {
-        await assertServed(context, true, over(name, TLS12));
+      for (const name of ["own", "plain", "b.wild", "listed", "not.covered", "hostless", "hostless.too"]) {
+        await assertServed(context, true, over(name), over(name, TLS12));
         await assertServed(context, false, over(name, { ...TLS12, ciphers: "ECDHE-ECDSA-AES128-GCM-SHA256" }));
       }
     });

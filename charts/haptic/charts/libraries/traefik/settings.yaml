@@ -12,6 +12,8 @@ templatingSettings:
       allowCrossNamespace: false
       # Plugins that are skipped. Any other plugin closes its routes.
       ignoredPlugins: []
+      # Restrictions that may go unenforced, instead of closing routes or refusing clients.
+      acceptedDifferences: []
     settingRules:
       traefik.entryPoints: {open: true}
       traefik.entryPoints.*: {fields: {port: "", middlewares: [], asDefault: false, redirectTo: ""}}
@@ -41,5 +43,23 @@ templateSnippets:
         }
         if _, isList := settings.ignoredPlugins.([]any); not isList {
           invalid("ignoredPlugins", settings.ignoredPlugins, "a list of plugin names")
+        }
+        known := []string{"burst", "hostlessTLS", "maxResponseBodyBytes", "redis", "sniStrict"}
+        accepted, isList := settings.acceptedDifferences.([]any)
+        if not isList or accepted | reject(each => known contains each) {
+          invalid("acceptedDifferences", settings.acceptedDifferences, "a list with some of " + join(known, ", "))
+        }
+      %%}
+
+  util-traefik-differences:
+    template: |
+      {%%
+        var IsAccepted = func(difference string) bool {
+          return extraContext.traefik.acceptedDifferences contains difference
+        }
+
+        // Continues the fix in an Event.
+        var OrAccept = func(difference string) string {
+          return ", or list " + difference + " in extraContext.traefik.acceptedDifferences"
         }
       %%}

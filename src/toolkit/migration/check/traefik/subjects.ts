@@ -99,6 +99,7 @@ export class TraefikFindings {
 
   /** Corrects the impact of a finding from an Event, where that depends on the object. */
   weigh(finding: Finding): Finding {
+    if (finding.key === "GuardedRuleBypassed") return { ...finding, status: "lost", impact: "exposed", security: true };
     const object = this.#byId.get(finding.object);
     if (object === undefined || finding.status !== "lost") return finding;
     const { key, message } = finding;

@@ -16,13 +16,18 @@ function condition.if_port(query, _, step) return query.txn:get_var("txn.haptic_
 
 function condition.if_host(query, candidate, step) return search(query, candidate, step.pattern, host_of(query)) end
 
+function condition.if_listed_host(query, _, step)
+  local host = host_of(query)
+  return (R.data:lookup(step.prefix .. host) or R.data:lookup(step.prefix .. host:gsub("^[^.]+", "*"))) ~= nil
+end
+
 function condition.if_other_path(query, candidate, step)
   return (R.test_regex(query.counts, candidate.namespace, step.pattern, query.path))
 end
 
 function condition.if_client(query, _, step)
   -- A proxy may report an IPv4 client in its IPv6 form.
-  local address = query.txn.sf:src():gsub("^::ffff:(%d+%.)", "%1")
+  local address = R.peer_address(query.txn):gsub("^::ffff:(%d+%.)", "%1")
   local client, network = core.parse_addr(address), core.parse_addr(step.value)
   return client and network and core.match_addr(client, network)
 end

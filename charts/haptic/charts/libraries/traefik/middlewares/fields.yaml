@@ -1,6 +1,7 @@
 templateSnippets:
   util-traefik-middleware:
     template: |
+      {%- import "util-traefik-differences" for IsAccepted, OrAccept -%}
       {%%
         type ResponseHeader record { name, step string }
 
@@ -34,6 +35,15 @@ templateSnippets:
 
         var Ignore = func(m Middleware, field string) {
           m.ignored = append(m.ignored, trimRight("spec." + m.kind + "." + abbreviate(field, 80), "."))
+        }
+
+        // Closes the routes, unless the operator has accepted the difference with the field's name.
+        var Unenforced = func(m Middleware, field string, problem string) {
+          if IsAccepted(field) {
+            Ignore(m, field)
+          } else {
+            Unsupported(m, field, problem + OrAccept(field))
+          }
         }
       %%}
 

@@ -4,7 +4,7 @@ templatingSettings:
     traefikMiddlewareFields:
       addPrefix: {prefix: text}
       basicAuth: {secret: text, realm: text, removeHeader: bool, headerField: name}
-      buffering: {maxRequestBodyBytes: number}
+      buffering: {maxRequestBodyBytes: number, maxResponseBodyBytes: number}
       chain: {middlewares: references}
       compress: {excludedContentTypes: list, includedContentTypes: list, encodings: list}
       errors:
@@ -26,7 +26,7 @@ templatingSettings:
         preserveLocationHeader: bool
         preserveRequestMethod: bool
         authSigninURL: text
-        maxResponseBodySize: tuning
+        maxResponseBodySize: number
         tls: {caSecret: text, insecureSkipVerify: bool, caOptional: tuning}
       headers:
         customRequestHeaders: map
@@ -66,8 +66,8 @@ templatingSettings:
         average: number
         period: text
         burst: number
-        redis: tuning
-        sourceCriterion: {requestHeaderName: name, requestHost: bool, ipStrategy: tuning}
+        redis: object
+        sourceCriterion: {requestHeaderName: name, requestHost: bool, ipStrategy: object}
       redirectRegex: {regex: text, replacement: text, permanent: bool}
       redirectScheme: {scheme: text, port: text, permanent: bool}
       replacePath: {path: text}

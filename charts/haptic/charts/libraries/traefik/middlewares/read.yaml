@@ -71,7 +71,7 @@ templateSnippets:
           case "forwardAuth":
             ReadForwardAuth(m, settings)
           case "rateLimit":
-            ReadRateLimit(m, settings)
+            ReadRateLimit(m, settings, tostring(object.apiVersion))
           case "errors":
             ReadErrors(m, settings)
           case "buffering":

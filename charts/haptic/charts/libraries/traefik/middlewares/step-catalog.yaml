@@ -62,7 +62,7 @@ templatingSettings:
         guard: true
         looser: hosts:more
       allow_hop:
-        doc: "Accepts requests whose client, or an address in X-Forwarded-For, is on an address list"
+        doc: "Accepts requests whose connection, or an address in X-Forwarded-For, is on an address list"
         label: allow list
         fields: list:addresses depth:int skipped:addresses status:int
         guard: true
@@ -78,10 +78,10 @@ templatingSettings:
         doc: Asks an auth service
         label: external auth
         fields: backend:backend method scheme authority path max_body:int signin trusts_headers:bool forwarded withheld
-          identity cookies user_header
-        public: backend method scheme authority forwarded withheld identity cookies user_header
+          identity cookies user_header max_response
+        public: backend method scheme authority forwarded withheld identity cookies user_header max_response
         guard: true
-        looser: signin:never scheme:never cookies:never user_header:never
+        looser: signin:never scheme:never cookies:never user_header:never max_response:never
         prepares: true
         check: true
         callsService: true

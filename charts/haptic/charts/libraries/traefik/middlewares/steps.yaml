@@ -85,6 +85,7 @@ templateSnippets:
 
   util-traefik-middlewares:
     template: |
+      {%- import "util-guard-origins" for FromRoute, NoteGuardOrigin -%}
       {%- import "util-route-filters" for Filter, ReadSteps, StepDefinition -%}
       {%- import "util-route-owner" for OwnerID -%}
       {%- import "util-traefik-access" for BasicAuthSteps, RateLimitSteps -%}
@@ -213,7 +214,9 @@ templateSnippets:
             list.Field, list.References = "extraContext.traefik.entryPoints", references
             add(port, list)
           }
+          inherited := result.Steps
           add("", use)
+          NoteGuardOrigin(trimPrefix(result.Steps, inherited), FromRoute)
           return result
         }
       %%}

@@ -9,6 +9,7 @@ templateSnippets:
       runsWhenRejected: true
     template: |
       {%- import "util-names" for AgeRank -%}
+      {%- import "util-traefik-close-hosts" for PublishClosedHosts -%}
       {%- import "util-traefik-ingress-view" for IsSelected -%}
       {%- import "util-traefik-read" for ReadIngressRoute -%}
       {%- import "util-traefik-tls-options" for OptionOfRoute, PublishTLSInputs -%}
@@ -21,9 +22,7 @@ templateSnippets:
         for _, rule := range view.spec.rules {
           shared.PublishRanked("traefik-ages", view.metadata.namespace + " " + rule.host, rank, rank)
         }
-        for host in read.ClosedHosts {
-          shared.Publish("traefik-closed-hosts", view.metadata.namespace + " " + host, view.metadata.name)
-        }
+        PublishClosedHosts(item, read.ClosedHosts)
         _ = render "traefik-view-inputs" inherit_context
         PublishTLSInputs(view, OptionOfRoute(item, read.EntryPoints))
       -%%}
@@ -54,14 +53,17 @@ templateSnippets:
       {%- import "util-route" for Route -%}
       {%- import "util-route-layers" for HostLayer, Layer -%}
       {%- import "util-route-owner" for OwnerID -%}
+      {%- import "util-traefik-close-hosts" for MatchOfHost, MatchOfList -%}
+      {%- import "util-traefik-closed-hosts" for ClosedBy, ShortList -%}
       {%- import "util-traefik-entry-points" for PortsOf -%}
       {%- import "util-traefik-fields" for CheckFields, CloseRoute -%}
       {%- import "util-traefik-ingress-view" for PublishKind -%}
-      {%- import "util-traefik-matches" for HostCondition, RuleMatch -%}
+      {%- import "util-traefik-matches" for RuleMatch -%}
       {%- import "util-traefik-middlewares" for MiddlewareUse, UseMiddlewares -%}
       {%- import "util-traefik-publish" for PriorityOf, PublishMatch, Router, TopPriority -%}
       {%- import "util-traefik-read" for IngressRoute, Rule -%}
       {%- import "util-traefik-services" for IsDashboard, RuleTarget, UseServices -%}
+      {%- import "util-traefik-tls-flags" for TLSFlags -%}
       {%- import "util-traefik-tls-options" for OptionOfRoute, TLSOption, WithTLSOption -%}
       {%%
         // The context of the object's annotations, its host's defaults, routeDefaults and its TLSOption, or nil.
@@ -135,11 +137,11 @@ templateSnippets:
             }
             suffix := sha256(join_key(" ", match.Host, match.PathType, match.Path, match.Conditions))[:8]
             route := map[string]any{
-              "id": OwnerID("ingressroute", view) + "/" + suffix, "flags": option.Flags,
+              "id": OwnerID("ingressroute", view) + "/" + suffix,
+              "flags": TLSFlags(view, option, match.Host, read.EntryPoints),
               "host": match.Host, "path": match.Path, "match": match.PathType,
             }
-            _, isHostClosed := shared.Select("route-inputs", "traefik-closed-hosts", namespace + " " + match.Host)
-            if isOpen and target.Backend != "" and not isHostClosed {
+            if isOpen and target.Backend != "" and ClosedBy(namespace, match.Host) == "" {
               completeRoute(view, route, a, target, steps)
             } else {
               CloseRoute(route)
@@ -152,28 +154,32 @@ templateSnippets:
         }
 
         // The namespace's routes for the host close themselves. This takes the requests that no rule for the host
-        // matches. It names no host, so it takes none from another namespace's rules.
-        var closeHost = func(read IngressRoute, host string) {
-          route := map[string]any{"id": OwnerID("ingressroute", read.Object) + "/invalid"}
+        // matches.
+        var closeHosts = func(read IngressRoute) {
+          owner := OwnerID("ingressroute", read.Object)
+          route := map[string]any{"id": owner + "/invalid"}
           CloseRoute(route)
-          router, match := routerOf(read, route), RuleMatch{PathType: "prefix", Path: "/"}
+          router := routerOf(read, route)
           router.Priority = TopPriority
-          match.Conditions, match.HostPattern = HostCondition(host)
-          PublishMatch(router, match)
+          if len(read.ClosedHosts) > ShortList {
+            PublishMatch(router, MatchOfList(owner, read.ClosedHosts))
+            return
+          }
+          for host in read.ClosedHosts | reject(each => each == "" or IsReserved(read.View, each)) {
+            PublishMatch(router, MatchOfHost(host))
+          }
         }
 
         var PublishIngressRoute = func(read IngressRoute) {
           object, view := read.Object, read.View
           option := OptionOfRoute(object, read.EntryPoints)
           own := readSettings(view, Layer{}, option)
-          isOpen := not renderSubject.rejected and checkSpec(object)
+          isOpen := not renderSubject.rejected and not read.IsTooLarge and checkSpec(object)
           for rule in read.Rules | reject(each => IsDashboard(object, each.Field, each.Spec.services)) {
             publishRule(read, rule, own, option, isOpen)
           }
-          // More could exceed the work budget, which would also undo the closing of the namespace's other routes.
-          firstClosed := read.ClosedHosts[:min(len(read.ClosedHosts), 50)]
-          for host in firstClosed | reject(each => each == "" or IsReserved(view, each)) {
-            closeHost(read, host)
+          if read.ClosedHosts {
+            closeHosts(read)
           }
           if view.spec.tls or option.Settings {
             PublishKind(object)

@@ -74,6 +74,7 @@ templateSnippets:
       {%- import "util-ingress-class" for IsOurs -%}
       {%- import "util-names" for AgeRank -%}
       {%- import "util-traefik-ingresses" for IsTraefiks, ReadRouter -%}
+      {%- import "util-traefik-tls-names" for PublishTLSNames -%}
       {%- import "util-traefik-tls-options" for PublishTLSInputs -%}
       {%%-
         if not IsOurs(item) {
@@ -86,6 +87,7 @@ templateSnippets:
             shared.PublishRanked("traefik-passthrough", host, rank, namespace)
           }
         }
+        PublishTLSNames(item)
         if not IsTraefiks(item) {
           return
         }
@@ -139,12 +141,13 @@ templateSnippets:
   ingress-route-900-traefik:
     template: |
       {%- import "util-acme" for IsChallengePath -%}
+      {%- import "util-traefik-closed-hosts" for ClosedBy -%}
       {%- import "util-traefik-fields" for CloseRoute, ReportClosed -%}
       {%- import "util-traefik-ingresses" for IngressRouter -%}
+      {%- import "util-traefik-tls-flags" for TLSFlags -%}
       {%%-
         router, _ := options.traefikRouter.(IngressRouter)
-        key := ingress.metadata.namespace + " " + route.host
-        if cause, found := shared.Select("route-inputs", "traefik-closed-hosts", key); found {
+        if cause := ClosedBy(ingress.metadata.namespace, route.host); cause != "" {
           const format = "The IngressRoute %s has a rule for %q that cannot be read. Correct it"
           ReportClosed(ingress, "InvalidRule", sprintf(format, cause, route.host))
           router.IsClosed = true
@@ -153,7 +156,8 @@ templateSnippets:
           CloseRoute(route)
         } else if not route.closed {
           route["policy"] = tostring(route.policy) + tostring(options.traefikSteps)
-          route["flags"] = append(toStringSlice(route.flags), router.Option.Flags...)
+          flags := TLSFlags(ingress, router.Option, route.host, router.EntryPoints)
+          route["flags"] = append(toStringSlice(route.flags), flags...)
         }
       -%%}
 

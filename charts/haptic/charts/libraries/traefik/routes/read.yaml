@@ -64,10 +64,12 @@ templateSnippets:
       {%- import "util-traefik-fields" for ReportClosed -%}
       {%- import "util-traefik-ingress-view" for IngressView -%}
       {%- import "util-traefik-matches" for ReadMatches, RuleMatch -%}
-      {%- import "util-traefik-parser" for GuessHosts -%}
+      {%- import "util-traefik-parser" for GuessHosts, MaxRuleBytes -%}
       {%%
         // Keeps an object within its work budget. Beyond that, it could not even close its hosts.
         const maxMatchers = 1000
+        // A rule that cannot be read counts by its length.
+        const bytesPerMatcher = 32
 
         type Rule struct { Position int; Field string; Spec any; Matches []RuleMatch }
 
@@ -77,18 +79,22 @@ templateSnippets:
           Rules []Rule
           // The hosts of the rules that do not parse.
           ClosedHosts []string
+          IsTooLarge bool
         }
 
         var UsesVersion2 = func(object any, rule any) bool {
           return rule.syntax == "v2" or not rule.syntax and hasPrefix(object.apiVersion, "traefik.containo.us/")
         }
 
-        var ReportInvalidRule = func(object any, field string, problem string) {
-          message := field + ".match cannot be read: " + problem + ". Correct the rule, or split the object"
+        var reportRule = func(object any, message string) {
           if renderSubject.mode == "admission" {
             fail(message + ".")
           }
           ReportClosed(object, "InvalidRule", message)
+        }
+
+        var ReportInvalidRule = func(object any, field string, problem string) {
+          reportRule(object, field + ".match cannot be read: " + problem + ". Correct the rule")
         }
 
         // No request has another kind of host, in Traefik either.
@@ -106,19 +112,25 @@ templateSnippets:
           read := IngressRoute{Object: object}
           read.EntryPoints = SelectEntryPoints(object, "spec.entryPoints", named, hasTLS)
           hosts, remaining, closesAll := []string{}, maxMatchers, false
-          for position, spec := range toSlice(object.spec.routes) | filter(each => read.EntryPoints) {
+          specs := toSlice(object.spec.routes) | filter(each => read.EntryPoints)
+          for position, spec := range specs {
             rule, text := Rule{position, sprintf("spec.routes[%d]", position), spec, nil}, tostring(spec.match)
-            if remaining >= 0 {
-              matches, count, problem := ReadMatches(text, UsesVersion2(object, spec), remaining)
-              remaining -= count
-              if problem == "" {
-                rule.Matches = matches | filter(match => CheckHost(object, rule.Field, match.Host))
-                read.Rules = append(read.Rules, rule)
-                hosts = append(hosts, rule.Matches | map(match => match.Host)...)
-                continue
-              }
-              ReportInvalidRule(object, rule.Field, problem)
+            matches, count, problem := ReadMatches(text, UsesVersion2(object, spec), remaining)
+            if problem != "" {
+              count = max(count, 1 + min(len(text), MaxRuleBytes) / bytesPerMatcher)
             }
+            if remaining -= count; remaining < 0 {
+              reportRule(object, sprintf("spec.routes has more than %d matchers. Split the object", maxMatchers))
+              unread := specs[position:] | map(each => tostring(each.match)) | join(" || ")
+              read.ClosedHosts, read.IsTooLarge, closesAll = append(read.ClosedHosts, GuessHosts(unread)...), true, true
+              break
+            } else if problem == "" {
+              rule.Matches = matches | filter(match => CheckHost(object, rule.Field, match.Host))
+              read.Rules = append(read.Rules, rule)
+              hosts = append(hosts, rule.Matches | map(match => match.Host)...)
+              continue
+            }
+            ReportInvalidRule(object, rule.Field, problem)
             guessed := GuessHosts(text)
             read.ClosedHosts, closesAll = append(read.ClosedHosts, guessed...), closesAll or not guessed
           }
@@ -127,7 +139,7 @@ templateSnippets:
           if closesAll {
             read.ClosedHosts = hosts
           }
-          read.View = IngressView(object, hosts)
+          read.View = IngressView(object, hosts[:min(len(hosts), maxMatchers)])
           return read
         }
       %%}
@@ -138,6 +150,7 @@ templateSnippets:
     template: |
       {%- import "util-host-reservation" for ReserveHost -%}
       {%- import "util-names" for AgeRank -%}
+      {%- import "util-traefik-tls-names" for PublishTLSNames -%}
       {%%-
         if extraContext.reserveHosts {
           claim := map[string]any{"scope": "ingress", "age": AgeRank(view), "isShared": true}
@@ -148,6 +161,7 @@ templateSnippets:
           }
         }
         if ingress := view; ingress.spec.tls {
+          PublishTLSNames(ingress)
           _ = render "ingress-publish-offers" inherit_context
         }
       -%%}

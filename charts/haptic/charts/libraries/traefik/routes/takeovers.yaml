@@ -13,10 +13,12 @@ templateSnippets:
       {%- import "util-handshake-sources" for PublishHandshakeSources -%}
       {%- import "util-route-owner" for OwnerID -%}
       {%- import "util-takeovers" for CheckClaims -%}
+      {%- import "util-traefik-lost-guards" for ReportLostGuards -%}
       {%- import "util-traefik-takeovers" for CheckRuleClaims -%}
       {%%-
         var object any = item
         CheckRuleClaims(object)
+        ReportLostGuards(object)
         if source == "ingresses" {
           return
         }

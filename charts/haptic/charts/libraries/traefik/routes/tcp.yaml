@@ -126,6 +126,7 @@ templateSnippets:
       {%- import "util-traefik-publish" for AnnounceRoute, PriorityOf, TopPriority -%}
       {%- import "util-traefik-read-tcp" for StreamRoute, StreamRule -%}
       {%- import "util-traefik-services" for InNamespace, PathTo, ServiceNamespace -%}
+      {%- import "util-traefik-tls-flags" for CheckStrictName -%}
       {%%
         // Returns the backend's rules for the allow lists of MiddlewareTCPs, and whether there is no other kind.
         var allowListRules = func(object any, rule StreamRule) ([]any, bool) {
@@ -238,7 +239,8 @@ templateSnippets:
             age, _ := shared.Select("route-inputs", "traefik-stream-ages", namespace + " " + host)
             rank := sprintf("%v %017d %s", age, TopPriority - PriorityOf(rule.Spec), AgeRank(view))
             route := RouteDraft{ID: OwnerID(view.kind, view) + "/tls", Host: host, Path: "/", Match: "prefix"}
-            value := EncodeRoute(Route{ID: route.ID, Backend: backend, Steps: Filter("passthrough")})
+            CheckStrictName(view, read.Option, host)
+            value := EncodeRoute(Route{route.ID, backend, read.Option.Flags, Filter("passthrough")})
             MapEntry("ssl-passthrough.map", host, firstHop, rank)
             MapEntry("annotation-data.map", "namespace/" + firstHop, namespace, rank)
             MapEntry("ssl-streams.map", host, value, rank)
@@ -265,7 +267,7 @@ templateSnippets:
       {% if LoadDefaultCertificate().Reason != "" %}
       {% ssl += " strict-sni" %}
       {% end %}
-      {% lookup := "map_str(" + routes + "),field(2,:)" %}
+      {% lookup := "map_str(" + routes + "),set-var(txn.haptic_stream),field(2,:)" %}
 
       # Ends TLS for IngressRouteTCPs.
       frontend haptic-decrypt from haptic-tcp
@@ -273,5 +275,7 @@ templateSnippets:
           tcp-request content set-var(txn.host) ssl_fc_sni,lower
           tcp-request content set-var(txn.backend_name) var(txn.host),{{ lookup }}
           tcp-request content set-var(txn.backend_name,ifnotset) var(txn.host),regsub(^[^.]+,*),{{ lookup }}
+      {{ render "traefik-certificate-acl" -}}
+          tcp-request content reject if { var(txn.haptic_stream),field(4,:) -m sub ,strict-sni, } !sni_has_certificate
           use_backend %[var(txn.backend_name)]
       {% end %}

@@ -184,11 +184,20 @@ templateSnippets:
           return alternatives, p.Problem
         }
 
-        // The names in the Host and HostSNI matchers of a rule that does not parse.
-        var GuessHosts = func(rule string) []string {
-          calls := regexp(`(?i)\bHost(?:SNI|Header)?\s*\(([^()&|]*)`).FindAllSubmatch(rule, 4 * MaxAlternatives)
-          arguments := toLower(calls | map(call => call[1]) | join(" "))
-          names := regexp(`(\*\.)?\w[-\w.]*`).FindAll(arguments, 4 * MaxAlternatives)
-          return toStringSlice(unique(names | filter(name => len(name) <= 253) | map(name => trimSuffix(name, "."))))
+        var isHostName = func(name string) bool {
+          domain := trimPrefix(name, "*.")
+          return domain != "" and len(name) <= 253 and trimLeft(domain, "abcdefghijklmnopqrstuvwxyz0123456789-_.") == ""
+        }
+
+        // The names in the Host and HostSNI matchers of rules that are not parsed. The text may have a megabyte, for
+        // which a regular expression would exceed the work budget.
+        var GuessHosts = func(rules string) []string {
+          text := toLower(rules) | replace(" ", "") | replace("\t", "") | replace("\r", "") | replace("\n", "")
+          calls := split(text | replace("hostsni(", "host(") | replace("hostheader(", "host("), "host(")[1:]
+          arguments := calls | map(call => call[:indexAny(call + ")", "()&|")]) | join(",")
+          for separator in []string{"`", `"`, "'", ":", "/", ".,"} {
+            arguments = replace(arguments, separator, ",")
+          }
+          return toStringSlice(unique(split(arguments, ","))) | filter(name => isHostName(name))
         }
       %%}

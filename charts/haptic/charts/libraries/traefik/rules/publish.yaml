@@ -1,7 +1,6 @@
 # Traefik's rules and the paths of its Ingresses are candidates under the key HOST~, like expression paths. So a
 # priority orders one namespace's rules, and route-match.lua decides between namespaces. See ADR 100.
 #   route-inputs: traefik-ages          NAMESPACE HOST, with the age of its oldest such object
-#   route-inputs: traefik-closed-hosts  NAMESPACE HOST, if a rule for it does not parse
 #   route-inputs: traefik-passthrough   HOST, with the namespace of the oldest object that asks for passthrough
 #   routes: traefik-wide/NAMESPACE      the rules for a wildcard or for any host
 #   routes: traefik-open-prefixes       HOST + PATH of the prefixes that may end within a segment
@@ -33,6 +32,7 @@ templateSnippets:
       {%- import "util-route-filters" for Filter -%}
       {%- import "util-route-owner" for OwnerID -%}
       {%- import "util-traefik-matches" for PathPattern, RuleMatch -%}
+      {%- import "util-traefik-ranked-rules" for PublishRankedRule -%}
       {%- import "util-traefik-rule-summary" for RuleSummary -%}
       {%%
         // The largest number that JSON holds exactly.
@@ -155,6 +155,7 @@ templateSnippets:
             },
           })
           claimRequests(router, match, value, age + " " + precedence)
+          PublishRankedRule(owner, summary, age, router.Route.Steps, not hasSuffix(router.Route.ID, "/invalid"))
           if hostKey != "" {
             MapEntry("host.map", hostKey, hostKey, router.Rank)
           }

@@ -15,7 +15,7 @@ templateSnippets:
           Settings map[string]any
           // The origin of those settings, as in the `sources` of an annotation context.
           Source map[string]any
-          // For frontend-filters-090-traefik-tls.
+          // For requests.yaml.
           Flags []string
           IsClosed bool
         }
@@ -40,8 +40,14 @@ templateSnippets:
           } else if ciphers and spec.minVersion != "VersionTLS13" {
             option.Settings["ssl-ciphers"] = join(ciphers, ":")
           }
-          if protocols := toStringSlice(spec.alpnProtocols) | filter(p => p == "h2" or p == "http/1.1"); protocols {
+          protocols := toStringSlice(spec.alpnProtocols) | filter(each => each == "h2" or each == "http/1.1")
+          if protocols {
             option.Settings["tls-alpn"] = protocols
+          } else if spec.alpnProtocols {
+            return "alpnProtocols has no protocol that HAProxy offers. Add h2 or http/1.1"
+          }
+          if protocols and protocols not contains "h2" {
+            option.Flags = append(option.Flags, "no-h2")
           }
           return ""
         }
@@ -58,6 +64,7 @@ templateSnippets:
               option.Flags = append(option.Flags, "min-" + version)
             case bound == "max" and version != "TLSv1.3":
               option.Settings = merge(option.Settings, map[string]any{"tlsMaxVersion": version})
+              option.Flags = append(option.Flags, "max-" + version)
             }
           }
           return ""
@@ -114,7 +121,17 @@ templateSnippets:
           return *option
         }
 
-        // The option that `reference` names, or else the default one: the operator's, or that of the route's namespace.
+        // The operator's, or else that of the route's namespace.
+        var DefaultOption = func(route any) TLSOption {
+          for namespace in []any{extraContext.traefik.tlsNamespace, route.metadata.namespace} | filter(each => each) {
+            if object := TraefikObject("TLSOptions", namespace, "default"); not isNil(object) {
+              return translate(route, object)
+            }
+          }
+          return TLSOption{}
+        }
+
+        // The option that `reference` names, or else the default one.
         var FindTLSOption = func(route any, field string, reference any, entryPoints []string) TLSOption {
           if renderSubject.rejected or PortsOf(entryPoints) not contains "https" {
             return TLSOption{}
@@ -126,12 +143,7 @@ templateSnippets:
             ReportClosed(route, "InvalidTLSOption", field + ": the TLSOption " + problem)
             return TLSOption{IsClosed: true}
           }
-          for namespace in []any{extraContext.traefik.tlsNamespace, route.metadata.namespace} | filter(each => each) {
-            if object := TraefikObject("TLSOptions", namespace, "default"); not isNil(object) {
-              return translate(route, object)
-            }
-          }
-          return TLSOption{}
+          return DefaultOption(route)
         }
 
         var OptionOfRoute = func(route any, entryPoints []string) TLSOption {
@@ -167,17 +179,3 @@ templateSnippets:
           _ = render "annotation-input-210-tls-settings" inherit_context
         }
       %%}
-
-  frontend-filters-090-traefik-tls:
-    template: |
-      {% import "util-reason" for Reason %}
-      {% const refuse = "http-request return status 421 if { var(txn.route_flags) -m sub" -%}
-      {% older := map[string]string{
-        "TLSv1.1": "TLSv1", "TLSv1.2": "TLSv1 TLSv1.1", "TLSv1.3": "TLSv1 TLSv1.1 TLSv1.2",
-      } %}
-          # A TLSOption holds for a request even if its connection was made for another host.
-      {% for version in keys(older) | filter(each => each > tostring(extraContext.minTLSVersion)) %}
-          {{ refuse }} ,min-{{ version }}, } { ssl_fc_protocol {{ older[version] }} } {{ Reason("misdirected") }}
-      {% end %}
-          {% isOtherName := "{ ssl_fc } !{ ssl_fc_sni,lower,strcmp(txn.host) eq 0 }" %}
-          {{ refuse }} ,strict-sni, } {{ isOtherName }} {{ Reason("misdirected") }}

@@ -87,6 +87,7 @@ templateSnippets:
       {%- import "util-certificates" for LoadCertificate -%}
       {%- import "util-traefik-fields" for ReportIgnored -%}
       {%- import "util-traefik-store" for IsOperatorsDefault, StoreView -%}
+      {%- import "util-traefik-tls-names" for PublishTLSNames -%}
       {%%-
         var object any = item
         if object.metadata.name == "default" and not IsOperatorsDefault(object) {
@@ -105,6 +106,7 @@ templateSnippets:
           }
         }
         ingress := StoreView(object)
+        PublishTLSNames(ingress)
         _ = render "ingress-publish-offers" inherit_context
       -%%}
 

@@ -50,8 +50,19 @@ local function forwarded_key(txn, step)
   end
 end
 
+-- Without a depth or a list of addresses to skip, the connection's address counts.
+local function hop_key(txn, step)
+  if step.depth > 0 or step.skipped ~= "" then return forwarded_key(txn, step) end
+  return address_key(R.peer_address(txn))
+end
+
+-- $hop_DEPTH_SKIPPED identifies that address for a rate limit. The list's id lacks its final dot.
+function R.variable_kinds.hop(context, key)
+  local depth, skipped = key:match("^(%d+)_(.*)")
+  return depth and hop_key(context.txn, { depth = tonumber(depth), skipped = skipped:gsub(".+", "%0.") })
+end
+
 function R.request.allow_hop(context, step)
-  local key = context.txn:get_var("txn.client_key")
-  if step.depth > 0 or step.skipped ~= "" then key = forwarded_key(context.txn, step) end
+  local key = hop_key(context.txn, step)
   return not contains(step.list, key) and { status = step.status, reason = "address_denied" }
 end

@@ -9,8 +9,8 @@ local function request_lines(context, step)
   local txn, lines = context.txn, "host: " .. step.authority .. "\r\n"
   local function add(name, value) lines = lines .. "x-forwarded-" .. name .. ": " .. value .. "\r\n" end
   local function trusted(name) return step.trusts_headers and txn.f:req_fhdr("x-forwarded-" .. name) end
-  add("for", trusted("for") or txn.sf:src())
-  add("proto", trusted("proto") or txn:get_var("txn.scheme"))
+  add("for", trusted("for") or R.peer_address(txn))
+  add("proto", trusted("proto") or R.client_port(txn))
   add("host", trusted("host") or R.current_host(txn))
   add("method", txn.sf:method())
   add("uri", context.request_uri or txn.sf:pathq())
@@ -38,12 +38,24 @@ local function relay(step, response)
   return { status = response.status, body = response.body, headers = headers }
 end
 
+-- Returns the response, and whether its body exceeds the limit. One of unknown length also does if it cannot be read.
+local function fetch(context, step, body)
+  local txn, limit = context.txn, tonumber(step.max_response)
+  local method = step.method == "*" and txn.sf:method() or step.method
+  local length = 0
+  local function wants_body(response)
+    length = tonumber(response.fields["content-length"] or "")
+    return is_rejection(response) or limit and not length
+  end
+  local response = R.subrequest(step.backend, method, step.path, request_lines(context, step), wants_body, body, txn)
+  return response, response and limit and (length or response.body and #response.body or math.huge) > limit
+end
+
 -- Returns a reply that rejects the request, or else nil and the response.
 local function ask(context, step, body)
-  local txn = context.txn
-  local method = step.method == "*" and txn.sf:method() or step.method
-  local response = R.subrequest(step.backend, method, step.path, request_lines(context, step), is_rejection, body, txn)
-  if not response or response.status >= 500 then return R.auth_failure(txn, response) end
+  local response, is_too_large = fetch(context, step, body)
+  if is_too_large then return { status = 401, detail = "the auth service's response exceeds its size limit" } end
+  if not response or response.status >= 500 then return R.auth_failure(context.txn, response) end
   if is_rejection(response) then return relay(step, response) end
   return nil, response
 end

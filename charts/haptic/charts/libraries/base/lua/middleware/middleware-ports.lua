@@ -8,6 +8,9 @@ function R.client_port(txn)
   return is_https and "https" or "http"
 end
 
+-- Unlike src, no proxy's header changes it.
+function R.peer_address(txn) return txn:get_var("txn.proxy_address") or txn.sf:src() end
+
 for _, handlers in ipairs({ R.prepare, R.request, R.response }) do
   function handlers.port_guards(context, step)
     local port, steps = table.unpack(step.choices)

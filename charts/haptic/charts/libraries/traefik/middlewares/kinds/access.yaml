@@ -56,20 +56,22 @@ templateSnippets:
       {%- import "util-traefik-middleware" -%}
       {%%
         // In milliseconds. Each window takes an entry of the counter table.
-        const shortestWindow, longestWindow = 100.0, 12 * 86400000.0
+        const shortestWindow, longestWindow = 10.0, 12 * 86400000.0
+
+        // Returns the id of the list, or "".
+        var publishAddresses = func(m Middleware, apiVersion string, field string, written any) string {
+          networks := toStringSlice(written) | map(each => strip(each))
+          for invalid in networks | reject(each => IsCIDR(each)) {
+            Invalid(m, field, "has " + toJSON(abbreviate(invalid, 60)) + ". Use IP addresses or CIDRs")
+            return ""
+          }
+          list := map[string]any{"name": join_key(" ", apiVersion, m.namespace, m.name, field), "networks": networks}
+          return shared.Call("route-data-700-traefik-addresses", list)
+        }
 
         var ReadAllowList = func(m Middleware, settings any, apiVersion string) {
-          publish := func(field string, written any) string {
-            networks := toStringSlice(written) | map(each => strip(each))
-            for invalid in networks | reject(each => IsCIDR(each)) {
-              Invalid(m, field, "has " + toJSON(abbreviate(invalid, 60)) + ". Use IP addresses or CIDRs")
-              return ""
-            }
-            list := map[string]any{"name": join_key(" ", apiVersion, m.namespace, m.name, field), "networks": networks}
-            return shared.Call("route-data-700-traefik-addresses", list)
-          }
-          list := publish("sourceRange", settings.sourceRange)
-          skipped := publish("ipStrategy.excludedIPs", settings.ipStrategy.excludedIPs)
+          list := publishAddresses(m, apiVersion, "sourceRange", settings.sourceRange)
+          skipped := publishAddresses(m, apiVersion, "ipStrategy.excludedIPs", settings.ipStrategy.excludedIPs)
           depth, status := max(0, toint(settings.ipStrategy.depth)), toint(settings.rejectStatusCode)
           if status == 0 {
             status = 403
@@ -79,7 +81,7 @@ templateSnippets:
             Invalid(m, "sourceRange", "is required")
           case status < 200 or status > 599:
             Invalid(m, "rejectStatusCode", "must be from 200 to 599")
-          case depth > 0 or skipped != "" or status != 403:
+          case depth > 0 or skipped != "" or status != 403 or extraContext.trustedProxies:
             m.steps = Filter("allow_hop", list, depth, skipped, status)
           default:
             m.steps = AllowStep(list) + AuthorizeStep("all")
@@ -139,15 +141,35 @@ templateSnippets:
           return 1000
         }
 
+        // The variable with the address that a rateLimit's ipStrategy selects.
+        var readStrategy = func(m Middleware, strategy any, apiVersion string) string {
+          const field = "sourceCriterion.ipStrategy"
+          _, isList := fallback(strategy.excludedIPs, []any{}).([]any)
+          depth := toJSON(fallback(strategy.depth, 0))
+          hasOthers := keys(strategy) | reject(name => name == "depth" or name == "excludedIPs")
+          if hasOthers or not isList or not regex_search(depth, `^\d{1,9}$`) {
+            Unsupported(m, field, "may have only a number as depth and a list as excludedIPs")
+            return ""
+          }
+          skipped := publishAddresses(m, apiVersion, field + ".excludedIPs", strategy.excludedIPs)
+          return "$hop_" + depth + "_" + trimSuffix(skipped, ".")
+        }
+
         // A window that admits one burst, and lasts as long as the token bucket takes to refill, has the same rate.
-        var ReadRateLimit = func(m Middleware, settings any) {
+        var ReadRateLimit = func(m Middleware, settings any, apiVersion string) {
           period, criterion := readPeriod(m, tostring(settings.period)), settings.sourceCriterion
           if toint(settings.average) <= 0 {
             return
           }
           interval := period / tofloat(settings.average)
           requests := max(toint(settings.burst), toint(ceil(shortestWindow / interval)))
-          window, client := tofloat(requests) * interval, "$remote_addr"
+          window, client := tofloat(requests) * interval, readStrategy(m, criterion.ipStrategy, apiVersion)
+          if requests > max(1, toint(settings.burst)) {
+            Unenforced(m, "burst", sprintf("is below the requests of 10 ms. Raise it to %d", requests))
+          }
+          if not isNil(settings.redis) {
+            Unenforced(m, "redis", "cannot be used, so each pod would count alone. Remove it")
+          }
           if window > longestWindow {
             Unsupported(m, "period", "is too long. A burst must be refilled within 12 days")
           }

@@ -23,6 +23,9 @@ templateSnippets:
           if limit := toint(settings.maxRequestBodyBytes); limit > 0 {
             m.steps = Filter("body_size", limit) + Filter("count_body", limit)
           }
+          if toint(settings.maxResponseBodyBytes) > 0 {
+            Unenforced(m, "maxResponseBodyBytes", "cannot be enforced, because responses are streamed. Remove it")
+          }
         }
 
         var readTypes = func(list any) []string {

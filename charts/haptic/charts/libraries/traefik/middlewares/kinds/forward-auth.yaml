@@ -135,12 +135,16 @@ templateSnippets:
           } else if settings.forwardBody {
             maxBody = toint(extraContext.buffers.size)
           }
+          maxResponse := ""
+          if size := toint(fallback(settings.maxResponseBodySize, -1)); size >= 0 {
+            maxResponse = tostring(size)
+          }
           forwarded, withheld := selectHeaders(settings)
           check := Filter(
             "forward_auth", backend, method, scheme, url.Authority, "/" + trimPrefix(url.Path, "/"), maxBody,
             strip(tostring(settings.authSigninURL)), settings.trustForwardHeader, forwarded, withheld,
             join(toSlice(settings.authResponseHeaders), " "), join(toSlice(settings.addAuthCookiesToResponse), " "),
-            toLower(tostring(settings.headerField)),
+            toLower(tostring(settings.headerField)), maxResponse,
           )
           return check + AuthorizeStep("all"), ""
         }

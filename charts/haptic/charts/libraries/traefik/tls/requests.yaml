@@ -1,0 +1,136 @@
+# Checks a request against its route's TLSOption, as far as the handshake has not: a connection may be for another host,
+# and a rule without a host has no handshake of its own.
+#   route-inputs: tls-names.map  NAME, for each name in the certificate of a route or of the store's list
+#   routes: annotation-data.map  ID/cipher/NAME, for each cipher of the routes with the flag ciphers=ID
+templateSnippets:
+  util-traefik-tls-names:
+    template: |
+      {%- import "util-certificates" for CertificateNames, LoadCertificate -%}
+      {%- import "util-names" for AgeRank, IsHostname -%}
+      {%- import "util-publish" for MapEntry -%}
+      {%%
+        // Takes an Ingress or an Ingress view.
+        var PublishTLSNames = func(ingress any) {
+          for entry in toSlice(ingress.spec.tls) | filter(each => each.secretName) | unique_by("secretName") {
+            if certificate := LoadCertificate(ingress.metadata.namespace, entry.secretName); certificate.Reason == "" {
+              for name in CertificateNames(certificate) | filter(each => IsHostname(each)) {
+                MapEntry("tls-names.map", name, "1", AgeRank(ingress))
+              }
+            }
+          }
+        }
+      %%}
+
+  util-traefik-tls-flags:
+    template: |
+      {%- import "util-publish" for MapEntry -%}
+      {%- import "util-tls-wildcards" for WildcardOf -%}
+      {%- import "util-traefik-differences" for IsAccepted, OrAccept -%}
+      {%- import "util-traefik-entry-points" for PortsOf -%}
+      {%- import "util-traefik-tls-options" for DefaultOption, TLSOption -%}
+      {%%
+        var flagsOf = func(option TLSOption) []string {
+          ciphers := tostring(option.Settings["ssl-ciphers"])
+          if ciphers == "" {
+            return option.Flags
+          }
+          id := sha256(ciphers)[:16]
+          for name in split(ciphers, ":") {
+            MapEntry("annotation-data.map", id + "/cipher/" + name, "1", id)
+          }
+          return append([]string{"ciphers=" + id}, option.Flags...)
+        }
+
+        // Traefik gives such a rule the handshake of the default option, whichever it names.
+        var hostlessFlags = func(route any, named TLSOption) []string {
+          flags := flagsOf(DefaultOption(route))
+          if flags | filter(flag => flag == "no-h2" or hasPrefix(flag, "max-")) {
+            const problem = "The default TLSOption's maxVersion and alpnProtocols cannot be negotiated for a rule " +
+              "without a host, so most HTTPS clients get 421. Name the host"
+            recordEvent(route, "InvalidTLSOption", problem + OrAccept("hostlessTLS") + ".", "error")
+          }
+          if not flags {
+            return named.Flags
+          }
+          own := named.Flags | filter(flag => flag == "strict-sni" or hasPrefix(flag, "min-"))
+          return toStringSlice(unique(append(append(own, "any-host"), flags...)))
+        }
+
+        var CheckStrictName = func(route any, option TLSOption, host string) {
+          if option.Flags not contains "strict-sni" or host == "" or hasPrefix(host, "*") or IsAccepted("sniStrict") {
+            return
+          }
+          for name in []string{host, WildcardOf(host)} {
+            if _, found := shared.Select("route-inputs", "tls-names.map", name); found {
+              return
+            }
+          }
+          problem := sprintf("sniStrict refuses TLS for %q, which has only the default certificate. Give it one", host)
+          recordEvent(route, "InvalidTLSOption", problem + OrAccept("sniStrict") + ".", "error")
+        }
+
+        // The route flags for a rule with this host.
+        var TLSFlags = func(route any, option TLSOption, host string, entryPoints []string) []string {
+          CheckStrictName(route, option, host)
+          if host != "" {
+            return flagsOf(option)
+          } else if renderSubject.rejected or IsAccepted("hostlessTLS") or PortsOf(entryPoints) not contains "https" {
+            return option.Flags
+          }
+          return hostlessFlags(route, option)
+        }
+      %%}
+
+  features-990-traefik-tls-names:
+    template: |
+      {%- import "util-register-map" for RegisterMap -%}
+      {%%
+        RegisterMap("tls-names.map", incremental_ranked_text_fragment("route-inputs", "tls-names.map"), false)
+        planRegistry.MapFields("tls-names.map", map[string]any{"plain": true})
+      %%}
+
+  traefik-certificate-acl:
+    template: |
+      {% import "util-optional-maps" for MapPath %}
+      {% import "util-traefik-differences" for IsAccepted %}
+      {% if IsAccepted("sniStrict") %}
+          acl sni_has_certificate always_true
+      {% else %}
+          acl sni_has_certificate ssl_fc_sni,lower,map_str({{ MapPath("tls-names") }}) -m found
+          acl sni_has_certificate ssl_fc_sni,lower,regsub(^[^.]+,*),map_str({{ MapPath("tls-names") }}) -m found
+      {% end %}
+
+  frontend-filters-090-traefik-tls:
+    template: |
+      {% import "util-optional-maps" for MapPath %}
+      {% import "util-reason" for Reason %}
+          # A TLSOption holds for a request even if its handshake had other settings.
+          acl sni_is_host ssl_fc_sni,lower,strcmp(txn.host) eq 0
+          acl other_handshake ssl_fc_has_sni,not -m bool
+          acl other_handshake ssl_fc_sni,lower,strcmp(txn.host),bool -m bool
+          acl other_handshake var(txn.route_flags) -m sub ,any-host,
+      {{ render "traefik-certificate-acl" -}}
+          {% const cipherKey = "var(txn.route_flags),param(ciphers,','),concat(/cipher/,txn.haptic_cipher)" %}
+          acl listed_cipher "{{ cipherKey }},map_str({{ MapPath("annotation-data") }})" -m found
+          http-request set-var(txn.haptic_cipher) ssl_fc_cipher if { var(txn.route_flags) -m sub ,ciphers= }
+      {%%
+        refuse := func(flag string, condition string) string {
+          const format = "    http-request return status 421 if { var(txn.route_flags) -m sub ,%s } { ssl_fc } %s %s\n"
+          return sprintf(format, flag, condition, Reason("misdirected"))
+        }
+        protocols, lowest := []string{"TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3"}, tostring(extraContext.minTLSVersion)
+        for minor in seq(len(protocols)) {
+          version := sprintf("TLSv1.%d", minor)
+          if older := protocols[:minor]; older and version > lowest {
+            show refuse("min-" + version + ",", "{ ssl_fc_protocol " + join(older, " ") + " }")
+          }
+          if newer := protocols[minor + 1:]; newer and version >= lowest {
+            show refuse("max-" + version + ",", "other_handshake { ssl_fc_protocol " + join(newer, " ") + " }")
+          }
+        }
+        show refuse("ciphers=", "other_handshake !{ ssl_fc_protocol TLSv1.3 } !listed_cipher")
+        show refuse("no-h2,", "{ fc_http_major 2 } other_handshake")
+        show refuse("no-h2,", "{ fc_http_major 2 } !{ ssl_fc_alpn h2 }")
+        show refuse("strict-sni,", "!sni_is_host")
+        show refuse("strict-sni,", "!sni_has_certificate")
+      %%}
