@@ -13,11 +13,16 @@ const READY_HOSTS = ["ready-ingress.invalid", "ready-crd.invalid"];
 const HIGHEST = 2_000_000_000;
 const readinessObjects = (ingressClass) => [
   workload(refusingBackend("ready")),
-  ingress("ready", { [`${READY_HOSTS[0]}/`]: "ready" }, {}, traefikAnnotations({ "router.priority": HIGHEST })),
+  ingress(
+    "ready",
+    { [`${READY_HOSTS[0]}/`]: "ready" },
+    {},
+    traefikAnnotations({ "router.priority": HIGHEST, "router.entrypoints": "private" }),
+  ),
   ingressRoute(
     "ready",
     [rule(`Host(\`${READY_HOSTS[1]}\`)`, "ready", { priority: HIGHEST })],
-    {},
+    { entryPoints: ["private"] },
     ingressClass && { "kubernetes.io/ingress.class": ingressClass },
   ),
 ];

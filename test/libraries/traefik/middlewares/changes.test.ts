@@ -88,6 +88,7 @@ podSuite("Middlewares", options, (test) => {
       [{ headers: { allowedHosts: ["a.test"] } }, 403],
       [{ rateLimit: { average: 10 } }, "web"],
       [{ buffering: { maxRequestBodyBytes: 1 } }, "web"],
+      [{ errors: { status: ["404"], service: { name: "web", port: 80 } } }, "web"],
       [{ plugin: { theme: {} } }, "web"],
     ];
     await pod.deploy(middleware("edited", chain()));

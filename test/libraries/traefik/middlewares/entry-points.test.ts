@@ -2,7 +2,7 @@
 import * as assert from "uvu/assert";
 import { gatewayCrds } from "../../../e2e/system/api-faults/installation.ts";
 import { eventually } from "../../../support/poll.ts";
-import { gateway, listener, podPort, resource } from "../../gateway/objects.ts";
+import { gateway, listener, podPort, resource, route } from "../../gateway/objects.ts";
 import { ingress, startBackend, workload } from "../../harness/index.ts";
 import { defaultCertificate } from "../../routes/site.ts";
 import { differentialSuite, routing } from "../differential.ts";
@@ -10,6 +10,12 @@ import { middleware } from "../objects.ts";
 import { requestsFor, routeUsing, sites } from "./sites.ts";
 
 const web = await startBackend("web");
+const grpc = await startBackend("grpc", { h2c: true });
+const { spec: httpSpec } = routeUsing("grpc", "own-0");
+const grpcRule = {
+  filters: httpSpec.rules[0].filters,
+  backendRefs: [{ group: "", kind: "Service", name: "grpc", port: 80, weight: 1 }],
+};
 const marking = (value) => ({
   headers: { customRequestHeaders: { "X-A": value }, customResponseHeaders: { "X-A": value } },
 });
@@ -34,7 +40,7 @@ const gatewayOf = (controllerName, http, https) => [
 ];
 const options = {
   objects: [
-    [web, failing].map((backend) => workload(backend)),
+    [web, failing, grpc].map((backend) => workload(backend)),
     middleware("edge/prefix", { addPrefix: { prefix: "/plain" } }),
     middleware("edge/mark", marking("edge")),
     middleware("edge/office", { ipAllowList: { sourceRange: ["127.0.0.2"] } }),
@@ -43,6 +49,7 @@ const options = {
     ingress("bare", { "bare.test/": "web", "failing.test/": "failing" }),
     routeUsing("own", "own-0", "own-1"),
     routeUsing("bare"),
+    route("grpc", [], { ...httpSpec, rules: [grpcRule] }, "GRPCRoute"),
   ],
   hapticOnly: gatewayOf("haproxy-haptic.org/controller", 9080, 9443),
   traefikOnly: [crds, gatewayOf("traefik.io/gateway-controller", 8080, 8443), defaultCertificate],
@@ -68,6 +75,16 @@ differentialSuite("Middlewares of entry points", options, (test) => {
     for (const request of requestsFor(["own.gateway", "bare.gateway"], variants)) {
       const port = podPort(rendered, request.tls ? 9443 : 9080);
       assert.equal(read(await proxy.request({ ...request, port })), read(await traefik.request(request)));
+    }
+  });
+
+  test("they run around those of a GRPCRoute", async ({ proxy, traefik, rendered }) => {
+    const call = { host: "grpc.gateway.test", path: "/shop.Cart/Add", method: "POST", http2: true, from: "127.0.0.2" };
+    for (const tls of [false, true]) {
+      const request = { ...call, tls, headers: { "content-type": "application/grpc" } };
+      const response = await proxy.request({ ...request, port: podPort(rendered, tls ? 9443 : 9080) });
+      assert.equal(read(response), read(await traefik.request(request)), traefik.log());
+      assert.is(response.echo.headers["x-a"], "own");
     }
   });
 });

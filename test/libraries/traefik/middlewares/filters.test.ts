@@ -112,6 +112,7 @@ const nobody = { ipAllowList: { sourceRange: ["192.0.2.1"] } };
 const ERRORS = {
   pages: errors({ query: "/{status}.html?from={url}" }),
   rewritten: errors({ query: "/{status}/{originalStatus}", statusRewrites: { "500-502": 404 } }),
+  listed: errors({ errorRequestHeaders: ["X-A"] }),
   large: errors({ query: "/large" }),
   two: [errors({ query: "/outer" }), errors({ query: "/inner", status: ["404", "500"] })],
   guarded: [errors({ query: "/{status}" }), nobody],
@@ -127,6 +128,7 @@ const COMPRESSION = {
 const objects = [
   [web, pages].map((backend) => workload(backend)),
   service("down"),
+  sites({ unlisted: errors({ errorRequestHeaders: ["X-B"] }) }),
   sites({ ...REWRITES, ...REDIRECTS, ...HEADERS, ...ERRORS, ...COMPRESSION }),
   middleware("inner", { chain: { middlewares: [{ name: "strip-0" }] } }),
   using("down", "default-pages-0@kubernetescrd", "down.test/", "down"),
@@ -170,6 +172,12 @@ differentialSuite("Middlewares that change traffic", { objects }, (test) => {
       status,
       headers["x-page"] && [body.slice(0, 100), body.length, headers["content-type"], headers["x-pod"]],
     ]);
+  });
+
+  test("errorRequestHeaders withholds other headers, which Traefik still sends", async ({ proxy, traefik }) => {
+    const request = { host: "unlisted.test", headers: { "x-status": 500, "x-a": 1 } };
+    assert.is((await traefik.request(request)).body, "/ unlisted.test 1");
+    assert.is((await proxy.request(request)).body, "/ unlisted.test undefined");
   });
 
   test("the same text responses are compressed", async ({ same }) => {

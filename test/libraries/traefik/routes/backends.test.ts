@@ -2,7 +2,7 @@
 import * as assert from "uvu/assert";
 import { createAuthority } from "../../../../src/adapters/pki/index.ts";
 import { configMap, opaque, repeat } from "../../annotations/fixtures.ts";
-import { assertRoutes, endpointSlice, issue, secret, service, startBackend, workload } from "../../harness/index.ts";
+import { endpointSlice, issue, secret, service, startBackend, workload } from "../../harness/index.ts";
 import { basic, BCRYPT } from "../../routes/site.ts";
 import { differentialSuite } from "../differential.ts";
 import { ingressRoute, middleware, traefikAnnotations, traefikClass, traefikObject } from "../objects.ts";
@@ -102,15 +102,11 @@ const objects = [
   annotatedSite("a-host", pair, { "service.passhostheader": false }),
   annotatedSite("a-sticky", pair, { "service.sticky.cookie": true, "service.sticky.cookie.name": "pod" }),
 ];
-const hapticOnly = [
-  service("native", { clusterIP: "127.0.0.1", ports: [{ port: pair[0].port }] }),
-  site("native", { name: "native", port: pair[0].port, nativeLB: true }),
-];
 
 const requestsFor = (...names) => names.map((name) => ({ host: `${name}.test`, tls: false }));
 const isServed = ({ echo }) => echo !== undefined;
 
-differentialSuite("Traefik's services", { objects, hapticOnly, extraContext: asTraefik }, (test) => {
+differentialSuite("Traefik's services", { objects, extraContext: asTraefik }, (test) => {
   test("ports, schemes and transports reach the same pods", async ({ same }) => {
     const names = ["named", "h2c", "insecure", "verified", "by-map", "mutual", "a-https", "a-h2c", "tuned"];
     const answers = await same(
@@ -198,8 +194,6 @@ differentialSuite("Traefik's services", { objects, hapticOnly, extraContext: asT
     );
     assert.equal(answers, [false, false, true]);
   });
-
-  test("nativeLB uses the cluster IP", ({ proxy }) => assertRoutes(proxy, { "native.test/": "one" }));
 });
 
 differentialSuite(

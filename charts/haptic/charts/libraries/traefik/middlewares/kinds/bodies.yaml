@@ -62,6 +62,7 @@ templateSnippets:
           if lines | filter(line => hasPrefix(line, "filter ")) {
             lines = append([]string{"filter compression # haptic:no-guard"}, lines...)
           }
+          // Not in the profile: a backend that HAProxy adds at run time does not compress.
           serverOpts["body"] = append(lines, "compression algo gzip", "compression type " + types)
         }
       %%}

@@ -1,7 +1,18 @@
 templateSnippets:
-  util-traefik-errors:
+  # Any Middleware adds the rules of the hop that replaces responses, so that the first use of `errors` needs no reload.
+  routes-700-traefik-error-hop:
+    incremental:
+      bindingsTemplate: |
+        {%- import "util-traefik-sources" for Sources -%}
+        {{- Sources("Middlewares") -}}
+      group: routes
+      effects: [publishValue]
     template: |
       {%- import "util-route-backends" for ErrorPages, ErrorPagesSteps -%}
+      {%- _ = ErrorPagesSteps(ErrorPages{Backend: "any"}) -%}
+
+  util-traefik-errors:
+    template: |
       {%- import "util-route-filters" for Filter -%}
       {%- import "util-service-backend" for UseService -%}
       {%- import "util-traefik-middleware" -%}
@@ -64,8 +75,6 @@ templateSnippets:
           if backend.Reason != "" {
             return "", "spec.errors.service: " + backend.Message
           }
-          // This adds the rules of the hop that replaces responses.
-          _ = ErrorPagesSteps(ErrorPages{Backend: backend.Name})
           return Filter("status_pages", backend.Name, pages.statuses, pages.target, pages.rewrites, pages.forwarded), ""
         }
       %%}
