@@ -5,7 +5,7 @@ import { createSecureServer } from "node:http2";
 import { connect } from "node:net";
 import { Worker } from "node:worker_threads";
 import * as assert from "uvu/assert";
-import { issue, service, startBackend, workload } from "../../harness/index.ts";
+import { issue, service, startBackend, startDns, workload } from "../../harness/index.ts";
 import { differentialSuite, observe } from "../differential.ts";
 import { traefikClass, traefikObject } from "../objects.ts";
 import { asTraefik, outcome, site, traefikIngress } from "./fixtures.ts";
@@ -41,6 +41,7 @@ const viaTransport = (name, spec, backend) => [
   site(name, { ...backend, serversTransport: name }),
 ];
 const ports = [{ port: web.port }];
+const external = (externalName) => service("external", { type: "ExternalName", externalName, ports });
 const options = {
   objects: [
     traefikClass,
@@ -53,15 +54,22 @@ const options = {
     service("native", { clusterIP: web.address, ports }),
     site("native", { name: "native", port: web.port, nativeLB: true }),
     site("podless", { name: "native", port: web.port }),
-    service("external", { type: "ExternalName", externalName: web.address, ports }),
     site("external", { name: "external", port: web.port }),
     site("renamed", { name: "external", port: web.port, passHostHeader: false }),
     site("unnamed"),
     site("named", "web", { entryPoints: ["web"] }),
     traefikIngress("ingress", { "ingress.test/": "web" }),
   ],
+  // Traefik cannot use the test's DNS server, and HAPTIC takes no literal loopback address.
+  hapticOnly: [external("web.example.test")],
+  traefikOnly: [external(web.address)],
   // Without its dialTimeout, a request for the stalled pod would outlast the test.
-  extraContext: { ...asTraefik, externalName: { allowLoopback: true }, timeouts: { connect: "1h" } },
+  extraContext: {
+    ...asTraefik,
+    nameservers: [await startDns()],
+    externalName: { allowLoopback: true },
+    timeouts: { connect: "1h" },
+  },
   settings: { entryPoints: { websecure: { asDefault: true } } },
   flags: ["--entryPoints.websecure.asDefault=true", "--providers.kubernetesCRD.allowExternalNameServices=true"],
 };
@@ -82,10 +90,12 @@ differentialSuite("Traefik's connections", options, (test) => {
     assert.equal(await same(over("native", "podless"), outcome), ["web", 503]));
 
   test("an ExternalName Service gets the client's host, or its own", async ({ same }) =>
-    assert.equal(await same(over("external", "renamed"), ({ echo }) => echo?.headers.host), [
-      "external.test",
-      `${web.address}:${web.port}`,
-    ]));
+    assert.equal(
+      await same(over("external", "renamed"), ({ echo }) =>
+        echo?.headers.host.replace("web.example.test", web.address),
+      ),
+      ["external.test", `${web.address}:${web.port}`],
+    ));
 
   test("disableHTTP2 keeps an HTTPS pod on HTTP/1.1", async ({ same }) =>
     assert.equal(await same(over("http2", "http1"), ({ body }) => body), ["2.0", "1.1"]));

@@ -40,6 +40,10 @@ const objects = [
     "many",
     times(isFullTier ? 20_000 : 8000, (index) => when(`Host('many${index}.test') && PathPrefix('/admin')`)),
   ),
+  ingressRoute(
+    "long",
+    times(480, (index) => when(`Host('long${index}.test') && Header('A', '${"a".repeat(2500)}')`)),
+  ),
   site("many500"),
   ingress("many", { "many7000.test/": "web" }),
   ingressRoute("shop", [
@@ -96,6 +100,7 @@ explainedSuite(
       }));
 
     test("an object with too many rules closes all of their hosts", async ({ proxy, rendered }) => {
+      await assertRoutes(proxy, { "long479.test/": 503 });
       for (const index of [0, 500, 7000, 7999]) await assertRoutes(proxy, { [`many${index}.test/admin`]: 503 });
       assert.match(
         eventsOf(rendered, "IngressRoute default/many"),

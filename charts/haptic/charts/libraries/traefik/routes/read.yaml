@@ -68,8 +68,8 @@ templateSnippets:
       {%%
         // Keeps an object within its work budget. Beyond that, it could not even close its hosts.
         const maxMatchers = 1000
-        // A rule that cannot be read counts by its length.
-        const bytesPerMatcher = 32
+        // A long rule counts by its length.
+        const bytesPerMatcher = 64
 
         type Rule struct { Position int; Field string; Spec any; Matches []RuleMatch }
 
@@ -116,11 +116,10 @@ templateSnippets:
           for position, spec := range specs {
             rule, text := Rule{position, sprintf("spec.routes[%d]", position), spec, nil}, tostring(spec.match)
             matches, count, problem := ReadMatches(text, UsesVersion2(object, spec), remaining)
-            if problem != "" {
-              count = max(count, 1 + min(len(text), MaxRuleBytes) / bytesPerMatcher)
-            }
+            count = max(count, 1, min(len(text), MaxRuleBytes) / bytesPerMatcher)
             if remaining -= count; remaining < 0 {
-              reportRule(object, sprintf("spec.routes has more than %d matchers. Split the object", maxMatchers))
+              const format = "spec.routes has more than %d kB of rules or %d matchers. Split the object"
+              reportRule(object, sprintf(format, maxMatchers * bytesPerMatcher / 1000, maxMatchers))
               unread := specs[position:] | map(each => tostring(each.match)) | join(" || ")
               read.ClosedHosts, read.IsTooLarge, closesAll = append(read.ClosedHosts, GuessHosts(unread)...), true, true
               break
