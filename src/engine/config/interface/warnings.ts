@@ -17,8 +17,7 @@ export function checkInternalNames(
     libraries.filter(hasIsolatedTests).flatMap(({ spec }) => Object.entries(spec.templateSnippets ?? {})),
   );
   if (bundled.size === 0) return [];
-  // The graph needs no snippets, because each call below passes the text to parse.
-  const graph = new SnippetGraph({});
+  const graph = new SnippetGraph(Object.fromEntries(bundled));
 
   function isInternal({ snippet, member }: Link): boolean {
     const original = bundled.get(snippet)?.template;
@@ -31,7 +30,10 @@ export function checkInternalNames(
     const links = graph.code(name, undefined, text).links.filter(isInternal);
     if (links.length === 0) return [];
     // Later versions work with copies of a released snippet, so a copy may use whatever its original uses.
-    const seen = new Set(graph.code(name, undefined, bundled.get(name)?.template ?? "").links.map(linkKey));
+    // That includes the original's internal helpers, into which the copied code may have moved since.
+    const original = graph.code(name, undefined, bundled.get(name)?.template ?? "");
+    const helpers = graph.reach(original.links.filter(isInternal), () => true);
+    const seen = new Set([original, ...helpers].flatMap((code) => code.links.map(linkKey)));
     // Adding to `seen` reports each name only once.
     return links.filter((link) => !seen.has(linkKey(link)) && seen.add(linkKey(link)));
   }
