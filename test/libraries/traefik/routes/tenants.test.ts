@@ -17,7 +17,8 @@ const BAD_RULES = {
   unclosed: ["PathPrefix('/admin'", /expected \) at the end/],
   operator: ["Path('/a') & Path('/b')", /expected && or \|\|/],
   matcher: ["Cookie('a')", /"cookie" does not exist/],
-  arguments: ["PathPrefix('/a', '/b')", /2 arguments instead of 1/],
+  arguments: ["PathPrefix('/a', '/b')", /2 arguments instead of 1.*syntax: v2/],
+  renamed: ["Headers('a', 'b')", /does not exist.*syntax: v2/],
   expression: ["PathRegexp('(')", /missing/],
   address: ["ClientIP('office')", /address or a CIDR/],
   newline: ["Path('/a\nb')", /control character/],
@@ -26,8 +27,28 @@ const BAD_RULES = {
   huge: [`Path('/${"a".repeat(200_000)}')`, /longer than 16384 bytes/],
 };
 
+/** The fields of a rule, those of the spec, and the Event. */
+const WRONG_TYPES = {
+  mapping: [{ middlewares: { name: "auth" } }, {}, "routes[0].middlewares must be a list of objects"],
+  names: [{ middlewares: ["auth"] }, {}, "routes[0].middlewares must be a list of objects"],
+  services: [{ services: ["web"] }, {}, "routes[0].services must be a list of objects"],
+  priority: [{ priority: "high" }, {}, "routes[0].priority must be a number"],
+  entry: [{}, { entryPoints: "web" }, "spec.entryPoints must be a list"],
+  tls: [{}, { tls: false }, "spec.tls must be an object"],
+  routes: [{}, { routes: when("Host('types.test') && Path('/routes')") }, "spec.routes must be a list of objects"],
+};
+
 const objects = [
   pods,
+  site("types"),
+  Object.entries(WRONG_TYPES).map(([name, [rule, spec]]) =>
+    ingressRoute(`type-${name}`, [when(`Host('types.test') && Path('/${name}')`, "web", rule)], spec),
+  ),
+  site("private", "web", { entryPoints: "internal" }),
+  site("flag", "web", { tls: true }),
+  site("option", "web", { tls: { options: "strict" } }),
+  streamRoute("mapping", when("HostSNI('db.test')", "web", { middlewares: { name: "office" } }), { passthrough: true }),
+  traefikIngress("yes", { "yes.test/": "web" }, { "router.tls": "yes" }),
   traefikClass,
   Object.entries(BAD_RULES).flatMap(([name, [text]]) => [
     site(name),
@@ -89,6 +110,19 @@ explainedSuite(
         assert.match(eventsOf(rendered, `IngressRoute default/bad-${name}`), message);
       });
     }
+
+    test("a field of the wrong type closes its rules, and the Event names it", async ({ proxy, rendered }) => {
+      for (const [name, [, , message]] of Object.entries(WRONG_TYPES)) {
+        await assertRoutes(proxy, { [`types.test/${name}`]: 503 });
+        assert.match(eventsOf(rendered, `IngressRoute default/type-${name}`), message);
+      }
+      await assertRoutes(proxy, { "types.test/": "web", "private.test/": "b/web" });
+      assert.match(eventsOf(rendered, "IngressRoute default/flag"), "spec.tls must be an object");
+      assert.match(eventsOf(rendered, "IngressRoute default/option"), "spec.tls.options must be an object");
+      assert.match(eventsOf(rendered, "IngressRouteTCP default/mapping"), "middlewares must be a list");
+      assert.match(eventsOf(rendered, "Ingress default/yes"), "router.tls must be true or false");
+      assert.match(eventsOf(rendered, "Ingress default/typo"), "router.middleware is unknown.");
+    });
 
     test("it closes its namespace's routes for that host, or else its object's hosts", ({ proxy }) =>
       assertRoutes(proxy, {

@@ -62,7 +62,8 @@ templateSnippets:
             if split(tuning, " ") contains name {
               ReportIgnored(object, location + "." + name)
             } else {
-              ReportClosed(object, "UnsupportedField", location + "." + name + " is not supported. Remove it")
+              const problem = " is not supported. Correct its name, or remove it"
+              ReportClosed(object, "UnsupportedField", location + "." + name + problem)
               isUnderstood = false
             }
           }

@@ -24,7 +24,7 @@ templateSnippets:
         }
         PublishClosedHosts(item, read.ClosedHosts)
         _ = render "traefik-view-inputs" inherit_context
-        PublishTLSInputs(view, OptionOfRoute(item, read.EntryPoints))
+        PublishTLSInputs(view, OptionOfRoute(read.Object, read.EntryPoints))
       -%%}
 
   routes-800-traefik-ingress-routes:
@@ -176,7 +176,7 @@ templateSnippets:
           own := readSettings(view, Layer{}, option)
           isOpen := not renderSubject.rejected and not read.IsTooLarge and checkSpec(object)
           for rule in read.Rules | reject(each => IsDashboard(object, each.Field, each.Spec.services)) {
-            publishRule(read, rule, own, option, isOpen)
+            publishRule(read, rule, own, option, isOpen and not rule.IsClosed)
           }
           if read.ClosedHosts {
             closeHosts(read)

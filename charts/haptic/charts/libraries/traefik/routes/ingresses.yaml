@@ -29,6 +29,18 @@ templateSnippets:
           return len(classes | filter(class => class.spec.controller == "traefik.io/ingress-controller")) > 0
         }
 
+        var describeInvalid = func(name string) string {
+          switch name {
+          case "router.tls":
+            return " must be true or false. Correct it"
+          case "router.priority":
+            return " must be a whole number. Correct it"
+          case "router.pathmatcher":
+            return " must be Path, PathPrefix or PathRegexp. Correct it"
+          }
+          return " is unknown. Correct its name"
+        }
+
         var ReadRouter = func(ingress any) IngressRouter {
           router, entryPoints, hasTLS, option := IngressRouter{PathType: "prefix"}, "", false, map[string]any{}
           pathTypes := map[string]string{"Path": "exact", "PathPrefix": "prefix", "PathRegexp": "regex"}
@@ -50,7 +62,7 @@ templateSnippets:
             case regex_search(name, `^router\.(tls\.(certresolver$|domains\.)|observability\.)`):
               ReportIgnored(ingress, key)
             case hasPrefix(name, "router."):
-              ReportClosed(ingress, "InvalidAnnotationValue", key + " is unknown or has an invalid value. Correct it")
+              ReportClosed(ingress, "InvalidAnnotationValue", key + describeInvalid(name))
               router.IsClosed = true
             default:
               recordEvent(ingress, "UnknownAnnotation", key + " is ignored on an Ingress, as it is by Traefik 3.")

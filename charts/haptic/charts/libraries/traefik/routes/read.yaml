@@ -65,13 +65,14 @@ templateSnippets:
       {%- import "util-traefik-ingress-view" for IngressView -%}
       {%- import "util-traefik-matches" for ReadMatches, RuleMatch -%}
       {%- import "util-traefik-parser" for GuessHosts, MaxRuleBytes -%}
+      {%- import "util-traefik-types" for CheckRuleTypes, CheckSpecTypes -%}
       {%%
         // Keeps an object within its work budget. Beyond that, it could not even close its hosts.
         const maxMatchers = 1000
         // A long rule counts by its length.
         const bytesPerMatcher = 64
 
-        type Rule struct { Position int; Field string; Spec any; Matches []RuleMatch }
+        type Rule struct { Position int; Field string; Spec any; Matches []RuleMatch; IsClosed bool }
 
         type IngressRoute struct {
           Object, View any
@@ -107,14 +108,15 @@ templateSnippets:
           return false
         }
 
-        var ReadIngressRoute = func(object any) IngressRoute {
+        var ReadIngressRoute = func(written any) IngressRoute {
+          object, isSpecValid := CheckSpecTypes(written)
           named, hasTLS := toStringSlice(object.spec.entryPoints), not isNil(object.spec.tls)
           read := IngressRoute{Object: object}
           read.EntryPoints = SelectEntryPoints(object, "spec.entryPoints", named, hasTLS)
           hosts, remaining, closesAll := []string{}, maxMatchers, false
           specs := toSlice(object.spec.routes) | filter(each => read.EntryPoints)
           for position, spec := range specs {
-            rule, text := Rule{position, sprintf("spec.routes[%d]", position), spec, nil}, tostring(spec.match)
+            rule, text := Rule{Position: position, Field: sprintf("spec.routes[%d]", position)}, tostring(spec.match)
             matches, count, problem := ReadMatches(text, UsesVersion2(object, spec), remaining)
             count = max(count, 1, min(len(text), MaxRuleBytes) / bytesPerMatcher)
             if remaining -= count; remaining < 0 {
@@ -124,6 +126,8 @@ templateSnippets:
               read.ClosedHosts, read.IsTooLarge, closesAll = append(read.ClosedHosts, GuessHosts(unread)...), true, true
               break
             } else if problem == "" {
+              checked, isRuleValid := CheckRuleTypes(object, rule.Field, spec)
+              rule.Spec, rule.IsClosed = checked, not (isSpecValid and isRuleValid)
               rule.Matches = matches | filter(match => CheckHost(object, rule.Field, match.Host))
               read.Rules = append(read.Rules, rule)
               hosts = append(hosts, rule.Matches | map(match => match.Host)...)

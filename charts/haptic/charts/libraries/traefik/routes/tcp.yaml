@@ -10,12 +10,15 @@ templateSnippets:
       {%- import "util-traefik-parser" for GuessHosts, ParseRule -%}
       {%- import "util-traefik-read" for ReportInvalidRule, UsesVersion2 -%}
       {%- import "util-traefik-tls-options" for OptionOfRoute, TLSOption -%}
+      {%- import "util-traefik-types" for CheckRuleTypes, CheckSpecTypes -%}
       {%%
         type StreamRule struct { Field string; Spec any; Hosts []string; IsClosed bool }
         type StreamRoute struct { Object, View any; Rules []StreamRule; Option TLSOption }
 
-        var readRule = func(object any, field string, spec any) StreamRule {
+        var readRule = func(object any, field string, written any, isSpecValid bool) StreamRule {
+          spec, isRuleValid := CheckRuleTypes(object, field, written)
           rule := StreamRule{Field: field, Spec: spec, Hosts: GuessHosts(spec.match) | filter(host => IsHostname(host))}
+          rule.IsClosed = not (isSpecValid and isRuleValid)
           alternatives, problem := ParseRule(spec.match, UsesVersion2(object, spec))
           if problem != "" {
             ReportInvalidRule(object, field, problem)
@@ -34,10 +37,11 @@ templateSnippets:
         }
 
         // The result has no rules if the object is not served.
-        var ReadStreamRoute = func(object any) StreamRoute {
-          if not IsSelected(object) {
+        var ReadStreamRoute = func(written any) StreamRoute {
+          if not IsSelected(written) {
             return StreamRoute{}
           }
+          object, isSpecValid := CheckSpecTypes(written)
           entryPoints := SelectEntryPoints(object, "spec.entryPoints", toStringSlice(object.spec.entryPoints), true)
           if not entryPoints {
             return StreamRoute{}
@@ -48,7 +52,7 @@ templateSnippets:
           }
           read := StreamRoute{Object: object}
           for position, spec := range toSlice(object.spec.routes) {
-            read.Rules = append(read.Rules, readRule(object, sprintf("spec.routes[%d]", position), spec))
+            read.Rules = append(read.Rules, readRule(object, sprintf("spec.routes[%d]", position), spec, isSpecValid))
           }
           read.View = IngressView(object, toStringSlice(unique(read.Rules | flat_map(rule => rule.Hosts))))
           if not object.spec.tls.passthrough {

@@ -48,6 +48,7 @@ templateSnippets:
 
         var matcherProblem = func(matcher Matcher) string {
           name, count := matcher.Name, len(matcher.Arguments)
+          const ofVersion2 = ". That is Traefik 2's form, which needs syntax: v2"
           expected := 1
           switch name {
           case "host", "hostregexp", "path", "pathprefix", "pathregexp", "method", "clientip":
@@ -55,10 +56,14 @@ templateSnippets:
             expected = 2
           case "query", "queryregexp":
             expected = max(1, min(count, 2))
+          case "headers", "headersregexp", "hostheader":
+            return "the matcher " + toJSON(name) + " does not exist" + ofVersion2
           default:
             return "the matcher " + toJSON(abbreviate(name, 40)) + " does not exist"
           }
-          if count != expected {
+          if expected == 1 and count > 1 and name != "pathregexp" {
+            return sprintf("the matcher %s has %d arguments instead of 1", name, count) + ofVersion2
+          } else if count != expected {
             return sprintf("the matcher %s has %d arguments instead of %d", name, count, expected)
           }
           last := matcher.Arguments[count - 1]
@@ -140,7 +145,7 @@ templateSnippets:
           alternatives, problem := ParseRule(rule, isVersion2)
           matchers := alternatives | flat_map(each => each)
           if problem == "" and len(matchers) > limit {
-            problem = "the object's rules have too many matchers"
+            problem = "the object's rules have too many matchers, so some must move to another object"
           }
           for i := 0; i < len(matchers) and problem == ""; i++ {
             problem = matcherProblem(matchers[i])
