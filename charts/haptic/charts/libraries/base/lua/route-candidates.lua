@@ -141,7 +141,7 @@ end
 
 -- An edit replaces a candidate with another, or with an entry of a path map, so a search that began before it may find
 -- neither. The replacement is there before the old entry goes. So this matcher starts over when it misses an entry.
-function R.restarting(match)
+local function with_restarts(match)
   return function(query)
     for _ = 1, MAX_SEARCHES do
       local route = match(query)
@@ -174,7 +174,13 @@ function R.find_candidate(query, key, accepts)
 end
 
 -- txn.path_match names an error backend until the matcher has finished.
-function R.register_matcher(name, match)
+function R.register_matcher(name, match_once)
+  local match = with_restarts(match_once)
+  -- Steps call matchers too, for other readings of a path and after a rewrite.
+  for key, matcher in pairs(R.matchers or {}) do
+    if matcher == match_once then R.matchers[key] = match end
+  end
+  if R.match_path == match_once then R.match_path = match end
   core.register_action(name, { "http-req" }, function(txn)
     local route
     local failure = R.catch(function() route = match(R.new_query(txn)) end)

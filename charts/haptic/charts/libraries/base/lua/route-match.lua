@@ -32,7 +32,7 @@ local function match_scope(query, scope)
 end
 
 -- The host's own paths come first, then those of its wildcard, then rules without a host.
-local function match_path(query)
+function R.match_path(query)
   local own = query.txn:get_var("txn.host_match")
   local wildcard = hosts:lookup((query.txn:get_var("txn.host") or ""):match("^[^.]*(.*)"))
   return own and match_scope(query, own)
@@ -40,6 +40,5 @@ local function match_path(query)
     or match_scope(query, "")
 end
 
-R.match_path = R.restarting(match_path)
 R.matchers = { paths = R.match_path }
 R.register_matcher("route_match", R.match_path)

@@ -53,11 +53,10 @@ local function match_announced(query, method, own)
 end
 
 -- A rule that names the method OPTIONS keeps its preflights.
-local function match_with_preflight(query)
+function R.matchers.gateway(query)
   local route = match_request(query)
   local method = not query.matched_method and R.preflight_method(query.txn)
   return method and match_announced(query, method, route) or route
 end
 
-R.matchers.gateway = R.restarting(match_with_preflight)
 R.register_matcher("gateway_match", R.matchers.gateway)

@@ -280,6 +280,6 @@ templateSnippets:
           tcp-request content set-var(txn.backend_name) var(txn.host),{{ lookup }}
           tcp-request content set-var(txn.backend_name,ifnotset) var(txn.host),regsub(^[^.]+,*),{{ lookup }}
       {{ render "traefik-certificate-acl" -}}
-          tcp-request content reject if { var(txn.haptic_stream),field(4,:) -m sub ,strict-sni, } !sni_has_certificate
+          tcp-request content reject if { var(txn.haptic_stream),field(4,:) -m sub ,strict-sni, } !haptic_known_sni
           use_backend %[var(txn.backend_name)]
       {% end %}

@@ -94,10 +94,10 @@ templateSnippets:
       {% import "util-optional-maps" for MapPath %}
       {% import "util-traefik-differences" for IsAccepted %}
       {% if IsAccepted("sniStrict") %}
-          acl sni_has_certificate always_true
+          acl haptic_known_sni always_true
       {% else %}
-          acl sni_has_certificate ssl_fc_sni,lower,map_str({{ MapPath("tls-names") }}) -m found
-          acl sni_has_certificate ssl_fc_sni,lower,regsub(^[^.]+,*),map_str({{ MapPath("tls-names") }}) -m found
+          acl haptic_known_sni ssl_fc_sni,lower,map_str({{ MapPath("tls-names") }}) -m found
+          acl haptic_known_sni ssl_fc_sni,lower,regsub(^[^.]+,*),map_str({{ MapPath("tls-names") }}) -m found
       {% end %}
 
   frontend-filters-090-traefik-tls:
@@ -105,13 +105,13 @@ templateSnippets:
       {% import "util-optional-maps" for MapPath %}
       {% import "util-reason" for Reason %}
           # A TLSOption holds for a request even if its handshake had other settings.
-          acl sni_is_host ssl_fc_sni,lower,strcmp(txn.host) eq 0
-          acl other_handshake ssl_fc_has_sni,not -m bool
-          acl other_handshake ssl_fc_sni,lower,strcmp(txn.host),bool -m bool
-          acl other_handshake var(txn.route_flags) -m sub ,any-host,
+          acl haptic_sni_is_host ssl_fc_sni,lower,strcmp(txn.host) eq 0
+          acl haptic_other_tls ssl_fc_has_sni,not -m bool
+          acl haptic_other_tls ssl_fc_sni,lower,strcmp(txn.host),bool -m bool
+          acl haptic_other_tls var(txn.route_flags) -m sub ,any-host,
       {{ render "traefik-certificate-acl" -}}
           {% const cipherKey = "var(txn.route_flags),param(ciphers,','),concat(/cipher/,txn.haptic_cipher)" %}
-          acl listed_cipher "{{ cipherKey }},map_str({{ MapPath("annotation-data") }})" -m found
+          acl haptic_listed_cipher "{{ cipherKey }},map_str({{ MapPath("annotation-data") }})" -m found
           http-request set-var(txn.haptic_cipher) ssl_fc_cipher if { var(txn.route_flags) -m sub ,ciphers= }
       {%%
         refuse := func(flag string, condition string) string {
@@ -125,12 +125,12 @@ templateSnippets:
             show refuse("min-" + version + ",", "{ ssl_fc_protocol " + join(older, " ") + " }")
           }
           if newer := protocols[minor + 1:]; newer and version >= lowest {
-            show refuse("max-" + version + ",", "other_handshake { ssl_fc_protocol " + join(newer, " ") + " }")
+            show refuse("max-" + version + ",", "haptic_other_tls { ssl_fc_protocol " + join(newer, " ") + " }")
           }
         }
-        show refuse("ciphers=", "other_handshake !{ ssl_fc_protocol TLSv1.3 } !listed_cipher")
-        show refuse("no-h2,", "{ fc_http_major 2 } other_handshake")
+        show refuse("ciphers=", "haptic_other_tls !{ ssl_fc_protocol TLSv1.3 } !haptic_listed_cipher")
+        show refuse("no-h2,", "{ fc_http_major 2 } haptic_other_tls")
         show refuse("no-h2,", "{ fc_http_major 2 } !{ ssl_fc_alpn h2 }")
-        show refuse("strict-sni,", "!sni_is_host")
-        show refuse("strict-sni,", "!sni_has_certificate")
+        show refuse("strict-sni,", "!haptic_sni_is_host")
+        show refuse("strict-sni,", "!haptic_known_sni")
       %%}
