@@ -2,14 +2,12 @@
 import { lookup } from "node:dns/promises";
 import type { Socket } from "node:net";
 import { Redis, type RedisOptions } from "iovalkey";
+import { ANY_ADDRESS_FAMILY } from "../../common/valkey.ts";
 
 export interface Address {
   readonly host: string;
   readonly port: number;
 }
-
-/** Resolves names to IPv4 and IPv6 addresses. The Valkey client's default is IPv4 alone. */
-export const ANY_FAMILY = 0;
 
 const RESUBSCRIBE_MS = 1_000;
 
@@ -25,7 +23,7 @@ export function watchFailovers(
     const subscriber = new Redis({
       ...sentinel,
       ...(sentinelPassword && { password: sentinelPassword }),
-      family: ANY_FAMILY,
+      ...ANY_ADDRESS_FAMILY,
       enableReadyCheck: false,
       autoResubscribe: false,
       keepAlive: 10_000,

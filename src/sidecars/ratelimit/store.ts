@@ -10,7 +10,8 @@ import { createActor, fromPromise } from "xstate";
 import { exponentialBackoff } from "../../common/backoff.ts";
 import { rateLimitStoreMachine } from "../../../machines/ratelimit/rateLimitStore.ts";
 import type { Limit, TakeTokens } from "./buckets.ts";
-import { type Address, ANY_FAMILY, isConnectedTo, watchFailovers } from "./sentinel.ts";
+import { ANY_ADDRESS_FAMILY } from "../../common/valkey.ts";
+import { type Address, isConnectedTo, watchFailovers } from "./sentinel.ts";
 
 export interface StoreOptions {
   readonly connection: Pick<
@@ -75,7 +76,7 @@ export function openStore(options: StoreOptions): { take: TakeTokens; close(): v
     const created = new Redis({
       ...server,
       ...(ca && { tls: { ...server.tls, ca, allowPartialTrustChain: true } }),
-      family: ANY_FAMILY,
+      ...ANY_ADDRESS_FAMILY,
       lazyConnect: true,
       enableOfflineQueue: false,
       retryStrategy: () => null,

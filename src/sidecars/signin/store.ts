@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { Redis, type RedisOptions } from "iovalkey";
 import { LRUCache } from "lru-cache";
 import type { Logger } from "pino";
+import { ANY_ADDRESS_FAMILY } from "../../common/valkey.ts";
 
 const MAX_LOCAL_BYTES = 32 << 20;
 const COMMAND_TIMEOUT_MS = 300;
@@ -18,8 +19,7 @@ function connect({ connection, caFile }: ValkeyOptions): Redis {
     ...connection,
     ...(ca && { tls: { ...connection.tls, ca, allowPartialTrustChain: true } }),
     keyPrefix: "haptic:sign-in:",
-    // IPv4 or IPv6.
-    family: 0,
+    ...ANY_ADDRESS_FAMILY,
     enableOfflineQueue: false,
     autoResendUnfulfilledCommands: false,
     commandTimeout: COMMAND_TIMEOUT_MS,
