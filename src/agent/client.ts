@@ -140,7 +140,8 @@ export function createAgentClient(options: AgentClientOptions): AgentClient {
     signal: AbortSignal | undefined,
   ): Promise<Reply> => {
     let status = 0;
-    const headers: Record<string, string> = body === undefined ? {} : { "content-type": contentType };
+    const headers: Record<string, string> = { "user-agent": "haptic" };
+    if (body !== undefined) headers["content-type"] = contentType;
     if (basic !== undefined) headers["authorization"] = authorizationOf(basic(), options.url);
     try {
       const response = await currentPool().request({

@@ -1,7 +1,7 @@
 /** Verifies access tokens, which is where some providers put a user's roles. */
 import { createLocalJWKSet, decodeJwt, errors, type JSONWebKeySet, type JWTPayload, jwtVerify } from "jose";
 import { LRUCache } from "lru-cache";
-import { ProviderUnavailableError } from "./failures.ts";
+import { describeFailure, ProviderUnavailableError } from "./failures.ts";
 
 const KEYS_MS = 300_000;
 const UNKNOWN_KEY_MS = 30_000;
@@ -31,12 +31,27 @@ function isIssuedTo(claims: JWTPayload, clientId: string): boolean {
   return clients.length > 0 && clients.every((client) => client === clientId);
 }
 
+class NoKeySetError extends Error {}
+
+async function readKeys(response: Response): Promise<KeySet> {
+  try {
+    return createLocalJWKSet((await response.json()) as JSONWebKeySet);
+  } catch {
+    throw new NoKeySetError(`HTTP status ${response.status} without a key set`);
+  }
+}
+
 /** Holds the keys of one provider. */
 export class AccessTokenVerifier {
   readonly #downloads = new LRUCache<"current" | "forUnknownKey", Promise<KeySet>>({ max: 2, ttl: KEYS_MS });
+  readonly #reportFailedDownload: (reason: string) => void;
+
+  constructor(reportFailedDownload: (reason: string) => void) {
+    this.#reportFailedDownload = reportFailedDownload;
+  }
 
   /** Returns undefined for a token that is not valid for this client and user. */
-  async verify(token: string, expected: Expected, download: () => Promise<unknown>): Promise<JWTPayload | undefined> {
+  async verify(token: string, expected: Expected, download: () => Promise<Response>): Promise<JWTPayload | undefined> {
     const { issuer, subject, clientId } = expected;
     const findKey = async (...args: Parameters<KeySet>): ReturnType<KeySet> => {
       const keys = await (this.#downloads.get("current") ?? this.#download(download));
@@ -56,10 +71,13 @@ export class AccessTokenVerifier {
     }
   }
 
-  #download(download: () => Promise<unknown>): Promise<KeySet> {
-    const keys = download().then((document) => createLocalJWKSet(document as JSONWebKeySet));
+  #download(download: () => Promise<Response>): Promise<KeySet> {
+    const keys = download().then(readKeys);
     this.#downloads.set("current", keys);
-    keys.catch(() => this.#downloads.delete("current"));
+    keys.catch((error: unknown) => {
+      this.#downloads.delete("current");
+      this.#reportFailedDownload(error instanceof NoKeySetError ? error.message : describeFailure(error));
+    });
     return keys;
   }
 }

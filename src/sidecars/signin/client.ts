@@ -70,8 +70,8 @@ export class ProviderClient {
     if (url === undefined || (!url.startsWith("https:") && extensionsFor(this.#settings).length === 0)) {
       return undefined;
     }
-    const download = async (): Promise<unknown> =>
-      (await this.#fetch(url, { method: "GET", headers: {}, body: undefined, redirect: "manual" })).json();
+    const download = (): Promise<Response> =>
+      this.#fetch(url, { method: "GET", headers: {}, body: undefined, redirect: "manual" });
     return this.#verifier.verify(
       token,
       { issuer: this.#issuers, subject, clientId: this.#settings.clientId },

@@ -16,6 +16,8 @@ import type { Settings } from "./request.ts";
 const MAX_PROVIDERS = 256;
 const MAX_CALLS_PER_CLIENT = 64;
 const MAX_RESPONSE_BYTES = 1 << 20;
+/** Some firewalls reject requests without one. */
+const USER_AGENT = "haptic";
 
 interface ProviderOptions {
   /** For all calls that one request causes. */
@@ -49,7 +51,14 @@ export class Providers {
     memoMethod: (_key, _stale, { context }) => {
       const dispatcher = createDispatcher(context);
       const actor = this.#startActor(context, dispatcher);
-      return { issuer: context.issuer, actor, dispatcher, verifier: new AccessTokenVerifier() };
+      const { issuer } = context;
+      const verifier = new AccessTokenVerifier((reason) =>
+        this.#options.log.warn(
+          { event: "sign_in_keys_unavailable", issuer, reason },
+          "Cannot download the provider's keys, so roles in access tokens do not count. Check access to its jwks_uri",
+        ),
+      );
+      return { issuer, actor, dispatcher, verifier };
     },
     dispose: ({ issuer, actor, dispatcher }) => {
       actor.stop();
@@ -102,7 +111,12 @@ export class Providers {
       try {
         // Unlike fetch, request does not decompress, which would escape the size limit. It follows no redirect.
         const form = body instanceof URLSearchParams ? body.toString() : null;
-        const response = await request(url, { ...options, method, headers, body: form });
+        const response = await request(url, {
+          ...options,
+          method,
+          headers: { ...headers, "user-agent": USER_AGENT },
+          body: form,
+        });
         const status = response.statusCode;
         const text = await response.body.text();
         if (status >= 500 || status === 429) throw new ProviderUnavailableError(`HTTP status ${status}`);

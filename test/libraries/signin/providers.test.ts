@@ -147,7 +147,27 @@ test("a provider with several tenants admits only the listed ones", async () => 
   }
 });
 
+test("the download of keys has a User-Agent, and a rejected one is logged", async () => {
+  const token = await signToken({
+    iss: provider.issuer,
+    sub: "alice",
+    azp: "portal",
+    realm_access: { roles: ["staff"] },
+  });
+  const userAgents = [];
+  provider.editResponse = (context) => {
+    if (context.path === "/token") context.body.access_token = token;
+    if (context.path !== "/jwks") return;
+    userAgents.push(context.get("user-agent"));
+    Object.assign(context, { status: 403, body: "Blocked" });
+  };
+  assert.is((await visit("roles", "staff")).outcome, 403);
+  assert.equal([...new Set(userAgents)], ["haptic"]);
+  assert.match(pods.log, /sign_in_keys_unavailable.*HTTP status 403/);
+});
+
 test("roles come from an access token only if the provider signed it for this client and user", async () => {
+  const earlierDownloads = provider.count("/jwks");
   const valid = { iss: provider.issuer, sub: "alice", azp: "portal", exp: 4e9, realm_access: { roles: ["staff"] } };
   const { privateKey } = generateKeyPairSync("rsa", { modulusLength: 2_048 });
   for (const [changes, outcome, ...signer] of [
@@ -166,7 +186,7 @@ test("roles come from an access token only if the provider signed it for this cl
     provider.editResponse = ({ path, body }) => path === "/token" && (body.access_token = token);
     assert.is((await visit("roles", "staff")).outcome, outcome, JSON.stringify(changes));
   }
-  assert.is(provider.count("/jwks"), 2);
+  assert.is(provider.count("/jwks") - earlierDownloads, 2);
   assert.match(pods.log, "the claim realm_access.roles is absent");
 });
 
