@@ -100,7 +100,10 @@ async function authorizeWithProvider(authProvider: object): Promise<string | und
   );
   const headers: Record<string, string> = {};
   await config.applyToHTTPSOptions({ headers } satisfies RequestOptions).catch((cause: unknown) => {
-    throw new KubeConfigError("the kubeconfig's auth-provider failed", { cause, hint: "log in again" });
+    // client-node cannot refresh an OIDC token. kubectl can, and stores the new one in the kubeconfig.
+    const hint =
+      "if its token has expired, any kubectl command that reaches the cluster refreshes it, such as `kubectl version`";
+    throw new KubeConfigError("the kubeconfig's auth-provider failed", { cause, hint });
   });
   return headers["Authorization"];
 }

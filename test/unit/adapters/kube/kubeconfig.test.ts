@@ -62,6 +62,18 @@ test("a kubeconfig's tokenFile, impersonation and auth-provider settings are sen
   assert.equal(await headersOf({ "auth-provider": provider }), { authorization: "Bearer provided" });
 });
 
+test("the error for an expired OIDC token says that kubectl refreshes it", async () => {
+  const config = {
+    "id-token": `e30.${Buffer.from('{"exp":1}').toString("base64url")}.signature`,
+    "refresh-token": "refresh",
+    "client-id": "kubernetes",
+    "client-secret": "secret",
+    "idp-issuer-url": server.url,
+  };
+  const { hint } = await headersOf({ "auth-provider": { name: "oidc", config } }).catch((error) => error);
+  assert.match(hint, /any kubectl command .* refreshes it/);
+});
+
 test("an exec credential plugin is found relative to the kubeconfig and gets KUBERNETES_EXEC_INFO", async () => {
   const { authorization } = await headersOf(
     plugin(`printf '{"status":{"token":"%s"}}' "$(echo "$KUBERNETES_EXEC_INFO" | base64 -w0)"`),
