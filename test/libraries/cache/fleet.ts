@@ -96,7 +96,8 @@ async function startFleet(version, objects, options) {
     };
     const start = (token = TOKEN) => {
       const env = { LISTEN: `${address}:${SHARD_PORT}`, ORIGIN_HOST: block.api, ORIGIN_PORT, MALLOC: malloc };
-      child = spawn("sh", [START], {
+      // containerd 2 starts containers with this limit.
+      child = spawn("sh", ["-c", 'ulimit -Sn 1024 && exec sh "$0"', START], {
         cwd: mkdtempSync(join(folder, "pod-")),
         env: { ...varnishEnvironment(), ...env, HAPTIC_CACHE_TOKEN: token },
       });

@@ -3,6 +3,9 @@
 set -eu
 : "${HAPTIC_CACHE_TOKEN:?is empty. Put a random value into the key token of the cache Secret}"
 
+# Each miss takes two sockets, and containerd 2 sets a soft limit of 1,024 open files.
+[ "$(ulimit -Sn)" -ge 131072 ] || ulimit -Sn 131072 2>/dev/null || ulimit -Sn "$(ulimit -Hn)"
+
 # Varnish exits if the name does not resolve, and Kubernetes would delay each restart further.
 case $ORIGIN_HOST in *.svc)
   while command -v getent >/dev/null && ! getent hosts "$ORIGIN_HOST" >/dev/null; do
