@@ -13,6 +13,7 @@ import { connect as connectTls, createSecureContext, type TLSSocket } from "node
 import { ConfigError } from "../../common/errors.ts";
 import { claimScratch, haproxyEnvironment, parseCheckResult } from "../../adapters/haproxy/index.ts";
 import { joinBlocks, type RenderPlan } from "../../engine/plan/index.ts";
+import { CUSTOM_METHOD_RULES, restoreMethod } from "./custom-methods.ts";
 import { type Bind, isolateConfig, type IsolatedConfig, PROBE_FILE, STUB_HEADERS, STUB_SOCKET } from "./isolate.ts";
 import { type VARIABLES, withoutNativeRules } from "./isolate.ts";
 import { type Certificate, replaceKeys } from "./keys.ts";
@@ -92,7 +93,13 @@ const ADMIN_SOCKET = "admin.sock";
 function withPods(config: string): string {
   const rule = `http-request set-header ${BACKEND_HEADER} "%[be_name] %[cur_server_timeout] %[cur_tunnel_timeout] %[var(txn.route_flags)]"`;
   const admin = `global\n  stats socket unix@${ADMIN_SOCKET} level admin\n`;
-  return admin + config.replaceAll(new RegExp(`^(server \\S+ unix@)${STUB_SOCKET}`, "gm"), `${rule}\n$1${PODS_SOCKET}`);
+  return (
+    admin +
+    config.replaceAll(
+      new RegExp(`^(server \\S+ unix@)${STUB_SOCKET}`, "gm"),
+      `${rule}\n${CUSTOM_METHOD_RULES}\n$1${PODS_SOCKET}`,
+    )
+  );
 }
 
 const RESPONSE_TIMEOUT_MS = 20_000;
@@ -217,7 +224,10 @@ export async function startSandbox(
     writeFileSync(join(directory, path), content, { mode: 0o600 });
   }
   const pods =
-    instruments && createServer({ maxHeaderSize: 1 << 17 }, instruments.pods).listen(join(directory, PODS_SOCKET));
+    instruments &&
+    createServer({ maxHeaderSize: 1 << 17 }, instruments.pods)
+      .prependListener("request", restoreMethod)
+      .listen(join(directory, PODS_SOCKET));
   const child = spawn(binary, ["-db", "-f", "haproxy.cfg"], {
     cwd: directory,
     stdio: ["ignore", "pipe", "pipe"],

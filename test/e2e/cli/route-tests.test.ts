@@ -55,6 +55,8 @@ const tests = [
   check("secure", "https://secure.test", { backend: "web" }),
   check("api", "http://api.test", { backend: "api" }),
   check("api with TLS", "https://api.test", { backend: "api" }),
+  check("LIST", "https://secure.test", { backend: "web" }, { method: "LIST" }),
+  check("LIST on a Gateway", "http://api.test", { status: 200 }, { method: "LIST" }),
   check("unknown", "unknown.test", { status: 404 }),
   check("native", "native.test", { status: 200 }),
   check("pg", "tcp://db:5432", { backend: "pg" }),
@@ -108,6 +110,8 @@ test("requests pass through an assumed Gateway, certificate and Service, which a
   assertPassed("secure", "api", "api with TLS");
   assert.match(err, /assuming the Gateway default\/edge[^]*default\/issued-later[^]*left out: .*tests\.yaml/);
 });
+
+test("a request with a custom method reaches the pod", () => assertPassed("LIST", "LIST on a Gateway"));
 
 test("a host of an unknown class is not judged", () => {
   assert.match(resultOf("unknown").error, /^not judged: Ingress default\/unknown .* hpatic is unknown/);
