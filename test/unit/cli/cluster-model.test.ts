@@ -52,6 +52,23 @@ test("every kind of workload gives its Service a pod on the container's port", a
   }
 });
 
+test("a Service can select pods by the labels that Kubernetes adds", async () => {
+  const POD_NAME = "statefulset.kubernetes.io/pod-name";
+  for (const [kind, selector, ports, start = 0] of [
+    ["StatefulSet", { [POD_NAME]: "web-1" }, [3000]],
+    ["StatefulSet", { [POD_NAME]: "web-2" }, []],
+    ["StatefulSet", { [POD_NAME]: "web-2" }, [3000], 1],
+    ["StatefulSet", { [POD_NAME]: "other-0" }, []],
+    ["StatefulSet", { app: "web", "apps.kubernetes.io/pod-index": "0" }, [3000]],
+    ["Deployment", { [POD_NAME]: "web-0" }, []],
+    ["Job", { "job-name": "web" }, [3000]],
+  ]) {
+    const owner = workload(kind, { template: pod(), replicas: 2, ordinals: { start } });
+    const result = await model(shop, service("web", { ...web.spec, selector }), owner);
+    assert.deepEqual(portsOf(result), ports, JSON.stringify([kind, selector]));
+  }
+});
+
 test("a Service that would have no pod in a cluster gets none, and the reason is given", async () => {
   for (const [spec, reason] of [
     [{ template: pod("wbe") }, /selector matches no workload/],

@@ -5,7 +5,7 @@
  */
 import { setImmediate } from "node:timers/promises";
 import { DevClusterError, messageOf } from "../../../common/errors.ts";
-import { podsOf, resolveTargetPort, selects, type WorkloadPods } from "../../../common/workloads.ts";
+import { labelsOfReplica, podsOf, resolveTargetPort, selects, type WorkloadPods } from "../../../common/workloads.ts";
 import type { ApiObject, EmbeddedApi } from "../api/index.ts";
 import { displayName } from "../console/object-names.ts";
 import type { AddressBlock } from "../host/addresses.ts";
@@ -20,6 +20,7 @@ interface RunningPod {
   readonly template: WorkloadPods;
   /** The pod is replaced when this changes. */
   readonly revision: string;
+  readonly replica: number;
   readonly backend: EchoBackend;
   /** The port that the backend listens on, by container port. */
   readonly ports: Map<number, number>;
@@ -147,21 +148,24 @@ export class Workloads {
   async #scale(owner: ApiObject, template: WorkloadPods): Promise<void> {
     const revision = JSON.stringify(owner.kind === "Pod" ? template.labels : template.template);
     const serving = this.#listServing(owner);
-    const kept = serving.filter((pod) => pod.revision === revision).slice(0, template.replicas);
+    const kept = serving.filter((pod) => pod.revision === revision && pod.replica < template.replicas);
     const missing = template.replicas - kept.length;
     if (missing > this.#deps.addresses.countFree()) {
       throw new DevClusterError(`too few addresses are free for ${template.replicas} replicas; reduce the replicas`);
     }
     // New pods start before old ones terminate.
-    for (let started = 0; started < missing; started++) await this.#start(owner, template, revision);
+    for (let replica = 0; replica < template.replicas; replica++) {
+      if (kept.some((pod) => pod.replica === replica)) continue;
+      await this.#start(owner, { ...template, labels: labelsOfReplica(template, replica) }, revision, replica);
+    }
     for (const pod of serving) if (!kept.includes(pod)) this.#terminate(pod);
   }
 
-  async #start(owner: ApiObject, template: WorkloadPods, revision: string): Promise<void> {
+  async #start(owner: ApiObject, template: WorkloadPods, revision: string, replica: number): Promise<void> {
     const { api, addresses, node, now } = this.#deps;
     const object = owner.kind === "Pod" ? owner : api.objects.create(buildPod(owner, template, ++this.#serial, node));
     const backend = await startSample({ name: object.metadata.name, address: addresses.take(), ports: [] });
-    const pod: RunningPod = { object, owner, template, revision, backend, ports: new Map(), state: "serving" };
+    const pod: RunningPod = { object, owner, template, revision, replica, backend, ports: new Map(), state: "serving" };
     this.#pods.add(pod);
     const declared = template.ports.map(({ containerPort }) => containerPort);
     for (const port of declared.length > 0 ? declared : [DEFAULT_PORT]) await this.#listen(pod, port);

@@ -1,5 +1,5 @@
 /** Finds mistakes in the files that a stand-in would hide. */
-import { podsOf, selects } from "../../../common/workloads.ts";
+import { podsOf, selectsWorkload } from "../../../common/workloads.ts";
 import type { KubeObject } from "../../../engine/stores/index.ts";
 import { isService } from "./pods.ts";
 import { describeObject, integerAt, keyOf, listCertificates, stringsAt, valuesAt } from "./references.ts";
@@ -19,7 +19,7 @@ function listUndeclaredPorts(objects: readonly KubeObject[]): Mistake[] {
     const pods = (workloads.get(service.metadata.namespace) ?? []).map((each) => podsOf(each)!);
     const declared = new Set(
       pods
-        .filter(({ labels }) => selects(selector, labels))
+        .filter((each) => selectsWorkload(selector, each))
         .flatMap(({ ports }) => ports.map((each) => each.containerPort)),
     );
     return valuesAt(service.spec, "ports")

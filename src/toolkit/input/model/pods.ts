@@ -1,5 +1,5 @@
 /** Decides which Services get a stand-in pod. */
-import { podsOf, resolveTargetPort, selects, type WorkloadPods } from "../../../common/workloads.ts";
+import { podsOf, resolveTargetPort, selectsWorkload, type WorkloadPods } from "../../../common/workloads.ts";
 import type { KubeObject } from "../../../engine/stores/index.ts";
 import { describeObject, integerAt, keyOf, stringsAt, valuesAt } from "./references.ts";
 import { createSlice, SERVICE_LABEL, type SlicePort } from "./stand-ins.ts";
@@ -64,7 +64,7 @@ export function assumePods(objects: readonly KubeObject[], { history, assumed, i
     if (withSlices.has(key) || stringsAt(service.spec, "type").includes("ExternalName")) continue;
     const [selector = {}] = valuesAt(service.spec, "selector");
     const hasSelector = Object.keys(selector as object).length > 0;
-    const selected = (workloads.get(namespace) ?? []).filter(({ labels }) => selects(selector, labels));
+    const selected = (workloads.get(namespace) ?? []).filter((pods) => selectsWorkload(selector, pods));
     const running = selected.filter(({ replicas }) => replicas > 0);
     const runsElsewhere = assumed.has(service) || (hasSelector && !described.has(namespace));
     for (const { object } of selected) used.add(describeObject(object));

@@ -280,4 +280,13 @@ test("--local serves one port of a Service from a program that starts later, and
   await close();
 });
 
+test("a Service selects one pod of a StatefulSet by its name", async () => {
+  const { api, ask, close } = await cluster();
+  const selector = { "statefulset.kubernetes.io/pod-name": "web-1" };
+  api.objects.create({ ...service, spec: { ...service.spec, selector } });
+  api.objects.create({ ...deployment(3), kind: "StatefulSet" });
+  assert.is((await ask("web")).length, 1);
+  await close();
+});
+
 test.run();
