@@ -24,6 +24,7 @@ const strip = (...prefixes) => ({ stripPrefix: { prefixes } });
 const replacing = (regex, replacement) => ({ replacePathRegex: { regex, replacement } });
 const REWRITES = {
   strip: strip("/other", "/api", "/api/orders"),
+  pattern: { stripPrefixRegex: { regex: ["orders", "/none|/a[a-z ]+", "^/api/orders"] } },
   slash: [{ stripPrefix: { prefixes: ["/api/", "/a b"], forceSlash: true } }, { addPrefix: { prefix: "/v1" } }],
   twice: [strip("/api"), strip("/orders"), { addPrefix: { prefix: "/v1" } }],
   add: { addPrefix: { prefix: "v1/$host" } },

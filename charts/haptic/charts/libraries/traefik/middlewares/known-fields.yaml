@@ -73,3 +73,4 @@ templatingSettings:
       replacePath: {path: text}
       replacePathRegex: {regex: text, replacement: text}
       stripPrefix: {prefixes: list, forceSlash: bool}
+      stripPrefixRegex: {regex: list}

@@ -58,7 +58,7 @@ templateSnippets:
 
         var translate = func(m Middleware, object any, settings any) {
           switch m.kind {
-          case "addPrefix", "stripPrefix", "replacePath", "replacePathRegex":
+          case "addPrefix", "stripPrefix", "stripPrefixRegex", "replacePath", "replacePathRegex":
             ReadRewrite(m, settings)
           case "redirectScheme", "redirectRegex":
             ReadRedirect(m, settings)

@@ -21,6 +21,11 @@ templatingSettings:
         label: rewrite
         fields: prefixes keeps_slash:bool
         public: prefixes
+      strip_pattern:
+        doc: Removes the start of the path that the first of several regular expressions matches
+        label: rewrite
+        fields: "patterns:rest"
+        public: patterns
       replace_path:
         doc: "Replaces the path, or each match of a regular expression in it"
         label: rewrite

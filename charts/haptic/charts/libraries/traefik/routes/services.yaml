@@ -120,6 +120,10 @@ templateSnippets:
           if namespace == "" {
             return RuleTarget{}
           }
+          if port == "" {
+            ReportClosed(view, "ServicePortNotFound", service.Field + ".port is missing. Name a port of the Service")
+            return RuleTarget{}
+          }
           path := PathTo(service.Spec)
           use := map[string]any{"object": view, "from": service.From, "field": service.Field, "spec": service.Spec}
           options = merge(options, map[string]any{"traefikService": use})

@@ -45,6 +45,18 @@ function request.strip_prefix(context, step)
   end
 end
 
+function request.strip_pattern(context, step)
+  local decoded = R.decode(path_to_rewrite(context.txn))
+  for _, pattern in ipairs(step.patterns) do
+    local groups = R.captures(context, pattern, decoded)
+    if groups and groups[1] ~= "" then
+      -- The prefix goes into a header.
+      if groups[1]:find("%c") then return { status = 400 } end
+      return request.strip_prefix(context, { prefixes = R.encode(groups[1]), keeps_slash = true })
+    end
+  end
+end
+
 -- Returns the groups of the first match after `offset` bytes, and the offset of its end. groups[2] is the match.
 local function find_match(context, pattern, subject, offset)
   -- The subject keeps one earlier byte, so that ^ and \b see that this is not its start.

@@ -70,6 +70,13 @@ templateSnippets:
           case "stripPrefix":
             prefixes := toSlice(settings.prefixes) | map(each => encodePrefix(each))
             m.steps = Filter("strip_prefix", join(prefixes, " "), settings.forceSlash)
+          case "stripPrefixRegex":
+            patterns := []any{}
+            for regex in toSlice(settings.regex) {
+              pattern, _ := readSubstitution(m, map[string]any{"regex": regex})
+              patterns = append(patterns, pattern)
+            }
+            m.steps = Filter("strip_pattern", patterns...)
           case "replacePath":
             m.steps = Filter("replace_path", "", settings.path)
           case "replacePathRegex":
