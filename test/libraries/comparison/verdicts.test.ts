@@ -143,6 +143,28 @@ const cases = {
     "",
   ],
   "a rewrite gets another target": [(isNew) => withRules(rewrite("/api", prefix(isNew ? "/v2" : "/v1"))), ""],
+  "a rewrite next to another application gets another target": [
+    (isNew) => withRules(rule("/", "blog"), rewrite("/api", prefix(isNew ? "/v2" : "/v1"))),
+    "",
+  ],
+  "a rewrite's target narrows": [(isNew) => withRules(rewrite("/", prefix(isNew ? "/app/public" : "/app"))), ""],
+  "a rewrite's target widens": [(isNew) => withRules(rewrite("/api", prefix(isNew ? "/" : "/public"))), "lost"],
+  "a rewrite's target widens to open paths": [
+    (isNew) => withRules(root, rewrite("/api", prefix(isNew ? "/" : "/public"))),
+    "",
+  ],
+  "rewrite-target widens": [
+    (isNew) => site("a", "HOST/api/(.*)", nginx({ "rewrite-target": isNew ? "/$1" : "/public/$1" })),
+    "lost",
+  ],
+  "a rewrite now leads to a path that it hid": [
+    (isNew) => withRules(rewrite("/", prefix(isNew ? "/admin" : "/public"))),
+    "lost",
+  ],
+  "a rewrite now leads to a path that a redirect hides": [
+    (isNew) => withRules(redirect("/admin"), rewrite("/api", prefix(isNew ? "/admin" : "/v1"))),
+    "lost",
+  ],
   "a new application replaces a redirect": [
     (isNew) => withRules(root, isNew ? rule("/blog", "blog") : redirect("/blog")),
     "",

@@ -88,6 +88,12 @@ export class ExposureChanges {
     return keys.length > 0 && !keys.some((key) => this.#before.namesPods(key));
   }
 
+  /** Whether an old rule has pods, and shares none of them with the other old rule. */
+  leadsToOtherPods(rule: Rule, other: Rule): boolean {
+    const keys = [...this.#before.wayOf(rule)!.pods.keys()];
+    return keys.length > 0 && !keys.some((key) => this.#before.wayOf(other)!.pods.has(key));
+  }
+
   /** The old rules that led the clients of a new one to its pods. */
   listFormerRules(rule: Rule): Rule[] {
     const way = this.#after.wayOf(rule)!;

@@ -17,6 +17,8 @@ export interface Delivery {
 
 const MAX_RULES = 16;
 
+const pathOf = ({ target }: Probe): string => target.split("?")[0]!;
+
 export const deliveryOf = (outcome: Outcome): Delivery => ({
   status: outcome["status"]!,
   podPath: outcome["upstream request"]?.split(/[ ?]/)[1],
@@ -30,15 +32,20 @@ function listOrigins(rule: Rule, podPath: string): Set<string> {
 }
 
 /** A 4xx status and the redirect to HTTPS are left out, because they are rated as guards. */
-function wasDiverted(probe: Probe, before: Rule, after: Rule, [old, now]: readonly [Delivery, Delivery]): boolean {
+function wasDiverted(probe: Probe, before: Rule, [old, now]: readonly [Delivery, Delivery]): boolean {
   if (old.podPath === undefined) {
     if (probe.scheme === "http" && before.settings.some(({ label }) => label === "HTTPS redirect")) return false;
     const hasResponse = before.alwaysAnswers || before.specialPaths.includes(probe.target);
     return (hasResponse ? /^[235]/ : /^[23]/).test(old.status);
   }
-  const [requested] = probe.target.split("?");
-  const hasOnlyNewTarget = before.key === after.key && now.podPath !== requested;
-  return old.podPath !== requested && old.podPath !== now.podPath && !hasOnlyNewTarget;
+  return old.podPath !== pathOf(probe) && old.podPath !== now.podPath;
+}
+
+/** Whether `path` is `former` without some of its segments, as when the target /app/public becomes /app. */
+function isWider(path: string, former: string): boolean {
+  const segments = path.split("/").filter(Boolean);
+  const formerSegments = former.split("/").filter(Boolean);
+  return segments.length < formerSegments.length && segments.every((each) => formerSegments.includes(each));
 }
 
 export class HiddenPaths {
@@ -65,6 +72,15 @@ export class HiddenPaths {
     return false;
   }
 
+  /** A rewrite's new target is like any new path, unless it contains the old target or an old rule took its requests. */
+  async #isNewTarget(probe: Probe, rule: Rule, former: string, podPath: string): Promise<boolean> {
+    if (isWider(podPath, former)) return false;
+    const attempt = { ...probe, target: podPath };
+    const { log } = await this.#old.proxy.observe(attempt);
+    const reached = this.#old.rules.findReached(attempt, rule, log);
+    return reached === undefined || reached.isImplicit || this.#exposure.leadsToOtherPods(reached, rule);
+  }
+
   /** Returns the path that the pods now get, if it was hidden. */
   async findExposed(
     probe: Probe,
@@ -75,7 +91,10 @@ export class HiddenPaths {
     const isOrdinary = !probe.guardOnly && !probe.withoutPods && !("access-control-request-method" in probe.headers);
     if (!isOrdinary || status !== "200" || podPath === undefined) return undefined;
     if (!before || !after || before.isImplicit || before.isClosed) return undefined;
-    if (!wasDiverted(probe, before, after, deliveries) || this.#exposure.hasOnlyNewPods(after)) return undefined;
+    if (!wasDiverted(probe, before, deliveries) || this.#exposure.hasOnlyNewPods(after)) return undefined;
+    const former = deliveries[0].podPath;
+    const hasOtherTarget = former !== undefined && before.key === after.key && podPath !== pathOf(probe);
+    if (hasOtherTarget && (await this.#isNewTarget(probe, before, former, podPath))) return undefined;
     // A host that was redirected as a whole is an alias. One that hid a single path may have other clients.
     const isAlias = before.alwaysAnswers && before.match === "prefix" && before.path === "/";
     const rules = this.#exposure.listFormerRules(after).filter(({ host }) => isAlias || coversHost(host, probe.host));
