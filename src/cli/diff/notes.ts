@@ -9,6 +9,14 @@ const KINDS: readonly (readonly [RegExp, string])[] = [
   [/^left out: (\S+) of \S+: not watched by the configuration /, "left out: kinds that are not watched"],
   [/^left out: .+:\d+: (.+) of \S+ is defined again in /, "left out: all but the last definition of"],
   [/^assuming unknown content in the encrypted Secret (.+)/, "assuming unknown content in the encrypted Secrets"],
+  [
+    /^assuming valid content in the Secret (\S+), which the Certificate /,
+    "assuming valid content in the Certificates' Secrets",
+  ],
+  [
+    /^left out, and unchanged: (.+): (?:helm|kubectl|kustomize) \w+: \S+ cannot be reached /,
+    "left out, and unchanged: parts whose server cannot be reached",
+  ],
   [/^(.+): unknown field, ignored$/, "ignored: unknown fields"],
 ];
 /** Each version has a note of its own. */

@@ -24,6 +24,7 @@ const CAUSES: Readonly<Record<Unverified["cause"], string>> = {
   bypass: "it opens another way to a guarded Service",
   gateway: "it gains a Gateway or class, which other clients may reach",
   ignored: "some of its annotations were not read; pass --library or your platform's --values",
+  class: "only the new version uses its class, which may not exist or may ignore its guards",
   unread: "it differs, but was not read",
   configuration: "the configuration differs outside the routes, and requests may not show the effect",
 };
@@ -103,6 +104,7 @@ function describeChange(change: Located<RouteChange>, quote: Quote): Item {
   const details = new Set([
     objects + describePosition(change, quote) + (gateways.length > 0 ? ` on ${gateways.map(quote).join(" and ")}` : ""),
     ...listAfter("edited annotations", change.annotations, quote),
+    ...listAfter("still served on another listener by", change.servedBy, quote),
     ...settings.flatMap((setting) => describeFields(setting, quote)),
     ...requests.map(
       (each) => `${quote(each.request)}: ${quote(each.field)} ${describeValues(each.before, each.after, quote)}`,
@@ -187,6 +189,7 @@ function listQuestions({ changes, unverified }: Comparison, quote: Quote): Item[
   const gaps = groupGaps(unverified.filter(({ protection }) => protection !== "kept")).map((same) => same[0]!);
   const ask = ({ cause, subject, object = subject }: Unverified): string => {
     if (cause === "bypass") return `Should ${quote(subject)} reach its pods without their other routes' guards?`;
+    if (cause === "class") return `Does the new class of ${quote(subject)} exist, and enforce its guards?`;
     if (cause === "gateway" || cause === "assumed") {
       return `Should ${quote(subject)} be open to the clients of its new Gateway, listener or class?`;
     }

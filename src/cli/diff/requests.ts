@@ -2,6 +2,7 @@
 import { compareVersions, renderVersions, type Version } from "../../toolkit/comparison/index.ts";
 import { renderForRequests } from "../../toolkit/deployment/index.ts";
 import { forwardedEnvironment } from "../../adapters/haproxy/index.ts";
+import type { RenderProgram } from "../../engine/render/index.ts";
 import { compile } from "../../toolkit/input/compile.ts";
 import { type ClusterModel, describeModel, modelVersions } from "../../toolkit/input/model/cluster-model.ts";
 import { listMistakes } from "../../toolkit/input/model/mistakes.ts";
@@ -38,6 +39,15 @@ function reportProgress(done: number, total: number): void {
   }
 }
 
+/** The environments of a repository usually have the same configuration. */
+const programs = new Map<string, Promise<RenderProgram>>();
+
+function compileOnce(loaded: Versions["edited"]): Promise<RenderProgram> {
+  const id = identifyConfiguration(loaded);
+  if (!programs.has(id)) programs.set(id, compile(loaded));
+  return programs.get(id)!;
+}
+
 export async function compareFiles(
   versions: Versions,
   options: RequestOptions,
@@ -49,7 +59,7 @@ export async function compareFiles(
   const now = Date.now();
   const models = await modelVersions(old, edited, { standIns: true, guardInputs: true, isIncomplete, now });
   const external = httpSources(options.fetch, (note) => notes.add(note));
-  const program = identifyConfiguration(old) === identifyConfiguration(edited) ? await compile(edited) : undefined;
+  const program = identifyConfiguration(old) === identifyConfiguration(edited) ? await compileOnce(edited) : undefined;
   const given = new Set([...old.resources, ...edited.resources]);
   const render = async (model: ClusterModel, name: "old" | "new"): Promise<Version> => {
     const { loaded, objects, stores, warnings } = model;

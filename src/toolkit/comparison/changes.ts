@@ -177,6 +177,13 @@ export class Changes {
     return new Set(this.#drafts.values().map(({ matcher }) => matcher));
   }
 
+  #listOtherOwners({ host, route, before }: Draft): string[] {
+    const serving = (this.#after.byHost.get(host) ?? []).filter(
+      (rule) => rule.route === route && !rule.isImplicit && !rule.isClosed && !rule.alwaysAnswers,
+    );
+    return [...new Set(serving.map(({ object }) => object))].filter((object) => object !== before);
+  }
+
   list(): RouteChange[] {
     const changes = this.#drafts.values().map((draft): RouteChange => {
       const { route, host, before, after, isBroken } = draft;
@@ -186,6 +193,8 @@ export class Changes {
       const listeners = [...draft.listeners.values()];
       const gateways = [...draft.gateways];
       const change = { route, host, protection, isBroken, before, after, listeners, gateways, settings, requests };
+      const servedBy = after === undefined ? this.#listOtherOwners(draft) : [];
+      if (servedBy.length > 0) return { ...change, servedBy };
       if (protection === "kept" || before === undefined || before !== after) return change;
       return { ...change, annotations: this.#objects.listAnnotations(before) };
     });

@@ -7,8 +7,12 @@ import type { Version } from "./types.ts";
 
 /** The policies that HAPTIC reads. The group is the namespace. */
 const POLICY_NAME = /^(?:HAProxyRoute|BackendTLS)Policy (.*)\//;
+/** Annotations for tools that handle no request. */
 const BOOKKEEPING_KEY =
-  /^(kubectl\.kubernetes\.io|meta\.helm\.sh|argocd\.argoproj\.io|(internal\.)?config\.kubernetes\.io)\//;
+  /^(cert-manager\.io|gethomepage\.dev|kubectl\.kubernetes\.io|meta\.helm\.sh|argocd\.argoproj\.io|(internal\.)?config\.kubernetes\.io)\//;
+
+const annotationsOf = ({ metadata }: KubeObject): Map<string, unknown> =>
+  new Map(Object.entries(metadata.annotations ?? {}).filter(([key]) => !BOOKKEEPING_KEY.test(key)));
 
 export function listDifferentKeys(before: ReadonlyMap<string, unknown>, after: ReadonlyMap<string, unknown>): string[] {
   return [...new Set([...before.keys(), ...after.keys()])].filter(
@@ -23,7 +27,7 @@ export class ObjectChanges {
   constructor(before: Version, after: Version) {
     this.#versions = [before, after].map(({ objects }) => new Map(objects.map((each) => [nameOf(each), each])));
     const index = ({ objects }: Version): Map<string, unknown> =>
-      new Map(objects.map((each) => [nameOf(each), [each.metadata.annotations ?? {}, each.spec]]));
+      new Map(objects.map((each) => [nameOf(each), [annotationsOf(each), each.spec]]));
     this.#changed = new Set(listDifferentKeys(index(before), index(after)));
   }
 
@@ -37,10 +41,8 @@ export class ObjectChanges {
 
   /** The keys of the annotations that differ, for an object that both versions have. */
   listAnnotations(name: string): string[] {
-    const [old, now] = this.#definitionsOf(name).map(
-      ({ metadata }) => new Map(Object.entries(metadata.annotations ?? {})),
-    );
-    return old && now ? listDifferentKeys(old, now).filter((key) => !BOOKKEEPING_KEY.test(key)) : [];
+    const [old, now] = this.#definitionsOf(name).map(annotationsOf);
+    return old && now ? listDifferentKeys(old, now) : [];
   }
 
   /** The object, its parents or targets, and theirs. */

@@ -70,6 +70,8 @@ export interface RouteChange {
   readonly protection: Protection;
   /** Requests that a pod answered now fail, although the route was not deleted. */
   readonly isBroken: boolean;
+  /** For a route that is gone, the other objects that serve it on another listener. */
+  readonly servedBy?: readonly string[];
   readonly settings: readonly SettingChange[];
   /** The keys that differ in its object, if protection is not kept. */
   readonly annotations?: readonly string[];
@@ -97,6 +99,7 @@ export interface Unverified {
     | "bypass"
     | "gateway"
     | "ignored"
+    | "class"
     | "unread"
     | "configuration";
   /** A route, a host, an object or a file. */

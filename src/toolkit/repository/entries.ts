@@ -8,7 +8,7 @@ import { textAt, toComparable } from "./build/fields.ts";
 import { renderChart } from "./build/helm.ts";
 import { findKustomization, isKustomizationFile, listReferences } from "./build/kustomization.ts";
 import { kustomize, readKustomization } from "./build/kustomize.ts";
-import { isLocked, isWithin, listAncestors, mayHoldObjects, type Tree } from "./git/tree.ts";
+import { isUnreadable, isWithin, listAncestors, mayHoldObjects, type Tree } from "./git/tree.ts";
 import { isDeployer } from "./gitops/expand.ts";
 
 export interface Entry {
@@ -42,7 +42,7 @@ const isChartContent = (tree: Tree, file: string): boolean =>
 export function isManifestFile(tree: Tree, file: string): boolean {
   if (!/\.(ya?ml|json)$/.test(file) || isKustomizationFile(file) || isChartContent(tree, file)) return false;
   const text = tree.text(file);
-  if (isLocked(tree.read(file))) return true;
+  if (isUnreadable(tree.read(file))) return true;
   if (!mayHoldObjects(text)) return false;
   return tree.parse(file).objects.length > 0 || (/^apiVersion:/m.test(text) && /^metadata:/m.test(text));
 }

@@ -36,16 +36,35 @@ const isDistinctive = (source: LoadedObject): boolean =>
   isRouting(source) ||
   /^(Service|Middleware|Kustomization|HelmRelease|HAProxyTemplateConfig)$/.test(source.object.kind);
 
+/** The words in routes, policies and Middlewares, any of which may name a Service. */
+function listReferencedNames(parts: readonly Part[]): Set<string> {
+  const referring = parts
+    .flatMap(({ objects }) => objects)
+    .filter((each) => isRouting(each) || /^(Middleware|TraefikService|HAProxy)/.test(each.object.kind))
+    .map(({ object }) => [object.metadata.annotations, object.spec]);
+  return new Set(JSON.stringify(referring).match(/[-a-z\d]+/g));
+}
+
 /** Takes each part that contradicts no earlier one. */
-function selectCompatible(parts: readonly Part[]): Part[] {
+function selectCompatible(parts: readonly Part[], referenced: ReadonlySet<string>): Part[] {
   const defined = new Map<string, KubeObject>();
   const keyOf = (object: KubeObject): string =>
     object.kind === "HAProxyTemplateConfig"
       ? object.kind
       : describeObject({ ...object, metadata: { namespace: "default", ...object.metadata } });
+  const releases = new Set<string>();
   return [...new Set(parts)].filter((part) => {
-    const objects = part.objects.filter(isDistinctive).map(({ object }) => object);
+    // Each further environment costs a whole comparison, which a Service that gets no requests is not worth.
+    const hasRoutes = part.objects.some(isRouting);
+    const objects = part.objects
+      .filter(isDistinctive)
+      .map(({ object }) => object)
+      .filter(({ kind, metadata }) => hasRoutes || kind !== "Service" || referenced.has(metadata.name));
     if (objects.some((object) => !isDeepStrictEqual(object, defined.get(keyOf(object)) ?? object))) return false;
+    // Values files of one chart are alternatives if they define the same object, even in the same way.
+    const own = part.entryFile === undefined ? [] : objects.map((object) => `${part.entryFile} ${keyOf(object)}`);
+    if (own.some((key) => releases.has(key))) return false;
+    for (const key of own) releases.add(key);
     for (const object of objects) defined.set(keyOf(object), object);
     return true;
   });
@@ -96,6 +115,7 @@ function pairParts(
   const common = new Set(before.map(({ name }) => name)).intersection(new Set(edited.map(({ name }) => name)));
   const order = (a: Part, b: Part): number =>
     Number(common.has(b.name)) - Number(common.has(a.name)) || a.name.localeCompare(b.name, "en");
+  const referenced = listReferencedNames([...before, ...edited]);
   const placed = new Set<Part>();
   const select = (parts: readonly Part[], environment: string | undefined, first: Part | undefined): Content => {
     const own = parts.filter((part) => part.environment === environment).sort(order);
@@ -103,7 +123,7 @@ function pairParts(
     const leading = own
       .filter(({ name }) => name === first?.name)
       .sort((a, b) => Number(placed.has(a)) - Number(placed.has(b)));
-    const selected = selectCompatible([...leading, ...own, ...shared]);
+    const selected = selectCompatible([...leading, ...own, ...shared], referenced);
     for (const part of selected) placed.add(part);
     return toContent(selected);
   };

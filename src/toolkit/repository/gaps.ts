@@ -8,6 +8,8 @@ import { subjectOf } from "./gitops/scope.ts";
 import type { RenderedVersion } from "./render.ts";
 
 export interface Gap extends Subject {
+  /** Default: `unread`. */
+  readonly cause?: "class";
   readonly detail: string;
   readonly isAffected: boolean;
 }
@@ -25,12 +27,22 @@ function listDifferences(before: unknown, after: unknown, path = ""): string[] {
   return Object.keys({ ...before, ...after }).flatMap((key) => listDifferences(before[key], after[key], prefix + key));
 }
 
+/** Writes the common part of a file's fields or of annotations once, so that the cause still fits in the report. */
+function joinPaths(paths: readonly string[]): string {
+  const parentOf = (path: string): string => /^.*\bannotations\.(.*\/)?|^.*?: /.exec(path)?.[0] ?? path;
+  return [...Map.groupBy(paths, parentOf)]
+    .map(([parent, same]) =>
+      same.length === 1 ? same[0] : `${parent}{${same.map((path) => path.slice(parent.length)).join(", ")}}`,
+    )
+    .join(", ");
+}
+
 function describeChange(before: Omission | undefined, after: Omission | undefined): string {
   if (before === undefined) return "In the new version";
   if (after === undefined) return "In the old version";
   const paths = [...new Set(listDifferences(before.inputs, after.inputs))].map((path) => path || "its content");
   const rest = paths.length > MAX_NAMED ? ` and ${paths.length - MAX_NAMED} more` : "";
-  return `The difference is in ${paths.slice(0, MAX_NAMED).join(", ")}${rest}. Cause`;
+  return `The difference is in ${joinPaths(paths.slice(0, MAX_NAMED))}${rest}. Cause`;
 }
 
 export function compareOmissions(before: readonly Omission[], after: readonly Omission[]): Gap[] {

@@ -5,6 +5,14 @@ export { type Content, type Environment, isRouting, pairEnvironments } from "./e
 export { compareOmissions, compareStrayFiles, type Gap, listEditedMoves } from "./gaps.ts";
 export { Checkout, findCheckoutRoot } from "./git/checkout.ts";
 export { resolvePath, type Tree } from "./git/tree.ts";
-export { indexLibraries, inferClasses, inferLibraries, withClasses, withoutInvalid } from "./platform.ts";
+export {
+  indexLibraries,
+  inferClasses,
+  inferCrossNamespace,
+  inferLibraries,
+  withClasses,
+  withoutInvalid,
+} from "./platform.ts";
 export { renderVersion } from "./render.ts";
 export { readSettings, type Settings, SETTINGS_FILE } from "./settings.ts";
+export { findNewClasses } from "./new-classes.ts";

@@ -1,10 +1,10 @@
 /** Infers the platform's classes and libraries from the old version, and leaves out what a cluster would reject. */
 import { InputError } from "../../common/input-error.ts";
-import { type JsonMap, type LoadedObject, settingAt } from "../../engine/config/index.ts";
+import { API_VERSION, CONFIG_KIND, type JsonMap, type LoadedObject, settingAt } from "../../engine/config/index.ts";
 import type { KubeObject } from "../../engine/stores/index.ts";
 import { type Loaded, withObject } from "../input/loading.ts";
 import { classOf, createClass } from "../input/model/classes.ts";
-import { describeObject } from "../input/model/references.ts";
+import { describeObject, stringsAt } from "../input/model/references.ts";
 import { listSecretSources } from "../input/model/secret-sources.ts";
 import { allWatches, decodeResources, watchesKind } from "../input/resources.ts";
 import { placeAt } from "./build/build.ts";
@@ -13,6 +13,7 @@ import type { Content } from "./environments.ts";
 import { subjectOf } from "./gitops/scope.ts";
 
 const DEFAULT_CLASS = "ingressclass.kubernetes.io/is-default-class";
+const REMOVED_INGRESS_API = /^(extensions|networking\.k8s\.io)\/v1beta1$/;
 const TRAEFIK_API = /^traefik\.(io|containo\.us)\//;
 
 /** The optional libraries, by the prefixes of their annotations. */
@@ -40,6 +41,19 @@ export function inferLibraries(objects: readonly LoadedObject[], defaults: Loade
   const libraries = choices.map((names) => names.find((name) => certain.has(name)) ?? names[0]!);
   if (objects.some(({ object }) => TRAEFIK_API.test(object.apiVersion))) libraries.push("traefik");
   return [...new Set(libraries)].sort();
+}
+
+/** If an IngressRoute or a Middleware refers to another namespace, returns the setting that allows it. */
+export function inferCrossNamespace(objects: readonly LoadedObject[]): LoadedObject[] {
+  const crossesNamespaces = ({ object }: LoadedObject): boolean =>
+    TRAEFIK_API.test(object.apiVersion) &&
+    ["routes.middlewares", "routes.services", "chain.middlewares"]
+      .flatMap((path) => stringsAt(object.spec, `${path}.namespace`))
+      .some((namespace) => namespace !== (object.metadata.namespace ?? "default"));
+  if (!objects.some(crossesNamespaces)) return [];
+  const spec = { templatingSettings: { extraContext: { traefik: { allowCrossNamespace: true } } } };
+  const config = { apiVersion: API_VERSION, kind: CONFIG_KIND, metadata: { name: "haptic" }, spec };
+  return [placeAt(config, { file: "the assumed settings", line: 1 })];
 }
 
 /** The classes that the objects use, as HAPTIC's own. */
@@ -86,6 +100,11 @@ export function withoutInvalid(content: Content, { spec, api }: Loaded): Content
   const omissions = [...content.omissions];
   const objects = content.objects.filter((source) => {
     const { object } = source;
+    if (object.kind === "Ingress" && REMOVED_INGRESS_API.test(object.apiVersion)) {
+      const reason = `Kubernetes no longer serves ${object.apiVersion}; convert it to networking.k8s.io/v1`;
+      omissions.push({ ...subjectOf(source), reason, inputs: object });
+      return false;
+    }
     const isEncrypted = listSecretSources([object]).length > 0;
     try {
       if (!isEncrypted && watches.some((watch) => watchesKind(watch, object, api))) decodeResources([source], api);

@@ -44,7 +44,13 @@ const matchesAny = (path: string, patterns: readonly string[]): boolean =>
 async function renderEntry(tree: Tree, tools: Tools, surroundings: Surroundings, entry: Entry): Promise<Rendered> {
   const build = new Build(tree, tools);
   const objects = [...(await build.attempt({ ...ofPath(entry.file), subject: entry.name }, {}, entry.render))];
-  const root = { name: entry.name, environment: guessEnvironment(entry), objects, omissions: build.omissions };
+  const root = {
+    name: entry.name,
+    entryFile: entry.file,
+    environment: guessEnvironment(entry),
+    objects,
+    omissions: build.omissions,
+  };
   return { entry, parts: await expand(build, surroundings, root), usedFiles: build.usedFiles };
 }
 

@@ -42,7 +42,7 @@ test("a class or library that only the new version uses is unverified, until the
   assert.equal(first.code, 1, first.log);
   assert.deepEqual(
     first.unverified.map(({ cause }) => cause),
-    ["ignored", "unserved"],
+    ["class", "ignored"],
   );
   repository.git("checkout", "-q", "main");
   repository.commit({ ...settings, "home.yaml": ingress("home", OFFICE) }).git("checkout", "-q", "change");

@@ -181,6 +181,14 @@ const cases = {
     ],
     "",
   ],
+  "a closed Ingress gets another certificate issuer": [
+    (isNew) => [service("other", { ports: [{ port: 80 }] }), paths({ "cert-manager.io/issuer": isNew ? "b" : "a" })],
+    "",
+  ],
+  "an Ingress is deleted after its move to a Gateway": [
+    (isNew) => [withRules(root), isNew ? [] : site("a", "HOST/")],
+    "",
+  ],
   "a closed route's Gateway loses its policy": [
     (isNew) => [
       closedRoute,
@@ -326,6 +334,7 @@ const wordings = {
   "a rewrite no longer hides a path":
     /^To decide\n {2}Should \S+\/metrics admit more requests\?\n\nLost protection\n.* kept from the pods/,
   "a closed route gets unrelated neighbors": /^Unverified, but not touched[^]* 0 unverified/,
+  "an Ingress is deleted after its move to a Gateway": /still served on another listener by: HTTPRoute/,
   "an Ingress drops a WAF": /\/a: the annotation \S+\/enable-modsecurity is gone[^]*also: \S+\/b\n/,
   "an Ingress with a WAF widens its allow list": /edited annotations: \S+\/allowlist-source-range\n/,
   "an Ingress drops passwords made by hand": /401 becomes 200[^]*edited annotations: .*auth-secret/,

@@ -8,8 +8,10 @@ import {
   compareOmissions,
   type Content,
   type Environment,
+  findNewClasses,
   type Gap,
   inferClasses,
+  inferCrossNamespace,
   inferLibraries,
   type Settings,
   withClasses,
@@ -45,20 +47,31 @@ export class Platform {
     return libraries;
   }
 
-  #chooseClasses({ precedents, after }: Environment, notes: Set<string>): KubeObject[] {
+  #chooseSettings({ precedents, after }: Environment, notes: Set<string>): LoadedObject[] {
+    if (this.#isGiven || [...precedents, ...after.objects].some(isConfig)) return [];
+    const settings = inferCrossNamespace(precedents);
+    if (settings.length > 0) notes.add("assuming traefik.allowCrossNamespace, which the old version needs");
+    return settings;
+  }
+
+  #chooseClasses(environment: Environment, notes: Set<string>): { classes: KubeObject[]; gaps: Gap[] } {
+    const { precedents, after } = environment;
     const { classes: names } = this.#settings;
     if (names !== undefined) {
-      return inferClasses([...precedents, ...after.objects], this.defaults).filter(({ metadata }) =>
-        names.includes(metadata.name),
-      );
+      const used = inferClasses([...precedents, ...after.objects], this.defaults);
+      return { classes: used.filter(({ metadata }) => names.includes(metadata.name)), gaps: [] };
     }
-    if (this.#isGiven || precedents.some(isConfig)) return [];
+    if (this.#isGiven || precedents.some(isConfig)) return { classes: [], gaps: [] };
     const given = new Set(this.#shared.map(({ object }) => describeObject(object)));
     const classes = inferClasses(precedents, this.defaults).filter((each) => !given.has(describeObject(each)));
     for (const each of classes) {
       notes.add(`assuming that HAPTIC serves the ${describeObject(each)}, which the old version uses`);
     }
-    return classes;
+    const added = findNewClasses(environment, [...classes, ...this.#shared.map(({ object }) => object)], this.defaults);
+    for (const each of added.classes) {
+      notes.add(`assuming that HAPTIC serves the ${describeObject(each)}, which only the new version uses`);
+    }
+    return { classes: [...classes, ...added.classes], gaps: added.gaps };
   }
 
   /** Only the repository's own configuration needs its CRDs. Those of another controller could hide fields. */
@@ -81,9 +94,10 @@ export class Platform {
     const before = this.#selectObjects(environment.before);
     const after = this.#selectObjects(environment.after);
     const flags = { ...this.#flags, library: [...this.#flags.library, ...this.#chooseLibraries(environment, notes)] };
-    const classes = this.#chooseClasses(environment, notes);
+    const { classes, gaps } = this.#chooseClasses(environment, notes);
+    const settings = flags.library.includes("traefik") ? this.#chooseSettings(environment, notes) : [];
     const complete = ({ objects }: Content): LoadedFiles =>
-      toFiles(withClasses([...this.#shared, ...objects], before.objects, classes));
+      toFiles(withClasses([...settings, ...this.#shared, ...objects], before.objects, classes));
     const files = complete(before);
     const loaded = loadApplication([environment.name], flags, files);
     const held = flags.untrusted ? holdBack({ files, loaded }, complete(after)) : { files: complete(after), gaps: [] };
@@ -91,6 +105,9 @@ export class Platform {
     // Like standard input, rendered objects have no directory with skipped files.
     const versions = toVersions({ loaded, root: "-" }, { loaded: edited, root: "-" }, held.gaps, false);
     const isIncomplete = before.omissions.some(({ hidesObjects }) => hidesObjects);
-    return { versions: { ...versions, isIncomplete }, gaps: compareOmissions(before.omissions, after.omissions) };
+    return {
+      versions: { ...versions, isIncomplete },
+      gaps: [...gaps, ...compareOmissions(before.omissions, after.omissions)],
+    };
   }
 }

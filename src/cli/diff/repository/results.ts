@@ -12,8 +12,8 @@ export interface Result {
 
 const WORST_FIRST: readonly Protection[] = ["lost", "unverified", "kept"];
 
-function toUnverified({ subject, detail, position: { file, line } }: Gap): Located<Unverified> {
-  return { cause: "unread", subject, detail, isAffected: true, protection: "unverified", file, line };
+function toUnverified({ cause, subject, detail, position: { file, line } }: Gap): Located<Unverified> {
+  return { cause: cause ?? "unread", subject, detail, isAffected: true, protection: "unverified", file, line };
 }
 
 /** One note for each cause. */

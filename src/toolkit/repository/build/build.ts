@@ -3,7 +3,7 @@ import { hash } from "node:crypto";
 import type { LoadedObject, SourcePosition } from "../../../engine/config/index.ts";
 import type { KubeObject } from "../../../engine/stores/index.ts";
 import { withObject } from "../../input/loading.ts";
-import { isLocked, mayHoldObjects, resolvePath, type Tree } from "../git/tree.ts";
+import { explainUnreadable, isUnreadable, mayHoldObjects, resolvePath, type Tree } from "../git/tree.ts";
 import { type Fields, omit, toComparable } from "./fields.ts";
 import { BuildError, type Tools } from "./tools.ts";
 
@@ -72,8 +72,8 @@ export class Build {
   readText(path: string): string {
     const content = this.read(path);
     const text = this.tree.text(path);
-    if (!isLocked(content) && !/^kind: ENC\[|^\$ANSIBLE_VAULT;/m.test(text)) return text;
-    this.omitFile(path, "it is encrypted");
+    if (!isUnreadable(content) && !/^kind: ENC\[|^\$ANSIBLE_VAULT;/m.test(text)) return text;
+    this.omitFile(path, explainUnreadable(content));
     return "";
   }
 

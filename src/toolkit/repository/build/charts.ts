@@ -4,7 +4,7 @@ import { buffer } from "node:stream/consumers";
 import { gunzipSync } from "node:zlib";
 import { extract } from "tar-stream";
 import { messageOf } from "../../../common/errors.ts";
-import { isLocked, resolvePath } from "../git/tree.ts";
+import { explainUnreadable, isUnreadable, resolvePath } from "../git/tree.ts";
 import type { Build } from "./build.ts";
 import { type Fields, parseFields, recordsAt, textAt } from "./fields.ts";
 import { BuildError, type Files } from "./tools.ts";
@@ -98,7 +98,7 @@ export async function readChart(build: Build, directory: string, dependents: rea
     // Templates can read the other files too, but those may be manifests or values with a use of their own.
     const isOwn = /^(templates\/|charts\/|crds\/|files\/|(Chart|requirements|values)\.\w+$)/.test(name);
     const content = isOwn ? build.read(path) : build.tree.read(path);
-    if (isLocked(content)) build.omitFile(path, "it is encrypted");
+    if (isUnreadable(content)) build.omitFile(path, explainUnreadable(content));
     else await addFile(files, name, content, 0);
   }
   if (files.values().some((content) => content.includes(".Files"))) {

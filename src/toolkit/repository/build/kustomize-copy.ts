@@ -19,6 +19,7 @@ import {
   TRANSFORMING_FIELDS,
 } from "./kustomization.ts";
 import { inflateChart } from "./kustomize-charts.ts";
+import { dropMissingTargets, listGenerated } from "./kustomize-targets.ts";
 import { BuildError, type Files } from "./tools.ts";
 
 const REMOTE = /^((git::)?https?:\/\/|ssh:\/\/|git@|github\.com[/:])/;
@@ -46,6 +47,7 @@ export class KustomizationCopy {
   /** Where Kustomize would look for each remote component if it took the address for a path. */
   readonly remotePaths: string[] = [];
   readonly #build: Build;
+  readonly #finishedLayers: Fields[] = [];
   /** For each directory that is copied, the charts and remote resources that it lacks. */
   readonly #visited = new Map<string, readonly Omission[]>();
 
@@ -184,6 +186,12 @@ export class KustomizationCopy {
     };
   }
 
+  #dropMissingTargets({ directory }: Layer, fields: Fields): Fields {
+    const objects = [...this.sources.values()].flat().map(({ object }) => object);
+    const present = [...objects, ...this.#finishedLayers.flatMap(listGenerated)];
+    return dropMissingTargets(fields, present, (path) => this.files.get(join(directory, path))?.toString());
+  }
+
   async addLayer(given: Layer, rendered: readonly string[] = []): Promise<void> {
     const layer = this.#withOwnTransforms(given);
     const { directory, fields, position, transforms } = layer;
@@ -214,8 +222,10 @@ export class KustomizationCopy {
     }
     const kept = omit(fields, ["bases", "helmCharts", "helmGlobals"]);
     const rewritten = { ...kept, ...this.#addNamedFiles(layer), ...plugins, resources, components };
-    this.kustomizations.set(directory, formatYaml(rewritten));
     const missing = this.#build.omissions.slice(firstOmission).filter(({ hidesObjects }) => hidesObjects);
+    const buildable = missing.length > 0 ? this.#dropMissingTargets(layer, rewritten) : rewritten;
+    this.kustomizations.set(directory, formatYaml(buildable));
+    this.#finishedLayers.push(fields);
     this.#visited.set(directory, missing);
   }
 }

@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync, lstatSync, readFileSync, readlinkSync, type Stats } from "node:fs";
 import { dirname, join } from "node:path";
 import { UsageError } from "../../../common/errors.ts";
-import { isLocked, Tree, type TreeFile } from "./tree.ts";
+import { isUnreadable, toAbsentContent, Tree, type TreeFile } from "./tree.ts";
 
 const LINK_MODE = "120000";
 /** One call reads all of these. Other files are read when they are needed. */
@@ -31,7 +31,7 @@ function statIfPresent(path: string): Stats | undefined {
 /** Undoes what Git does to a file when it checks it out, so that this does not count as an edit. */
 function readCheckedOut(path: string, stored: Buffer | undefined): Buffer {
   // The old version of a file that git-crypt has unlocked is still encrypted, so only commits are comparable.
-  if (stored && isLocked(stored)) return stored;
+  if (stored && isUnreadable(stored)) return stored;
   const content = readFileSync(path);
   if (stored === undefined || !content.includes("\r\n")) return content;
   return content.toString("latin1").replaceAll("\r\n", "\n") === stored.toString("latin1") ? stored : content;
@@ -81,7 +81,11 @@ export class Checkout {
     for (const id of missing) {
       const start = output.indexOf("\n", offset) + 1;
       const size = Number(output.toString("latin1", offset, start).split(" ")[2]);
-      if (Number.isNaN(size)) throw new UsageError(`the checkout lacks the Git object ${id}`, FETCH_HINT);
+      if (Number.isNaN(size)) {
+        this.#blobs.set(id, toAbsentContent(id));
+        offset = start;
+        continue;
+      }
       this.#blobs.set(id, output.subarray(start, start + size));
       offset = start + size + 1;
     }

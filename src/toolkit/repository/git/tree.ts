@@ -16,7 +16,18 @@ const MAX_LINKED_FILES = 100_000;
 export const isWithin = (path: string, directory: string): boolean =>
   directory === "." || path === directory || path.startsWith(`${directory}/`);
 
-export const isLocked = (content: Buffer): boolean => content.toString("latin1", 0, 10) === "\0GITCRYPT\0";
+const ABSENT = "\0ABSENT\0";
+
+const startsWith = (content: Buffer, mark: string): boolean => content.toString("latin1", 0, mark.length) === mark;
+
+/** Stands in for content that an incomplete clone lacks. Its ID still shows whether the file has changed. */
+export const toAbsentContent = (id: string): Buffer => Buffer.from(ABSENT + id);
+
+export const isUnreadable = (content: Buffer): boolean =>
+  startsWith(content, "\0GITCRYPT\0") || startsWith(content, ABSENT);
+
+export const explainUnreadable = (content: Buffer): string =>
+  startsWith(content, ABSENT) ? "the checkout lacks its content; clone it in full" : "it is encrypted";
 
 /** Saves parsing most other files. YAML can also spell a key with escapes. */
 export const mayHoldObjects = (text: string): boolean => /apiVersion|\\[xuU\r\n]/.test(text);

@@ -13,6 +13,8 @@ import { Scope, subjectOf, type Surroundings } from "./scope.ts";
 
 /** Objects that certainly go to the same cluster. */
 export interface Part {
+  /** The file of its entry point, which the parts for a chart's values files share. */
+  readonly entryFile?: string;
   readonly name: string;
   /** Undefined if nothing names its cluster or environment. */
   readonly environment: string | undefined;

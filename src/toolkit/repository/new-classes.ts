@@ -1,0 +1,43 @@
+/** Finds the IngressClasses that only the new version uses. Nothing shows which controller serves them. */
+import type { LoadedObject } from "../../engine/config/index.ts";
+import type { KubeObject } from "../../engine/stores/index.ts";
+import type { Loaded } from "../input/loading.ts";
+import { assumeClasses, classOf } from "../input/model/classes.ts";
+import { describeObject } from "../input/model/references.ts";
+import { type Environment, listHosts } from "./environments.ts";
+import type { Gap } from "./gaps.ts";
+import { subjectOf } from "./gitops/scope.ts";
+import { inferClasses } from "./platform.ts";
+
+/** These are for other tools than a proxy. Any other annotation may be a guard. */
+const HARMLESS_ANNOTATION =
+  /^(([-.\w]+\.)?(cert-manager\.io|argoproj\.io|fluxcd\.io|helm\.sh)\/|external-dns\.|kubernetes\.io\/(ingress\.class|tls-acme)$)/;
+
+/** Their Ingresses are compared as if HAPTIC served them. Only a new host without guards needs no review. */
+export function findNewClasses(
+  { before, after }: Environment,
+  known: readonly KubeObject[],
+  defaults: Loaded,
+): { classes: KubeObject[]; gaps: Gap[] } {
+  const ingresses = after.objects.filter(({ object }) => object.kind === "Ingress");
+  const own = assumeClasses(
+    ingresses.map(({ object }) => object),
+    defaults.spec,
+  );
+  const names = new Set([...known, ...own].map(describeObject));
+  const classes = inferClasses(ingresses, defaults).filter((each) => !names.has(describeObject(each)));
+  const oldHosts = new Set(before.objects.flatMap(listHosts));
+  const oldObjects = new Set(before.objects.map(({ object }) => describeObject(object)));
+  const needsReview = (source: LoadedObject): boolean =>
+    oldObjects.has(describeObject(source.object)) ||
+    listHosts(source).length === 0 ||
+    listHosts(source).some((host) => oldHosts.has(host)) ||
+    Object.keys(source.object.metadata.annotations ?? {}).some((key) => !HARMLESS_ANNOTATION.test(key));
+  const gaps = ingresses.filter(needsReview).flatMap((source): Gap | [] => {
+    const name = classOf(source.object)?.name;
+    if (!classes.some(({ metadata }) => metadata.name === name)) return [];
+    const detail = `It was compared as if HAPTIC served the IngressClass ${name}.`;
+    return { ...subjectOf(source), cause: "class", detail, isAffected: true };
+  });
+  return { classes, gaps };
+}
