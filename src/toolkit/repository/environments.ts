@@ -70,6 +70,9 @@ function selectCompatible(parts: readonly Part[], referenced: ReadonlySet<string
   });
 }
 
+const isSamePart = (a: Part, b: Part): boolean =>
+  a.name === b.name && a.environment === b.environment && a.sourcePath === b.sourcePath;
+
 function toContent(parts: readonly Part[]): Content {
   const all = parts.flatMap(({ objects }) => objects).filter((each) => !isDeployer(each));
   const byName = Map.groupBy(all, ({ object }) => describeObject(object));
@@ -117,21 +120,27 @@ function pairParts(
     Number(common.has(b.name)) - Number(common.has(a.name)) || a.name.localeCompare(b.name, "en");
   const referenced = listReferencedNames([...before, ...edited]);
   const placed = new Set<Part>();
-  const select = (parts: readonly Part[], environment: string | undefined, first: Part | undefined): Content => {
+  const select = (parts: readonly Part[], environment: string | undefined, first: Part | undefined): Part[] => {
     const own = parts.filter((part) => part.environment === environment).sort(order);
     const shared = parts.filter((part) => part.environment === undefined).sort(order);
     const leading = own
       .filter(({ name }) => name === first?.name)
       .sort((a, b) => Number(placed.has(a)) - Number(placed.has(b)));
-    const selected = selectCompatible([...leading, ...own, ...shared], referenced);
-    for (const part of selected) placed.add(part);
-    return toContent(selected);
+    return selectCompatible([...leading, ...own, ...shared], referenced);
   };
-  const pair = (environment: string | undefined, first?: Part): Pair => ({
-    name: rename(first?.name ?? environment),
-    before: select(before, environment, first),
-    after: select(edited, environment, first),
-  });
+  const pair = (environment: string | undefined, first?: Part): Pair => {
+    const former = select(before, environment, first);
+    // Parts that were in different clusters stay there, even if the change ends their conflict.
+    const displaced = before.filter((part) => !former.some((each) => isSamePart(each, part)));
+    const staysOut = (part: Part): boolean => part !== first && displaced.some((each) => isSamePart(each, part));
+    const current = select(
+      edited.filter((part) => !staysOut(part)),
+      environment,
+      first,
+    );
+    for (const part of [...former, ...current]) placed.add(part);
+    return { name: rename(first?.name ?? environment), before: toContent(former), after: toContent(current) };
+  };
   const names = [...new Set([...before, ...edited].flatMap(({ environment }) => environment ?? []))].sort();
   const environments = names.length > 0 ? names.map((name) => pair(name)) : [pair(undefined)];
   for (const part of edited) if (!placed.has(part)) environments.push(pair(part.environment, part));
@@ -139,10 +148,26 @@ function pairParts(
   return environments;
 }
 
+/** A part that the change only stops deploying is gone. It does not move to the unlisted files. */
+function withoutDisabled(before: RenderedVersion, after: RenderedVersion): Part[] {
+  const filesOf = ({ objects }: Part): string[] => objects.map(({ position }) => position.file);
+  const deployed = new Set(before.deployed.flatMap(filesOf));
+  const known = new Set(before.unlisted.map(({ name }) => name));
+  const isUnchanged = (file: string): boolean =>
+    before.tree.isFile(file) && after.tree.isFile(file) && before.tree.text(file) === after.tree.text(file);
+  const isDisabled = (part: Part): boolean =>
+    !known.has(part.name) &&
+    filesOf(part).some((file) => deployed.has(file)) &&
+    [...filesOf(part), part.entryFile ?? []].flat().every(isUnchanged);
+  return after.unlisted.filter((part) => !isDisabled(part));
+}
+
 export function pairEnvironments(before: RenderedVersion, after: RenderedVersion): Environment[] {
   const pairs = [
     ...pairParts(before.deployed, after.deployed, (name) => name ?? "default"),
-    ...pairParts(before.unlisted, after.unlisted, (name) => (name === undefined ? UNLISTED : `${UNLISTED} (${name})`)),
+    ...pairParts(before.unlisted, withoutDisabled(before, after), (name) =>
+      name === undefined ? UNLISTED : `${UNLISTED} (${name})`,
+    ),
   ];
   const everything = [...before.deployed, ...before.unlisted].flatMap(({ objects }) => objects).filter(isRouting);
   return pairs.map((pair) => {

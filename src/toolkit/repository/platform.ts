@@ -111,7 +111,7 @@ export function withoutInvalid(content: Content, { spec, api }: Loaded): Content
       return true;
     } catch (error) {
       if (!(error instanceof InputError)) throw error;
-      omissions.push({ ...subjectOf(source), reason: `it is invalid: ${error.message}`, inputs: object });
+      omissions.push({ ...subjectOf(source), reason: `it is invalid: ${error.message.trim()}`, inputs: object });
       return false;
     }
   });

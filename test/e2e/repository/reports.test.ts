@@ -81,6 +81,19 @@ test("an environment gets no route from its chart's other values", async () => {
   assert.deepEqual(allowLists.prod, ["shop open", "shop 10.0.0.0/8"]);
 });
 
+test("an untouched part stays out of an environment when their conflict ends", async () => {
+  using repository = new Repository({ "east.yaml": ingress("shop", OFFICE), "west.yaml": ingress("shop") });
+  const { allowLists } = await repository.commit({ "east.yaml": ingress("store", OFFICE) }).render();
+  assert.deepEqual(allowLists.default, ["shop 10.0.0.0/8", "store 10.0.0.0/8"]);
+});
+
+test("a route that its kustomization no longer lists is only gone", async () => {
+  const listing = (...resources) => ({ "kustomization.yaml": { resources, commonAnnotations: OFFICE } });
+  using repository = new Repository({ ...listing("a.yaml", "b.yaml"), "a.yaml": ingress("a"), "b.yaml": ingress("b") });
+  const { allowLists, touched } = await repository.commit(listing("a.yaml")).render();
+  assert.deepEqual([allowLists, touched], [{ default: ["a 10.0.0.0/8, b 10.0.0.0/8", "a 10.0.0.0/8"] }, ""]);
+});
+
 test("patches and generators for a chart that is left out do not hide the other routes", async () => {
   const patch = (annotations) => ({ "live/wiki.yaml": ingress("wiki", annotations) });
   using repository = new Repository({
@@ -89,7 +102,12 @@ test("patches and generators for a chart that is left out do not hide the other 
     "live/kustomization.yaml": {
       resources: ["../base"],
       patches: [{ path: "wiki.yaml" }, { patch: JSON.stringify(ingress("shop", OFFICE)) }],
+      components: ["../extra"],
       configMapGenerator: [{ name: "settings", behavior: "merge", literals: ["a=b"] }],
+    },
+    "extra/kustomization.yaml": {
+      kind: "Component",
+      configMapGenerator: [{ name: "settings", behavior: "merge", literals: ["c=d"] }],
     },
     ...patch(OFFICE),
   });

@@ -19,7 +19,7 @@ import {
   TRANSFORMING_FIELDS,
 } from "./kustomization.ts";
 import { inflateChart } from "./kustomize-charts.ts";
-import { dropMissingTargets, listGenerated } from "./kustomize-targets.ts";
+import { dropMissingTargets, listGenerated, type Target } from "./kustomize-targets.ts";
 import { BuildError, type Files } from "./tools.ts";
 
 const REMOTE = /^((git::)?https?:\/\/|ssh:\/\/|git@|github\.com[/:])/;
@@ -36,6 +36,8 @@ interface Layer {
   readonly position: SourcePosition;
   /** What the enclosing kustomizations do to its resources. */
   readonly transforms: Fields;
+  /** For a component: some of the resources that it edits were left out. */
+  readonly lacksResources?: boolean | undefined;
 }
 
 export class KustomizationCopy {
@@ -47,7 +49,7 @@ export class KustomizationCopy {
   /** Where Kustomize would look for each remote component if it took the address for a path. */
   readonly remotePaths: string[] = [];
   readonly #build: Build;
-  readonly #finishedLayers: Fields[] = [];
+  readonly #generated: Target[] = [];
   /** For each directory that is copied, the charts and remote resources that it lacks. */
   readonly #visited = new Map<string, readonly Omission[]>();
 
@@ -77,7 +79,7 @@ export class KustomizationCopy {
     return name;
   }
 
-  async #addDirectory({ directory: parent, transforms }: Layer, directory: string): Promise<string> {
+  async #addDirectory({ directory: parent, transforms, lacksResources }: Layer, directory: string): Promise<string> {
     const file = findKustomization(this.#build.tree, directory);
     if (file === undefined) throw new BuildError(`${directory} has no kustomization.yaml`);
     // A base is copied once, but each of its users may patch the missing objects in another way.
@@ -86,7 +88,7 @@ export class KustomizationCopy {
     }
     if (!this.#visited.has(directory)) {
       const fields = parseKustomization(this.#build.readText(file), file);
-      await this.addLayer({ directory, fields, position: { file, line: 1 }, transforms });
+      await this.addLayer({ directory, fields, position: { file, line: 1 }, transforms, lacksResources });
     }
     return `./${relative(`/${parent}`, `/${directory}`)}`;
   }
@@ -186,10 +188,21 @@ export class KustomizationCopy {
     };
   }
 
-  #dropMissingTargets({ directory }: Layer, fields: Fields): Fields {
+  #listTargets(): Target[] {
     const objects = [...this.sources.values()].flat().map(({ object }) => object);
-    const present = [...objects, ...this.#finishedLayers.flatMap(listGenerated)];
-    return dropMissingTargets(fields, present, (path) => this.files.get(join(directory, path))?.toString());
+    return [...objects, ...this.#generated];
+  }
+
+  async #dropMissingTargets(layer: Layer, given: Fields, mergeable: readonly Target[]): Promise<Fields> {
+    const { directory } = layer;
+    const targets = { mergeable, patchable: this.#listTargets() };
+    // A remote patch may be out of reach too. It then becomes an empty file, which is dropped.
+    const patches: string[] = [];
+    for (const entry of stringsAt(given, "patchesStrategicMerge")) {
+      patches.push(isRemote(entry) ? await this.#addRemote(layer, entry) : entry);
+    }
+    const fields = patches.length > 0 ? { ...given, patchesStrategicMerge: patches } : given;
+    return dropMissingTargets(fields, targets, (path) => this.files.get(join(directory, path))?.toString());
   }
 
   async addLayer(given: Layer, rendered: readonly string[] = []): Promise<void> {
@@ -208,11 +221,18 @@ export class KustomizationCopy {
         this.addObjects(directory, await this.#build.attempt(owner, { helmCharts: entry, ...transforms }, inflate)),
       );
     }
+    const listMissing = (): Omission[] =>
+      this.#build.omissions.slice(firstOmission).filter(({ hidesObjects }) => hidesObjects);
+    const lacksResources = (): boolean => layer.lacksResources === true || listMissing().length > 0;
+    // Kustomize runs a kustomization's generators before its components.
+    const mergeable = this.#listTargets();
+    this.#generated.push(...listGenerated(fields));
     const components: string[] = [];
     for (const reference of stringsAt(fields, "components")) {
       if (isRemote(reference)) this.remotePaths.push(join(directory, reference, "."));
+      const parent = { ...layer, lacksResources: lacksResources() };
       components.push(
-        isRemote(reference) ? reference : await this.#addDirectory(layer, this.#build.resolve(directory, reference)),
+        isRemote(reference) ? reference : await this.#addDirectory(parent, this.#build.resolve(directory, reference)),
       );
     }
     const plugins: Record<string, string[]> = {};
@@ -222,10 +242,8 @@ export class KustomizationCopy {
     }
     const kept = omit(fields, ["bases", "helmCharts", "helmGlobals"]);
     const rewritten = { ...kept, ...this.#addNamedFiles(layer), ...plugins, resources, components };
-    const missing = this.#build.omissions.slice(firstOmission).filter(({ hidesObjects }) => hidesObjects);
-    const buildable = missing.length > 0 ? this.#dropMissingTargets(layer, rewritten) : rewritten;
+    const buildable = lacksResources() ? await this.#dropMissingTargets(layer, rewritten, mergeable) : rewritten;
     this.kustomizations.set(directory, formatYaml(buildable));
-    this.#finishedLayers.push(fields);
-    this.#visited.set(directory, missing);
+    this.#visited.set(directory, listMissing());
   }
 }

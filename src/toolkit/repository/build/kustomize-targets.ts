@@ -3,7 +3,7 @@ import type { KubeObject } from "../../../engine/stores/index.ts";
 import { valuesAt } from "../../input/model/references.ts";
 import { type Fields, omit, pick, recordsAt, textAt, toComparable } from "./fields.ts";
 
-type Target = Pick<KubeObject, "kind" | "metadata">;
+export type Target = Pick<KubeObject, "kind" | "metadata">;
 
 const GENERATORS = Object.entries({ configMapGenerator: "ConfigMap", secretGenerator: "Secret" });
 
@@ -19,10 +19,9 @@ const mayExist = (targets: readonly Target[], kind: string | undefined, name: st
 /** An edit of a dropped patch is still reported, because the omitted resource depends on all patches above it. */
 export function dropMissingTargets(
   fields: Fields,
-  present: readonly Target[],
+  { mergeable, patchable }: Record<"mergeable" | "patchable", readonly Target[]>,
   readFile: (path: string) => string | undefined,
 ): Fields {
-  const patchable = [...present, ...listGenerated(fields)];
   const mayApply = (entry: unknown): boolean => {
     // A patch with a selector may match nothing.
     if (recordsAt(entry, "target").length > 0) return true;
@@ -34,7 +33,7 @@ export function dropMissingTargets(
   for (const key of ["patches", "patchesStrategicMerge"]) result[key] = valuesAt(fields, key).filter(mayApply);
   for (const [key, kind] of GENERATORS) {
     result[key] = recordsAt(fields, key).map((generator) =>
-      mayExist(present, kind, textAt(generator, "name")) ? generator : omit(generator, ["behavior"]),
+      mayExist(mergeable, kind, textAt(generator, "name")) ? generator : omit(generator, ["behavior"]),
     );
   }
   return pick(result, Object.keys(fields));

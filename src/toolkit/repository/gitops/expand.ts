@@ -16,6 +16,8 @@ export interface Part {
   /** The file of its entry point, which the parts for a chart's values files share. */
   readonly entryFile?: string;
   readonly name: string;
+  /** Distinguishes the Applications that have the same name in different installations of Argo CD. */
+  readonly sourcePath?: string | undefined;
   /** Undefined if nothing names its cluster or environment. */
   readonly environment: string | undefined;
   readonly objects: LoadedObject[];
@@ -116,7 +118,8 @@ export async function expand(build: Build, surroundings: Surroundings, root: Par
       let part = parent;
       // Applications that lie side by side may be meant for different installations of Argo CD.
       if (cluster !== undefined || deployer.object.kind === "Application") {
-        part = { name, environment: cluster ?? parent.environment, objects: [], omissions: [] };
+        const sourcePath = textAt(deployer.object.spec, "source.path");
+        part = { name, sourcePath, environment: cluster ?? parent.environment, objects: [], omissions: [] };
         parts.push(part);
       }
       part.omissions.push(...own.omissions);
