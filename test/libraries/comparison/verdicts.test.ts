@@ -149,9 +149,10 @@ const cases = {
   ],
   "a rewrite's target narrows": [(isNew) => withRules(rewrite("/", prefix(isNew ? "/app/public" : "/app"))), ""],
   "a rewrite's target widens": [(isNew) => withRules(rewrite("/api", prefix(isNew ? "/" : "/public"))), "lost"],
-  "a rewrite's target widens to open paths": [
+  // The pods' own /api was hidden, and /api/api now leads there.
+  "a rewrite's target widens next to an open rule": [
     (isNew) => withRules(root, rewrite("/api", prefix(isNew ? "/" : "/public"))),
-    "",
+    "bypass",
   ],
   "rewrite-target widens": [
     (isNew) => site("a", "HOST/api/(.*)", nginx({ "rewrite-target": isNew ? "/$1" : "/public/$1" })),
