@@ -48,7 +48,7 @@ export const edits = {
   "header removal": ["X-Debug", "X-Other", "unverified"],
   host: ["shop", "cart"],
   "path rewrite": ["/new", "/newer"],
-  "prefix rewrite": ["/base", "/other"],
+  "prefix rewrite": ["/base", "/other", "lost"],
   "response rewrites": ["/app/", "/other/"],
   "X-Forwarded-For": ["update", "ignore"],
   "request ID": ["X-Trace", "X-Other"],

@@ -33,7 +33,7 @@ const bare = await render(
 function assertEach({ changes, unverified }, expectedOf, gainingGateway = []) {
   const faults = sites.flatMap((site) => {
     const found = changes.find(({ host }) => host === site.host || host.endsWith(`.${site.host}`));
-    const expected = expectedOf(site.placed[0].name);
+    const expected = expectedOf(site.placed[0].name, site);
     return found?.protection === expected ? [] : `${titleOf(site)} is not ${expected}: ${JSON.stringify(found)}`;
   });
   assert.equal(faults.join("\n"), "");
@@ -53,8 +53,9 @@ test("removing any feature is a change, and removing a guard loses protection", 
   const redirecting = sites.filter(({ placed: [row] }) => row.form.startsWith("Gateway") && row.name === "redirect");
   assertEach(
     await compare(full, bare),
-    (name) => {
-      if (protects(name)) return "lost";
+    (name, site) => {
+      const hidPaths = name === "prefix rewrite" || name === "redirect to another host" || redirecting.includes(site);
+      if (protects(name) || hidPaths) return "lost";
       return name === "header removal" ? "unverified" : "kept";
     },
     redirecting,
