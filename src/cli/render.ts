@@ -136,6 +136,7 @@ export const command = defineCommand({
     const single = hasSelection && files.length + objects.length === 1;
     return printReport({
       form,
+      resources: loaded.resources,
       outcome,
       files,
       warnings,

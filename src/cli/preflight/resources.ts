@@ -35,6 +35,7 @@ export async function checkResources(
   const { result } = outcome;
   const exitCode = printReport({
     form: "text",
+    resources: loaded.resources,
     outcome,
     verdict: result && (await check([...result.plan.files.values()], haproxy)),
     warnings: warnings.filter((warning) => !loaded.warnings.includes(warning)),

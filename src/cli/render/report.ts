@@ -1,5 +1,6 @@
 /** Prints the result of `haptic render`. */
 import type { CheckVerdict } from "../../adapters/haproxy/index.ts";
+import type { LoadedObject } from "../../engine/config/index.ts";
 import { joinBlocks } from "../../engine/plan/index.ts";
 import type { PlanFile } from "../../engine/plan/types.ts";
 import {
@@ -13,6 +14,7 @@ import type { KubeObject } from "../../engine/stores/index.ts";
 import type { Profile } from "../../engine/templating/index.ts";
 import { listing } from "../../common/input-error.ts";
 import { printJson, say } from "../output/print.ts";
+import { findInvalidName } from "../../toolkit/input/names.ts";
 import { ofTemplate, type OutputForm, type ReportedProblem } from "../../toolkit/input/problems.ts";
 import { formatProfile } from "../output/profile.ts";
 import { explainedText } from "./explain-lines.ts";
@@ -35,6 +37,7 @@ const withoutData = (secret: KubeObject): object => ({ ...secret, data: undefine
 
 interface Report {
   readonly form: OutputForm;
+  readonly resources: readonly LoadedObject[];
   readonly outcome: RenderOutcome;
   readonly files: readonly PlanFile[];
   readonly objects: readonly ObjectsOutput[];
@@ -52,7 +55,11 @@ interface Report {
 export function printReport(report: Report): number {
   const { form, outcome, files, warnings, notes, verdict, profile, directory, single, explained } = report;
   const { objects, errorOrigins } = report;
-  const isolated = outcome.isolated.map(({ source, id, problem }) => ({ source, id, problem: ofTemplate(problem) }));
+  const isolated = outcome.isolated.map(({ source, id, object, problem }) => ({
+    source,
+    id,
+    problem: findInvalidName(object, report.resources) ?? ofTemplate(problem),
+  }));
   const problems = outcome.problems.map(ofTemplate);
   const rejected = verdict?.accepted === false;
   const ok = outcome.result !== undefined && isolated.length === 0 && !rejected;
