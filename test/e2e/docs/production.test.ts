@@ -106,6 +106,17 @@ test("with the values for EKS, both Services ask for a PROXY header, and it name
   await assert.rejects(proxy.request({ host }));
 });
 
+test("on EKS Auto Mode, both Services have its class and ask for a PROXY header in a target group attribute", async () => {
+  const AWS = "service.beta.kubernetes.io/aws-load-balancer-";
+  const { services, assertPodGets } = await install(valuesOf("eks-auto-mode"), `--values=${chart}/values-eks.yaml`);
+  for (const each of services) {
+    assert.equal(each.spec.loadBalancerClass, "eks.amazonaws.com/nlb");
+    assert.equal(each.metadata.annotations[`${AWS}target-group-attributes`], "proxy_protocol_v2.enabled=true");
+    assert.ok(!(`${AWS}proxy-protocol` in each.metadata.annotations));
+  }
+  await assertPodGets({ preamble: proxyHeader(VISITOR) }, { "x-real-ip": VISITOR });
+});
+
 test("on EKS, the guide's annotations for IPv6 and HTTP/3 reach both Services, and HTTP/3 turns the PROXY protocol off", async () => {
   const AWS = "service.beta.kubernetes.io/aws-load-balancer-";
   const page = readFileSync(`${folder}/../guides/load-balancers.md`, "utf8");
