@@ -160,6 +160,13 @@ test("migrate-check does not report an Ingress as unsupported just because its s
   assert.equal(find(checked, "long").verdict, "different", JSON.stringify(find(checked, "long")));
 });
 
+test("migrate-check names the settings for shared rate limits and tracing", async () => {
+  const annotations = { "global-rate-limit": "10", "enable-opentelemetry": "true" };
+  const checked = await checkMigration(read(site("shop", annotations), service("web")), rules);
+  assert.match(JSON.stringify(find(checked, "shop")), /rateLimit\.shared\.enabled/);
+  assert.match(JSON.stringify(find(checked, "shop")), /extraContext\.tracing/);
+});
+
 test("migrate-check rejects an extensions/v1beta1 Ingress and an Ingress that is defined twice", () => {
   assert.throws(() => read({ ...site("old", {}), apiVersion: "extensions/v1beta1" }), /in.json:1: .*Convert it/);
   assert.throws(() => read(site("a", {}), site("a", {})), /defined twice/);

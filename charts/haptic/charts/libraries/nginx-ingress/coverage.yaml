@@ -316,7 +316,7 @@ templatingSettings:
             feature: rate-limits
             status: unsupported
             security: true
-            note: &local Rate limits are counted per HAProxy pod.
+            note: &local For shared rate limits, set rateLimit.shared.enabled and use rate-limit-algorithm.
           global-rate-limit-window: &shared {feature: rate-limits, status: unsupported, note: *local}
           global-rate-limit-key: *shared
           global-rate-limit-ignored-cidrs: *shared
@@ -423,27 +423,27 @@ templatingSettings:
             feature: logging
             status: unsupported
             accepts: ["false"]
-            note: The libraries have no equivalent.
+            note: &tracing For OpenTelemetry traces, set haproxy.telemetry.enabled and extraContext.tracing.
           opentelemetry-trust-incoming-span:
             feature: logging
             status: unsupported
             accepts: ["false"]
-            note: The libraries have no equivalent.
+            note: *tracing
           opentelemetry-operation-name:
             feature: logging
             status: unsupported
             accepts: ["false"]
-            note: The libraries have no equivalent.
+            note: *tracing
           enable-opentracing:
             feature: logging
             status: unsupported
             accepts: ["false"]
-            note: The libraries have no equivalent.
+            note: *tracing
           opentracing-trust-incoming-span:
             feature: logging
             status: unsupported
             accepts: ["false"]
-            note: The libraries have no equivalent.
+            note: *tracing
           fastcgi-index:
             feature: protocols
             status: unsupported

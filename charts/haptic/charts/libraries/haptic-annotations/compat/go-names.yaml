@@ -5,7 +5,10 @@ templatingSettings:
       haptic-annotations:
         annotations:
           auth-tls-match-subject: {setting: auth-tls-match-cn}
-          consistent-hash-by: {doc: "Key for consistent hashing: `source`, `uri`, or text such as `$http_x_user`."}
+          consistent-hash-by:
+            doc: >-
+              Key for consistent hashing: `source`, `uri`, or text such as `$http_x_user`. Keys follow the pods'
+              addresses, so some move when a StatefulSet's pod returns with another address.
           load-balance: {expands: go}
           proxy-protocol: {expands: go}
           retry-on: {expands: go}
