@@ -40,8 +40,9 @@ export function podsOf(object: {
   const labels = recordOf(recordOf(template["metadata"])["labels"]);
   const pods = { replicas: typeof count === "number" ? count : 1, labels, ports, spec, template };
   const name = String(recordOf(object.metadata)["name"]);
-  if (object.kind === "Job")
+  if (object.kind === "Job") {
     return { ...pods, labels: { ...labels, "job-name": name, "batch.kubernetes.io/job-name": name } };
+  }
   if (object.kind !== "StatefulSet") return pods;
   return { ...pods, statefulSet: { name, firstOrdinal: Number(recordOf(own["ordinals"])["start"] ?? 0) } };
 }
