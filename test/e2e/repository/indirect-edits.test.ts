@@ -26,6 +26,12 @@ test("a chart that fails depends on the actions in its templates' comments", asy
   assert.match((await repository.commit(guardIf(false)).render()).touched, /app\/templates\/list\.yaml/);
 });
 
+test("a chart that fails depends on its list of ignored files", async () => {
+  using repository = new Repository(FAILING);
+  const { touched } = await repository.commit({ "app/.helmignore": "templates/policy.yaml\n" }).render();
+  assert.match(touched, /app\/\.helmignore/);
+});
+
 test("a base's missing chart depends on the patches of every kustomization that uses the base", async () => {
   const tenant = (namespace, fields) => ({
     [`${namespace}/kustomization.yaml`]: { namespace, resources: ["../base"], ...fields },

@@ -96,7 +96,7 @@ export async function readChart(build: Build, directory: string, dependents: rea
     const name = relative(directory, path);
     if (/^(README\.md$|\.git)/.test(name)) continue;
     // Templates can read the other files too, but those may be manifests or values with a use of their own.
-    const isOwn = /^(templates\/|charts\/|crds\/|files\/|(Chart|requirements|values)\.\w+$)/.test(name);
+    const isOwn = /^(templates\/|charts\/|crds\/|files\/|\.helmignore$|(Chart|requirements|values)\.\w+$)/.test(name);
     const content = isOwn ? build.read(path) : build.tree.read(path);
     if (isUnreadable(content)) build.omitFile(path, explainUnreadable(content));
     else await addFile(files, name, content, 0);
