@@ -1,5 +1,5 @@
 /** Identifies the pods and the port behind a Service, because several Services can lead to the same ones. */
-import { podsOf, resolveTargetPort, selects, type WorkloadPods } from "../../../common/workloads.ts";
+import { podsOf, resolveTargetPort, selects, selectsWorkload, type WorkloadPods } from "../../../common/workloads.ts";
 import { isService } from "../../input/model/pods.ts";
 import { integerAt, stringsAt, valuesAt } from "../../input/model/references.ts";
 import { SERVICE_LABEL } from "../../input/model/stand-ins.ts";
@@ -64,7 +64,7 @@ export class PodIndex {
     const selector = selectorOf(service);
     if (Object.keys(selector).length === 0) return this.#listAddresses(id, stringsAt(entry, "name")[0]);
     const namespace = namespaceOf(service);
-    const selected = (this.#workloads.get(namespace) ?? []).filter((each) => selects(selector, podsOf(each)!.labels));
+    const selected = (this.#workloads.get(namespace) ?? []).filter((each) => selectsWorkload(selector, podsOf(each)!));
     if (selected.length > 0) {
       return selected.map((each) => `${nameOf(each)}:${resolveTargetPort({ port, targetPort }, podsOf(each)!)}`);
     }
