@@ -14,7 +14,7 @@ cacheSuite("a busy cache", [cached("busy")], { shards: 1, responseTimeoutMs: 60_
       arrival.resolve();
       return released.promise;
     });
-    const responses = [];
+    const responses: ReturnType<typeof get>[] = [];
     for (let i = 0; i < MISSES; i++) {
       arrival = Promise.withResolvers();
       responses.push(get(`busy/held?x-key=${i}`));

@@ -28,7 +28,8 @@ function findAnnotations(object: KubeObject, { warnings, extraContext }: Surroun
         key.includes("/") &&
         message.split(/[\s,:"]+/).includes(key),
     );
-  return Object.entries(object.metadata.annotations ?? {})
+  // In a file, an unquoted value can be a number or a boolean.
+  return Object.entries<unknown>(object.metadata.annotations ?? {})
     .filter(([key]) => ignored.includes(key) || cannotRun(key))
     .sort(([a], [b]) => a.localeCompare(b, "en"))
     .map(([annotation, text]) => ({
