@@ -13,7 +13,7 @@ templatingSettings:
            native: false, nativeFields: "", luaFields: "", corsHeaders: "", looser: ""}
     # The maps that follow from the routes, their steps and their pods. `haptic diff --requests` compares those instead.
     routeMaps: address-* annotation-* candidate-* expression-* gateway-headers gateway-hosts gateway-paths
-      gateway-wildcards haptic-* host hsts path-* served-* shared-* ssl-*
+      gateway-wildcards haptic-* host hsts path-* served-* shared-* ssl-* tls-names
     routeSteps:
       backend: {doc: Chooses the backend, label: "", fields: "name:backend", public: name}
       grpc_backend: {doc: Sends gRPC calls to an HTTP/2 backend, label: "", fields: "name:backend", public: name}
