@@ -87,7 +87,7 @@ class Run {
     this.#hiddenPaths = new HiddenPaths(before, this.#exposure);
     const objects = new ObjectChanges(before.version, after.version);
     this.#changes = new Changes(before, after, this.#exposure, objects);
-    this.#gaps = new Gaps(before.version, after.version, objects);
+    this.#gaps = new Gaps(before.version, after.version, objects, this.#exposure);
     this.#changed = new Set([
       ...listChangedRules(before.rules, after.rules),
       ...listChangedRules(after.rules, before.rules),

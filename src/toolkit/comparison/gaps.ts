@@ -6,6 +6,7 @@ import { baseName, type PlanFile, type RenderPlan } from "../../engine/plan/inde
 import type { KubeObject } from "../../engine/stores/index.ts";
 import { listWarnings, nameOf, needsCluster, type Warning } from "../../diagnosis/explain/index.ts";
 import { bundledRouteMaps } from "../../diagnosis/route-maps/index.ts";
+import type { ExposureChanges } from "./exposure/changes.ts";
 import { PodIndex } from "./exposure/pods.ts";
 import { listDifferentKeys, type ObjectChanges } from "./object-changes.ts";
 import { readFile } from "./rules/connection-settings.ts";
@@ -51,14 +52,15 @@ function describeWithoutPorts({ metadata, spec }: KubeObject): unknown {
   return [metadata.annotations ?? {}, JSON.parse(JSON.stringify(spec ?? {}, omitPort))];
 }
 
-/** Whether the rule takes requests from a wider one, so that its errors may be meant as a guard. */
-const hidesOthers = (rule: Rule, rules: readonly Rule[]): boolean =>
+/** Whether the rule takes requests from a wider one for its pods, so that its errors may be meant as a guard. */
+const hidesOthers = (rule: Rule, rules: readonly Rule[], exposure: ExposureChanges): boolean =>
   rules.some(
     (each) =>
       !each.isClosed &&
       !each.isImplicit &&
       coversHost(each.host, rule.host) &&
-      (each.path === rule.path || coversPath(each, rule.path) || [each, rule].some(({ match }) => match === "regex")),
+      (each.path === rule.path || coversPath(each, rule.path) || [each, rule].some(({ match }) => match === "regex")) &&
+      !exposure.nowLeadsToOtherPods(rule, each),
   );
 
 export class Gaps {
@@ -67,9 +69,10 @@ export class Gaps {
   readonly #before: Version;
   readonly #after: Version;
   readonly #changedObjects: ObjectChanges;
+  readonly #exposure: ExposureChanges;
   readonly #warnings = new Map<Version, Warning[]>();
 
-  constructor(before: Version, after: Version, changedObjects: ObjectChanges) {
+  constructor(before: Version, after: Version, changedObjects: ObjectChanges, exposure: ExposureChanges) {
     this.#before = before;
     this.#after = after;
     for (const version of [before, after]) {
@@ -79,6 +82,7 @@ export class Gaps {
       ]);
     }
     this.#changedObjects = changedObjects;
+    this.#exposure = exposure;
 
     const isSameConfiguration = planOf(before).origins?.configuration.id === planOf(after).origins?.configuration.id;
     const routeMaps = (after.extraContext.routeMaps ?? bundledRouteMaps()).split(/\s+/);
@@ -189,7 +193,7 @@ export class Gaps {
     const wrongPorts = version === this.#before ? this.#listWrongPorts() : new Set();
     const gaps = rules
       .filter(({ isClosed, isImplicit }) => isClosed && !isImplicit)
-      .filter((rule) => !wrongPorts.has(rule.object) || hidesOthers(rule, rules))
+      .filter((rule) => !wrongPorts.has(rule.object) || hidesOthers(rule, rules, this.#exposure))
       .map((rule) => {
         const { route: subject, object } = rule;
         return toGap({

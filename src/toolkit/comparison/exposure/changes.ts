@@ -94,6 +94,13 @@ export class ExposureChanges {
     return keys.length > 0 && !keys.some((key) => this.#before.wayOf(other)!.pods.has(key));
   }
 
+  /** Whether an old rule's new version shares no pods with the other old rule. Both must have some. */
+  nowLeadsToOtherPods(rule: Rule, other: Rule): boolean {
+    const own = new Set(this.#after.wayOf(this.#after.rules.byKey.get(rule.key))?.pods.keys());
+    const others = this.#before.wayOf(other)!.pods;
+    return own.size > 0 && others.size > 0 && own.isDisjointFrom(others);
+  }
+
   /** The old rules that led the clients of a new one to its pods. */
   listFormerRules(rule: Rule): Rule[] {
     const way = this.#after.wayOf(rule)!;
