@@ -54,7 +54,8 @@ test("removing any feature is a change, and removing a guard loses protection", 
   assertEach(
     await compare(full, bare),
     (name, site) => {
-      const hidPaths = name === "prefix rewrite" || name === "redirect to another host" || redirecting.includes(site);
+      const hidPaths =
+        ["path rewrite", "prefix rewrite", "redirect to another host"].includes(name) || redirecting.includes(site);
       if (protects(name) || hidPaths) return "lost";
       return name === "header removal" ? "unverified" : "kept";
     },

@@ -13,7 +13,7 @@ import {
 import { addressIn, type Network } from "./addresses.ts";
 import { hostOfHeader, isHostCondition } from "./conditions.ts";
 import { directivesOf } from "./nginx-snippets.ts";
-import { coversHost, isGuarded, type Rule } from "./rules.ts";
+import { coversHost, coversPath, isGuarded, type Rule } from "./rules.ts";
 import { type Setting, valueOf } from "./setting.ts";
 
 const MAX_NEIGHBORS = 16;
@@ -109,6 +109,15 @@ function sensitivitiesOf(rule: Rule): Sensitivities {
   };
 }
 
+/** A rewrite's expression may select, and so hide, only some of the rule's paths. */
+const listRewrittenPaths = (rule: Rule): string[] =>
+  rule.settings
+    .filter(({ label }) => label === "rewrite")
+    .map((setting) => valueOf(setting, "pattern"))
+    .filter(Boolean)
+    .flatMap(examplePaths)
+    .filter((path) => coversPath(rule, path));
+
 /**
  * The requests that show which rule gets the paths of this one. `neighbors` are the rules that have changed and can
  * serve its host, because an expression or a condition among them may take a part of a guarded path.
@@ -117,7 +126,13 @@ export function routingProbes(rule: Rule, neighbors: readonly Rule[]): Probe[] {
   const plain = plainProbe(rule);
   if (plain.isStream || plain.passesThrough) return [plain];
   const base = pathsOf(rule)[0]!.replace(/\/$/, "");
-  const paths = [...pathsOf(rule), `${base}/${WORD}`, `${base || "/"}x`, ...rule.specialPaths];
+  const paths = [
+    ...pathsOf(rule),
+    `${base}/${WORD}`,
+    `${base || "/"}x`,
+    ...rule.specialPaths,
+    ...listRewrittenPaths(rule),
+  ];
   const probes = paths.map((path) => plainProbe(rule, path));
   if (!isGuarded(rule)) return probes;
   const rivals = neighbors.filter(
