@@ -114,7 +114,7 @@ templateSnippets:
             switch {
             case isNil(value) or kind == "tuning" and toJSON(value) == "{}":
             case kind == "" and guards contains m.kind:
-              Unsupported(m, field, "is not supported. Remove it")
+              Unsupported(m, field, "is not supported. Correct its name, or remove it")
             case kind == "" or kind == "tuning":
               Ignore(m, field)
             case not hasType(value, kind):

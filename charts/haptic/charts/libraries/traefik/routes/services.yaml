@@ -7,6 +7,7 @@ templateSnippets:
       {%- import "util-service-backend" for UseService -%}
       {%- import "util-traefik-fields" for CheckFields, ReportClosed, ReportIgnored -%}
       {%- import "util-traefik-lookup" for CrossNamespaceAdvice, LookUp -%}
+      {%- import "util-traefik-types" for CheckObjectTypes, CheckReferenceTypes -%}
       {%%
         type RuleTarget struct {
           // Backend is "" if the rule must be closed. Steps choose among several, or prepare the request for it.
@@ -48,7 +49,10 @@ templateSnippets:
               return false
             }
             total := 0.0
-            for child in children {
+            for i, child := range children {
+              if not CheckReferenceTypes(object, parent.Field + sprintf(".services[%d]", i), child) {
+                return false
+              }
               total += weightOf(child)
             }
             for i, spec := range children {
@@ -70,7 +74,8 @@ templateSnippets:
               }
               location := "TraefikService " + found.metadata.name + ": spec"
               child.From, child.Field = found, location + ".weighted"
-              isKnown := CheckFields(object, location, found.spec, "weighted", "") and
+              isKnown := CheckObjectTypes(object, "InvalidBackend", found) and
+                CheckFields(object, location, found.spec, "weighted", "") and
                 CheckFields(object, child.Field, found.spec.weighted, "services", "sticky")
               if not isKnown or not visit(child, toSlice(found.spec.weighted.services), depth + 1) {
                 return false

@@ -131,12 +131,19 @@ templateSnippets:
       {%- import "util-traefik-read-tcp" for StreamRoute, StreamRule -%}
       {%- import "util-traefik-services" for InNamespace, PathTo, ServiceNamespace -%}
       {%- import "util-traefik-tls-flags" for CheckStrictName -%}
+      {%- import "util-traefik-types" for CheckObjectTypes, CheckReferenceTypes -%}
       {%%
         // Returns the backend's rules for the allow lists of MiddlewareTCPs, and whether there is no other kind.
         var allowListRules = func(object any, rule StreamRule) ([]any, bool) {
           lines := []any{}
           for i, reference := range toSlice(rule.Spec.middlewares) {
+            if not CheckReferenceTypes(object, rule.Field + sprintf(".middlewares[%d]", i), reference) {
+              return nil, false
+            }
             found, problem := LookUp(object, "MiddlewareTCPs", reference)
+            if problem == "" and not CheckObjectTypes(object, "InvalidRule", found) {
+              return nil, false
+            }
             list := fallback(found.spec.ipAllowList, found.spec.ipWhiteList)
             networks := toStringSlice(list.sourceRange)
             isList := len(keys(found.spec)) == 1 and len(keys(list)) == 1 and networks
@@ -165,6 +172,7 @@ templateSnippets:
           return CheckFields(object, "spec", object.spec, "entryPoints ingressClassName routes tls", "") and
             CheckFields(object, "spec.tls", object.spec.tls, ofTLS, "certResolver domains") and
             CheckFields(object, rule.Field, rule.Spec, "match middlewares priority services syntax", "") and
+            CheckReferenceTypes(object, rule.Field + ".services[0]", rule.Spec.services[0]) and
             CheckFields(object, rule.Field + ".services[0]", rule.Spec.services[0], ofService, tuning)
         }
 

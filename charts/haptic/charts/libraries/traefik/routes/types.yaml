@@ -6,9 +6,15 @@ templateSnippets:
       {%- import "util-traefik-fields" for ReportClosed -%}
       {%%
         const aList, objectList, anObject, aNumber = "a list", "a list of objects", "an object", "a number"
+        const aText, textList, aBoolean = "a text", "a list of texts", "true or false"
 
         var isObject = func(value any) bool {
           _, found := value.(map[string]any)
+          return found
+        }
+
+        var isText = func(value any) bool {
+          _, found := value.(string)
           return found
         }
 
@@ -16,6 +22,10 @@ templateSnippets:
         var checkType = func(value any, expected string) (bool, any) {
           if expected == aNumber {
             return regex_search(toJSON(value), `^-?\d`), nil
+          } else if expected == aText {
+            return isText(value), nil
+          } else if expected == aBoolean {
+            return toJSON(value) == "true" or toJSON(value) == "false", nil
           } else if expected == anObject and value {
             return isObject(value), map[string]any{}
           } else if expected == anObject {
@@ -26,6 +36,9 @@ templateSnippets:
             items = []any{value}
           }
           kept := items | filter(each => expected == aList or isObject(each))
+          if expected == textList {
+            kept = items | filter(each => isText(each))
+          }
           return isList and len(kept) == len(items), kept
         }
 
@@ -47,8 +60,12 @@ templateSnippets:
         var CheckSpecTypes = func(object any) (any, bool) {
           types := map[string]string{"entryPoints": aList, "routes": objectList, "tls": anObject}
           spec, isSpecValid := checkTypes(object, "spec", object.spec, types)
-          tls, isTLSValid := checkTypes(object, "spec.tls", spec.tls, map[string]string{"options": anObject})
-          if isSpecValid and isTLSValid {
+          types = map[string]string{"options": anObject, "passthrough": aBoolean, "secretName": aText}
+          tls, isTLSValid := checkTypes(object, "spec.tls", spec.tls, types)
+          types = map[string]string{"name": aText, "namespace": aText}
+          if options, isValid := checkTypes(object, "spec.tls.options", tls.options, types); not isValid {
+            tls = merge(tls, map[string]any{"options": options})
+          } else if isSpecValid and isTLSValid {
             return object, true
           }
           return merge(object, map[string]any{"spec": merge(spec, map[string]any{"tls": tls})}), false
@@ -58,5 +75,58 @@ templateSnippets:
         var CheckRuleTypes = func(object any, field string, rule any) (any, bool) {
           types := map[string]string{"middlewares": objectList, "priority": aNumber, "services": objectList}
           return checkTypes(object, field, rule, types)
+        }
+
+        // By dotted path. "reference" is an entry of `services` or `middlewares`.
+        var typesByKind = map[string]map[string]string{
+          "reference": {
+            "kind": aText, "name": aText, "namespace": aText, "scheme": aText, "serversTransport": aText,
+            "nativeLB": aBoolean, "passHostHeader": aBoolean, "weight": aNumber, "proxyProtocol": anObject,
+            "sticky": anObject, "sticky.cookie": anObject, "sticky.cookie.name": aText, "sticky.cookie.path": aText,
+            "sticky.cookie.domain": aText, "sticky.cookie.sameSite": aText, "sticky.cookie.secure": aBoolean,
+            "sticky.cookie.httpOnly": aBoolean,
+          },
+          "MiddlewareTCP": {
+            "spec": anObject, "spec.ipAllowList": anObject, "spec.ipAllowList.sourceRange": textList,
+            "spec.ipWhiteList": anObject, "spec.ipWhiteList.sourceRange": textList,
+          },
+          "ServersTransport": {
+            "spec": anObject, "spec.serverName": aText, "spec.insecureSkipVerify": aBoolean,
+            "spec.rootCAs": objectList, "spec.rootCAsSecrets": textList, "spec.certificatesSecrets": textList,
+            "spec.disableHTTP2": aBoolean, "spec.forwardingTimeouts": anObject,
+          },
+          "TLSOption": {
+            "spec": anObject, "spec.minVersion": aText, "spec.maxVersion": aText, "spec.sniStrict": aBoolean,
+            "spec.alpnProtocols": textList, "spec.cipherSuites": textList, "spec.clientAuth": anObject,
+            "spec.clientAuth.clientAuthType": aText, "spec.clientAuth.secretNames": textList,
+          },
+          "TraefikService": {"spec": anObject, "spec.weighted": anObject, "spec.weighted.services": objectList},
+        }
+
+        var checkPaths = func(route any, reason string, prefix string, root any, types map[string]string) bool {
+          // Sorting puts each object before its fields.
+          for path in sort_strings(keys(types)) {
+            value := root
+            for name in split(path, ".") {
+              value = value[name]
+            }
+            if isNil(value) {
+              continue
+            } else if hasType, _ := checkType(value, types[path]); not hasType {
+              ReportClosed(route, reason, prefix + path + " must be " + types[path] + ". Correct it")
+              return false
+            }
+          }
+          return true
+        }
+
+        // These report the first wrong type to the route and return false. The value must then not be read.
+        var CheckReferenceTypes = func(route any, field string, reference any) bool {
+          return checkPaths(route, "InvalidRule", field + ".", reference, typesByKind["reference"])
+        }
+
+        var CheckObjectTypes = func(route any, reason string, object any) bool {
+          kind := tostring(object.kind)
+          return checkPaths(route, reason, kind + " " + object.metadata.name + ": ", object, typesByKind[kind])
         }
       %%}

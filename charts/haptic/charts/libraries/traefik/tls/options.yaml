@@ -9,6 +9,7 @@ templateSnippets:
       {%- import "util-traefik-fields" for CheckFields, ReportClosed, ReportIgnored -%}
       {%- import "util-traefik-lookup" for LookUp -%}
       {%- import "util-traefik-transports" for ReadAuthorities -%}
+      {%- import "util-traefik-types" for CheckObjectTypes -%}
       {%- import "util-traefik-watches" for TraefikObject -%}
       {%%
         type TLSOption struct {
@@ -99,6 +100,9 @@ templateSnippets:
         }
 
         var translate = func(route any, object any) TLSOption {
+          if not CheckObjectTypes(route, "InvalidTLSOption", object) {
+            return TLSOption{IsClosed: true}
+          }
           spec, location := object.spec, "TLSOption " + object.metadata.name + ": spec"
           origin := map[string]any{"key": location + ".clientAuth", "security": true}
           option := &TLSOption{Settings: map[string]any{}, Source: origin}

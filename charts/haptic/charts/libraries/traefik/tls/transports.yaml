@@ -7,6 +7,7 @@ templateSnippets:
       {%- import "util-names" for IsHostname, IsIP -%}
       {%- import "util-serve-certificate" for RegisterCertificate -%}
       {%- import "util-traefik-fields" for CheckFields, ReportIgnored -%}
+      {%- import "util-traefik-types" for CheckObjectTypes -%}
       {%%
         const longestTimeout = 24 * 24 * 3600 * 1000
 
@@ -44,6 +45,9 @@ templateSnippets:
 
         // Sets the timeouts. Returns false if the transport has a field that cannot be enforced.
         var ApplyTransport = func(object any, transport any, serverOpts map[string]any) bool {
+          if not CheckObjectTypes(object, "InvalidBackend", transport) {
+            return false
+          }
           location := "ServersTransport " + transport.metadata.name + ": spec"
           settings := map[string]string{"dialTimeout": "timeout connect", "responseHeaderTimeout": "timeout server"}
           for name, value := range to_str_map(transport.spec.forwardingTimeouts) {
