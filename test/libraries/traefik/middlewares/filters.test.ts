@@ -48,6 +48,7 @@ const REDIRECTS = {
   ],
   moved: { redirectRegex: { regex: "^https?://moved.test/(.*)", replacement: "https://b.test/${1}", permanent: true } },
   part: [strip("/api"), { redirectRegex: { regex: "orders", replacement: "carts" } }],
+  braces: { redirectRegex: { regex: "^.+$", replacement: "https://b.test/{a}|^<b>?c={d}" } },
   itself: { redirectRegex: { regex: "^https?://(.*)", replacement: "https://$1" } },
 };
 

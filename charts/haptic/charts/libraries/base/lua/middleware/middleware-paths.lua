@@ -110,7 +110,9 @@ end
 function request.pattern_redirect(context, step)
   local url = R.current_url(context.txn)
   local location = replace_all(context, step, url)
-  return location and location ~= url and redirect(context.txn, step, location, "redirect")
+  if not location or location == url then return end
+  local before_query, rest = location:match("^([^?]*)(.*)")
+  return redirect(context.txn, step, R.encode(before_query, '["<>\\^`{|}]') .. rest, "redirect")
 end
 
 local function origin(scheme, host, port)
