@@ -1,7 +1,7 @@
 /** Finds the parts of two versions about which neither requests nor the routes' settings say anything. */
 import { matchesGlob } from "node:path/posix";
 import { isDeepStrictEqual } from "node:util";
-import { listBackends, listParents, keyOf } from "../input/model/references.ts";
+import { listBackends, listParents, keyOf, servesOnlyTraefik } from "../input/model/references.ts";
 import { baseName, type PlanFile, type RenderPlan } from "../../engine/plan/index.ts";
 import type { KubeObject } from "../../engine/stores/index.ts";
 import { listWarnings, nameOf, needsCluster, type Warning } from "../../diagnosis/explain/index.ts";
@@ -215,7 +215,9 @@ export class Gaps {
       const detail = isPolicy ? (reasons.get(subject) ?? findMissingTarget(object, names)) : explain(subject);
       // A canary Ingress and a policy act through the rules of other objects.
       if (detail !== undefined || object.kind.endsWith("Route")) {
-        gaps.push(toGap({ cause: "unserved", subject, detail, isAffected: isAffected(subject) }));
+        // The library skips such a route, whatever its Middlewares say.
+        const staysSkipped = servesOnlyTraefik(object) && !reasons.has(subject) && !this.#changedObjects.has(subject);
+        gaps.push(toGap({ cause: "unserved", subject, detail, isAffected: !staysSkipped && isAffected(subject) }));
       }
     }
     return gaps;

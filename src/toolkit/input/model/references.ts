@@ -116,3 +116,9 @@ export function listCertificates(objects: readonly KubeObject[]): CertificateRef
     });
   });
 }
+
+/** Whether the route serves only Traefik's dashboard, metrics or health check. */
+export function servesOnlyTraefik({ spec }: KubeObject): boolean {
+  const services = valuesAt(spec, "routes").flatMap((rule) => valuesAt(rule, "services"));
+  return services.length > 0 && services.every((each) => /^(?!noop@).*@internal$/.test(stringsAt(each, "name").join()));
+}
