@@ -157,9 +157,37 @@ test("settings without effect are not lost, and a CA that the files lack is only
   ]);
   assert.partialDeepStrictEqual(verdictsOf(report), {
     "Ingress old": "different",
-    "Middleware limit": "same",
+    "Middleware limit": "different",
     "IngressRoute mutual": "unverified",
   });
+});
+
+test("a Middleware shares the fault that closes its routes, and a name without a namespace is blocked", async () => {
+  const naming = (name) =>
+    ingress(
+      name,
+      { [`${name}.test/`]: "web" },
+      {},
+      traefikAnnotations({ "router.middlewares": `${name}@kubernetescrd` }),
+    );
+  const report = await check([
+    service("web"),
+    { apiVersion: "v1", kind: "Secret", metadata: { namespace: "default", name: "empty" }, data: {} },
+    middleware("cycle", { chain: { middlewares: [{ name: "cycle" }] } }),
+    middleware("password", { basicAuth: { secret: "empty" } }),
+    middleware("small-pages", { compress: {} }),
+    ["cycle", "password"].map((name) => using(name)),
+    ["auth", "small-pages", "edge-auth"].map(naming),
+  ]);
+  assert.partialDeepStrictEqual(verdictsOf(report), {
+    "Middleware cycle": "blocked",
+    "Middleware password": "blocked",
+    "Middleware small-pages": "different",
+    "Ingress auth": "blocked",
+    "Ingress small-pages": "blocked",
+    "Ingress edge-auth": "unverified",
+  });
+  assert.match(formatReport(report), /default-small-pages@kubernetescrd/);
 });
 
 test.run();

@@ -15,7 +15,7 @@ import { type Probe, probesOf, type Site } from "./probes.ts";
 import { loadWithRules, type Options, readJson, render } from "./rendering.ts";
 import { forGatewayCheck, isInstallation, MIDDLEWARE_TYPES, withSelection } from "./traefik/input.ts";
 import { isTraefikKind, type Selection, selectTraefik } from "./traefik/selection.ts";
-import { TraefikFindings } from "./traefik/subjects.ts";
+import { TraefikFindings, withMiddlewareFaults } from "./traefik/subjects.ts";
 import { addTraefikSettings, describeWorkload } from "./traefik/translation.ts";
 import type { Dialect, Finding, Input, Report, Rules, Subject, Translation } from "./types.ts";
 import {
@@ -111,7 +111,9 @@ async function checkIngresses(
   const enabled = (options.settings ?? settingsOf(translated)).libraries;
   const subjects = [...(ofTraefik?.declare(ingresses, enabled) ?? ingresses), ...translation.subjects];
 
-  const events = Map.groupBy(result.effects.events.values(), ({ object }) => describeObject(object));
+  const events = withMiddlewareFaults(
+    Map.groupBy(result.effects.events.values(), ({ object }) => describeObject(object)),
+  );
   const byKey = new Map(differences.map((each) => [`${each.object} ${each.key}`, each]));
   const withDifference = (finding: Finding): Finding =>
     ["same", "different"].includes(finding.status)

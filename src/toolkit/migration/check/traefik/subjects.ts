@@ -1,6 +1,7 @@
 /** The findings for Traefik's objects and annotations. What the library supports follows from its Events. */
 import type { KubeObject } from "../../../../engine/stores/index.ts";
-import { describeObject } from "../findings.ts";
+import { servesOnlyTraefik } from "../../../input/model/references.ts";
+import { describeObject, type Notice } from "../findings.ts";
 import { lost } from "../gateway/fields.ts";
 import { dig, idOf, itemsAt, textAt } from "../gateway/objects.ts";
 import { classOf } from "../input.ts";
@@ -26,10 +27,32 @@ const supported = (object: string, key: string, security: boolean): Finding => (
 const servesClass = (wanted: string, route: KubeObject): boolean =>
   classOf(route) === wanted || (wanted === "" && classOf(route) === "traefik");
 
-/** Whether the route serves only Traefik's dashboard, metrics or health check. */
-function isInternal(route: KubeObject): boolean {
-  const services = itemsAt(route, "spec", "routes").flatMap((rule) => itemsAt(rule, "services"));
-  return services.length > 0 && services.every((service) => /^(?!noop@).*@internal$/.test(textAt(service, "name")));
+const MIDDLEWARE_DIFFERENCES = {
+  compress: "HAPTIC uses only gzip, for common text types or includedContentTypes.",
+  rateLimit: "HAPTIC counts in a sliding window with the same rate and burst, and delays no request.",
+};
+
+function specFinding(object: KubeObject): Finding {
+  // No route names the default TLSOption, so none would report its loss.
+  const guardsAll = object.kind === "TLSOption" && object.metadata.name === "default";
+  const finding = supported(idOf(object), "spec", guardsAll);
+  const [, message] = Object.entries(MIDDLEWARE_DIFFERENCES).find(([kind]) => dig(object, "spec", kind)) ?? [];
+  return message === undefined ? finding : { ...finding, status: "different", message };
+}
+
+type NoticesByObject = ReadonlyMap<string, readonly Notice[]>;
+
+/** Gives each Middleware the faults that only its routes report, such as a cycle or an unusable Secret. */
+export function withMiddlewareFaults(events: NoticesByObject): NoticesByObject {
+  const result = new Map(events);
+  for (const notice of [...events.values()].flat().filter(({ reason }) => reason === "MiddlewareUnavailable")) {
+    const [, id, message] = /: (Middleware \S+): (spec\..*)/.exec(notice.message) ?? [];
+    if (id === undefined || message === undefined) continue;
+    const own = result.get(id) ?? [];
+    if (own.some(({ reason }) => reason === "InvalidMiddleware")) continue;
+    result.set(id, [...own, { reason: "InvalidMiddleware", message }]);
+  }
+  return result;
 }
 
 export class TraefikFindings {
@@ -90,9 +113,7 @@ export class TraefikFindings {
   declare(ingresses: readonly Subject[], libraries: readonly string[]): Subject[] {
     const own = [...this.#byId.values()].filter(isTraefikKind).map((object): Subject => {
       if (isRoute(object)) return { ...subjectOf(object, this.#routeFindings(object)), class: classOf(object) };
-      // No route names the default TLSOption, so none would report its loss.
-      const guardsAll = object.kind === "TLSOption" && object.metadata.name === "default";
-      return { ...subjectOf(object, [supported(idOf(object), "spec", guardsAll)]), class: "" };
+      return { ...subjectOf(object, [specFinding(object)]), class: "" };
     });
     return [...ingresses.map((each) => this.#declareAnnotations(each, libraries)), ...own];
   }
@@ -104,7 +125,7 @@ export class TraefikFindings {
     if (object === undefined || finding.status !== "lost") return finding;
     const { key, message } = finding;
     const { impact: _, ...harmless } = finding;
-    if (isInternal(object)) return harmless;
+    if (servesOnlyTraefik(object)) return harmless;
     if (key === "UnknownAnnotation" && message.startsWith(ANNOTATION_PREFIX)) {
       return { ...harmless, status: "different", ignored: true };
     }

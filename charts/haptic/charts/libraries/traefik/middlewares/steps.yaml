@@ -9,13 +9,19 @@ templateSnippets:
         const provider = "@kubernetescrd"
 
         // Returns the NAMESPACE/NAME that ID@kubernetescrd means, or else a problem.
-        var findByID = func(name string) (string, string) {
+        var findByID = func(name string, namespace string) (string, string) {
           quoted := toJSON(abbreviate(name, 200))
           if not hasSuffix(name, provider) {
             return "", quoted + " names no Middleware object. Create one, and write NAMESPACE-NAME" + provider
           }
-          found := shared.SelectValues("route-inputs", "traefik-middleware-ids/" + trimSuffix(name, provider))
+          id := trimSuffix(name, provider)
+          found := shared.SelectValues("route-inputs", "traefik-middleware-ids/" + id)
           if len(found) == 0 {
+            isOwnName := len(shared.SelectValues("route-inputs", "traefik-middleware-ids/" + namespace + "-" + id)) > 0
+            if isOwnName or id not contains "-" {
+              example := toJSON(namespace + "-" + abbreviate(name, 200))
+              return "", quoted + " lacks the Middleware's namespace. Put it first, as in " + example
+            }
             return "", "Middleware " + quoted + " does not exist. Create it, or correct the name"
           } else if len(found) > 1 {
             return "", quoted + " can mean " + join(sort_strings(found), " or ") + ". Rename one of them"
@@ -27,7 +33,7 @@ templateSnippets:
         // with a `name` and perhaps a `namespace`.
         var findKey = func(reference any, namespace string) (string, string) {
           if _, isObject := reference.(map[string]any); not isObject {
-            return findByID(tostring(reference))
+            return findByID(tostring(reference), namespace)
           }
           name := tostring(reference.name)
           mayLeave := hasSuffix(name, provider) or reference.namespace and reference.namespace != namespace
@@ -35,7 +41,7 @@ templateSnippets:
             subject := "the reference to " + toJSON(abbreviate(name, 200))
             return "", subject + " needs extraContext.traefik.allowCrossNamespace"
           } else if name contains "@" {
-            return findByID(name)
+            return findByID(name, namespace)
           } else if reference.namespace {
             namespace = tostring(reference.namespace)
           }
