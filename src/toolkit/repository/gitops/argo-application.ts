@@ -147,7 +147,9 @@ function renderKustomize({ build }: Context, options: Fields, file: string): Pro
 /** In these patterns, `*` also matches a slash. */
 export function matchesAcrossSlashes(path: string, pattern: string): boolean {
   const flatten = (text: string): string => `_${text.replaceAll("/", "\u0001")}`;
-  return matchesGlob(flatten(path), flatten(pattern));
+  // Argo CD reads `{a}` as a list of one alternative, but Node.js takes braces without a comma literally.
+  const unwrapped = pattern.replaceAll(/\{([^{},]*)\}/g, "$1");
+  return matchesGlob(flatten(path), flatten(unwrapped));
 }
 
 function readDirectory({ build }: Context, options: Fields, directory: string): LoadedObject[] {
