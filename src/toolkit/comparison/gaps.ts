@@ -1,7 +1,7 @@
 /** Finds the parts of two versions about which neither requests nor the routes' settings say anything. */
 import { matchesGlob } from "node:path/posix";
 import { isDeepStrictEqual } from "node:util";
-import { listBackends, listParents, keyOf, servesOnlyTraefik } from "../input/model/references.ts";
+import { listBackends, listParents, keyOf, servesOnlyTraefik, stringsAt, valuesAt } from "../input/model/references.ts";
 import { baseName, type PlanFile, type RenderPlan } from "../../engine/plan/index.ts";
 import type { KubeObject } from "../../engine/stores/index.ts";
 import { listWarnings, nameOf, needsCluster, type Warning } from "../../diagnosis/explain/index.ts";
@@ -14,6 +14,7 @@ import { coversHost, coversPath, type Rule } from "./rules/rules.ts";
 import type { Unverified, Version } from "./types.ts";
 
 const ROUTING_KIND = /^Ingress$|Route$|Policy$/;
+const LISTENER_MISMATCH = /^(NotAllowedByListeners|NoMatchingParent|NoMatchingListenerHostname)$/;
 
 const planOf = ({ outcome }: Version): RenderPlan => outcome.result!.plan;
 
@@ -50,6 +51,19 @@ function describeWithoutPorts({ metadata, spec }: KubeObject): unknown {
     return key === "parentRefs" ? JSON.stringify(value) : value;
   };
   return [metadata.annotations ?? {}, JSON.parse(JSON.stringify(spec ?? {}, omitPort))];
+}
+
+function describeWithoutListeners(route: KubeObject): unknown {
+  const parentRefs = listParents(route).map((parent) => keyOf(parent.kind, parent));
+  return [route.metadata.annotations ?? {}, { ...(route.spec as object), parentRefs }];
+}
+
+/** Such a listener may admit the route in the cluster, where its Namespace can have more labels. */
+function selectsByLabels(parent: KubeObject, route: KubeObject): boolean {
+  const [section] = stringsAt(route.spec, "parentRefs.sectionName");
+  return valuesAt(parent.spec, "listeners")
+    .filter((listener) => section === undefined || stringsAt(listener, "name").includes(section))
+    .some((listener) => stringsAt(listener, "allowedRoutes.namespaces.from").includes("Selector"));
 }
 
 /** Whether the rule takes requests from a wider one for its pods, so that its errors may be meant as a guard. */
@@ -159,6 +173,25 @@ export class Gaps {
     return hasSameGuards && countConflicts(this.#before) > countConflicts(this.#after);
   }
 
+  /** Whether the route's only parent refused it, and the change only picks another listener of that parent. */
+  #hadWrongListener(route: KubeObject): boolean {
+    const name = nameOf(route);
+    const wasRefused = this.#warnings
+      .get(this.#before)!
+      .some(({ object, reason }) => object === name && LISTENER_MISMATCH.test(reason));
+    const parents = listParents(route).map((each) => keyOf(each.kind, each));
+    if (!wasRefused || parents.length !== 1) return false;
+    const parent = this.#before.objects.find((each) => nameOf(each) === parents[0]);
+    const edited = this.#after.objects.find((each) => nameOf(each) === name);
+    if (parent === undefined || edited === undefined || selectsByLabels(parent, route)) return false;
+    return (
+      this.#changedObjects.has(name) &&
+      !this.#changedObjects.touches(nameOf(parent)) &&
+      isDeepStrictEqual(describeWithoutListeners(route), describeWithoutListeners(edited)) &&
+      this.#inheritsSameGuards(route)
+    );
+  }
+
   #inheritsSameGuards(route: KubeObject): boolean {
     return this.shared.length === 0 && !this.#changedObjects.mayInheritOtherGuards(nameOf(route));
   }
@@ -210,7 +243,8 @@ export class Gaps {
     for (const object of version.objects) {
       const subject = nameOf(object);
       if (served.has(subject) || !(reasons.has(subject) || ROUTING_KIND.test(object.kind))) continue;
-      if (version === this.#before && !reasons.has(subject) && this.#isRepaired(object)) continue;
+      const mayBeRepaired = version === this.#before && !reasons.has(subject);
+      if (mayBeRepaired && (this.#isRepaired(object) || this.#hadWrongListener(object))) continue;
       const isPolicy = object.kind.endsWith("Policy");
       const detail = isPolicy ? (reasons.get(subject) ?? findMissingTarget(object, names)) : explain(subject);
       // A canary Ingress and a policy act through the rules of other objects.
