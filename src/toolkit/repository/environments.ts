@@ -2,10 +2,12 @@
 import { isDeepStrictEqual } from "node:util";
 import type { LoadedObject } from "../../engine/config/index.ts";
 import type { KubeObject } from "../../engine/stores/index.ts";
+import { classOf } from "../input/model/classes.ts";
 import { describeObject, stringsAt } from "../input/model/references.ts";
 import { ROUTING_KIND } from "../input/unread/route-parts.ts";
 import type { Omission } from "./build/build.ts";
 import { isDeployer, type Part } from "./gitops/expand.ts";
+import { listNeededOmissions } from "./needed-omissions.ts";
 import type { RenderedVersion } from "./render.ts";
 
 export interface Content {
@@ -17,7 +19,7 @@ export interface Environment {
   readonly name: string;
   readonly before: Content;
   readonly after: Content;
-  /** The old objects that show which classes and libraries it has: its own, or all if it had no route. */
+  /** The old objects that show which classes and libraries it has: its own, and routes of other environments. */
   readonly precedents: readonly LoadedObject[];
 }
 
@@ -79,7 +81,7 @@ function toContent(parts: readonly Part[]): Content {
   const objects = [...byName.values()].flatMap((same) =>
     same.filter(({ object }, index) => !isDeepStrictEqual(object, same[index + 1]?.object)),
   );
-  return { objects, omissions: parts.flatMap(({ omissions }) => omissions) };
+  return { objects, omissions: listNeededOmissions(parts) };
 }
 
 /** Maps each value of `field` that only the old version has to the new one with the most hosts in common. */
@@ -162,6 +164,15 @@ function withoutDisabled(before: RenderedVersion, after: RenderedVersion): Part[
   return after.unlisted.filter((part) => !isDisabled(part));
 }
 
+/** The Ingresses of the classes that an environment uses, or all routes if it has none. */
+function selectSimilarRoutes(own: readonly LoadedObject[], routes: readonly LoadedObject[]): readonly LoadedObject[] {
+  if (!own.some(isRouting)) return routes;
+  const ingressClassOf = ({ object }: LoadedObject): string | undefined =>
+    object.kind === "Ingress" ? classOf(object)?.name : undefined;
+  const classes = new Set(own.map(ingressClassOf).filter(Boolean));
+  return routes.filter((route) => classes.has(ingressClassOf(route)));
+}
+
 export function pairEnvironments(before: RenderedVersion, after: RenderedVersion): Environment[] {
   const pairs = [
     ...pairParts(before.deployed, after.deployed, (name) => name ?? "default"),
@@ -172,6 +183,6 @@ export function pairEnvironments(before: RenderedVersion, after: RenderedVersion
   const everything = [...before.deployed, ...before.unlisted].flatMap(({ objects }) => objects).filter(isRouting);
   return pairs.map((pair) => {
     const { objects } = pair.before;
-    return { ...pair, precedents: objects.some(isRouting) ? objects : [...objects, ...everything] };
+    return { ...pair, precedents: [...objects, ...selectSimilarRoutes(objects, everything)] };
   });
 }

@@ -127,6 +127,7 @@ export class Repository extends Folder {
         .join(", ");
     const summaries = environments.map((each) => [each.name, [listsOf(each.before), listsOf(each.after)]]);
     return {
+      environments,
       objects: environments.flatMap((each) => each.after.objects),
       /** By environment, the old and new Ingresses with their allow lists. */
       allowLists: Object.fromEntries(summaries.filter(([, lists]) => lists.some(Boolean))),

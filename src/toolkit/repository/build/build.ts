@@ -22,6 +22,8 @@ export interface Omission extends Subject {
   readonly isAssumption?: boolean;
   /** It stands for objects that the enclosing part may patch, so it depends on that part's inputs too. */
   readonly hidesObjects?: boolean;
+  /** It matters only if something that shapes routes refers to this name. */
+  readonly neededAs?: string;
 }
 
 export const ofPath = (file: string): Subject => ({ subject: file, position: { file, line: 1 } });
@@ -75,6 +77,15 @@ export class Build {
     if (!isUnreadable(content) && !/^kind: ENC\[|^\$ANSIBLE_VAULT;/m.test(text)) return text;
     this.omitFile(path, explainUnreadable(content));
     return "";
+  }
+
+  /** Taking parameters from a manifest does not deploy it, so it stays an entry point unless another part uses it. */
+  readParameters(path: string): string {
+    const text = this.tree.text(path);
+    const isManifest = mayHoldObjects(text) && this.tree.parse(path).objects.length > 0;
+    if (!isManifest) return this.readText(path);
+    this.offeredFiles.add(path);
+    return text;
   }
 
   readObjects(path: string): readonly LoadedObject[] {

@@ -103,7 +103,7 @@ class Generator {
       throw new BuildError("its Git generator matches nothing in this repository");
     }
     const readFile = (file: string): Fields[] => {
-      const [content = {}] = parseAll(this.#build.readText(file), file);
+      const [content = {}] = parseAll(this.#build.readParameters(file), file);
       return [content]
         .flat()
         .filter(isRecord)

@@ -3,6 +3,7 @@ import { hash } from "node:crypto";
 import type { LoadedObject } from "../../../engine/config/index.ts";
 import { formatYaml } from "../../../engine/manifest/index.ts";
 import { withObject } from "../../input/loading.ts";
+import { findRouteParts } from "../../input/unread/route-parts.ts";
 import type { Build } from "../build/build.ts";
 import { recordAt, recordsAt, textAt } from "../build/fields.ts";
 import { parseOutput } from "../build/helm.ts";
@@ -92,6 +93,15 @@ function createLookup(scope: Scope, owner: LoadedObject, output: readonly Loaded
   };
 }
 
+/** Whether the object can affect a route only if another one names it. */
+function isPassive({ object }: LoadedObject, { surroundings }: Scope): boolean {
+  if (object.kind === "CustomResourceDefinition") return true;
+  if (object.kind !== "ConfigMap" || object.metadata.name.includes("$")) return false;
+  // Other keys than file names may be the global settings of a controller, which no route names.
+  const holdsFiles = Object.keys(recordAt(object, "data")).every((key) => key.includes("."));
+  return holdsFiles && findRouteParts(object, surroundings.annotationPrefixes).size === 0;
+}
+
 export async function applyPostBuild(
   build: Build,
   scope: Scope,
@@ -107,9 +117,16 @@ export async function applyPostBuild(
     const text = formatYaml(object);
     if (!text.includes("$") || [labels?.[SWITCH], annotations?.[SWITCH]].includes("disabled")) return [source];
     const variables = Object.fromEntries((text.match(/(?<=\$\{)\w+/g) ?? []).map((name) => [name, lookup(name, true)]));
-    return build.attempt(subjectOf(source), { ...object, variables }, async () =>
-      parseOutput(substitute(text, lookup)).map((each) => withObject(source, each.object)),
-    );
+    const inputs = { ...object, variables };
+    return build.attempt(subjectOf(source), inputs, async () => {
+      try {
+        return parseOutput(substitute(text, lookup)).map((each) => withObject(source, each.object));
+      } catch (error) {
+        if (!(error instanceof BuildError && isPassive(source, scope))) throw error;
+        build.omissions.push({ ...subjectOf(source), reason: error.message, inputs, neededAs: object.metadata.name });
+        return [source];
+      }
+    });
   });
   return (await Promise.all(results)).flat();
 }
