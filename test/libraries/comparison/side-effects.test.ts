@@ -22,7 +22,19 @@ const repairedBelow = (url, app) => (isNew) => {
   return [selecting("api", "api"), selecting("web", app), api, site("wide", url)];
 };
 
+const redirectDropped = (regex) => (isNew) => [
+  object("traefik.io/v1alpha1", "Middleware", "hide", {
+    spec: { redirectRegex: { regex, replacement: "https://elsewhere.test/" } },
+  }),
+  site("a", "HOST/", {
+    [`${ROUTER}.entrypoints`]: "web",
+    ...(!isNew && { [`${ROUTER}.middlewares`]: "NAMESPACE-hide@kubernetescrd" }),
+  }),
+];
+
 const cases = {
+  "a redirect that hid one URL is dropped": [redirectDropped("^https?://[^/]+/metrics.*"), "lost"],
+  "a redirect that hid one path is dropped": [redirectDropped("/metrics$"), "lost"],
   "a Traefik Ingress with a certificate is deleted": [
     (isNew) => (isNew ? [] : secured({ [`${ROUTER}.tls`]: "true" })),
     "",

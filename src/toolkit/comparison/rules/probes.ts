@@ -109,14 +109,20 @@ function sensitivitiesOf(rule: Rule): Sensitivities {
   };
 }
 
-/** A rewrite's expression may select, and so hide, only some of the rule's paths. */
-const listRewrittenPaths = (rule: Rule): string[] =>
-  rule.settings
-    .filter(({ label }) => label === "rewrite")
-    .map((setting) => valueOf(setting, "pattern"))
-    .filter(Boolean)
-    .flatMap(examplePaths)
-    .filter((path) => coversPath(rule, path));
+/** A redirect's expression matches the whole URL, so its examples can start with a scheme and a host. */
+const exampleUrlPaths = (pattern: string): string[] =>
+  exampleTexts(pattern).map((url) => url.replace(/^(\w*:\/\/)?[^/]*\/?/, "/"));
+
+/** The expression of a rewrite or a redirect may select, and so hide, only some of the rule's paths. */
+function listDivertedPaths(rule: Rule): string[] {
+  const patternsOf = (label: string): string[] =>
+    rule.settings
+      .filter((setting) => setting.label === label)
+      .map((setting) => valueOf(setting, "pattern"))
+      .filter(Boolean);
+  const paths = [...patternsOf("rewrite").flatMap(examplePaths), ...patternsOf("redirect").flatMap(exampleUrlPaths)];
+  return paths.filter((path) => coversPath(rule, path));
+}
 
 /**
  * The requests that show which rule gets the paths of this one. `neighbors` are the rules that have changed and can
@@ -131,7 +137,7 @@ export function routingProbes(rule: Rule, neighbors: readonly Rule[]): Probe[] {
     `${base}/${WORD}`,
     `${base || "/"}x`,
     ...rule.specialPaths,
-    ...listRewrittenPaths(rule),
+    ...listDivertedPaths(rule),
   ];
   const probes = paths.map((path) => plainProbe(rule, path));
   if (!isGuarded(rule)) return probes;
