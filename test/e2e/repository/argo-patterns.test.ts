@@ -1,3 +1,4 @@
+// runner: tier ci
 /** The patterns that select the files of an Argo CD Application. */
 import assert from "node:assert/strict";
 import { test } from "uvu";

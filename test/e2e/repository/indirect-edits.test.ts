@@ -1,3 +1,4 @@
+// runner: tier ci
 // runner: needs helm kubectl
 /** Edits that loosen a guard by an indirect way must not pass. */
 import assert from "node:assert/strict";

@@ -1,3 +1,4 @@
+// runner: tier ci
 // runner: needs kubectl
 /** Which files, omissions and precedents count for an environment. */
 import assert from "node:assert/strict";

@@ -1,3 +1,4 @@
+// runner: tier ci
 // runner: needs haproxy helm kubectl
 /** With --untrusted, a commit reaches nothing outside its own files. */
 import assert from "node:assert/strict";
