@@ -1,6 +1,7 @@
 /** Decides whether a pod's node has failed, and whether another node could run the pod. */
 import type { Condition } from "../../engine/config/index.ts";
 import type { KubeObject } from "../../engine/stores/index.ts";
+import { selects } from "../../diagnosis/findings/index.ts";
 import { isReady, type NodeRequirement, type NodeSelectorTerm, type Pod, type Toleration } from "./workloads.ts";
 
 interface Taint {
@@ -66,7 +67,7 @@ export function isEligible(node: Node, { spec }: Pod): boolean {
   const terms = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms;
   return (
     (node.spec?.taints ?? []).every(isTolerated) &&
-    Object.entries(spec.nodeSelector ?? {}).every(([key, value]) => labels[key] === value) &&
+    selects(spec.nodeSelector ?? {}, node) &&
     (terms === undefined || terms.some((term) => matchesTerm(node, term)))
   );
 }

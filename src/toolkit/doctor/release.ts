@@ -16,6 +16,7 @@ import { CONFIG_LABEL, readPublishedCertificates } from "../../adapters/publish/
 import type { KubeObject } from "../../engine/stores/index.ts";
 import type { Cluster } from "../input/cluster.ts";
 import { readFiles } from "../deployment/index.ts";
+import { formatSelector } from "../../diagnosis/findings/index.ts";
 import { isOnFailedNode, type Node } from "./nodes.ts";
 import { controllerFlag, type Deployment, findContainer, isReady, type Pod, withoutTerminating } from "./workloads.ts";
 
@@ -36,6 +37,7 @@ export class Release {
   readonly namespace: string;
   readonly signal: AbortSignal;
   readonly #selection: Selection;
+  readonly #podsBySelector = new Map<string, Promise<Pod[]>>();
 
   constructor({ kube, namespace }: Cluster, selection: Selection, signal: AbortSignal) {
     this.kube = kube;
@@ -55,9 +57,7 @@ export class Release {
 
   /** Lists objects by label. Returns none if the cluster does not serve the resource. */
   async list<T = KubeObject>(target: ResourceTarget, labels: Readonly<Record<string, string>> = {}): Promise<T[]> {
-    const labelSelector = Object.entries(labels)
-      .map(([key, value]) => `${key}=${value}`)
-      .join(",");
+    const labelSelector = formatSelector(labels);
     const options = labelSelector === "" ? {} : { labelSelector };
     return ((await ignoreNotFound(this.kube.list(target, options, this.signal)))?.items ?? []) as T[];
   }
@@ -143,9 +143,10 @@ export class Release {
 
   /** Lists pods, including terminating ones, but not those that have finished, such as evicted ones. */
   async allPods(labels: Readonly<Record<string, string>> | undefined): Promise<Pod[]> {
-    return (await this.list<Pod>(this.target("v1", "pods"), labels)).filter(
-      ({ status }) => status?.phase !== "Failed" && status?.phase !== "Succeeded",
-    );
+    const selector = formatSelector(labels ?? {});
+    const listed = this.#podsBySelector.get(selector) ?? this.list<Pod>(this.target("v1", "pods"), labels);
+    this.#podsBySelector.set(selector, listed);
+    return (await listed).filter(({ status }) => status?.phase !== "Failed" && status?.phase !== "Succeeded");
   }
 
   /** Undefined if the user may not list Nodes. The list can be large, so a healthy release does not read it. */
