@@ -215,11 +215,13 @@ export async function renewLease(
   }
 }
 
+const NO_HOLDER = { holder: "", instance: "" };
+
 /** Releases the Lease, if the candidate holds it, so that another can take it at once. Throws KubeError. */
 export async function releaseLease(client: KubeClient, candidate: Candidate, signal?: AbortSignal): Promise<void> {
   const read = await readLease(client, candidate, signal);
   if (read === undefined || !isHeldBy(read, candidate)) return;
-  await writeLease(client, candidate, read, { holder: "", instance: "", renewTimeMs: candidate.now() }, signal);
+  await writeLease(client, candidate, read, { ...NO_HOLDER, renewTimeMs: candidate.now() }, signal);
 }
 
 /**
@@ -233,7 +235,7 @@ export async function releasePredecessorsLease(
 ): Promise<boolean> {
   const read = await readLease(client, candidate, signal);
   if (read?.holder !== candidate.holder || isHeldBy(read, candidate)) return false;
-  await writeLease(client, candidate, read, { holder: "", instance: "", renewTimeMs: candidate.now() }, signal);
+  await writeLease(client, candidate, read, { ...NO_HOLDER, renewTimeMs: candidate.now() }, signal);
   return true;
 }
 
