@@ -1,6 +1,6 @@
 # A rule can replace a response with only one buffer of text, and never one that HAProxy generated itself. So requests
-# of a route with an error page Service take an internal hop. Its inner end discards a listed response, whoever made
-# it, and a filter at the outer end streams the page in its place. See route-errors.lua.
+# of a route with an error page Service take an internal hop. Its inner end discards a listed response from either
+# source, and a filter at the outer end streams the page in its place. See route-errors.lua.
 templateSnippets:
   util-hop:
     template: |
