@@ -7,7 +7,7 @@ import { checkCrds } from "./checks/crds.ts";
 import { checkDegraded } from "./checks/degraded.ts";
 import { checkFleet } from "./checks/fleet.ts";
 import { checkGateways } from "./checks/gateways.ts";
-import { checkNodes } from "./checks/nodes.ts";
+import { checkNodes, listNodeNotes } from "./checks/nodes.ts";
 import { checkController, checkLeader, checkVersions } from "./checks/pods.ts";
 import { checkRbac } from "./checks/rbac.ts";
 import { checkBackends, checkInputs, checkObjects, checkWrites } from "./checks/reported.ts";
@@ -84,8 +84,11 @@ export async function diagnose(release: Release): Promise<Report> {
   );
   const findings = results.flatMap((result) => result.findings);
   const incomplete = results.flatMap((result) => result.incomplete);
-  // The check `certificates` reads the same objects, and reports a failure.
-  const hints = await listCertificateNotes(release).catch(() => []);
+  // Notes must not affect the result, so a failed read only leaves them out.
+  const hints = [
+    ...(await Array.fromAsync(listNodeNotes(release)).catch(() => [])),
+    ...(await listCertificateNotes(release).catch(() => [])),
+  ];
   const notes = hints.map(({ code, object, cause, fix }) => ({ code, object, message: cause, fix }));
   const complete = incomplete.length === 0;
   const healthy = complete && findings.every(({ severity }) => severity !== "error");

@@ -206,17 +206,18 @@ test("`haptic doctor` reports a shared node if it may read Nodes, and a failed n
   const withoutNodes = await grantAllButNodes();
   const summarize = async (...args) => {
     const { code, out } = await doctor("-o", "json", ...args);
-    return [code, ...JSON.parse(out).findings.map((each) => `${each.severity} ${each.code} ${each.object}`)];
+    const { findings, notes } = JSON.parse(out);
+    return [code, ...[...findings, ...notes].map((each) => `${each.severity ?? "note"} ${each.code} ${each.object}`)];
   };
   for (const name of ["a", "b"]) await addNode(name);
   for (const name of ["controller-1", "controller-2"]) {
     const binding = { apiVersion: "v1", kind: "Binding", metadata: { name }, target: { name: "a" } };
     installed.plane.kubectl(["create", "-n", "edge", "-f", "-"], binding);
   }
-  assert.deepEqual(await summarize(), [0, "warning ReplicasShareNode Node a"]);
+  assert.deepEqual(await summarize("--strict"), [0, "note ReplicasShareNode Node a"]);
   assert.deepEqual(await summarize(withoutNodes, "--strict"), [0]);
   await installed.kubectl("cordon b");
-  await expectCodes([]);
+  assert.deepEqual(await summarize(), [0]);
 
   const setConditions = (resource, name, ...conditions) =>
     edit(resource, name, ({ status }) => (status.conditions = conditions), { subresource: "status" });

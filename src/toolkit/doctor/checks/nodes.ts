@@ -1,4 +1,5 @@
 /** Checks the nodes of the release's pods: that they are ready, and that no workload depends on a single one. */
+import type { Note } from "../../../diagnosis/certificates/index.ts";
 import { error, type Finding, warning } from "../../../diagnosis/findings/index.ts";
 import { isEligible, isOnFailedNode } from "../nodes.ts";
 import type { Release } from "../release.ts";
@@ -61,7 +62,7 @@ async function* checkFailedNodes(release: Release, workloads: readonly Workload[
 const revisionOf = ({ metadata: { labels } }: Pod): string | undefined =>
   labels?.["pod-template-hash"] ?? labels?.["controller-revision-hash"];
 
-async function* checkSpread(release: Release, { title, pods }: Workload): AsyncGenerator<Finding> {
+async function* checkSpread(release: Release, { title, pods }: Workload): AsyncGenerator<Note> {
   const replicas = withoutTerminating(pods);
   const [first] = replicas;
   if (first === undefined || replicas.length < 2) return;
@@ -78,17 +79,21 @@ async function* checkSpread(release: Release, { title, pods }: Workload): AsyncG
   const other = nodes.find((node) => node.metadata.name !== nodeName && isEligible(node, first));
   if (other === undefined) return;
   const { namespace, name } = first.metadata;
-  yield warning(
-    "ReplicasShareNode",
-    `Node ${nodeName}`,
-    `All ${replicas.length} ${title} pods run on it, although node ${other.metadata.name} is eligible too.`,
-    `Move one with \`kubectl -n ${namespace} delete pod ${name}\`. ` +
+  yield {
+    code: "ReplicasShareNode",
+    object: `Node ${nodeName}`,
+    cause: `All ${replicas.length} ${title} pods run on it, although node ${other.metadata.name} is eligible too.`,
+    fix:
+      `Move one with \`kubectl -n ${namespace} delete pod ${name}\`. ` +
       "If you set a Deployment's topologySpreadConstraints, give them `matchLabelKeys: [pod-template-hash]`.",
-  );
+  };
 }
 
 export async function* checkNodes(release: Release): AsyncGenerator<Finding> {
-  const workloads = await readWorkloads(release);
-  yield* checkFailedNodes(release, workloads);
-  for (const workload of workloads) yield* checkSpread(release, workload);
+  yield* checkFailedNodes(release, await readWorkloads(release));
+}
+
+/** These must not fail `--strict`: the scheduler may put the replicas of a healthy release on one node. */
+export async function* listNodeNotes(release: Release): AsyncGenerator<Note> {
+  for (const workload of await readWorkloads(release)) yield* checkSpread(release, workload);
 }

@@ -84,12 +84,11 @@ test("rollouts on the two remaining nodes keep the HAProxy pods apart", async ()
   });
 });
 
-test("both HAProxy pods fit on one node, and `haptic doctor` warns about that if others are free", async () => {
+test("both HAProxy pods fit on one node, and `haptic doctor` notes that if others are free", async () => {
   const { node } = await cluster.podAwayFrom((await cluster.findLeader()).node, HAPROXY);
   await cluster.moveProxyTo(node);
-  const { findings } = await cluster.runDoctor();
-  const warnings = findings.filter(({ object }) => object === `Node ${node}`);
-  assert.partialDeepStrictEqual(warnings, [{ severity: "warning", code: "ReplicasShareNode" }]);
+  const { notes } = await cluster.runDoctor();
+  assert.partialDeepStrictEqual(notes, [{ object: `Node ${node}`, code: "ReplicasShareNode" }]);
 });
 
 test("when the leader's node loses power, the standby takes over and deploys a revocation", async () => {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "uvu";
 import { KubeError } from "../../../../src/common/errors.ts";
 import { checkFleet } from "../../../../src/toolkit/doctor/checks/fleet.ts";
-import { checkNodes } from "../../../../src/toolkit/doctor/checks/nodes.ts";
+import { checkNodes, listNodeNotes } from "../../../../src/toolkit/doctor/checks/nodes.ts";
 import { checkController } from "../../../../src/toolkit/doctor/checks/pods.ts";
 import { Release } from "../../../../src/toolkit/doctor/release.ts";
 
@@ -50,9 +50,9 @@ async function examine(pods, nodes, errorsOnB = 0) {
     published: async () => ({ metadata: { name: "haptic" }, status: { deployedToPods } }),
   });
   const findings = await Promise.all(
-    [checkNodes, checkController, checkFleet].map((check) => Array.fromAsync(check(release))),
+    [checkNodes, listNodeNotes, checkController, checkFleet].map((check) => Array.fromAsync(check(release))),
   );
-  return findings.flat().map(({ severity, code, object, cause }) => `${severity} ${code} ${object}: ${cause}`);
+  return findings.flat().map(({ severity = "note", code, object, cause }) => `${severity} ${code} ${object}: ${cause}`);
 }
 
 for (const [permission, nodes] of [
@@ -98,8 +98,8 @@ const requiring = (operator, ...values) => {
 const overRacks = (whenUnsatisfiable) => ({ topologySpreadConstraints: [{ topologyKey: "rack", whenUnsatisfiable }] });
 const inRack = { labels: { rack: "2" } };
 
-test("replicas on one node get a warning exactly if another node is eligible", async () => {
-  const finding = "warning ReplicasShareNode Node a: All 2 HAProxy pods run on it, although node c is eligible too.";
+test("replicas on one node get a note exactly if another node is eligible", async () => {
+  const finding = "note ReplicasShareNode Node a: All 2 HAProxy pods run on it, although node c is eligible too.";
   for (const [other, spec, isEligible] of [
     [{}, {}, true],
     [{ status: "Unknown" }, {}, false],
