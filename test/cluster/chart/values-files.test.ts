@@ -28,6 +28,17 @@ for (const [name, sleep] of Object.entries({ eks: 150, gke: 20, aks: 20, metallb
   });
 }
 
+test("a stopping controller drains its webhook, unless it has validators or a short grace period", async () => {
+  const drainWith = async (controller) => {
+    const [{ env }] = (await renderChart({ controller })).pod("controller").containers;
+    return env.find(({ name }) => name === "WEBHOOK_DRAIN_MAX_WAIT")?.value;
+  };
+  const validators = [{ name: "domains", socketPath: "/var/run/haptic-validators/a.sock", files: ["maps/host.map"] }];
+  assert.equal(await drainWith({}), "3s");
+  assert.equal(await drainWith({ config: { validators } }), undefined);
+  assert.equal(await drainWith({ terminationGracePeriodSeconds: 7 }), undefined);
+});
+
 test("the notes warn if the grace period does not cover the preStop sleep and the drain", async () => {
   const notes = (gracePeriodSeconds) =>
     notesOf({ haproxy: { gracePeriodSeconds, lifecycle: { preStop: { exec: { command: ["sleep", "150"] } } } } });

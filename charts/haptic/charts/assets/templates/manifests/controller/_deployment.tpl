@@ -71,7 +71,10 @@ spec:
               value: {{ quote .haptic.controllerRevision }}
             - name: LOG_LEVEL
               value: {{ $values.logLevel }}
-            {{- if .haptic.webhook }}
+            {{- /* The Lease is released after 5 s of preStop, the drain and up to 15 s of publishing. */}}
+            {{- $hasTimeToDrain := ge (int $values.terminationGracePeriodSeconds) 25 }}
+            {{- /* Validator sidecars may have stopped by then, so the controller would deny edits and deploy nothing. */}}
+            {{- if and .haptic.webhook $hasTimeToDrain (not .haptic.spec.validators) }}
             - name: WEBHOOK_DRAIN_MAX_WAIT
               value: 3s
             {{- end }}
