@@ -44,9 +44,7 @@ are in [\`libraries.yaml\`](../../charts/haptic/charts/libraries/libraries.yaml)
 ${tables.join("\n")}`;
 
 const crds = readdirSync(join(root, "crds"));
-/** The first is for kubectl. Helm reads the second, because it does not store a subchart's files in each release. */
-const CRD_FOLDERS = ["charts/haptic/crds", "charts/haptic/charts/assets/crds"];
-/** Helm 3 prints no separator between these files. */
+/** Helm stores these files in every release, so they are compact. Helm 3 prints no separator between them. */
 const chartCrd = (name: string): string =>
   `---\n# Generated from crds/${name} by \`npm run generate helm\`.\n${JSON.stringify(parse(read(`crds/${name}`)))}\n`;
 const outputs = new Map([
@@ -55,7 +53,7 @@ const outputs = new Map([
     "charts/haptic/charts/assets/defaults.yaml",
     `# Generated from values.yaml by \`npm run generate helm\`.\n${JSON.stringify(values)}\n`,
   ],
-  ...CRD_FOLDERS.flatMap((folder) => crds.map((name) => [`${folder}/${name}`, chartCrd(name)] as const)),
+  ...crds.map((name) => [`charts/haptic/crds/${name}`, chartCrd(name)] as const),
 ]);
 for (const [path, text] of outputs) {
   if (!process.argv.includes("--check")) {
@@ -64,10 +62,8 @@ for (const [path, text] of outputs) {
     errors.push(`${path} is out of date: run \`npm run generate helm\``);
   }
 }
-for (const folder of CRD_FOLDERS) {
-  for (const name of readdirSync(join(root, folder))) {
-    if (!crds.includes(name)) errors.push(`${folder}/${name} is not in crds/: delete it`);
-  }
+for (const name of readdirSync(join(root, "charts/haptic/crds"))) {
+  if (!crds.includes(name)) errors.push(`charts/haptic/crds/${name} is not in crds/: delete it`);
 }
 
 const { version } = JSON.parse(read("package.json")) as { version: string };

@@ -18,7 +18,7 @@ rules:
     resources: [customresourcedefinitions]
     verbs: [get, create, patch]
     resourceNames:
-      {{- range $path, $_ := .Subcharts.assets.Files.Glob "crds/*.yaml" }}
+      {{- range $path, $_ := .Files.Glob "crds/*.yaml" }}
       - {{ base $path | trimSuffix ".yaml" }}.haproxy-haptic.org
       {{- end }}
 ---
