@@ -296,18 +296,25 @@ function checkDataplane(spec: HAProxyTemplateConfigSpec, reject: Report): void {
   }
 }
 
+type LeaseTime = "leaseDuration" | "renewDeadline" | "retryPeriod";
+
 function checkElection(spec: HAProxyTemplateConfigSpec, reject: Report): void {
-  const election = { ...LEADER_ELECTION_DEFAULTS, ...spec.controller?.leaderElection };
-  const read = (name: "leaseDuration" | "renewDeadline" | "retryPeriod"): number => {
-    const duration = parseDuration(election[name]) ?? 0;
-    if (duration <= 0) {
-      reject(`${JSON.stringify(election[name])} must be a positive duration`, ["controller", "leaderElection", name]);
-    }
-    return duration;
+  const given = spec.controller?.leaderElection;
+  const election = { ...LEADER_ELECTION_DEFAULTS, ...given };
+  const rejectTime = (name: LeaseTime, problem: string): void =>
+    reject(problem, ["controller", "leaderElection", name]);
+  const durationOf = (name: LeaseTime): number => parseDuration(election[name]) ?? 0;
+  const describe = (name: LeaseTime): string => `${election[name]}${given?.[name] === undefined ? " by default" : ""}`;
+  const checkOrder = (shorter: LeaseTime, longer: LeaseTime): void => {
+    // An invalid duration has its own error.
+    if (durationOf(longer) <= 0 || durationOf(shorter) < durationOf(longer)) return;
+    rejectTime(shorter, `is ${describe(shorter)}, but must be shorter than ${longer}, which is ${describe(longer)}`);
   };
-  const lease = read("leaseDuration");
-  const renew = read("renewDeadline");
-  const retry = read("retryPeriod");
-  if (renew >= lease) reject("must be shorter than leaseDuration", ["controller", "leaderElection", "renewDeadline"]);
-  if (retry >= renew) reject("must be shorter than renewDeadline", ["controller", "leaderElection", "retryPeriod"]);
+  for (const name of ["leaseDuration", "renewDeadline", "retryPeriod"] as const) {
+    if (durationOf(name) > 0) continue;
+    const example = LEADER_ELECTION_DEFAULTS[name];
+    rejectTime(name, `${JSON.stringify(election[name])} must be a positive duration, such as ${example}`);
+  }
+  checkOrder("renewDeadline", "leaseDuration");
+  checkOrder("retryPeriod", "renewDeadline");
 }

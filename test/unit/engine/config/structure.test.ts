@@ -186,6 +186,20 @@ for (const [what, overrides, field] of WRONG) {
   });
 }
 
+test("a wrong Lease time gets one error, which shows the values and marks defaults", () => {
+  const cases = [
+    [{ leaseDuration: "15s" }, "is 20s by default, but must be shorter than leaseDuration, which is 15s"],
+    [{ retryPeriod: "20s" }, "is 20s, but must be shorter than renewDeadline, which is 20s by default"],
+    [{ leaseDuration: "soon" }, '"soon" must be a positive duration, such as 30s'],
+    [{ renewDeadline: "0s" }, '"0s" must be a positive duration, such as 20s'],
+  ];
+  for (const [leaderElection, expected] of cases) {
+    const { problems } = assembleAndCheck(config({ controller: { leaderElection } }));
+    assert.is(problems.length, 1);
+    assert.match(problems[0].message, expected);
+  }
+});
+
 test("an unparsable debounceInterval gives a warning, not an error", () => {
   const checked = assembleAndCheck(config(watch({ debounceInterval: "soon" })));
   assert.ok("assembled" in checked);
