@@ -99,6 +99,13 @@ base("an annotation that sets a released setting by its name gets a warning, unl
   assert.equal(check("request-add-header", { setting: "request-add-header" }, reads("request-add-header")), [true]);
 });
 
+base("bundled code acts on an annotation that a hook only prints between quotes", () => {
+  const quoted = (name) => `http-request set-header X-Value "{{ s["${name}"] }}"\n`;
+  assert.equal(check("retries", { type: "token" }, quoted("retries")), [true, ACTS]);
+  assert.equal(check("retries", { type: "token" }, quoted("retries") + reads("retries")), [false]);
+  assert.equal(check("later-guard", { type: "token" }, quoted("later-guard")), [false]);
+});
+
 base("a user's other map keeps a key that has the annotation's name", () => {
   const withHook = (code) => check("retries", { type: "token" }, `${reads("retries")}{%% ${code} %%}`);
   for (const code of [

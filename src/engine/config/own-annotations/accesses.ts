@@ -3,6 +3,7 @@
  * Its maps `a.settings` and `a.sources` have the settings' names as keys, and `s` is short for `a.settings`.
  */
 import type { Expression, SyntaxNode } from "../../templating/index.ts";
+import { blankComments } from "../template-comments.ts";
 import { listPathNames, type LiteralKey, parseNodes, readKeyAccess, readQuotedKey } from "./literal-keys.ts";
 import { listHidingVariables, listVariablesOfOtherMaps } from "./local-variables.ts";
 
@@ -28,6 +29,20 @@ export function findInheritedAccesses(text: string): Access[] {
   const nodes = parseNodes(text);
   const hidden = new Set(nodes.flatMap(listHidingVariables));
   return findAccesses(nodes, text).filter(({ variable }) => !hidden.has(variable));
+}
+
+const QUOTED_TEXT = /"(?:[^"\\\n]|\\.)*"|`[^`]*`/g;
+
+/**
+ * Leaves out the accesses between quotes of the output, as in `"{{ s.retries }}"`. Existing configurations rely on the
+ * bundled code to act on an annotation that their hook only prints in this way.
+ */
+export function findUnquotedAccesses(text: string): Access[] {
+  const quotations = [...blankComments(text).matchAll(QUOTED_TEXT)];
+  const isQuoted = (position: number): boolean =>
+    quotations.some(({ index, 0: quoted }) => index < position && position < index + quoted.length);
+  // Two characters before the key is the variable's end or the bracket, which the key's own quotes do not enclose.
+  return findInheritedAccesses(text).filter(({ offset }) => !isQuoted(offset - 2));
 }
 
 /** The keys of other maps that `renameSettings` would take for settings, as after `settings := extraContext.shop`. */

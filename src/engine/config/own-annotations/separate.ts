@@ -5,7 +5,13 @@
 import { deepMerge, isMap, type Json, type JsonMap } from "../merge.ts";
 import { type ConfigProblem, fieldPath } from "../problems.ts";
 import { type Annotation, readRouteCatalog } from "../route-catalog.ts";
-import { findInheritedAccesses, listAssignedSettings, listOtherKeys, toOwnSetting } from "./accesses.ts";
+import {
+  findInheritedAccesses,
+  findUnquotedAccesses,
+  listAssignedSettings,
+  listOtherKeys,
+  toOwnSetting,
+} from "./accesses.ts";
 import { IMPLICIT_SETTINGS } from "./implicit-settings.ts";
 
 /** The settings that `snippets` use under the names of `toOwnSetting`. */
@@ -92,12 +98,13 @@ export function separateOwnAnnotations(
   const texts = snippets.map((name) => valueAt(spec, "templateSnippets", name, "template"));
   const code = texts.filter((text) => typeof text === "string");
   const read = new Set(code.flatMap(findInheritedAccesses).map(({ setting }) => setting));
+  const readUnquoted = new Set(code.flatMap(findUnquotedAccesses).map(({ setting }) => setting));
   const assigned = new Set(code.flatMap(listAssignedSettings));
   const otherKeys = new Set(code.flatMap(listOtherKeys));
 
   // An entry without a type relies on the bundled one, and a hook that assigns the setting feeds the bundled code.
   const isImplementedByHook = ({ name, entry }: OwnEntry): boolean =>
-    (entry.type ?? entry.values) !== undefined && read.has(name) && !assigned.has(name);
+    (entry.type ?? entry.values) !== undefined && readUnquoted.has(name) && !assigned.has(name);
   const canSeparate = (name: string): boolean => !guards.get(name) && !otherKeys.has(name);
   const names = colliding
     .filter((each) => !IMPLICIT_SETTINGS.has(each.name) || (isImplementedByHook(each) && canSeparate(each.name)))
