@@ -56,6 +56,14 @@ const WITH_PODS = Object.fromEntries(HOSTS.map((host) => [host, "mesh"]));
 const outcomes = async (pod, options) =>
   Object.fromEntries((await outcomesOf(pod, HOSTS, options)).map((outcome, index) => [HOSTS[index], outcome]));
 
+const withoutFallback = { ...WITH_TRAEFIK, extraContext: { serviceUpstreamFallback: false } };
+podSuite("routes to a cluster IP without serviceUpstreamFallback", withoutFallback, (test) => {
+  test("they reach a mesh whose pods are all in other clusters", async (pod) => {
+    await pod.deploy(...routes, pages, main, web(), withPods());
+    assert.equal(await outcomes(pod), WITH_PODS);
+  });
+});
+
 podSuite("routes to a cluster IP", WITH_TRAEFIK, (test) => {
   test("they follow a scale to zero and back without a reload", async (pod) => {
     await pod.deploy(...routes, pages, main, web(), withPods({}));

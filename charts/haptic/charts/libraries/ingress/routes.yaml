@@ -56,7 +56,8 @@ templateSnippets:
             serverOpts["body"] = append(toStringSlice(serverOpts.body), split(directives, "\n")...)
           }
           // See kubernetes-backends/cluster-ip.yaml.
-          if serverOpts.clusterIP and serverOpts.mode != "tcp" and not options.isDetour {
+          mayFallBack := serverOpts.clusterIP and extraContext.serviceUpstreamFallback
+          if mayFallBack and serverOpts.mode != "tcp" and not options.isDetour {
             serverOpts["isCanary"] = options.isCanary
             hasNoFallback := dig(path, "isImplicit") and toSlice(ingress.spec.rules) | filter(rule => rule.http.paths)
             if reference := options.annotations.settings["default-backend"]; reference and not hasNoFallback {

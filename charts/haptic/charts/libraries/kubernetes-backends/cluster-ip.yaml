@@ -1,5 +1,10 @@
 # A cluster IP stays in use without pods, because a mesh may have remote ones. The exception is a backend whose requests
 # have somewhere else to go: its option `isCanary` is set, or its `fallbackService`, NAMESPACE/NAME[:PORT], can serve.
+templatingSettings:
+  extraContext:
+    # Gives the backends of routes those options. Turn it off if a mesh has pods in other clusters.
+    serviceUpstreamFallback: true
+
 templateSnippets:
   util-cluster-ip:
     template: |

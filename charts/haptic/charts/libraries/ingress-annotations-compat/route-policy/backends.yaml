@@ -67,7 +67,9 @@ templateSnippets:
           _ = render "annotation-tls-parameters" inherit_context
           _ = render "annotation-backend-300-balancing" inherit_context
           _ = render "annotation-backend-400-health-checks" inherit_context
-          serverOpts["fallbackService"] = settings.fallbackService
+          if settings.fallbackService {
+            serverOpts["fallbackService"] = settings.fallbackService
+          }
         }
         if hop == "" {
           serverOpts["websocketProtocol"] = s["websocket-protocol"]

@@ -63,7 +63,8 @@ templateSnippets:
             }
           }
         }
-        if id := tostring(providers["errorPages"]); id != "" and draft.BackendSettings["service-upstream"] {
+        mayFallBack := draft.BackendSettings["service-upstream"] and extraContext.serviceUpstreamFallback
+        if id := tostring(providers["errorPages"]); id != "" and mayFallBack {
           if reference := applied[id].sections["errorPages"]["default-backend"]; reference {
             draft.BackendSettings["fallbackService"] = sprint(split(id, "/")[0], "/", reference)
           }
