@@ -86,7 +86,7 @@ export async function diagnose(release: Release): Promise<Report> {
   const incomplete = results.flatMap((result) => result.incomplete);
   // Notes must not affect the result, so a failed read only leaves them out.
   const hints = [
-    ...(await Array.fromAsync(listNodeNotes(release)).catch(() => [])),
+    ...(await listNodeNotes(release).catch(() => [])),
     ...(await listCertificateNotes(release).catch(() => [])),
   ];
   const notes = hints.map(({ code, object, cause, fix }) => ({ code, object, message: cause, fix }));

@@ -94,6 +94,10 @@ export async function* checkNodes(release: Release): AsyncGenerator<Finding> {
 }
 
 /** These must not fail `--strict`: the scheduler may put the replicas of a healthy release on one node. */
-export async function* listNodeNotes(release: Release): AsyncGenerator<Note> {
-  for (const workload of await readWorkloads(release)) yield* checkSpread(release, workload);
+export async function listNodeNotes(release: Release): Promise<Note[]> {
+  const notes: Note[] = [];
+  for (const workload of await readWorkloads(release)) {
+    for await (const note of checkSpread(release, workload)) notes.push(note);
+  }
+  return notes;
 }

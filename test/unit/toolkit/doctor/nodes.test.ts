@@ -50,7 +50,9 @@ async function examine(pods, nodes, errorsOnB = 0) {
     published: async () => ({ metadata: { name: "haptic" }, status: { deployedToPods } }),
   });
   const findings = await Promise.all(
-    [checkNodes, listNodeNotes, checkController, checkFleet].map((check) => Array.fromAsync(check(release))),
+    [checkNodes, listNodeNotes, checkController, checkFleet].map(async (check) =>
+      Array.fromAsync(await check(release)),
+    ),
   );
   return findings.flat().map(({ severity = "note", code, object, cause }) => `${severity} ${code} ${object}: ${cause}`);
 }
