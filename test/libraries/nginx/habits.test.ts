@@ -78,6 +78,8 @@ const objects = [
 
   site("moved", nginx(TO_APP)),
   canary("moved"),
+  site("kept-text", nginx({ "proxy-redirect-from": "http://a.internal/", "proxy-redirect-to": "off" })),
+  site("kept", nginx({ ...TO_APP, "proxy-redirect-to": "off" })),
   site("named", nginx({ "proxy-redirect-from": '"~*INTERNAL/(?<first>[a-z]+)"', "proxy-redirect-to": "/app/$first" })),
 
   snippet("gzip", "gzip on; gzip_types text/css; gzip_min_length 1k; gzip_comp_level 5; gzip_vary on;"),
@@ -139,6 +141,12 @@ oracleSuite(
         assert.is(await rewrite("moved.test", "http://a.internal/b?c=$1"), "https://moved.test/a/b?c=$1");
         assert.is(await rewrite("moved.test", "http://other.test/"), "http://other.test/");
         assert.is(await rewrite("named.test", "http://a.internal/b/c"), "http://named.test/app/b");
+      });
+
+      compare("`proxy-redirect-to: off` keeps the Location", async (same) => {
+        for (const host of ["kept.test", "kept-text.test"]) {
+          assert.is((await same(host, movedTo("http://a.internal/b"))).headers.location, "http://a.internal/b");
+        }
       });
 
       test(`gzip compresses the responses that NGINX does (${protocol})`, async ({ proxy, nginx: real, rendered }) => {

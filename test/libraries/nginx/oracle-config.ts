@@ -230,7 +230,7 @@ function locationBody(cluster, { ingress, a, path }, hasTls) {
     ...Object.entries(headers).map(([header, value]) => `proxy_set_header ${header} ${quote(value)};`),
     pair("proxy_cookie_domain", a["proxy-cookie-domain"]),
     pair("proxy_cookie_path", a["proxy-cookie-path"]),
-    a["proxy-redirect-to"]
+    a["proxy-redirect-to"] && a["proxy-redirect-to"] !== "off"
       ? `proxy_redirect ${a["proxy-redirect-from"]} ${a["proxy-redirect-to"]};`
       : "proxy_redirect off;",
     cluster.resolve(a["configuration-snippet"] ?? ""),

@@ -15,6 +15,9 @@ templateSnippets:
   annotation-dialect-745-nginx-redirect:
     template: |
       {%%-
+        if s["response-location-rewrite-to"] == "off" and a.sources["response-location-rewrite-to"].expands == "nginx" {
+          delete(s, "response-location-rewrite-from")
+        }
         if s["response-location-rewrite-from"] and a.sources["response-location-rewrite-from"].isExpression {
           _ = render "nginx-redirect-setting" inherit_context
         }
