@@ -60,9 +60,10 @@ test("helm upgrade from 0.1.0 loses no request, and keeps the Service and the ce
   await withoutLoss(async () => {
     await upgrade();
     await untilAllPodsRun("localhost/haptic:test");
+    // A new controller leads and deploys only after the old leader has gone. That reload must lose no request either.
+    await until("the new configuration is served", async () => /^server: haptic/im.test(await curl()));
   });
   assert.deepEqual(await identity(), before);
-  assert.match(await curl(), /^server: haptic/im);
 });
 
 test("after an upgrade from 0.1.0, a changed serverHeader Helm value shows up in HTTP responses", async () => {
