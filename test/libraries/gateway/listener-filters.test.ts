@@ -10,7 +10,7 @@ import { startGrpcAuth } from "../harness/grpc-auth.ts";
 import { issue, secret, startBackend, trafficSuite, workload } from "../harness/index.ts";
 import { basicAuth, PASSWORD_HASHES } from "../lifecycle/pending.ts";
 import { bearer, clientOf, immutable, issuer, policy } from "../policies/fixtures.ts";
-import { annotated } from "../routes/site.ts";
+import { annotated, defaultCertificate } from "../routes/site.ts";
 import { applies, as, asks, filtered, startAuth } from "./filter-objects.ts";
 import {
   backendRef,
@@ -288,7 +288,12 @@ trafficSuite(
     withGatewayClass({
       version,
       extraContext: { gateway: { knownFields: { listenerFilters: { requests: "any" } } } },
-    }).put(workload(web), gateway("edge", [filtered("own", asks("absent"))]), route("app", [rule("/", "web")])),
+    }).put(
+      defaultCertificate,
+      workload(web),
+      gateway("edge", [filtered("own", asks("absent"))]),
+      route("app", [rule("/", "web")]),
+    ),
   (test) => {
     test("they are left to the operator's snippets", async (site) => {
       assert.equal([await outcomes(site, "own", {}), listenerProblems(site.rendered, "edge")], [["web"], { own: "" }]);
