@@ -167,15 +167,6 @@ test("`haptic doctor` does not report healthy with missing RBAC or a wrong names
   assert.equal((await doctor("--context=absent")).code, 2);
 });
 
-test("`haptic doctor` fails on a warning only with --strict", async () => {
-  const repair = await addIngress("typo", { ingressClassName: "haptik" });
-  const lenient = await doctor();
-  const strict = await doctor("--strict");
-  await repair();
-  assert.deepEqual([lenient.code, strict.code], [0, 1]);
-  assert.match(strict.out, /warning ClassNotFound: Ingress edge\/typo\n.*"haptik".*\n.*ingressClassName to haptic/);
-});
-
 async function addNode(name) {
   const status = { conditions: [{ type: "Ready", status: "True" }] };
   await installed.client.create(NODES, { apiVersion: "v1", kind: "Node", metadata: { name }, status });
@@ -233,6 +224,16 @@ test("`haptic doctor` reports a shared node if it may read Nodes, and a failed n
   const summaries = [await summarize(), await summarize(withoutNodes)];
   for (const repair of repairs) await repair();
   for (const summary of summaries) assert.deepEqual(summary, [1, "error NodeNotReady Node a"]);
+});
+
+// The release's status lists this warning for a while after the repair, so no later test can expect --strict to pass.
+test("`haptic doctor` fails on a warning only with --strict", async () => {
+  const repair = await addIngress("typo", { ingressClassName: "haptik" });
+  const lenient = await doctor();
+  const strict = await doctor("--strict");
+  await repair();
+  assert.deepEqual([lenient.code, strict.code], [0, 1]);
+  assert.match(strict.out, /warning ClassNotFound: Ingress edge\/typo\n.*"haptik".*\n.*ingressClassName to haptic/);
 });
 
 fault(
