@@ -2,6 +2,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Test } from "uvu";
 import * as assert from "uvu/assert";
+import { ignoreNotFound } from "../../../src/adapters/kube/index.ts";
 import { isFullTier } from "../../support/tier.ts";
 import { type Cluster, respondWith, targetOf, watch } from "./harness.ts";
 
@@ -134,6 +135,53 @@ export function writeBackContract(test: Test, start: () => Promise<Cluster>): vo
     await hasPorts("a", "81");
     await cluster.remove("Route", "a");
     await hasPorts("a", undefined);
+  });
+
+  test("a deleted object is restored only while the garbage collector would keep it", async () => {
+    // Objects in the configuration's namespace have the configuration as a further owner.
+    const namespace = "kube-system";
+    const finalizers = {
+      kept: [],
+      finalizing: ["example.com/wait"],
+      foreground: ["foregroundDeletion"],
+      gone: [],
+      replaced: [],
+    };
+    const names = Object.keys(finalizers);
+    const owners = { ...targetOf("Secret"), namespace };
+    const createOwner = (name) =>
+      cluster.admin.create(owners, {
+        apiVersion: "v1",
+        kind: "Secret",
+        metadata: { name, finalizers: finalizers[name] },
+      });
+    const listDependents = async () =>
+      (await Promise.all(names.map((name) => cluster.get("ConfigMap", name, namespace)))).flatMap(
+        (each) => each?.metadata.name ?? [],
+      );
+    const templates = {};
+    for (const name of names) {
+      const { uid } = (await createOwner(name)).metadata;
+      const ownerReferences = [{ apiVersion: "v1", kind: "Secret", name, uid }];
+      templates[name] = manifest("v1", "ConfigMap", { name, namespace, ownerReferences }, {});
+    }
+    await configure(templates);
+    await cluster.until("all are created", async () => (await listDependents()).length === names.length);
+    const writer = () => replica.variables["writeBack"]().resourceApplier;
+    await cluster.until("the queue is empty", () => writer().queued === 0);
+    const appliedBefore = writer().applied;
+
+    for (const name of ["finalizing", "foreground", "gone", "replaced"]) await cluster.admin.delete(owners, name);
+    await createOwner("replaced");
+    // "kept" goes last, so that its return shows that the controller has seen all deletions.
+    for (const name of names.toReversed())
+      await ignoreNotFound(cluster.admin.delete({ ...targetOf("ConfigMap"), namespace }, name));
+    await cluster.until("one is restored", async () => (await listDependents()).includes("kept"));
+    await cluster.until("the queue is empty", () => writer().queued === 0);
+    assert.equal(await listDependents(), ["kept", "finalizing"]);
+    assert.is(writer().applied - appliedBefore, 2);
+    await configure();
+    await cluster.until("all are pruned", async () => (await listDependents()).length === 0);
   });
 
   test("a rendered Service that the API server rejects is reported, and other Services are still applied", async () => {

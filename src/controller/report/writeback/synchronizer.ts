@@ -12,6 +12,7 @@ import type { KubeClient, ResourceTarget, ServedResource } from "../../../adapte
 import type { KubeObject } from "../../../engine/stores/types.ts";
 import type { Inventory } from "./inventory.ts";
 import { LiveCache } from "./live-cache.ts";
+import { hasLostAllOwners } from "./owners.ts";
 import type { ObjectAddress, Scope, WriteStrategy } from "./types.ts";
 import type { WorkQueue } from "./work-queue.ts";
 
@@ -54,6 +55,8 @@ interface Entry<Desired> {
   desired: Desired | undefined;
   /** The resourceVersion of the last write or direct read. The cached object is stale while its own is lower. */
   minVersion: number;
+  /** True once the object was read or written. If it is missing after that, someone has deleted it. */
+  hasExisted?: boolean;
   lastWrite?: { readonly fingerprint: string; readonly at: number };
   /** Recent writes for the same desired state. More than one means that someone else overwrites it. */
   writes: number;
@@ -324,8 +327,10 @@ export class Synchronizer<Desired> {
     target: ResourceTarget,
     signal: AbortSignal,
   ): Promise<void> {
-    const { strategy, now, onWrite } = this.#deps;
+    const { kube, strategy, now, onWrite } = this.#deps;
     let live = await this.#read(entry, target, signal);
+    const wasDeleted = live === undefined && entry.hasExisted === true;
+    entry.hasExisted ||= live !== undefined;
     if (live !== undefined) await strategy.checkManager?.(desired, live, signal);
     if (live !== undefined && strategy.needsRecreation?.(desired, live) === true) {
       entry.minVersion = BYPASS_CACHE;
@@ -335,10 +340,13 @@ export class Synchronizer<Desired> {
     }
     const body = strategy.plan(desired, live);
     if (body === undefined || (live !== undefined && fingerprint(body, live) === entry.lastWrite?.fingerprint)) return;
+    // The desired state may be older than the deletion of an owner. Do not restore what the garbage collector removes.
+    if (wasDeleted && (await hasLostAllOwners(kube, body, signal))) return;
     entry.minVersion = BYPASS_CACHE;
     const written = strategy.project(await strategy.apply(target, body, signal));
     entry.minVersion = Number(written.metadata.resourceVersion);
     entry.lastWrite = { fingerprint: fingerprint(body, written), at: now() };
+    entry.hasExisted = true;
     entry.writes += 1;
     onWrite(key, "applied");
   }
