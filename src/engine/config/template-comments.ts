@@ -1,4 +1,6 @@
-const STRING_OR_COMMENT = /"(?:[^"\\\n]|\\.)*"|`[^`]*`|(?<=^|\s)\/\/.*|\{#[^]*?#\}/g;
+export const QUOTED_TEXT = /"(?:[^"\\\n]|\\.)*"|`[^`]*`/g;
+const COMMENT = /(?<=^|\s)\/\/.*|\{#[^]*?#\}/;
+const STRING_OR_COMMENT = new RegExp(`${QUOTED_TEXT.source}|${COMMENT.source}`, "g");
 
 /** Replaces comments with spaces, so that all offsets stay the same. */
 export const blankComments = (text: string): string =>

@@ -3,7 +3,7 @@
  * Its maps `a.settings` and `a.sources` have the settings' names as keys, and `s` is short for `a.settings`.
  */
 import type { Expression, SyntaxNode } from "../../templating/index.ts";
-import { blankComments } from "../template-comments.ts";
+import { blankComments, QUOTED_TEXT } from "../template-comments.ts";
 import { listPathNames, type LiteralKey, parseNodes, readKeyAccess, readQuotedKey } from "./literal-keys.ts";
 import { listHidingVariables, listVariablesOfOtherMaps } from "./local-variables.ts";
 
@@ -30,8 +30,6 @@ export function findInheritedAccesses(text: string): Access[] {
   const hidden = new Set(nodes.flatMap(listHidingVariables));
   return findAccesses(nodes, text).filter(({ variable }) => !hidden.has(variable));
 }
-
-const QUOTED_TEXT = /"(?:[^"\\\n]|\\.)*"|`[^`]*`/g;
 
 /**
  * Leaves out the accesses between quotes of the output, as in `"{{ s.retries }}"`. Existing configurations rely on the

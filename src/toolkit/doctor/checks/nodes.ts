@@ -62,24 +62,24 @@ async function* checkFailedNodes(release: Release, workloads: readonly Workload[
 const revisionOf = ({ metadata: { labels } }: Pod): string | undefined =>
   labels?.["pod-template-hash"] ?? labels?.["controller-revision-hash"];
 
-async function* checkSpread(release: Release, { title, pods }: Workload): AsyncGenerator<Note> {
+async function checkSpread(release: Release, { title, pods }: Workload): Promise<Note | undefined> {
   const replicas = withoutTerminating(pods);
   const [first] = replicas;
-  if (first === undefined || replicas.length < 2) return;
+  if (first === undefined || replicas.length < 2) return undefined;
   // During a rollout, a new pod may start beside the one that it replaces.
-  if (replicas.some((pod) => revisionOf(pod) !== revisionOf(first))) return;
+  if (replicas.some((pod) => revisionOf(pod) !== revisionOf(first))) return undefined;
   const { nodeName, affinity } = first.spec;
-  if (nodeName === undefined || replicas.some(({ spec }) => spec.nodeName !== nodeName)) return;
+  if (nodeName === undefined || replicas.some(({ spec }) => spec.nodeName !== nodeName)) return undefined;
   const dependsOnOtherPods = [affinity?.podAffinity, affinity?.podAntiAffinity].some(
     (rules) => rules?.requiredDuringSchedulingIgnoredDuringExecution !== undefined,
   );
-  if (dependsOnOtherPods) return;
+  if (dependsOnOtherPods) return undefined;
   const nodes = (await release.nodes()) ?? [];
-  if (isOnFailedNode(first, nodes)) return;
+  if (isOnFailedNode(first, nodes)) return undefined;
   const other = nodes.find((node) => node.metadata.name !== nodeName && isEligible(node, first));
-  if (other === undefined) return;
+  if (other === undefined) return undefined;
   const { namespace, name } = first.metadata;
-  yield {
+  return {
     code: "ReplicasShareNode",
     object: `Node ${nodeName}`,
     cause: `All ${replicas.length} ${title} pods run on it, although node ${other.metadata.name} is eligible too.`,
@@ -95,9 +95,7 @@ export async function* checkNodes(release: Release): AsyncGenerator<Finding> {
 
 /** These must not fail `--strict`: the scheduler may put the replicas of a healthy release on one node. */
 export async function listNodeNotes(release: Release): Promise<Note[]> {
-  const notes: Note[] = [];
-  for (const workload of await readWorkloads(release)) {
-    for await (const note of checkSpread(release, workload)) notes.push(note);
-  }
-  return notes;
+  const workloads = await readWorkloads(release);
+  const notes = await Promise.all(workloads.map((workload) => checkSpread(release, workload)));
+  return notes.filter((note) => note !== undefined);
 }
