@@ -36,4 +36,9 @@ export const STABLE_NAMES: readonly Readonly<Record<string, string>>[] = [
     "export": "",
     "route-setting": "",
   },
+  { release: "0.7.0",
+    "snippet": "",
+    "export": "",
+    "route-setting": "skip-host-login",
+  },
 ];
