@@ -83,7 +83,9 @@ function findLateParts(context: DevClusterContext): LatePart[] {
     cause: causeOfDelay(restarts, isConfigured),
   });
   const controllers = context.controllers.filter((name) => context.phases[name] !== "ready");
-  if (controllers.length > 0) return controllers.map((name) => late(`the ${name}`, context.restarts[name]));
+  // Several controllers have numbered names, which take no article.
+  const article = context.controllers.length === 1 ? "the " : "";
+  if (controllers.length > 0) return controllers.map((name) => late(article + name, context.restarts[name]));
   return context.pods
     .filter((pod) => context.states[pod]?.ready !== true)
     .map((pod) => late(`pod ${pod}`, context.states[pod]?.restarts, context.configuredPods[pod]));
