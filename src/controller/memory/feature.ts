@@ -6,6 +6,7 @@ import {
   heapShrinkerReads,
   type ShrinkConditions,
 } from "../../../machines/controller/heapShrinker.ts";
+import { nextCheck } from "../../../machines/controller/plans/queries.ts";
 import type { PlanState } from "../../../machines/controller/plans/state.ts";
 import type { RunningActors } from "../actors/actor-registry.ts";
 import type { Bus } from "../actors/bus.ts";
@@ -51,13 +52,14 @@ export function heapShrinkerFeature({ ports, bus, actors, planState }: HeapShrin
   let start = measureActivity();
   const wasBusy = (): boolean => {
     const end = measureActivity();
-    const { checking, deployment } = planState();
+    const plans = planState();
     const admissionState = (actors.states()[admissionMachine.id] ?? {}) as StateValue;
     const wasComputing = end.cpuMs - start.cpuMs > (end.at - start.at) * MAX_IDLE_CPU_SHARE;
     const wasReviewing = end.admission !== start.admission || matchesState("serving.queue.reviewing", admissionState);
     // On a node without a free core, the pause would be several times as long.
     const wasNodeBusy = end.waitMs - start.waitMs > (end.cpuMs - start.cpuMs) / 2;
-    return wasComputing || wasNodeBusy || wasReviewing || checking !== "" || deployment.progress === "running";
+    const isChangePending = nextCheck(plans).planId !== "" || plans.deployment.progress === "running";
+    return wasComputing || wasNodeBusy || wasReviewing || isChangePending;
   };
 
   let shrunkBytes = 0;

@@ -2,7 +2,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { createActor, fromPromise, SimulatedClock } from "xstate";
 import { admissionMachine } from "../../../../machines/controller/admission.ts";
-import { EMPTY_PLAN_STATE } from "../../../../machines/controller/plans/state.ts";
+import { planStoreMachine } from "../../../../machines/controller/leader/planStore.ts";
 import { RunningActors } from "../../../../src/controller/actors/actor-registry.ts";
 import { Bus } from "../../../../src/controller/actors/bus.ts";
 import { heapShrinkerFeature } from "../../../../src/controller/memory/feature.ts";
@@ -19,7 +19,7 @@ function start() {
     input: { maxQueued: 1, maxBatch: 1 },
   });
   actors.add("admission", admission.start());
-  const state = { mib: 100, cpuMs: 0, waitMs: 0, shrinks: 0, cpuLimit: Infinity, pauseMs: 0, plans: EMPTY_PLAN_STATE };
+  const state = { mib: 100, cpuMs: 0, waitMs: 0, shrinks: 0, cpuLimit: Infinity, pauseMs: 0 };
   const size = () => state.mib * 2 ** 20;
   const heap = {
     usedBytes: size,
@@ -31,14 +31,18 @@ function start() {
   };
   const now = () => clock.now() + state.shrinks * state.pauseMs;
   const ports = { heap, clock: { now }, log: { info() {} } };
-  const [{ logic, input }] = heapShrinkerFeature({ ports, bus, actors, planState: () => state.plans }).components;
+  const plans = createActor(planStoreMachine, {
+    input: { pods: [], listPods: () => [], describeRender: () => ({}), isCached: () => true, now, wallClock: now },
+  }).start();
+  const planState = () => plans.getSnapshot().context;
+  const [{ logic, input }] = heapShrinkerFeature({ ports, bus, actors, planState }).components;
   createActor(logic, { clock, input: input() }).start();
   bus.publish({ type: "ITERATION.ACCEPTED" });
   const shrinksAfter = (seconds) => {
     for (let second = 0; second < seconds; second++) clock.increment(1_000);
     return state.shrinks;
   };
-  return { state, bus, admission, review, shrinksAfter };
+  return { state, plans, bus, admission, review, shrinksAfter };
 }
 
 test("the heap does not shrink while the thread works, as it does for statuses and publishing", () => {
@@ -49,12 +53,23 @@ test("the heap does not shrink while the thread works, as it does for statuses a
   assert.is(shrinksAfter(10), 1);
 });
 
-test("the heap does not shrink while a check or a deployment runs", () => {
-  for (const running of [{ checking: "plan" }, { deployment: { planId: "plan", progress: "running" } }]) {
-    const { state, shrinksAfter } = start();
-    state.plans = { ...EMPTY_PLAN_STATE, ...running };
+test("the heap shrinks after a check or a deployment, but not while it runs", () => {
+  const check = { type: "CHECK.STARTED" };
+  const verdict = { type: "CHECK.COMPLETED", passed: true, message: "" };
+  const cases = [
+    [[check], verdict],
+    [[check], { ...verdict, passed: false }],
+    [
+      [check, verdict, { type: "DEPLOYMENT.SCHEDULED" }],
+      { type: "DEPLOYMENT.COMPLETED", total: 0, succeeded: 0, failed: 0 },
+    ],
+  ];
+  for (const [events, end] of cases) {
+    const { plans, shrinksAfter } = start();
+    plans.send({ type: "PLAN.RENDERED", planId: "plan", seq: 1, iteration: 1, reasons: [] });
+    for (const event of events) plans.send({ ...event, planId: "plan" });
     assert.is(shrinksAfter(60), 0);
-    state.plans = EMPTY_PLAN_STATE;
+    plans.send({ ...end, planId: "plan" });
     assert.is(shrinksAfter(10), 1);
   }
 });
