@@ -174,8 +174,9 @@ export function writeBackContract(test: Test, start: () => Promise<Cluster>): vo
     for (const name of ["finalizing", "foreground", "gone", "replaced"]) await cluster.admin.delete(owners, name);
     await createOwner("replaced");
     // "kept" goes last, so that its return shows that the controller has seen all deletions.
-    for (const name of names.toReversed())
+    for (const name of names.toReversed()) {
       await ignoreNotFound(cluster.admin.delete({ ...targetOf("ConfigMap"), namespace }, name));
+    }
     await cluster.until("one is restored", async () => (await listDependents()).includes("kept"));
     await cluster.until("the queue is empty", () => writer().queued === 0);
     assert.equal(await listDependents(), ["kept", "finalizing"]);
