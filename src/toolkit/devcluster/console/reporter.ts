@@ -4,7 +4,7 @@
  * changes.
  */
 import { AccessLines } from "./access-lines.ts";
-import { RolloutTracker, type CompletedRollout } from "./rollout-tracker.ts";
+import { RolloutTracker, type Applied, type CompletedRollout } from "./rollout-tracker.ts";
 import type { DevListener } from "../session.ts";
 
 /** Receives each output line, as text and as fields for JSON output. */
@@ -177,13 +177,19 @@ export class ConsoleReporter implements DevListener {
     for (const listener of this.#listeners) listener(rollout);
   }
 
+  #trackApply(applied: Applied): void {
+    // A pod may load the initial plan during its check. Its apply then does nothing, but still ends the first rollout.
+    const mode = !this.#serves && applied.mode === "noop" ? "reload" : applied.mode;
+    this.#reportRollout(this.#tracker.applied({ ...applied, mode }, this.#options.now()));
+  }
+
   #handleControllerLog(source: string, entry: LogLine): void {
     const { sink, now, controllers } = this.#options;
     const { event, msg, object = "", field = "", message = "", pod = "", plan = "", mode = "" } = entry;
     if (event?.startsWith("pod.") === true) for (const each of entry.reasons ?? []) this.reloadReasons.add(each);
     if (event === "pod.applied" || event === "pod.apply_rejected") this.#options.onPodConfigured?.(pod.split("@")[0]!);
     if (event === "pod.applied") {
-      this.#reportRollout(this.#tracker.applied({ pod, plan, mode }, now()));
+      this.#trackApply({ pod, plan, mode });
     } else if (event === "config.accepted") {
       this.#reportRollout(this.#tracker.configurationAccepted(plan, now()));
     } else if (event === "leader.elected" && controllers > 1) {

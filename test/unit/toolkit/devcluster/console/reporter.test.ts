@@ -34,6 +34,22 @@ test("haptic dev prints a 'deployed' line for an Ingress changed after startup, 
   assert.equal([told, reached], [["Ingress default/two: deployed on 1 pod after 0.0 ms, no reload"], [1, 1]]);
 });
 
+test("haptic dev prints the first change also if pods loaded the initial plan during its check", () => {
+  for (const initialModes of [
+    ["noop", "noop"],
+    ["reload", "noop"],
+  ]) {
+    const { reporter, told, logs } = site({ pods: 2 });
+    const apply = (plan, modes) =>
+      modes.forEach((mode, pod) => logs({ event: "pod.applied", pod: `p${pod}`, plan, mode }));
+    reporter.changed("Ingress default/one");
+    apply("1", initialModes);
+    reporter.changed("Ingress default/two");
+    apply("2", ["runtime", "runtime"]);
+    assert.equal(told, ["Ingress default/two: deployed on 2 pods after 0.0 ms, no reload"]);
+  }
+});
+
 test("haptic dev records the reason for an HAProxy reload, whether the controller or the HAProxy pod started the reload", () => {
   const { reporter, logs } = site();
   logs({ event: "pod.applied", pod: "p", plan: "1", mode: "scheduled", reasons: ["global changed"] });
