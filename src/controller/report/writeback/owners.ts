@@ -2,14 +2,8 @@
 import { asList } from "../../../common/json.ts";
 import { ignoreNotFound } from "../../../adapters/kube/index.ts";
 import type { KubeClient } from "../../../adapters/kube/types.ts";
+import type { OwnerReference } from "../../../engine/schema/objects.ts";
 import type { KubeObject } from "../../../engine/stores/types.ts";
-
-interface OwnerReference {
-  readonly apiVersion: string;
-  readonly kind: string;
-  readonly name: string;
-  readonly uid: string;
-}
 
 async function isDeleted(
   kube: KubeClient,
