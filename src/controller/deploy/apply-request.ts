@@ -54,6 +54,8 @@ export interface PodState {
   /** From the last state read. */
   readonly worker: WorkerRecord | undefined;
   readonly haproxyVersion: string;
+  /** The agent had not reached HAProxy at the last state read, so it listed only the operations of every version. */
+  readonly isProvisional: boolean;
   readonly agentOps: AgentState["agent_ops"];
   readonly features: readonly string[];
   /** Set if the agent's version needs the full file set each time, with the reason. */
@@ -101,6 +103,7 @@ export function podStateOf(state: AgentState): PodState {
     isRecorded: state.applied_plan_recorded === true,
     worker: state.worker_record,
     haproxyVersion: state.haproxy?.version ?? "",
+    isProvisional: state.haproxy === null,
     agentOps: state.agent_ops,
     features: state.features,
     skew: skewOf(state),

@@ -159,10 +159,8 @@ export class PodSessions {
   async send(podId: string, planId: string, seq: number, form: ApplyForm, signal: AbortSignal): Promise<ApplyReply> {
     const session = this.#session(podId);
     const plan = this.#deps.plans.require(planId);
-    // Read the state again if a reload was deferred. It may have happened since, and stale state would request another
-    // one.
     let { state } = session;
-    if (state === undefined || session.wasDeferred || state.worker !== undefined || state.workerOps !== state.applied) {
+    if (state === undefined || session.wasDeferred || mayBeStale(state)) {
       state = await this.#read(session, false, signal);
     }
     if (this.#isEpochReused(state.token)) return { kind: "deposed", epoch: state.token.leader_epoch + 1 };
@@ -445,6 +443,10 @@ const toKnownState = (state: PodState, drifted: boolean): KnownState => ({
   drifted,
   needsRepeat: needsRepeat(state),
 });
+
+/** HAProxy may have started or done a deferred reload since. The old state would then cause a needless reload. */
+const mayBeStale = ({ isProvisional, worker, workerOps, applied }: PodState): boolean =>
+  isProvisional || worker !== undefined || workerOps !== applied;
 
 /** The worker has missed operations, or has kept the changes of a plan whose reload HAProxy rejected. */
 const needsRepeat = ({ worker, pendingReload, applied, running }: PodState): boolean =>

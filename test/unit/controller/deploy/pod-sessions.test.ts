@@ -78,4 +78,16 @@ test("a new leader whose first write is a promotion does not mistake its own epo
   assert.is((await successor.send("a", plan.id, 1, "delta", signal)).kind, "applied");
 });
 
+test("a state that the agent reported before it reached HAProxy is read again until it is complete", async () => {
+  const port = new FakeAgent().port();
+  let reads = 0;
+  const state = async (...request) => ({ ...(await port.state(...request)), ...(++reads <= 2 && { haproxy: null }) });
+  const sessions = connect({ ...port, state }, 1);
+  await sessions.readState("a", false, signal);
+  for (const expected of [2, 3, 3]) {
+    await sessions.send("a", plan.id, 1, "delta", signal);
+    assert.is(reads, expected);
+  }
+});
+
 test.run();
