@@ -80,8 +80,12 @@ async function assertNoRestarts() {
   const restarted = items.flatMap(({ metadata, status }) =>
     [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])]
       .filter(({ restartCount }) => restartCount > 0)
-      .map(({ name }) => `${metadata.name}/${name}`),
+      .map(({ name, lastState }) => ({ pod: metadata.name, container: name, ...lastState.terminated })),
   );
+  for (const { pod, container } of restarted) {
+    console.log(await kubectl("events", `--for=pod/${pod}`));
+    console.log(await kubectl("logs", pod, `--container=${container}`, "--previous", "--tail=20").catch(String));
+  }
   assert.deepEqual(restarted, []);
 }
 
