@@ -86,7 +86,16 @@ export class AcceptedContent {
   }
 
   get isPromotionDue(): boolean {
-    return [...this.#pendingRequests()].some(([request, state]) => this.#pendingAtLastPromotion.get(request) !== state);
+    return this.undecidedRequests.length > 0;
+  }
+
+  /** The requests that the next promotion will decide on. */
+  get undecidedRequests(): HttpRequest[] {
+    return this.#undecidedAmong(this.#pendingRequests());
+  }
+
+  #undecidedAmong(pending: ReadonlyMap<HttpRequest, string>): HttpRequest[] {
+    return [...pending.keys()].filter((request) => this.#pendingAtLastPromotion.get(request) !== pending.get(request));
   }
 
   /** Fetches before a configuration's first render, so that a restart does not deploy empty lists. */
@@ -133,9 +142,7 @@ export class AcceptedContent {
   async promote(signal: AbortSignal): Promise<void> {
     const { inputs, sources, observed } = this.#deps;
     const pending = this.#pendingRequests();
-    const due = sourcesOf(
-      pending.keys().filter((request) => this.#pendingAtLastPromotion.get(request) !== pending.get(request)),
-    );
+    const due = sourcesOf(this.#undecidedAmong(pending));
     if (due.size === 0) return;
     const candidates = this.#candidates(pending.keys());
     const trials = new ContentTrials(this.#deps, this.store, signal);

@@ -120,7 +120,8 @@ export function httpContentFeature(deps: HttpContentDeps): Feature {
       schedule: fromPromise(() =>
         Promise.resolve().then(() => {
           report(deps);
-          return http.schedule(iterations.serving?.http.store);
+          const content = iterations.serving?.http;
+          return http.schedule(content?.store, content?.undecidedRequests);
         }),
       ),
       promote: fromPromise(({ signal }) => promote(deps, signal)),

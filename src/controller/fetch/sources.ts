@@ -4,6 +4,7 @@
  */
 import { EventEmitter, once } from "node:events";
 import { AllowList, ContentStore, download, Downloads } from "../../adapters/httpcontent/index.ts";
+import type { HttpRequest } from "../../engine/render/index.ts";
 
 interface SourceEvents {
   /** A request was added or removed, or a download finished. */
@@ -66,12 +67,15 @@ export class HttpSources extends EventEmitter<SourceEvents> {
   }
 
   /** Starts the downloads that are due. Returns the milliseconds until the next one, or Infinity. */
-  schedule(serving: ContentStore | undefined): number {
+  schedule(serving: ContentStore | undefined, undecided: readonly HttpRequest[] = []): number {
+    // A response that still waits for validation needs no early retry. One without an interval does get it, because
+    // nothing else would replace a response whose check never finishes.
+    const waiting = new Set(undecided.filter(({ intervalMs }) => intervalMs > 0).map(({ source }) => source));
     const used = new Set(serving?.used.values().map(({ source }) => source));
     return this.downloads.schedule(
       // Of equally frequent requests for a source, the last one counts. That must not be a rejected configuration's.
       [...[...this.stores].flatMap(({ requests }) => [...requests.values()]), ...(serving?.used.values() ?? [])],
-      (source) => used.has(source) && !this.hasCandidate(serving!, source),
+      (source) => waiting.has(source) || (used.has(source) && !this.hasCandidate(serving!, source)),
     );
   }
 

@@ -12,6 +12,8 @@ import { clusterObjects, ingress, workload } from "./objects.ts";
 import { eventually, System } from "./system.ts";
 
 const downloadsOf = (path) => provider.requests.filter(({ url }) => url === path).length;
+const hasBothKeySets = ({ handle }) =>
+  handle.variables["httpSources"]().filter(({ accepted, attempts }) => accepted && attempts > 0).length === 2;
 
 for (const version of ["3.4", "3.0"]) {
   const test = needing(base, missingHaproxy(version));
@@ -40,19 +42,21 @@ for (const version of ["3.4", "3.0"]) {
         ingress("bob", "api", ["/"], { "jwt-jwks-url": jwksUrl(paths.bob), "jwt-algorithm": "ES256" }),
       ]);
       for (const [name, path] of Object.entries(paths)) {
-        await eventually("both controllers have the keys", () => downloadsOf(path) === 2);
+        await eventually("both controllers have the keys", () => system.replicas.values().every(hasBothKeySets));
         await system.settle();
         await awaitKey(name, 0);
+        // A controller repeats its first download if its configuration is not active five seconds later.
+        const downloadsBefore = downloadsOf(path);
         responses[path] = keySet(0, 1);
         const started = performance.now();
         assert.is(await statusAt(system.pods[1], name, 1), 401);
-        await eventually("the leader downloads the keys", () => downloadsOf(path) === 3);
+        await eventually("the leader downloads the keys", () => downloadsOf(path) === downloadsBefore + 1);
         await awaitKey(name, 1);
         console.log(`HAProxy ${version}: all pods took the key in ${Math.round(performance.now() - started)} ms`);
         for (let i = 0; i < 30; i++, await sleep(100)) {
           for (const pod of system.pods) assert.is(await statusAt(pod, name, 2), 401);
         }
-        assert.ok(downloadsOf(path) <= 3 + (performance.now() - started) / 30_000);
+        assert.ok(downloadsOf(path) <= downloadsBefore + 1 + (performance.now() - started) / 30_000);
       }
       await system.settle();
       const { kube } = await system.leader();

@@ -62,7 +62,8 @@ async function start(objects, responses, root = '{{ render "backend" }}') {
     beforeSearch: () => http.revoke(signal),
   });
   const http = new AcceptedContent({ service, check, inputs, sources, observed: () => stores.snapshot() });
-  sources.on("changed", () => sources.schedule(http.store));
+  const schedule = () => sources.schedule(http.store, http.undecidedRequests);
+  sources.on("changed", schedule);
   const world = {
     http,
     inputs,
@@ -70,13 +71,17 @@ async function start(objects, responses, root = '{{ render "backend" }}') {
     put: (name, data) => store.upsert(route(name, data)),
     remove: (name) => store.remove(route(name)),
     problems: () => [...inputs.quarantine.list(), ...http.rejections.values()].map(({ reason }) => reason),
-    async refresh(changes) {
+    schedule,
+    async download(changes) {
       Object.assign(routes, changes);
       now += 60_000;
-      sources.schedule(http.store);
+      schedule();
       while (http.store.requests.values().some(({ source }) => sources.downloads.get(source).running)) {
         await once(sources, "changed");
       }
+    },
+    async refresh(changes) {
+      await world.download(changes);
       await http.promote(signal);
       return world;
     },
@@ -166,6 +171,14 @@ test("an http.Fetch error reveals no token, header value or password from the te
     assert.match(first, /is critical|holds credentials/);
     assert.not.match(first, "s3cret");
   }
+});
+
+test("a new response is fetched again early only once it is rejected, not while it waits for validation", async () => {
+  const world = await start({ a: { path: "/a" } }, { "/a": "a1" });
+  await world.download({ "/a": "BAD" });
+  assert.is(world.schedule(), 60_000);
+  await world.http.promote(signal);
+  assert.is(world.schedule(), 5_000);
 });
 
 test.run();
