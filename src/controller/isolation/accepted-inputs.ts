@@ -14,7 +14,7 @@ import { exclude, isRetained } from "./inputs.ts";
 import type { InputCatalog } from "./inputs.ts";
 import { Quarantine } from "./quarantine.ts";
 import { RecentRenders } from "./recent-renders.ts";
-import { fromRecord, type QuarantineRecord } from "./records.ts";
+import { fromRecord, type QuarantineRecord, replacementOf, toRecord } from "./records.ts";
 import { retryRejections, retrySnippetFailures } from "./retry.ts";
 import type { RetryScope } from "./retry.ts";
 import { search } from "./search.ts";
@@ -22,6 +22,7 @@ import type { SearchOptions } from "./search.ts";
 import { blameSnippetFailures } from "./snippet-failures.ts";
 import { Trials } from "./trials.ts";
 import type { Failure } from "./trials.ts";
+import { findUnaffected } from "./unaffected.ts";
 
 export interface AcceptedInputsDeps {
   readonly catalog: InputCatalog;
@@ -103,6 +104,23 @@ export class AcceptedInputs {
       // least as new.
       const isUseful = isCurrent || this.#validated === undefined;
       if (isUseful && isRetained(input) && !input.isDeletion) this.#history.seed(input, observed);
+    }
+  }
+
+  /**
+   * Like `restore`, for a replica that becomes the leader. An object that both replicas have quarantined stays so if
+   * its related objects changed without an effect. Releasing it could close its routes until a search has ended.
+   */
+  async takeOver(records: readonly QuarantineRecord[], signal: AbortSignal): Promise<void> {
+    const scope = this.#scope(signal);
+    const stored = new Set(records.map(replacementOf));
+    const shared = this.quarantine.attempts().filter((attempt) => stored.has(replacementOf(toRecord(attempt))));
+    try {
+      for (const rejection of await findUnaffected(shared, scope)) {
+        if (this.quarantine.get(rejection.input.key) === rejection) this.quarantine.set(rejection, scope.observed);
+      }
+    } finally {
+      if (!signal.aborted) this.restore(records);
     }
   }
 

@@ -45,6 +45,10 @@ export function toRecord({ rejection: { input, reason, message, related }, seen 
   };
 }
 
+/** Equal for two records that serve the same thing in place of the same object. */
+export const replacementOf = (record: QuarantineRecord): string =>
+  canonicalJson([record.at, record.uid, record.isClosed, digestOf(Object.values(record.retained))]);
+
 /**
  * Restores a rejection; undefined if its object was deleted or replaced. `isCurrent` is true if neither it nor its
  * related objects have changed.

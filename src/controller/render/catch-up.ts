@@ -32,8 +32,11 @@ export function requireServing({ serving }: IterationManager): Iteration {
  */
 export async function restore(deps: CatchUpDeps, signal: AbortSignal): Promise<Handover> {
   const stored = await deps.quarantineStore.read(AbortSignal.any([signal, AbortSignal.timeout(RESTORE_MS)]));
-  deps.iterations.serving?.inputs.restore(stored.records);
   restoreKeySets(deps.http, stored.keySets ?? []);
+  const { serving } = deps.iterations;
+  await serving?.inputs.takeOver(stored.records, signal);
+  // Another configuration may have become active meanwhile.
+  if (deps.iterations.serving !== serving) deps.iterations.serving?.inputs.restore(stored.records);
   return { stale: stored.watches?.stale ?? {}, unreadable: stored.unreadable ?? [] };
 }
 

@@ -47,4 +47,34 @@ for (const how of ["terminate", "kill"] as const) {
   });
 }
 
+test("a quarantined Ingress keeps serving if its IngressClass gets a label just before a failover", async () => {
+  // With the cache, a snippet adds a rule to the backend, so the loaded backend cannot stand in for the rejected one.
+  const system = new System({ extraContext: { annotations: { allowSnippets: true }, sharedCache: { enabled: true } } });
+  try {
+    const [ingressClass, ...others] = await clusterObjects();
+    await system.start([ingressClass, ...others, ...workload("edited"), ingress("edited", "site", ["/"])]);
+    system.put(ingress("edited", "site", ["/"], { "config-backend": "no-such-keyword" }));
+    await eventually("the edit is quarantined", async () => (await system.quarantined()).length === 1);
+    await system.settle();
+    // Both replicas now have the quarantine, and no cached verdict with which a retry could end.
+    await system.restartAll();
+    await system.settle();
+    await awaitAnswers(system, { "edited.test/": "blue" });
+    await whileAnswering(system, { "edited.test/": ["blue", "green"] }, async () => {
+      await system.withChecksHeld(async () => {
+        const metadata = { ...ingressClass.metadata, labels: { "helm.sh/chart": "next" } };
+        system.put({ ...ingressClass, metadata }, endpoints("edited", "green"));
+        await awaitAnswers(system, { "edited.test/": "green" });
+        await system.stopReplica((await system.leader()).name);
+        system.put(endpoints("edited", "blue"));
+        await awaitAnswers(system, { "edited.test/": "blue" });
+      }, "reduced");
+      await system.settle();
+    });
+    assert.equal(await system.quarantined(), ["Ingress edited/site"]);
+  } finally {
+    await system.close();
+  }
+});
+
 test.run();

@@ -330,6 +330,25 @@ test("invalid routes keep their last valid version after a restart, and are reva
   assert.equal((await world.settle()).match(/retries \d+/g), ["retries 20", "retries 11", "retries 13"]);
 });
 
+for (const [when, endpoint, isStored, isKept] of [
+  ["a related change leaves its output alone", { addresses: ["127.0.0.8"], zone: "a" }, true, true],
+  ["a related change alters its output", { addresses: ["127.0.0.9"] }, true, false],
+  ["the previous leader has released it", { addresses: ["127.0.0.8"], zone: "a" }, false, false],
+] as const) {
+  test(`a new leader ${isKept ? "keeps" : "releases"} a quarantined route without a check if ${when}`, async () => {
+    const world = cluster(3);
+    world.putSlice("r1", [{ addresses: ["127.0.0.8"] }]);
+    await world.load();
+    world.put("r1", { line: "nonsense" });
+    await world.settle();
+    const records = isStored ? world.inputs.quarantine.attempts().map(toRecord) : [];
+    world.putSlice("r1", [endpoint]);
+    world.isCheckBroken = true;
+    await world.inputs.takeOver(records, signal);
+    assert.equal(world.rejected(), isKept ? ["r1 HAProxyValidationFailed"] : []);
+  });
+}
+
 test("after a controller restart, previously validated templates are accepted even if three of four routes are invalid", async () => {
   const world = cluster(4);
   for (const name of ["r0", "r1", "r2"]) world.put(name, { line: "nonsense" });
