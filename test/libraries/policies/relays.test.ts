@@ -122,7 +122,8 @@ trafficSuite(
       const as = (user, client) =>
         get(`${name}/${user}?user=${user}`, { headers: { "x-user": user }, from: `127.0.1.${client}` });
       const other = (i) => (name.endsWith("source") ? as(i, 1) : as("ann", i + 1));
-      assert.is((await distinct(6, other)).length, 1, name);
+      const outcomes = await repeat(6, other);
+      assert.is(new Set(outcomes).size, 1, `${name}: ${outcomes.join(", ")}`);
       assert.equal(await distinct(24, (i) => as(i, i + 1)), ["one", "two"], name);
     };
 
