@@ -87,7 +87,7 @@ const allBut = (...keys) => ({
 
 /** Libraries that extend one that is off. */
 export const combinations = [
-  allBut("gateway", "sharedAddress"),
+  allBut("gateway", "sharedAddress", "clusterTrustBundles"),
   switched({ ingress: false, hapticAnnotations: false, zoneAwareRouting: true }),
 ];
 
