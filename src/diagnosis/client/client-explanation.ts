@@ -129,13 +129,17 @@ function findDetail({ objects }: Subject, { explanation, request }: Hop, { reaso
   return reason === "no_path" ? findExactRule(explanation) : undefined;
 }
 
-/** Replaces a general cause with the specific one. The first finding is the cause, if it has one. */
+/**
+ * Replaces a general cause with the specific one. For a failed request, an object that got no route outranks a detail
+ * such as missing endpoints, which outranks HAProxy's own reason. The first finding is the cause, if it has one.
+ */
 async function findRootCause(context: Context, hop: Hop): Promise<{ cause: Cause | undefined; findings: Finding[] }> {
   const { explanation, request } = hop;
   let { cause } = explanation;
   const listUnserved = (): Finding[] => findUnserved(context.subject, explanation, request, context.settings);
   const edits = listRejectedEdits(context.subject, explanation, request.hostname);
   if (cause === undefined) {
+    // The request was served, so there are only warnings.
     const findings = [
       // A catch-all rule hides that the object for this host got no route.
       ...(isCatchAll(explanation.rule ?? {}) ? listUnserved().slice(0, 1) : []),

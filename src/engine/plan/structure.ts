@@ -50,7 +50,10 @@ const NO_GUARDS = "none";
 export interface StructurePiece {
   readonly header: string;
   readonly digest: Digest;
-  /** The digest that the piece would have without its lines that are marked as no guards. */
+  /**
+   * The digest that the piece would have without its lines that are marked as no guards. `hasChangedGuards` compares it
+   * to tell whether a pending reload may change a route's protection.
+   */
   readonly guardDigest: Digest;
   /** A single marked line, which can be removed without a reload. */
   readonly isRemovable?: true;
@@ -82,17 +85,20 @@ export function structurePieces(
   for (const raw of text.split("\n")) {
     const line = raw.trim();
     if (line === "" || (!continued && (line.startsWith("#") || line.endsWith(DEFERRED_MARKER)))) continue;
+    // A marker counts only on a line that does not continue another.
     const isRemovable = !continued && line.endsWith(REMOVABLE_MARKER);
     const isMarked = !continued && isMarkedNoGuard(line);
     continued = line.endsWith("\\");
     // HAProxy also accepts an indented header, so that ends a marked section too.
     if (sectionKeyword(line) !== undefined) isSectionMarked = isMarked;
     const isGuard = !isMarked && !isSectionMarked;
+    // Only a header without indentation starts a new piece.
     const isHeader = sectionKeyword(raw) !== undefined;
     if (isHeader) {
       flush();
       current = withoutMarker(line).replace(/\s+/g, " ");
     }
+    // A removable line is a piece of its own, so that its removal leaves the section's digest as it is.
     if (isRemovable) {
       const digest = sha256(isHeader ? current : withoutMarker(line));
       pieces.push({ header: current, digest, guardDigest: isGuard ? digest : NO_GUARDS, isRemovable });

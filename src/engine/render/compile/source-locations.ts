@@ -40,7 +40,14 @@ export class ConfigurationSource implements PlanConfiguration {
     return (this.#id ??= sha256(canonicalJson([this.#spec, this.#allSources.map(({ name, text }) => [name, text])])));
   }
 
-  /** Tries the lines edited since `other`, then the section's lines and the snippets, and last the section's header. */
+  /**
+   * Returns the first of these that exists:
+   *
+   * 1. A matching line that was edited since `other` (`isEdited`).
+   * 2. A matching line of the section or of a snippet (`isExact`).
+   * 3. The first edited line, if all edits are in one template (`isEdited`).
+   * 4. The section's header, or else the main template as a whole.
+   */
   locate(section: string, line?: string, other?: PlanConfiguration): TemplateLocation | undefined {
     if (this.#main === undefined) return undefined;
     const edited = other instanceof ConfigurationSource && other !== this ? this.#editedSince(other) : [];

@@ -15,6 +15,7 @@ export interface AssumedPods {
 interface PodOptions {
   /** The objects of this version and the earlier one. A Service does not get a pod because its own were deleted. */
   readonly history: readonly KubeObject[];
+  /** The objects that the files refer to but do not define. */
   readonly assumed: ReadonlySet<KubeObject>;
   /** A number for each Service, the same in all versions. */
   readonly indexOf: (service: KubeObject) => number;
@@ -52,6 +53,7 @@ function resolvePorts(service: KubeObject, pods: readonly WorkloadPods[] | undef
 export function assumePods(objects: readonly KubeObject[], { history, assumed, indexOf }: PodOptions): AssumedPods {
   const { slices, used, gaps }: AssumedPods = { slices: [], used: new Set(), gaps: [] };
   const workloads = Map.groupBy(listWorkloads(objects), ({ object }) => object.metadata.namespace);
+  // The namespaces that have any workload in the files.
   const described = new Set(listWorkloads(history).map(({ object }) => object.metadata.namespace));
   const withSlices = new Set(
     history
@@ -66,6 +68,7 @@ export function assumePods(objects: readonly KubeObject[], { history, assumed, i
     const hasSelector = Object.keys(selector as object).length > 0;
     const selected = (workloads.get(namespace) ?? []).filter((pods) => selectsWorkload(selector, pods));
     const running = selected.filter(({ replicas }) => replicas > 0);
+    // The files say nothing about this Service's pods, so assume that they are deployed from somewhere else.
     const runsElsewhere = assumed.has(service) || (hasSelector && !described.has(namespace));
     for (const { object } of selected) used.add(describeObject(object));
     if (runsElsewhere || running.length > 0) {

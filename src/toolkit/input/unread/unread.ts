@@ -119,6 +119,8 @@ function listFiles({ loaded, root }: VersionFiles, recursive: boolean, prefixes:
 /** Each side has all definitions of one subject. */
 function findGap(before: readonly Unread[], after: readonly Unread[]): InputGap | [] {
   const all = [...after, ...before];
+  // The input has the output of a rendered release, so only what its renderer skipped is unread. Flux skips nothing,
+  // and `helm template` skips the post-renderers.
   if (all.every(({ renderer }) => renderer === "flux")) return [];
   const isRendered = all.every(({ renderer }) => renderer !== undefined);
   const contentAt = (side: readonly Unread[], path: string): unknown[] =>

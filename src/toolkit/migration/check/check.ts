@@ -1,4 +1,13 @@
-/** Renders the input with the annotation libraries and builds the report. */
+/**
+ * Renders the input with the annotation libraries and builds the report. That takes up to three renders:
+ *
+ * 1. `translateSettings` turns the old controller's settings into Helm values.
+ * 2. `checkIngresses` renders the Ingresses and Traefik's objects, and collects their findings.
+ * 3. `checkGateways` does the same for Gateway API objects.
+ *
+ * The last two use the values that the user passed, or else those translated from Go HAPTIC's values. Without either,
+ * the second render uses the values of the first, and the third those that the report suggests.
+ */
 import { HELM_SETTINGS, withSettingPaths } from "../../../common/setting-paths.ts";
 import { mergeAll } from "../../../engine/config/index.ts";
 import { loadObjects } from "../../input/loading.ts";
@@ -90,7 +99,9 @@ async function checkIngresses(
   const translation = await translateSettings(input, rules, options, traefik);
   const translated = nestValues(translation);
   const unused = translation.unusedDialects;
+  // The dialects that the report can speak about, whether or not the user's values enable them.
   const libraries = rules.dialects.filter((name) => !unused.includes(name));
+  // Without values, turn on all of them, because only this render shows which ones the Ingresses need.
   const settings = options.settings ?? {
     libraries: traefik ? [...libraries, "traefik"] : libraries,
     extraContext: extraContextOf(translated),
@@ -108,6 +119,7 @@ async function checkIngresses(
   const ingresses = readJson(result, "migration.json") as Subject[];
   if (ingresses.length === 0 && !traefik) throw nothingFound(input);
   const ofTraefik = traefik && new TraefikFindings(traefik, settings, input);
+  // Unlike `settings`, this has only what the values turn on, without the dialects that were added on trial.
   const enabled = (options.settings ?? settingsOf(translated)).libraries;
   const subjects = [...(ofTraefik?.declare(ingresses, enabled) ?? ingresses), ...translation.subjects];
 
@@ -173,6 +185,7 @@ export async function checkMigration(input: Input, rules: Rules, given: Options 
   const go = given.goValues && translateGoValues(given.goValues, given.settings);
   const options = { ...given, settings: given.settings ?? (go && settingsOf(go.helmValues)) };
   const { classes = [], namespace } = options;
+  // This first check only finds Traefik's objects. The one below, which is reported, leaves them to `checkIngresses`.
   const all = new GatewayCheck(input, rules, classes, namespace);
   const traefik = selectTraefik(all, classes, options.traefikValues);
   const readsTraefik = traefik !== undefined && (options.settings?.libraries.includes("traefik") ?? true);
@@ -189,6 +202,7 @@ export async function checkMigration(input: Input, rules: Rules, given: Options 
     hasIngresses || traefik
       ? await checkIngresses(withSelection(input, traefik), rules, options, differences, traefik)
       : { objects: [], helmValues: {}, optInValues: {}, notes: input.notes };
+  // Gateways will run in the same release as the Ingresses, so they get the values suggested for those.
   const settings = options.settings ?? settingsOf(report.helmValues);
   const objects = [
     ...report.objects,

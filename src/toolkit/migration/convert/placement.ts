@@ -69,7 +69,8 @@ export class Placer {
     const own: Settings = new Map([...all].filter(([name, source]) => this.#needsWriting(name, source)));
     const guards = withPolicyLimit(new Map([...own].filter(([name]) => this.#entries.get(name)?.isGuardFeature)));
     const fields: JsonMap[] = [];
-    // A policy's guards run before those of annotations, and `satisfy` cannot combine the two.
+    // The guards move into the policy only if all of them can, because a policy's guards run before those of
+    // annotations, and `satisfy` cannot combine the two.
     const guardFields = [...guards].filter(([name]) => !this.#staysAnnotation(name, all));
     const placed = guardFields.map(([name, { value }]) => this.#toField(name, value, namespace));
     if (style === "standard" && placed.every((each) => each !== undefined)) {
@@ -79,6 +80,7 @@ export class Placer {
       }
     }
 
+    // `own` now has the remaining settings. Each becomes a field or an annotation by itself.
     const annotations: Record<string, string> = {};
     let defaultFields = 0;
     for (const [name, source] of own) {

@@ -29,6 +29,7 @@ export const subjectOf = ({ kind, metadata }: KubeObject, findings: readonly Fin
 
 /** Both controllers serve the existing IngressClass. */
 function classValues({ installation, ingresses, ingressClasses }: Selection, input: Input): Record<string, unknown> {
+  // If a part of Traefik's configuration is unread, that part may turn the provider on.
   const ignoresIngresses =
     installation?.unread.length === 0 && !installation.options.isEnabled("providers.kubernetesIngress");
   if (ignoresIngresses) return { "ingressClass.classless": "ignore" };
@@ -39,6 +40,7 @@ function classValues({ installation, ingresses, ingressClasses }: Selection, inp
   const knowsClasses = ingressClasses.length > 0 || input.knows("IngressClass", undefined, name);
   const isMissing = knowsClasses && used.has(name) && !ingressClasses.includes(name);
   return {
+    // The chart creates the missing class. The GatewayClass would take the same name, so it gets its own.
     ...(isMissing && { "ingressClass.name": name, "gatewayClass.name": "haptic" }),
     "ingressClass.controller": INGRESS_CONTROLLER,
     "ingressClass.classless": filter === "" ? "serve" : "ignore",
@@ -66,6 +68,7 @@ function inferredValues({ installation, objects }: Selection): Record<string, un
     installation?.options.get("providers.kubernetesCRD.defaultTLSResourcesNamespace") ||
     (namespaces.find((each) => each === installation?.source.metadata.namespace) ?? namespaces[0]);
   const [routeClass, ...otherClasses] = new Set(all.filter(isRoute).map(classOf));
+  // Without Traefik's options, a class that all routes share must be the one that it serves.
   const infersClass = installation === undefined && otherClasses.length === 0 && routeClass !== "traefik";
   return {
     ...(tlsNamespace && { [`${SETTINGS}.tlsNamespace`]: tlsNamespace }),
