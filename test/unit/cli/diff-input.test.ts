@@ -365,6 +365,7 @@ test("an untrusted name or address must be one word, while free text stays free"
   const valid = [
     ingress({ note: 'a "b"\nc' }, {}, { rules: [{ host: "*.${DOMAIN}", http: { paths: [{ path: "/(a|b) c" }] } }] }),
     slice("fd00::1"),
+    object("v1", "Service", { status: { message: "Not ready yet" } }),
     object("external-secrets.io/v1", "ExternalSecret", { spec: { data: [{ secretKey: "auth" }] } }),
     object("example.com/v1", "Widget", { spec: { text: "a\nb" } }),
     route({ matches: [{ headers: [{ name: "x-a", value: "a, (b)" }] }] }),

@@ -14,7 +14,7 @@ const LINE = /^[^\p{Cc}]*$/u;
 const ANY_TEXT_FIELDS = [
   /^metadata\.(annotations|managedFields)$/,
   /^spec\.(description|options|infrastructure\.annotations|listeners\[\d+\]\.tls\.options)$/,
-  /^status\..*\.message$/,
+  /^status(\..*)?\.message$/,
 ];
 const LINE_FIELD = /^spec\.rules\b.*\.(value|path|replace\w+)$/;
 /** The libraries check other kinds, such as a policy, as they check annotations. */
