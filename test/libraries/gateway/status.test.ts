@@ -173,14 +173,11 @@ test("a route's status is limited to 32 parents and to messages of 1,024 charact
 
 test("a Gateway reports Programmed=False until its Service has a load balancer address", async () => {
   const pending = await renderWith(edge);
-  assert.is(
-    problems(statusOf(pending, "Gateway", "edge")),
-    "Programmed=False/AddressNotAssigned AddressesAssigned=False/NotAssigned",
-  );
+  assert.is(problems(statusOf(pending, "Gateway", "edge")), "Programmed=False/AddressNotAssigned");
   const assigned = { ...serviceOf(pending, "edge"), status: { loadBalancer: { ingress: [{ hostname: "lb.test" }] } } };
   const status = statusOf(await renderWith(edge, assigned), "Gateway", "edge");
   assert.is(problems(status), "");
-  assert.equal(structuredClone(status.addresses), [{ type: "Hostname", value: "lb.test", routability: "" }]);
+  assert.equal(structuredClone(status.addresses), [{ type: "Hostname", value: "lb.test" }]);
   const invalid = gateway("edge", [http], { infrastructure: { parametersRef: { name: "x" } } });
   assert.ok(serviceOf(await renderWith(invalid, assigned), "edge"));
 });

@@ -24,6 +24,9 @@ const SETTINGS = {
   "no Services": { extraContext: { gateway: { service: { enabled: false } } } },
 };
 
+const claimedFeatures = (rendered) =>
+  rendered.status("GatewayClass", "haptic", "").rendered.supportedFeatures.map(({ name }) => name);
+
 for (const [version, channel, settings, expected] of [
   ["1.6.3", "experimental", "both opt-ins", []],
   ["1.7.1", "standard", "both opt-ins", [BUNDLES, PRECEDENCE]],
@@ -37,7 +40,7 @@ for (const [version, channel, settings, expected] of [
       readObjects(join(folder, `gateway.networking.k8s.io_${plural}.yaml`)),
     );
     const rendered = await withGatewayClass({ crds, ...SETTINGS[settings] }).render();
-    const names = rendered.status("GatewayClass", "haptic", "").rendered.supportedFeatures.map(({ name }) => name);
+    const names = claimedFeatures(rendered);
     assert.not(names.includes(""));
     assert.equal(
       names.filter((name) => ALL.includes(name)),
@@ -45,5 +48,13 @@ for (const [version, channel, settings, expected] of [
     );
   });
 }
+
+base("without the CRDs' schemas, no feature of 1.7 is claimed", async () => {
+  const names = claimedFeatures(await withGatewayClass(SETTINGS["both opt-ins"]).render());
+  assert.equal(
+    names.filter((name) => ALL.includes(name)),
+    [],
+  );
+});
 
 base.run();

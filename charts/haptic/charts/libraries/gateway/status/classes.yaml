@@ -90,10 +90,10 @@ templateSnippets:
       HTTPRouteExternalAuthForwardBody
       HTTPRouteExternalAuthHTTP
       {% end %}
-      {% if not isNil(resources.gateways.Schema("spec.listeners.filters.requests")) %}
+      {% if not isNil(resources.gateways.Schema("spec.listeners.filters.requests")["type"]) %}
       GatewayListenerFilters
       {% end %}
-      {% hasRoutability := not isNil(resources.gateways.Schema("spec.addresses.routability")) %}
+      {% hasRoutability := not isNil(resources.gateways.Schema("spec.addresses.routability")["type"]) %}
       {% if hasRoutability and extraContext.gateway.service.enabled %}
       GatewayAddressRoutability
       GatewayAddressRoutabilityCluster

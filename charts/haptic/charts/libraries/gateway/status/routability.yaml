@@ -7,10 +7,10 @@ templateSnippets:
       {%- import "util-gateway-routability" -%}
       {%- import "util-gateway-service-names" for GatewayService -%}
       {%%
-        // The API server rejects a status with a field that its CRD lacks.
+        // The API server rejects a status with a field that its CRD lacks. Without a schema, the field has no type.
         var hasField = func(gateway any) bool {
           isUsed := len(toSlice(gateway.spec.addresses) | filter(each => not isNil(each.routability))) > 0
-          return isUsed or not isNil(resources.gateways.Schema("spec.addresses.routability"))
+          return isUsed or not isNil(resources.gateways.Schema("spec.addresses.routability")["type"])
         }
 
         var actualRoutability = func(wanted string, service GatewayService, address any) string {
