@@ -8,7 +8,8 @@ import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { EMPTY_CONFIG, withBundledLibraries } from "../../../src/engine/config/index.ts";
 import { CONFIG } from "../../e2e/harness/configuration.ts";
-import { InProcessCluster, readObjects } from "../../e2e/harness/in-process.ts";
+import { InProcessCluster, POD_LABELS, readObjects } from "../../e2e/harness/in-process.ts";
+import { FaultProxy } from "../../e2e/system/api-faults/proxy.ts";
 import { backendRef, filter, gateway, listener } from "../../libraries/gateway/objects.ts";
 import { goModule, missingGo } from "../../support/go-modules.ts";
 import { eventually } from "../../support/poll.ts";
@@ -21,6 +22,11 @@ const { config, libraries } = withBundledLibraries([], own);
 const { knownFields } = libraries
   .map(({ object }) => object.spec.templatingSettings?.extraContext?.gateway)
   .find((each) => each?.knownFields);
+
+const librariesWithoutTests = libraries.map(({ object }) => ({
+  ...object,
+  spec: { ...object.spec, validationTests: undefined },
+}));
 
 function readRelease(version) {
   const folder = goModule(`sigs.k8s.io/gateway-api@v${version}`);
@@ -75,10 +81,7 @@ test("a CRD upgrade changes the claimed features and closes nothing, but a new f
   try {
     const [older, newer] = ["1.6.3", "1.7.1"].map(readRelease);
     await cluster.define(...older.crds);
-    await cluster.apply(
-      ...libraries.map(({ object }) => ({ ...object, spec: { ...object.spec, validationTests: undefined } })),
-      config,
-    );
+    await cluster.apply(...librariesWithoutTests, config);
     await put("old");
     await cluster.startReplica({ identity: "a", relativeBaseDir: true });
     await claims("HTTPRouteRetry", older);
@@ -112,6 +115,37 @@ test("a CRD upgrade changes the claimed features and closes nothing, but a new f
     );
   } finally {
     await cluster.close();
+  }
+});
+
+test("a controller that cannot read the schemas writes a Gateway status that the CRDs of 1.6 accept", async () => {
+  const cluster = await new InProcessCluster().open(await startRealPlane("127.41.9.64"));
+  const proxy = await new FaultProxy(cluster.plane).start();
+  try {
+    await cluster.define(...readRelease("1.6.3").crds);
+    // Nothing provides load balancers here.
+    const extraContext = { gateway: { service: { spec: { type: "ClusterIP" } } } };
+    const spec = { podSelector: { matchLabels: POD_LABELS }, templatingSettings: { extraContext } };
+    await cluster.apply(...librariesWithoutTests, withBundledLibraries([], { ...own, spec }).config, {
+      ...gateway("edge", [listener("http", "HTTP", 80)]),
+      metadata: { name: "edge", namespace: "default" },
+    });
+    proxy.fail("/openapi/v3", 403);
+    await cluster.startPod("haproxy", "127.41.9.65");
+    await cluster.startReplica({ identity: "a", kube: cluster.connect(proxy.url), relativeBaseDir: true });
+    const gateways = await cluster.targetOf("gateway.networking.k8s.io/v1", "Gateway");
+    await eventually(
+      "the Gateway has its address",
+      async () => {
+        const { status } = await cluster.admin.get(gateways, "edge");
+        assert.equal(status.addresses.map(Object.keys), [["type", "value"]]);
+        return true;
+      },
+      90_000,
+    );
+  } finally {
+    await cluster.close();
+    proxy.close();
   }
 });
 
