@@ -53,12 +53,17 @@ test("a new Ingress host is served by both HAProxy pods", async () => {
 test("relists and no-op object updates cause no HAProxy update, validation, reload or API write", async () => {
   const config = { apiVersion: "haproxy-haptic.org/v1alpha1", kind: "HAProxyTemplateConfig", name: "ingress" };
   stage.api.objects.patch(config, { spec: { dataplane: { driftPreventionInterval: "1s" } } });
+  const versionOf = (target): number => Number(stage.api.objects.get(target).metadata.resourceVersion);
+  const editVersion = versionOf(config);
   const isReported = (): boolean =>
     stage.api.objects.get(config).status.observedGeneration === 2 &&
     JSON.stringify(stage.api.objects.list("v1", "Event")).includes("generation 2 is valid");
   await until("the new interval is active and reported", isReported, 60_000);
   await until("everything is settled", settled, 20_000);
   await until("what is in force is published", published, 30_000);
+  // The leader records the validated configuration after its first render, which can come later than the Event.
+  const quarantine = { apiVersion: "v1", kind: "Secret", name: "ingress-quarantine" };
+  await until("the new configuration is recorded", () => versionOf(quarantine) > editVersion, 30_000);
   const before = stage.counters();
   for (let round = 0; round < 4; round += 1) {
     stage.api.faults.expireHistory();
