@@ -12,14 +12,10 @@ import { needing } from "../../support/skip.ts";
 const test = needing(base, missingHaproxy("3.4"));
 const CRYPT_HASH = "$5$9rEcEU4cuyrxNe/c$OJ61Gh0.Tuvc3Oh.DmyO5UMWE6Ue6k2xy0DpbMIH.TC";
 
-async function changeAnnotations({
-  api: { objects },
-  pods: [
-    {
-      spec: { address },
-    },
-  ],
-}) {
+const countDeploymentsOfB = (log) => log.filter((line) => /Ingress default\/b\b.*: deployed/.test(line)).length;
+
+async function changeAnnotations({ api: { objects }, pods }, log) {
+  const { address } = pods[0].spec;
   const apply = (...list) => {
     for (const {
       metadata: { name, namespace, labels, annotations },
@@ -46,6 +42,8 @@ async function changeAnnotations({
   const networks = Array.from({ length: 999 }, (_, i) => `2001:db8::${i}`);
   apply(site("b", nginx({ "allowlist-source-range": networks }), "shop"));
   await expect("b", 403);
+  // HAProxy enforces a change before the console hears of it, and an edit in between would share its line.
+  await until("the first change is printed", () => countDeploymentsOfB(log) === 1, 30_000);
   apply(site("b", nginx({ "allowlist-source-range": [...networks, "127.0.0.0/8"] }), "shop"));
   await expect("b", "shop");
   assert.is(await worker(), first);
@@ -103,11 +101,11 @@ test("changes to an Ingress's basic auth Secret and IP allow list annotation tak
     { line: (text) => void log.push(text) },
   );
   await cluster.live
-    .then(() => changeAnnotations(cluster.session))
+    .then(() => changeAnnotations(cluster.session, log))
     .catch((error) => assert.unreachable(`${error.stack}\n${error.details ?? ""}\n${log.join("\n")}`))
     .finally(() => cluster.stop());
   // The second change of this Ingress edits only an annotation.
-  assert.is(log.filter((line) => /Ingress default\/b\b.*: deployed/.test(line)).length, 2, log.join("\n"));
+  assert.is(countDeploymentsOfB(log), 2, log.join("\n"));
 });
 
 test.run();
