@@ -25,6 +25,12 @@ end
 
 -- A native rule tracks this key between the two phases.
 function R.prepare.connection_limit(context, step)
+  -- The steps of a policy precede the route's client_header, and its address becomes the source only after this phase.
+  local client_header = context.chain.named.client_header
+  if client_header then
+    R.prepare.client_header(context, client_header)
+    context.remote_addr = context.txn:get_var("txn.policy_client")
+  end
   R.set_var(context.txn, "txn.limit_key_" .. counter_of(context, step), client_key(context, step))
 end
 

@@ -24,7 +24,7 @@ function variables.args(txn) return txn.sf:query() end
 function variables.is_args(txn) return txn.sf:query() ~= "" and "?" end
 function variables.appended_args(txn) return txn.sf:query() ~= "" and "&" .. txn.sf:query() end
 function variables.request_method(txn) return txn.sf:method() end
-function variables.remote_addr(txn) return txn.sf:src() end
+function variables.remote_addr(txn, context) return context.remote_addr or txn.sf:src() end
 function variables.proxy_add_x_forwarded_for(txn) return txn.sf:req_fhdr("x-forwarded-for") end
 function variables.consumer(txn) return txn:get_var("txn.consumer") end
 function variables.ingress_name(txn) return (txn:get_var("txn.route_id") or ""):match("^[^/]*/[^/]*/([^/]*)") end
