@@ -22,7 +22,16 @@ const seed = testSeed(1);
 const random = generator(seed);
 const wanted = process.env["HAPTIC_PAIRS"];
 
-const placementsOf = (rows) => ["Ingress", "HTTPRoute"].flatMap((kind) => table.placementsOf(rows, kind));
+/**
+ * In 0.6.0, all clients of such a route share one limit, so a request that has just ended may still count against the next.
+ * features/client-header.test.ts has the corrected result.
+ */
+const sharesOneLimit = ({ placed }) =>
+  placed.some(({ name, form }) => name === "concurrent requests" && form.endsWith("policy")) &&
+  placed.some(({ name }) => name === "client address from a header");
+
+const placementsOf = (rows) =>
+  ["Ingress", "HTTPRoute"].flatMap((kind) => table.placementsOf(rows, kind)).filter((each) => !sharesOneLimit(each));
 const singles = table.features
   .flatMap((row) => placementsOf([row]))
   .filter(({ kind, placed }) => isFullTier || kind === "Ingress" || /^(policy|filter|rule)$/.test(placed[0].form));
