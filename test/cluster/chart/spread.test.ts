@@ -5,14 +5,16 @@
 import assert from "node:assert/strict";
 import { test as base } from "uvu";
 import { createKubeClient, directConnection } from "../../../src/adapters/kube/index.ts";
-import { kubernetesFolder, missingPrograms, provideOldestKubernetes } from "../../parts/index.ts";
+import { kubernetesFolder, provideOldestKubernetes, providePrograms } from "../../parts/index.ts";
 import { eventually } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
 import { startRealPlane } from "../kube/real-plane.ts";
 import { chart, renderChart, storeOf } from "./render.ts";
 
 const oldest = await provideOldestKubernetes();
-const test = needing(base, oldest.reason ?? missingPrograms("helm", "kube-apiserver", "etcd"));
+// The part `kubernetes` has no scheduler.
+const missing = await providePrograms(["helm", "kube-apiserver", "etcd", "kube-scheduler"]);
+const test = needing(base, oldest.reason ?? missing?.reason);
 const NODES = { apiVersion: "v1", resource: "nodes" };
 const constraintsOf = ({ spec }) => spec.template.spec.topologySpreadConstraints;
 const deployments = [];
