@@ -13,6 +13,8 @@ import { acceptAnyMethod } from "./any-method.ts";
  */
 const GRACE_MS = 500;
 const MAX_DELAY_MS = 10_000;
+/** More than HAProxy's largest buffer, so that only its limit applies. */
+const MAX_HEADER_BYTES = 2 * 1024 * 1024;
 
 export interface EchoBackend {
   readonly address: string;
@@ -65,7 +67,7 @@ export async function startSample(options: SampleOptions): Promise<EchoBackend> 
   };
   const servers: Server[] = [];
   const listen = async (port: number): Promise<number> => {
-    const server = createServer((request, response) => {
+    const server = createServer({ maxHeaderSize: MAX_HEADER_BYTES }, (request, response) => {
       let received = 0;
       request.on("data", (chunk: Buffer) => {
         received += chunk.length;

@@ -21,6 +21,12 @@ test("an echo pod serves custom methods on new and reused connections, with and 
   }
 });
 
+test("an echo pod accepts the large headers that HAProxy can be set to pass", async () => {
+  const cookie = "a".repeat(1_000_000);
+  const [response] = await once(request({ host, port, headers: { cookie } }).end(), "response");
+  assert.equal((await json(response)).headers.cookie, cookie);
+});
+
 test("an echo pod answers 400 to a malformed request", async () => {
   for (const line of ["(LIST) / HTTP/1.1", "LIST / nonsense"]) {
     assert.match(await text(connect(port, host).end(`${line}\r\n\r\n`)), /^HTTP\/1.1 400 /);
