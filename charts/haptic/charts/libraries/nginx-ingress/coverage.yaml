@@ -261,7 +261,7 @@ templatingSettings:
             doc: Exempts responses up to this many KiB from `limit-rate`.
             note: A larger response is limited from its first byte.
 
-          auth-type: {status: different, note: digest is invalid.}
+          auth-type: {status: different, note: The type basic works the same. The type digest is not supported.}
           auth-secret: {status: different, note: It is enforced even without auth-type.}
           auth-secret-type: {}
           auth-realm: {}
