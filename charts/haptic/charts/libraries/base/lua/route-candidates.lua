@@ -14,9 +14,19 @@ local BUILD_RETRY_MS = 5000
 local MAX_SEARCHES = 8
 
 -- A query describes one request to a matcher: txn, path, and the counts of route-regex.lua. For the request that a
--- CORS preflight announces, it also has its method, the query of the preflight, and maybe announced_headers: names
--- whose values are unknown.
+-- CORS preflight announces, it also has its method and maybe announced_headers: names whose values are unknown.
+-- During a search, `lookups` has the map, the key and the result of each lookup in turn.
 function R.new_query(txn) return { txn = txn, path = txn:get_var("txn.path") or "", counts = {} } end
+
+-- A lookup on which the choice of a route depends.
+function R.look_up(query, map, key)
+  local value, lookups = map:lookup(key), query.lookups
+  if lookups then
+    local last = #lookups
+    lookups[last + 1], lookups[last + 2], lookups[last + 3] = map, key, value or false
+  end
+  return value
+end
 
 local function compare(query, candidate, step, value)
   if not value then return false end
@@ -107,8 +117,8 @@ local function build_index(key, list)
 end
 
 -- Cached by key, because hashing the text would take longer than the match.
-local function read_list(key)
-  local text = lists:lookup(key)
+local function read_list(query, key)
+  local text = R.look_up(query, lists, key)
   if not text then return nil end
   local list = cached_lists:get(key)
   if not list or list.text ~= text then
@@ -117,6 +127,8 @@ local function read_list(key)
     list.build_at = #ids >= MIN_INDEXED_BYTES and 0
     cached_lists:put(key, list)
   end
+  -- A repeated search must end before the next update, so it leaves the build to another request.
+  if query.is_repeated then return list end
   if list.build_at and list.build_at <= R.milliseconds() and cached_lists:get(key) == list then
     build_index(key, list)
   end
@@ -133,20 +145,23 @@ local function holds(query, candidate)
   return result
 end
 
-local function note_removal(query, id)
-  query = query.preflight or query
-  query.removed = query.removed or {}
-  if not query.removed[id] then query.removed[id], query.is_stale = true, true end
+local function is_unchanged(lookups)
+  for i = 1, #lookups, 3 do
+    if (lookups[i]:lookup(lookups[i + 1]) or false) ~= lookups[i + 2] then return false end
+  end
+  return true
 end
 
--- An edit replaces a candidate with another, or with an entry of a path map, so a search that began before it may find
--- neither. The replacement is there before the old entry goes. So this matcher starts over when it misses an entry.
+-- HAProxy can apply an update during a search, which may then miss both the old and the new form of a rule. So this
+-- matcher starts over, with a new budget, unless all its lookups still give the same results.
 local function with_restarts(match)
   return function(query)
     for _ = 1, MAX_SEARCHES do
+      local lookups = {}
+      query.lookups = lookups
       local route = match(query)
-      if not query.is_stale then return route end
-      query.is_stale = nil
+      if is_unchanged(lookups) then return route end
+      query.counts, query.is_repeated = {}, true
     end
     R.fail("route_changed", 503)
   end
@@ -156,7 +171,7 @@ end
 -- one that matches and that `accepts`, if given, lets win. It replaces the winner of the earlier groups. `accepts` gets
 -- the candidate, whether its id has the mark "+", and the winner so far.
 function R.find_candidate(query, key, accepts)
-  local list = read_list(key)
+  local list = read_list(query, key)
   if not list then return nil end
   local best_route, best
   R.walk_index(list.index, query, function(position)
@@ -165,7 +180,6 @@ function R.find_candidate(query, key, accepts)
     local result = candidate ~= nil and holds(query, candidate)
     local is_chosen = result ~= false and (not accepts or accepts(candidate, mark ~= "", best))
     local route = is_chosen and (entries:lookup(id) or ""):match(":(.*)")
-    if not candidate or is_chosen and not route then note_removal(query, id) end
     if not route then return nil end
     best_route, best = result and route or UNDECIDED .. R.decode_route(route).id .. ":,undecided,", candidate
     return list.ids:find("|", position, true) or false

@@ -5,6 +5,8 @@ local hosts = Map.new(R.maps.hosts, Map._str)
 local exact, prefixes = Map.new(R.maps.exact, Map._str), Map.new(R.maps.prefixes, Map._beg)
 local custom_expressions = Map.new(R.maps.expressions, Map._reg)
 local custom_exact = R.maps.prefix_exact and Map.new(R.maps.prefix_exact, Map._str)
+-- A user's copy of an earlier route-candidates.lua lacks this function.
+local look_up = R.look_up or function(_, map, key) return map:lookup(key) end
 
 local function start_length(candidate) return #candidate.named.if_path.start:gsub("/$", "") end
 
@@ -20,9 +22,9 @@ end
 
 local function match_scope(query, scope)
   local key = scope .. query.path
-  local route = exact:lookup(key) or custom_expressions:lookup(key)
+  local route = look_up(query, exact, key) or custom_expressions:lookup(key)
   if route then return route end
-  local prefix = prefixes:lookup(key .. "/")
+  local prefix = look_up(query, prefixes, key .. "/")
   -- There is one group for each namespace, oldest first.
   route = R.find_candidate(query, scope .. "~", function(candidate, wins_tie, best)
     if best and start_length(candidate) <= start_length(best) then return false end
@@ -34,7 +36,7 @@ end
 -- The host's own paths come first, then those of its wildcard, then rules without a host.
 function R.match_path(query)
   local own = query.txn:get_var("txn.host_match")
-  local wildcard = hosts:lookup((query.txn:get_var("txn.host") or ""):match("^[^.]*(.*)"))
+  local wildcard = look_up(query, hosts, (query.txn:get_var("txn.host") or ""):match("^[^.]*(.*)"))
   return own and match_scope(query, own)
     or wildcard and wildcard ~= own and match_scope(query, wildcard)
     or match_scope(query, "")

@@ -5,6 +5,8 @@ local R = Routes
 local hosts_file, wildcards_file, paths_file = ...
 local hosts, wildcards = Map.new(hosts_file, Map._str), Map.new(wildcards_file, Map._str)
 local paths = Map.new(paths_file, Map._str)
+-- A user's copy of an earlier route-candidates.lua lacks this function.
+local look_up = R.look_up or function(_, map, key) return map:lookup(key) end
 
 local MAX_HOSTNAME, MAX_PREFIX = 253, 1025
 
@@ -12,7 +14,7 @@ local MAX_HOSTNAME, MAX_PREFIX = 253, 1025
 local function match_key(query, key)
   local route, candidate = R.find_candidate(query, key)
   query.matched_method = candidate and candidate.named.if_method
-  return route or query.txn:get_var("txn.grpc") and paths:lookup("grpc|" .. key) or paths:lookup(key)
+  return route or query.txn:get_var("txn.grpc") and look_up(query, paths, "grpc|" .. key) or look_up(query, paths, key)
 end
 
 local function match_scope(query, scope)
@@ -28,10 +30,10 @@ end
 local function match_request(query)
   local host = (query.txn:get_var("txn.host") or ""):sub(-MAX_HOSTNAME)
   local listener = "|" .. (query.txn:get_var("txn.gateway_listener_id") or "")
-  local route = hosts:lookup(host .. listener) and match_scope(query, host .. listener)
+  local route = look_up(query, hosts, host .. listener) and match_scope(query, host .. listener)
   while not route do
     host = host:match("^.[^.]*(%..*)") or ""
-    route = wildcards:lookup(host .. listener) and match_scope(query, host .. listener)
+    route = look_up(query, wildcards, host .. listener) and match_scope(query, host .. listener)
     if host == "" then break end
   end
   return route
@@ -41,7 +43,8 @@ end
 -- values, so a match on headers is a guess, which never displaces the CORS settings of the preflight's `own` route.
 local function match_announced(query, method, own)
   local txn = query.txn
-  local announced = { txn = txn, path = query.path, counts = query.counts, method = method, preflight = query }
+  local announced = { txn = txn, path = query.path, counts = query.counts, method = method }
+  announced.lookups, announced.is_repeated = query.lookups, query.is_repeated
   local route = match_request(announced)
   if R.answers_preflight(txn, route) then return route end
   local names = txn.f:req_fhdr("access-control-request-headers")
