@@ -114,6 +114,12 @@ export interface MapFields {
   readonly files: readonly FieldPattern[];
   /** The fields of a value that protect its route. If absent, everything but the backends does. */
   readonly guards?: readonly FieldPattern[];
+  /** The fields of a key whose lengths, compared in turn, decide which of two matching entries wins. */
+  readonly precedence?: readonly FieldPattern[];
+  /** The fields of a value that each keep a route reachable, such as the items of a list. */
+  readonly members?: readonly FieldPattern[];
+  /** The fields of a value that select the entries which are searched next. */
+  readonly scopes?: readonly FieldPattern[];
   /** HAProxy reads the keys and values as plain strings, so it cannot reject an entry. */
   readonly plain?: true;
 }

@@ -1,11 +1,10 @@
 /** One update changes a route and replaces its pod. Requests are sent after each of its operations. */
-import { mock } from "node:test";
 import * as assert from "uvu/assert";
-import { StateStore } from "../../../src/agent/state/state-store.ts";
 import { apps, passwordChange, site, withKey } from "./failover.ts";
 import { agent, annotated, defer } from "./pending.ts";
 import { type LivePod, podSuite } from "./pod.ts";
 import { serving } from "./services.ts";
+import { probeEachOperation } from "./stepwise.ts";
 
 const [one, two] = apps;
 const guard = { "api-key-secret": "keys" };
@@ -15,18 +14,14 @@ const withValidKey = { headers: { "x-api-key": "valid" } };
 async function outcomesDuring(pod: LivePod, ...objects: object[]) {
   const seen = new Set();
   const lost: unknown[] = [];
-  const operate = Reflect.get(StateStore.prototype, "operate");
-  const stepped = mock.method(StateStore.prototype, "operate", async function (ops, ...rest) {
-    const results = [];
-    for (const op of ops) {
-      results.push(...(await operate.call(this, [op], ...rest)));
+  await probeEachOperation(
+    () => pod.deploy(...objects),
+    async (op) => {
       for (let turn = 0; turn < 4; turn++) seen.add(await pod.outcome("shop.test", { path: "/admin" }));
       const outcome = await pod.outcome("shop.test", { path: "/admin", ...withValidKey });
       if (typeof outcome === "number") lost.push([op.kind, outcome]);
-    }
-    return results;
-  });
-  await pod.deploy(...objects).finally(() => stepped.mock.restore());
+    },
+  );
   assert.equal(lost, []);
   return seen;
 }

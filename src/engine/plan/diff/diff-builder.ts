@@ -37,6 +37,8 @@ const STAGES = [
   "settings",
   "create",
   "mapAdd",
+  // Entries that hand their requests over to other entries, which must be there first.
+  "mapHandOver",
   "servers",
   // Routes that move to another backend, while both backends have servers.
   "mapMove",
@@ -44,6 +46,8 @@ const STAGES = [
   "serverDel",
   // Routes that lose a guard.
   "mapOpen",
+  // Entries that lead to other entries, which must stay until then.
+  "mapScopeDel",
   "mapDel",
   "crtDel",
   "remove",
@@ -164,7 +168,7 @@ export class DiffBuilder {
     const byPathDescending = (a: Op, b: Op): number => Number(pathOf(a) < pathOf(b)) - Number(pathOf(a) > pathOf(b));
     return STAGES.flatMap((stage) => {
       const ops = this.#stages.get(stage) as Op[];
-      return stage === "mapDel" ? ops.toSorted(byPathDescending) : ops;
+      return stage === "mapDel" || stage === "mapScopeDel" ? ops.toSorted(byPathDescending) : ops;
     });
   }
 

@@ -4,7 +4,7 @@
  */
 import { parseMapText } from "../../../common/map-file.ts";
 import { splices } from "../tree/chunks.ts";
-import type { DiffBuilder, Stage } from "./diff-builder.ts";
+import type { DiffBuilder } from "./diff-builder.ts";
 import {
   type BlockIndex,
   blockIndex,
@@ -17,10 +17,9 @@ import {
   valuesIn,
   valuesOf,
 } from "../files/maps.ts";
-import type { Op } from "../ops.ts";
 import { hasLongLine, isTooLong } from "../files/payloads.ts";
 import type { ReasonDetails } from "../reasons/reasons.ts";
-import { type EntryChange, EntryOrder } from "./entry-order.ts";
+import { type EntryChange, type EntryEdit, EntryOrder } from "./entry-order.ts";
 import type { PlanFile, RenderPlan } from "../types.ts";
 
 /** Above this many entry changes, the whole map is replaced if they affect more than a third of it. */
@@ -68,7 +67,7 @@ export function changedMap(
   const hasContent = before.blocks.every((block) => block.bytes.length === block.size);
   const replaceWholeMap = (): void => {
     if (hasLongLine(after)) return requireReload();
-    const stage = order.stageOfReplacement(() => (hasContent ? changedEntries(before, after).values() : []));
+    const stage = order.stageOfGroup(() => (hasContent ? changedEntries(before, after).values() : []));
     builder.add(stage, [{ kind: "map_replace", path: after.path }]);
   };
   const oldBlocks = before.blocks;
@@ -91,7 +90,7 @@ export function changedMap(
   const oldOnly = mergeIndexes(removed);
   const newOnly = mergeIndexes(added);
   const countsInNewFile = countKeys(oldBlocks, newBlocks, oldOnly, newOnly, candidateKeys);
-  const edits: [Stage, Op][] = [];
+  const edits: EntryEdit[] = [];
   for (const key of candidateKeys) {
     let oldValues = valuesIn(oldOnly, key);
     let newValues = valuesIn(newOnly, key);
@@ -107,19 +106,19 @@ export function changedMap(
     if (oldValues.length > 1 || newValues.length > 1 || !isLineSafe(key)) return replaceWholeMap();
     const value = newValues[0];
     if (isTooLong(`${key} ${value ?? ""}`)) return requireReload();
-    const stage = order.stageOf({ was: oldValues[0], is: value });
+    const change = { key, was: oldValues[0], is: value };
     if (value === undefined) {
-      edits.push([stage, { kind: "map_del", path: after.path, key }]);
+      edits.push({ ...change, op: { kind: "map_del", path: after.path, key } });
     } else if (oldValues.length === 0 && isPayloadSafe(value)) {
-      edits.push([stage, { kind: "map_add", path: after.path, key, value }]);
+      edits.push({ ...change, op: { kind: "map_add", path: after.path, key, value } });
     } else if (oldValues.length === 1 && isLineSafe(value)) {
-      edits.push([stage, { kind: "map_set", path: after.path, key, value }]);
+      edits.push({ ...change, op: { kind: "map_set", path: after.path, key, value } });
     } else {
       return replaceWholeMap();
     }
   }
   if (edits.length > MANY_ENTRY_OPS && edits.length * 3 > entryCount(after)) return replaceWholeMap();
-  for (const [stage, op] of edits) builder.add(stage, [op]);
+  order.addEdits(edits);
 }
 
 /** Adds to `into` the keys whose values may differ between `removed` and `added`. */

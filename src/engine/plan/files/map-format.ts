@@ -75,7 +75,7 @@ function findGroups(regex: RegExp, { text, start }: Field): Field[] {
   );
 }
 
-function compileFinder(patterns: readonly FieldPattern[]): (text: string) => Field[] {
+export function compileFinder(patterns: readonly FieldPattern[]): (text: string) => Field[] {
   const compiled = patterns.map((pattern) => pattern.map(compileFieldPattern));
   return (text) =>
     compiled

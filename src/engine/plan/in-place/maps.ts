@@ -4,9 +4,9 @@
  * the new file, `actual` in the worker, and `original`, which the worker had before the two first differed.
  */
 import { changedEntries, changedMap } from "../diff/maps.ts";
-import { type EntryChange, EntryOrder } from "../diff/entry-order.ts";
+import { type EntryChange, type EntryEdit, EntryOrder } from "../diff/entry-order.ts";
 import { compareKeys } from "../tree/keyed-tree.ts";
-import type { DiffBuilder, Stage } from "../diff/diff-builder.ts";
+import type { DiffBuilder } from "../diff/diff-builder.ts";
 import { isLineSafe, isPayloadSafe } from "../files/maps.ts";
 import type { Op } from "../ops.ts";
 import { hasLongLine, isTooLong } from "../files/payloads.ts";
@@ -102,7 +102,7 @@ export class InPlaceMap {
     const countedKeys = new Set(guardChanges.maps.includes(this) ? this.changedKeys : []);
     const overrides = new Map<string, EntryOverride>();
     const workerChanges: KeyChange[] = [];
-    const entryOps: [Stage, Op][] = [];
+    const edits: EntryEdit[] = [];
     for (const [key, stored] of [...this.#entries].toSorted(([a], [b]) => compareKeys(a, b))) {
       const hasRelatedChange = stored.hasRelatedChange || hasRelatedKeyChanged(key, stored, guardChanges, countedKeys);
       const entry = { ...stored, hasRelatedChange };
@@ -115,17 +115,17 @@ export class InPlaceMap {
       const change = { key, was: entry.actual, is: newValue };
       workerChanges.push(change);
       const op = toEntryOp(path, change);
-      if (op !== undefined) entryOps.push([order.stageOf(change), op]);
+      if (op !== undefined) edits.push({ ...change, op });
     }
 
-    const hasOpForEachChange = entryOps.length === workerChanges.length;
+    const hasOpForEachChange = edits.length === workerChanges.length;
     if (hasOpForEachChange && !this.#mustReplace) {
-      for (const [stage, op] of entryOps) builder.add(stage, [op]);
+      order.addEdits(edits);
       return overrides;
     }
     // A replacement sends every line of the new file, and overrides may repeat lines of the old one.
     if (hasLongLine(this.#after) || hasLongLine(this.before)) return undefined;
-    const stage = order.stageOfReplacement(() => workerChanges);
+    const stage = order.stageOfGroup(() => workerChanges);
     builder.add(stage, [toReplaceOp(path, overrides)]);
     return overrides;
   }

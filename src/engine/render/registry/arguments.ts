@@ -158,7 +158,7 @@ export function groupLayout(value: unknown, tokens: Tokens): GroupLayout {
   return { common, ...surroundings, ...purposeOf(record, where) };
 }
 
-const MAP_FIELD_KEYS = new Set(["backends", "keys", "files", "guards", "plain"]);
+const MAP_FIELD_KEYS = new Set(["backends", "keys", "files", "guards", "precedence", "members", "scopes", "plain"]);
 
 export function mapFields(value: unknown, path: string): MapFields {
   const where = `the fields of ${path}`;
@@ -166,7 +166,7 @@ export function mapFields(value: unknown, path: string): MapFields {
   rejectUnknownKeys(record, MAP_FIELD_KEYS, where);
   const patterns = (key: string): FieldPattern[] =>
     list(record[key], `${where}: ${key}`).map((item) => fieldPattern(item, `${where}: ${key}`));
-  const hasGuards = record["guards"] !== undefined && record["guards"] !== null;
+  const has = (key: string): boolean => record[key] !== undefined && record[key] !== null;
   const plain = record["plain"] ?? false;
   if (typeof plain !== "boolean") throw new TemplateFault(`${where}: plain must be true or false`);
   return {
@@ -174,7 +174,10 @@ export function mapFields(value: unknown, path: string): MapFields {
     backends: patterns("backends"),
     keys: patterns("keys"),
     files: patterns("files"),
-    ...(hasGuards && { guards: patterns("guards") }),
+    ...(has("guards") && { guards: patterns("guards") }),
+    ...(has("precedence") && { precedence: patterns("precedence") }),
+    ...(has("members") && { members: patterns("members") }),
+    ...(has("scopes") && { scopes: patterns("scopes") }),
   };
 }
 

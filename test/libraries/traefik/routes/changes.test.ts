@@ -1,10 +1,9 @@
-import { mock } from "node:test";
 import { test as plainTest } from "uvu";
 import * as assert from "uvu/assert";
-import { StateStore } from "../../../../src/agent/state/state-store.ts";
 import { native } from "../../annotations/fixtures.ts";
 import { ingress, service } from "../../harness/index.ts";
 import { podSuite } from "../../lifecycle/pod.ts";
+import { probeEachOperation } from "../../lifecycle/stepwise.ts";
 import { withTraefik } from "../differential.ts";
 import { ingressRoute } from "../objects.ts";
 import { site, startPods, when } from "./fixtures.ts";
@@ -18,16 +17,9 @@ podSuite("changing IngressRoutes", { libraries: ["traefik"] }, (test) => {
   test("edits of rules need no reload, and neither open a guard nor fail a request meanwhile", async (pod) => {
     await pod.deploy(pods, site("shop"), admin("PathPrefix('/admin')"));
     const seen = new Set();
-    const operate = Reflect.get(StateStore.prototype, "operate");
-    // Sends requests after each operation of an update.
-    const stepped = mock.method(StateStore.prototype, "operate", async function (ops, ...rest) {
-      const results = [];
-      for (const op of ops) {
-        results.push(...(await operate.call(this, [op], ...rest)));
-        for (const path of ["/", "/admin/users"]) seen.add(`${path} ${await pod.outcome("shop.test", { path })}`);
-      }
-      return results;
-    });
+    const probe = async () => {
+      for (const path of ["/", "/admin/users"]) seen.add(`${path} ${await pod.outcome("shop.test", { path })}`);
+    };
     const edits = [
       admin("PathPrefix('/admin')", 500),
       admin("PathPrefix('/adm')"),
@@ -37,11 +29,9 @@ podSuite("changing IngressRoutes", { libraries: ["traefik"] }, (test) => {
       ingress("docs", { "shop.test/docs": "web" }),
       admin("PathPrefix('/admin') && Method('GET')"),
     ];
-    try {
+    await probeEachOperation(async () => {
       for (const edit of edits) assert.is(await pod.deploy(edit), "runtime", pod.reasons());
-    } finally {
-      stepped.mock.restore();
-    }
+    }, probe);
     assert.equal([...seen].sort(), ["/ web", "/admin/users 403"]);
     pod.libraries.remove(edits.at(-1));
     await pod.deploy();

@@ -1,4 +1,4 @@
-/** The place of a changed route among the server operations of its update. */
+/** The place of a changed route among the other operations of its update. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { diffPlans } from "../../../../src/engine/plan/index.ts";
@@ -27,6 +27,37 @@ test("a map that is replaced whole gains a guard before its servers change, and 
   const guarded = routing("blue guard=key", ["b"]);
   assert.equal(stepsOf(open, guarded), ["map_replace", "server_enable", "server_disable"]);
   assert.equal(stepsOf(guarded, open), ["server_enable", "server_disable", "map_replace"]);
+});
+
+const HOSTS = "maps/hosts.map";
+const PATHS = "maps/paths.map";
+const hostFields = { ...fields[ROUTES], scopes: [["scope=(\\w+)"]], members: [["rule=(\\w+)"]] };
+
+/** The keys in the order of their operations, while the paths also move from the key `old` to `new`. */
+function keysOf(oldHosts: string, newHosts: string) {
+  const planOf = (hosts: string, paths: string) =>
+    plan({ fields: { [HOSTS]: hostFields }, maps: { [HOSTS]: `kept value\n${hosts}`, [PATHS]: paths } });
+  const options = { haproxyVersion: "3.4.7", agentOps: ALL_OPS };
+  const { ops } = diffPlans(planOf(newHosts, "new blue\n"), planOf(oldHosts, "old blue\n"), options);
+  return ops.map(({ key, kind }) => key ?? kind);
+}
+
+test("an entry selects a scope only while the scope's entries are there", () => {
+  assert.equal(keysOf("", "host scope=new\n"), ["new", "host", "old"]);
+  assert.equal(keysOf("host scope=old\n", ""), ["new", "host", "old"]);
+  assert.equal(keysOf("host scope=old,guard=key\n", "host scope=new,guard=key\n"), ["new", "host", "old"]);
+  assert.equal(keysOf("host scope=old\n", "host scope=new with spaces\n"), ["new", "map_replace", "old"]);
+});
+
+test("the guard of an entry that selects a scope still comes first and goes last", () => {
+  assert.equal(keysOf("", "host scope=new,guard=key\n"), ["host", "new", "old"]);
+  assert.equal(keysOf("host scope=a\n", "host scope=a,guard=key\n"), ["host", "new", "old"]);
+  assert.equal(keysOf("host scope=old,guard=key\n", ""), ["new", "old", "host"]);
+});
+
+test("a list waits for the new entries if it loses a member, unless it also gains one", () => {
+  assert.equal(keysOf("list rule=a,rule=b\n", "list rule=a\n"), ["new", "list", "old"]);
+  assert.equal(keysOf("list rule=a,rule=b\n", "list rule=c\n"), ["list", "new", "old"]);
 });
 
 test.run();

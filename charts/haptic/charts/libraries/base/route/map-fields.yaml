@@ -1,5 +1,6 @@
 # Tells the controller what the entries of the maps mean. While a reload is pending, it replaces the backends that are
-# not loaded yet, and keeps a route's previous value only if the guards are the same.
+# not loaded yet, and keeps a route's previous value only if the guards are the same. It also orders the operations of
+# an update by them: see docs/development/runtime-updates.md.
 templateSnippets:
   util-route-fields:
     template: |
@@ -58,16 +59,33 @@ templateSnippets:
         }
       %%}
 
+  util-key-precedence:
+    template: |
+      {%%
+        // Of two keys that match a request, the one with the longer host wins. A Gateway's exact paths (=) come next,
+        // then its expressions (~), the longer path, and the copy for gRPC.
+        var KeyPrecedence = func() []string {
+          return []string{`^(?:grpc\|)?[=~]?([^/|~]*)`, `^(?:grpc\|)?(=)`, `^(~)`, `(/.*)`, `^(grpc)\|`}
+        }
+      %%}
+
   features-010-map-fields:
     template: |
+      {%- import "util-key-precedence" for KeyPrecedence -%}
       {%- import "util-route-fields" for RouteFields -%}
       {%%
         fields := RouteFields()
-        for name in []string{"path-exact", "path-prefix", "path-prefix-exact", "candidate-entries"} {
-          planRegistry.MapFields(name + ".map", fields)
+        for name in []string{"path-exact", "path-prefix", "path-prefix-exact"} {
+          planRegistry.MapFields(name + ".map", merge(fields, map[string]any{"precedence": KeyPrecedence()}))
         }
+        planRegistry.MapFields("candidate-entries.map", fields)
+        planRegistry.MapFields("candidate-lists.map", map[string]any{
+          "members": []string{`(\w+)`},
+          "precedence": KeyPrecedence(),
+          "plain": true,
+        })
         planRegistry.MapFields("path-regex.map", merge(fields, map[string]any{"plain": false}))
-        for name in []string{"host", "error-pages", "candidate-lists", "address-lists", "annotation-credentials"} {
+        for name in []string{"host", "error-pages", "address-lists", "annotation-credentials"} {
           planRegistry.MapFields(name + ".map", map[string]any{"plain": true})
         }
         // A chunk of stored steps may start within a step, so each of its fields can be a backend.

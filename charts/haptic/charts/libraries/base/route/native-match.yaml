@@ -100,7 +100,8 @@ templateSnippets:
       {%%
         const name = "expression-starts.map"
         RegisterMap(name, incremental_ranked_text_fragment("route-lists", name), false)
-        planRegistry.MapFields(name, map[string]any{"plain": true})
+        // "-" keeps the candidates reachable that only Lua finds.
+        planRegistry.MapFields(name, map[string]any{"members": []string{`^(-)$`}, "plain": true})
       %%}
 
   # Ends the lookups of frontend-routing, whose ACLs it uses.

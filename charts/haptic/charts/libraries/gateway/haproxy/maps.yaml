@@ -12,18 +12,26 @@ templateSnippets:
   global-settings-500-gateway:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
+      {%- import "util-key-precedence" for KeyPrecedence -%}
       {%- import "util-lua" for LoadLua -%}
       {%- import "util-register-map" for RegisterMap -%}
       {%- import "util-route-fields" for RouteFields -%}
       {%%-
         const relayBackend = `^\w+:\d+:([^:]+)`
-        fields := RouteFields(relayBackend)
-        register := func(name string, ordered bool) string {
+        const listenerID = `^(\w+)(?:-filtered)?:\d+:`
+        pathFields := merge(RouteFields(relayBackend), map[string]any{"precedence": KeyPrecedence()})
+        // "conditional" keeps a hostname's candidates reachable.
+        hostFields := merge(pathFields, map[string]any{
+          "members": []string{`^(conditional)$`},
+          "scopes": []string{listenerID},
+        })
+        register := func(name string, fields map[string]any, ordered bool) string {
           planRegistry.MapFields(name, fields)
           return RegisterMap(name, incremental_ranked_text_fragment("routes", name), ordered)
         }
-        hosts, wildcards := register("gateway-hosts.map", false), register("gateway-wildcards.map", true)
-        paths := register("gateway-paths.map", false)
+        hosts := register("gateway-hosts.map", hostFields, false)
+        wildcards := register("gateway-wildcards.map", hostFields, true)
+        paths := register("gateway-paths.map", pathFields, false)
         show LoadLua("gateway-match.lua", render "gateway-match.lua", hosts, wildcards, paths)
         show LoadLua("gateway-verify-san.lua", render "gateway-verify-san.lua")
 

@@ -51,7 +51,8 @@ templateSnippets:
       {%%
         const name = "gateway-headers.map"
         RegisterMap(name, incremental_ranked_text_fragment("route-lists", name), false)
-        planRegistry.MapFields(name, map[string]any{"plain": true})
+        // "-" keeps the candidates reachable that only Lua finds.
+        planRegistry.MapFields(name, map[string]any{"members": []string{`^(-)$`}, "plain": true})
       %%}
 
   gateway-native-match:
