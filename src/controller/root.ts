@@ -13,6 +13,7 @@ import { renderGateMachine, renderGateReads } from "../../machines/controller/le
 import type { CheckVerdict } from "../../machines/controller/leader/renderGate.ts";
 import { schedulerMachine, schedulerReads } from "../../machines/controller/leader/scheduler.ts";
 import { onBus } from "./actors/component.ts";
+import { readDeployedPlan } from "./fast-lane/takeover.ts";
 import { wireCoordinator } from "./render/coordinator.ts";
 import { wireDiscovery } from "./deploy/agents/discovery.ts";
 import { haveOnlyServersChanged } from "./validate/server-changes.ts";
@@ -70,7 +71,17 @@ export function createRootActor(services: ControllerServices, components: readon
         rebuild: fromPromise(({ signal }) => iterations.rebuild(signal)),
         reconciler: onBus(reconcilerMachine.provide({}), reconcilerReads, bus, actors),
         planStore: onBus(planStoreMachine.provide({}), planStoreReads, bus, actors),
-        coordinator: wireCoordinator({ ...services, log, wallClock: ports.wallClock, pause: ports.pause }, bus, actors),
+        coordinator: wireCoordinator(
+          {
+            ...services,
+            log,
+            wallClock: ports.wallClock,
+            pause: ports.pause,
+            readDeployedPlan: (signal) => readDeployedPlan(services, signal),
+          },
+          bus,
+          actors,
+        ),
         scheduler: onBus(schedulerMachine.provide({}), schedulerReads, bus, actors),
         deployer: onBus(
           deployerMachine.provide({ actors: { podApply: wirePodApply(sessions, actors) } }),

@@ -20,6 +20,7 @@ import type { RetryScope } from "./retry.ts";
 import { search } from "./search.ts";
 import type { SearchOptions } from "./search.ts";
 import { blameSnippetFailures } from "./snippet-failures.ts";
+import { findStillServed, type ReadDeployedPlan } from "./still-served.ts";
 import { Trials } from "./trials.ts";
 import type { Failure } from "./trials.ts";
 import { findUnaffected } from "./unaffected.ts";
@@ -108,19 +109,31 @@ export class AcceptedInputs {
   }
 
   /**
-   * Like `restore`, for a replica that becomes the leader. An object that both replicas have quarantined stays so if
-   * its related objects changed without an effect. Releasing it could close its routes until a search has ended.
+   * Like `restore`, for a replica that becomes the leader. Releasing a changed object could close its routes until a
+   * search has ended. So it stays quarantined if both replicas have rejected it and the change has no effect, or if the
+   * pods still serve its replacement.
    */
-  async takeOver(records: readonly QuarantineRecord[], signal: AbortSignal): Promise<void> {
+  async takeOver(
+    records: readonly QuarantineRecord[],
+    readDeployedPlan: ReadDeployedPlan,
+    signal: AbortSignal,
+  ): Promise<void> {
     const scope = this.#scope(signal);
     const stored = new Set(records.map(replacementOf));
     const shared = this.quarantine.attempts().filter((attempt) => stored.has(replacementOf(toRecord(attempt))));
+    let stillServed: Rejection[];
     try {
       for (const rejection of await findUnaffected(shared, scope)) {
         if (this.quarantine.get(rejection.input.key) === rejection) this.quarantine.set(rejection, scope.observed);
       }
+      stillServed = await findStillServed(records, readDeployedPlan, scope);
     } finally {
       if (!signal.aborted) this.restore(records);
+    }
+    for (const rejection of stillServed) {
+      const { input } = rejection;
+      this.quarantine.keepUntilRetry(rejection);
+      if (isRetained(input) && !input.isDeletion) this.#history.seed(input, scope.observed);
     }
   }
 

@@ -9,7 +9,7 @@ import { exclude, findObject, type InputCatalog, isRetained } from "./inputs.ts"
 
 export interface Attempt {
   readonly rejection: Rejection;
-  /** The object and its related objects at the last attempt. */
+  /** The object and its related objects at the last attempt. Empty if those revisions are unknown. */
   readonly seen: readonly (KubeObject | undefined)[];
 }
 
@@ -57,6 +57,13 @@ export class Quarantine {
     if (before?.rejection.input !== input || before.rejection.message !== message) this.revision += 1;
     else if (seen.some((object, index) => object !== before.seen[index])) this.attemptCount += 1;
     this.#entries.set(input.key, { rejection, seen });
+    this.#generations = undefined;
+  }
+
+  /** Adds a rejection that counts as changed, so that the next retry includes it. */
+  keepUntilRetry(rejection: Rejection): void {
+    this.#entries.set(rejection.input.key, { rejection, seen: [] });
+    this.revision += 1;
     this.#generations = undefined;
   }
 

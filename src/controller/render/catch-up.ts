@@ -2,6 +2,7 @@
 import type { Handover } from "../../../machines/controller/leader/coordinator.ts";
 import { unlessAborted } from "../../common/concurrency.ts";
 import { ControllerError } from "../../common/errors.ts";
+import type { RenderPlan } from "../../engine/plan/types.ts";
 import type { Iteration } from "../config/iteration.ts";
 import type { IterationManager } from "../config/iteration-manager.ts";
 import type { FaultReporter } from "../faults/fault-reporter.ts";
@@ -12,11 +13,14 @@ import { findOutdated } from "../watch/watch-record.ts";
 
 /** The timeout for reading the previous leader's record. It is short, because all endpoint updates wait for it. */
 const RESTORE_MS = 2_000;
+/** The same for the pods' plan. A pod that does not respond takes half of it. */
+const DEPLOYED_PLAN_MS = 4_000;
 
 export interface CatchUpDeps {
   readonly pause: () => Promise<void>;
   readonly iterations: IterationManager;
   readonly quarantineStore: QuarantineStore;
+  readonly readDeployedPlan: (signal: AbortSignal) => Promise<RenderPlan | undefined>;
   readonly http: HttpSources;
   readonly faultReporter: FaultReporter;
 }
@@ -31,10 +35,11 @@ export function requireServing({ serving }: IterationManager): Iteration {
  * lacks such a revision if it started after the object broke. The same goes for the keys of an issuer that is down.
  */
 export async function restore(deps: CatchUpDeps, signal: AbortSignal): Promise<Handover> {
-  const stored = await deps.quarantineStore.read(AbortSignal.any([signal, AbortSignal.timeout(RESTORE_MS)]));
+  const withTimeout = (ms: number): AbortSignal => AbortSignal.any([signal, AbortSignal.timeout(ms)]);
+  const stored = await deps.quarantineStore.read(withTimeout(RESTORE_MS));
   restoreKeySets(deps.http, stored.keySets ?? []);
   const { serving } = deps.iterations;
-  await serving?.inputs.takeOver(stored.records, signal);
+  await serving?.inputs.takeOver(stored.records, () => deps.readDeployedPlan(withTimeout(DEPLOYED_PLAN_MS)), signal);
   // Another configuration may have become active meanwhile.
   if (deps.iterations.serving !== serving) deps.iterations.serving?.inputs.restore(stored.records);
   return { stale: stored.watches?.stale ?? {}, unreadable: stored.unreadable ?? [] };

@@ -4,8 +4,18 @@ import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
-import { awaitAnswers, whileAnswering } from "./answers.ts";
-import { clusterObjects, endpoints, ingress, keySecret, tenant, tlsSecret, workload } from "./objects.ts";
+import { awaitAnswers, readAnswers, whileAnswering } from "./answers.ts";
+import {
+  adminIngress,
+  BAD_CIPHERS,
+  clusterObjects,
+  endpoints,
+  ingress,
+  keySecret,
+  tenant,
+  tlsSecret,
+  workload,
+} from "./objects.ts";
 import { eventually, System } from "./system.ts";
 
 const test = needing(base, missingHaproxy("3.4"));
@@ -72,6 +82,32 @@ test("a quarantined Ingress keeps serving if its IngressClass gets a label just 
       await system.settle();
     });
     assert.equal(await system.quarantined(), ["Ingress edited/site"]);
+  } finally {
+    await system.close();
+  }
+});
+
+test("a quarantined Ingress keeps serving if its keys are rotated just before a failover", async () => {
+  const system = new System();
+  try {
+    await system.start([...(await clusterObjects()), ...(await tenant("ann")), ...(await tenant("other"))]);
+    system.put(adminIngress("ann", BAD_CIPHERS));
+    await eventually("the edit is quarantined", async () => (await system.quarantined()).length === 1);
+    await system.settle();
+    const rotated = { "ann.test/admin key-0": 401, "ann.test/admin key-1": "blue" };
+    // No retry can end, so the stored rejection stays outdated.
+    await system.withChecksHeld(async () => {
+      system.put(keySecret("ann", "key-1"));
+      await awaitAnswers(system, rotated);
+      await whileAnswering(system, rotated, async () => {
+        await system.stopReplica((await system.leader()).name, "kill");
+        system.put(endpoints("other", "green"));
+        await awaitAnswers(system, { "other.test/": "green" });
+        await readAnswers(system, rotated);
+      });
+    }, "reduced");
+    await system.settle();
+    assert.equal(await system.quarantined(), ["Ingress ann/admin"]);
   } finally {
     await system.close();
   }

@@ -344,8 +344,28 @@ for (const [when, endpoint, isStored, isKept] of [
     const records = isStored ? world.inputs.quarantine.attempts().map(toRecord) : [];
     world.putSlice("r1", [endpoint]);
     world.isCheckBroken = true;
-    await world.inputs.takeOver(records, signal);
+    await world.inputs.takeOver(records, async () => undefined, signal);
     assert.equal(world.rejected(), isKept ? ["r1 HAProxyValidationFailed"] : []);
+  });
+}
+
+for (const isFixDeployed of [false, true]) {
+  const outcome = isFixDeployed
+    ? "at once if the pods serve the fix"
+    : "only after a retry if the pods do not serve the fix";
+  test(`a new leader releases a repaired route ${outcome}`, async () => {
+    const world = cluster(3);
+    await world.load();
+    world.put("r1", { line: "nonsense" });
+    await world.settle();
+    const records = world.inputs.quarantine.attempts().map(toRecord);
+    world.put("r1", { line: "retries 20" });
+    if (isFixDeployed) await world.settle();
+    const { result } = await world.inputs.render(signal);
+    await world.inputs.takeOver(records, async () => result.plan, signal);
+    assert.equal(world.rejected(), isFixDeployed ? [] : ["r1 HAProxyValidationFailed"]);
+    await world.inputs.retry(false, signal);
+    assert.equal(world.rejected(), []);
   });
 }
 
