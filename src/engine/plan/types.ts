@@ -118,7 +118,7 @@ export interface MapFields {
   readonly precedence?: readonly FieldPattern[];
   /** The fields of a value that each keep a route reachable, such as the items of a list. */
   readonly members?: readonly FieldPattern[];
-  /** The fields of a value that select the entries which are searched next. */
+  /** The fields of a value that select the entries which are searched next. Each is a word in their keys. */
   readonly scopes?: readonly FieldPattern[];
   /** HAProxy reads the keys and values as plain strings, so it cannot reject an entry. */
   readonly plain?: true;

@@ -80,4 +80,16 @@ podSuite("the order of an update", { libraries: ["nginx-ingress"] }, (test) => {
       assert.deepEqual(lost, []);
     });
   }
+
+  test("a listener that comes and goes with a route on a wider listener leaves that route no request", async (pod) => {
+    const onListener = (name, sectionName) =>
+      route(name, [rule("/", name)], { parentRefs: [{ name: "edge", sectionName }] });
+    const routes = [onListener("admin", "own"), onListener("web", "http")];
+    pod.libraries.remove(route("shop", []));
+    await pod.deploy();
+    const split = gateway("edge", [http("http"), http("own", host)]);
+    assert.deepEqual(await outcomesDuring(pod, host, split, routes), [404, "admin"]);
+    for (const each of routes) pod.libraries.remove(each);
+    assert.deepEqual(await outcomesDuring(pod, host, gateway("edge", [http("http")])), ["admin", 404]);
+  });
 });

@@ -6,6 +6,7 @@ import { isJwtKey } from "../files/jwt-keys.ts";
 import type { Op, OpKind } from "../ops.ts";
 import { MAX_REASONS, moreReasons, type ReasonDetails, reloadReason, type ReloadReason } from "../reasons/reasons.ts";
 import type { ReloadRuleName } from "../reasons/reload-rules.ts";
+import { ScopeOrder } from "./scope-order.ts";
 
 type Paths = Pick<ReadonlySet<string>, "has">;
 
@@ -46,8 +47,6 @@ const STAGES = [
   "serverDel",
   // Routes that lose a guard.
   "mapOpen",
-  // Entries that lead to other entries, which must stay until then.
-  "mapScopeDel",
   "mapDel",
   "crtDel",
   "remove",
@@ -74,6 +73,7 @@ export class DiffBuilder {
   /** The number of added and removed backends. Each is slow when HAProxy has many backends. */
   backendChanges = 0;
   readonly backendsWithServerChanges = new Set<string>();
+  readonly scopes = new ScopeOrder();
   readonly #supported: ReadonlySet<OpKind>;
   readonly #loaded: LoadedFiles | undefined;
   /** Reasons by rule, at most MAX_REASONS for each. */
@@ -168,7 +168,8 @@ export class DiffBuilder {
     const byPathDescending = (a: Op, b: Op): number => Number(pathOf(a) < pathOf(b)) - Number(pathOf(a) > pathOf(b));
     return STAGES.flatMap((stage) => {
       const ops = this.#stages.get(stage) as Op[];
-      return stage === "mapDel" || stage === "mapScopeDel" ? ops.toSorted(byPathDescending) : ops;
+      if (stage === "mapAdd") return this.scopes.withScopesFirst(ops);
+      return stage === "mapDel" ? this.scopes.withScopesLast(ops.toSorted(byPathDescending)) : ops;
     });
   }
 

@@ -26,7 +26,7 @@ export class EntryOrder {
   readonly #plan: RenderPlan;
   readonly #builder: DiffBuilder;
   readonly #matches: MatchOrder;
-  #cachedFormat: MapFormat | undefined;
+  #format: MapFormat | undefined;
 
   /** `builder` must have a backend's server operations before an entry that names the backend is ordered. */
   constructor(path: string, plan: RenderPlan, builder: DiffBuilder) {
@@ -41,68 +41,32 @@ export class EntryOrder {
     const { deleted = [], written = [] } = Object.groupBy(edits, ({ is }) =>
       is === undefined ? "deleted" : "written",
     );
-    if (this.#plan.maps.get(this.#path)?.ordered === false) {
-      for (const edit of this.#matches.sort(written, "winners")) this.#builder.add(this.#stageOf(edit), [edit.op]);
-    } else {
-      // The runtime API appends new entries, so they must keep the order of the file.
-      const stageOfNew = this.stageOfGroup(() => written.filter(({ was }) => was === undefined));
-      for (const edit of written) {
-        this.#builder.add(edit.was === undefined ? stageOfNew : this.#stageOf(edit), [edit.op]);
-      }
+    // The runtime API appends new entries, so those of an ordered map must keep the order of the file.
+    const isOrdered = this.#plan.maps.get(this.#path)?.ordered ?? true;
+    const writes = isOrdered ? written : this.#matches.sort(written, "winners");
+    for (const edit of [...writes, ...this.#matches.sort(deleted, "losers")]) {
+      const stage = this.#stageOf(edit);
+      this.#builder.add(stage === "mapAdd" && this.#handsOver(edit) ? "mapHandOver" : stage, [edit.op]);
+      const comesOrGoes = edit.was === undefined || edit.is === undefined;
+      const scopes = this.#matches.findScopes(edit.was ?? edit.is);
+      if (comesOrGoes && scopes.size > 0) this.#builder.scopes.noteSelector(edit.op, scopes);
+      else if (!isOrdered || edit.is === undefined) this.#builder.scopes.noteMovable(edit.op, edit.key);
     }
-    for (const edit of this.#matches.sort(deleted, "losers")) this.#builder.add(this.#stageOf(edit), [edit.op]);
   }
 
-  /** Changes that cannot be separated, as in a map that is replaced whole, take the earliest stage that one needs. */
-  stageOfGroup(listChanges: () => Iterable<EntryChange>): Stage {
-    if (isSettingsMap(this.#path)) return "settings";
-    const hasServerChanges = this.#builder.backendsWithServerChanges.size > 0;
-    if (!hasServerChanges && !this.#matches.declaresScopes) return "mapAdd";
-    const changes = [...listChanges()];
-    const stages = new Set(changes.map((change) => this.#stageAmongServers(change)));
-    if (hasServerChanges && stages.size > 0 && !stages.has("mapAdd")) {
-      return stages.has("mapMove") ? "mapMove" : "mapOpen";
-    }
-    return this.#matches.declaresScopes && this.#handOverTogether(changes) ? "mapHandOver" : "mapAdd";
-  }
-
-  get #format(): MapFormat {
-    return (this.#cachedFormat ??= formatOf(this.#path, this.#plan));
-  }
-
-  #hasGuards(value: string | undefined): boolean {
-    return value !== undefined && this.#format.countGuards(value) > 0;
-  }
-
-  #stageOf(change: EntryChange): Stage {
-    const stage = this.#stageAmongServers(change);
-    if (stage === "mapAdd" && this.#handsOver(change)) return "mapHandOver";
-    if (stage === "mapDel" && this.#handsOver(change)) return "mapScopeDel";
-    return stage;
-  }
-
-  /** Whether the change sends requests to other entries than before. A guard still comes first and goes last. */
+  /** Whether an entry that stays sends requests to other entries than before. */
   #handsOver({ was: oldValue, is: newValue }: EntryChange): boolean {
-    if (oldValue !== undefined && newValue !== undefined) {
-      return this.#matches.onlyLosesMembers(oldValue, newValue) || this.#matches.hasOwnScope(newValue, oldValue);
-    }
-    const value = oldValue ?? newValue;
-    return this.#matches.hasOwnScope(value, undefined) && !this.#hasGuards(value);
-  }
-
-  /** Whether some of the changes give up requests, and the others can wait because they only add unguarded entries. */
-  #handOverTogether(changes: readonly EntryChange[]): boolean {
-    const others = changes.filter((change) => change.is !== undefined && !this.#handsOver(change));
-    return others.length < changes.length && others.every(({ was, is }) => was === undefined && !this.#hasGuards(is));
+    if (oldValue === undefined || newValue === undefined) return false;
+    return this.#matches.onlyLosesMembers(oldValue, newValue) || this.#matches.changesScope(oldValue, newValue);
   }
 
   /** A new entry comes before the servers and a deletion after them, because the entry may guard part of another route. */
-  #stageAmongServers({ was: oldValue, is: newValue }: EntryChange): Stage {
+  #stageOf({ was: oldValue, is: newValue }: EntryChange): Stage {
     if (isSettingsMap(this.#path)) return newValue === undefined ? "settingsDel" : "settings";
     if (newValue === undefined) return "mapDel";
     const changingBackends = this.#builder.backendsWithServerChanges;
     if (oldValue === undefined || changingBackends.size === 0) return "mapAdd";
-    const format = this.#format;
+    const format = (this.#format ??= formatOf(this.#path, this.#plan));
     const changingBackendsIn = (value: string) =>
       format.backends(value, (name) => changingBackends.has(name)).map(({ text }) => text);
     const newBackends = changingBackendsIn(newValue);
@@ -114,5 +78,14 @@ export class EntryOrder {
     const gainsBackend = !new Set(newBackends).isSubsetOf(new Set(changingBackendsIn(oldValue)));
     // A route that only moves waits for its new backend's servers. Changed guards must be active before those start.
     return hasSameGuards && gainsBackend ? "mapMove" : "mapAdd";
+  }
+
+  /** A map that is replaced whole takes the earliest stage of its changes. */
+  stageOfReplacement(listChanges: () => Iterable<EntryChange>): Stage {
+    if (isSettingsMap(this.#path)) return "settings";
+    if (this.#builder.backendsWithServerChanges.size === 0) return "mapAdd";
+    const stages = new Set(Array.from(listChanges(), (change) => this.#stageOf(change)));
+    if (stages.size === 0 || stages.has("mapAdd")) return "mapAdd";
+    return stages.has("mapMove") ? "mapMove" : "mapOpen";
   }
 }

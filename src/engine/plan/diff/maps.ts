@@ -67,7 +67,7 @@ export function changedMap(
   const hasContent = before.blocks.every((block) => block.bytes.length === block.size);
   const replaceWholeMap = (): void => {
     if (hasLongLine(after)) return requireReload();
-    const stage = order.stageOfGroup(() => (hasContent ? changedEntries(before, after).values() : []));
+    const stage = order.stageOfReplacement(() => (hasContent ? changedEntries(before, after).values() : []));
     builder.add(stage, [{ kind: "map_replace", path: after.path }]);
   };
   const oldBlocks = before.blocks;

@@ -15,16 +15,14 @@ function compareLengths(a: readonly number[], b: readonly number[]): number {
 }
 
 export class MatchOrder {
-  readonly declaresScopes: boolean;
+  readonly findScopes: FindTexts;
   readonly #precedence: readonly FieldPattern[];
   readonly #findMembers: FindTexts;
-  readonly #findScopes: FindTexts;
 
   constructor(fields: MapFields | undefined) {
-    this.declaresScopes = fields?.scopes !== undefined;
     this.#precedence = fields?.precedence ?? [];
     this.#findMembers = compileTexts(fields?.members);
-    this.#findScopes = compileTexts(fields?.scopes);
+    this.findScopes = compileTexts(fields?.scopes);
   }
 
   onlyLosesMembers(oldValue: string, newValue: string): boolean {
@@ -33,9 +31,8 @@ export class MatchOrder {
     return after.size < before.size && after.isSubsetOf(before);
   }
 
-  /** Whether `value` selects a scope that `other` does not. */
-  hasOwnScope(value: string | undefined, other: string | undefined): boolean {
-    return !this.#findScopes(value).isSubsetOf(this.#findScopes(other));
+  changesScope(oldValue: string, newValue: string): boolean {
+    return !this.findScopes(newValue).isSubsetOf(this.findScopes(oldValue));
   }
 
   /** Entries of equal precedence keep their order. */

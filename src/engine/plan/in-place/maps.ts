@@ -125,7 +125,7 @@ export class InPlaceMap {
     }
     // A replacement sends every line of the new file, and overrides may repeat lines of the old one.
     if (hasLongLine(this.#after) || hasLongLine(this.before)) return undefined;
-    const stage = order.stageOfGroup(() => workerChanges);
+    const stage = order.stageOfReplacement(() => workerChanges);
     builder.add(stage, [toReplaceOp(path, overrides)]);
     return overrides;
   }

@@ -46,13 +46,15 @@ test("an entry selects a scope only while the scope's entries are there", () => 
   assert.equal(keysOf("", "host scope=new\n"), ["new", "host", "old"]);
   assert.equal(keysOf("host scope=old\n", ""), ["new", "host", "old"]);
   assert.equal(keysOf("host scope=old,guard=key\n", "host scope=new,guard=key\n"), ["new", "host", "old"]);
-  assert.equal(keysOf("host scope=old\n", "host scope=new with spaces\n"), ["new", "map_replace", "old"]);
 });
 
-test("the guard of an entry that selects a scope still comes first and goes last", () => {
-  assert.equal(keysOf("", "host scope=new,guard=key\n"), ["host", "new", "old"]);
-  assert.equal(keysOf("host scope=a\n", "host scope=a,guard=key\n"), ["host", "new", "old"]);
-  assert.equal(keysOf("host scope=old,guard=key\n", ""), ["new", "old", "host"]);
+test("an entry that selects a scope comes before the entries of other scopes, and goes after them", () => {
+  assert.equal(keysOf("", "host scope=own\n"), ["host", "new", "old"]);
+  assert.equal(keysOf("host scope=own\n", ""), ["new", "old", "host"]);
+});
+
+test("an entry gains a guard before its scope gains entries", () => {
+  assert.equal(keysOf("host scope=new\n", "host scope=new,guard=key\n"), ["host", "new", "old"]);
 });
 
 test("a list waits for the new entries if it loses a member, unless it also gains one", () => {
