@@ -116,8 +116,16 @@ export interface MapFields {
   readonly guards?: readonly FieldPattern[];
   /** The fields of a key whose lengths, compared in turn, decide which of two matching entries wins. */
   readonly precedence?: readonly FieldPattern[];
-  /** The fields of a value that each keep a route reachable, such as the items of a list. */
-  readonly members?: readonly FieldPattern[];
+  /** The fields of a key that name its family. `precedence` then also compares it with its family in other maps. */
+  readonly family?: readonly FieldPattern[];
+  /** Each value lists members, as in `a,b|c`. A member is the key of an entry in an earlier map. */
+  readonly lists?: true;
+  /** In a map of members, the field of a value whose number replaces the last length of its list's `precedence`. */
+  readonly lengths?: readonly FieldPattern[];
+  /** The value that leaves a request to a slower search. */
+  readonly fallback?: string;
+  /** The entries only speed up that search, so each can have the `fallback` value during an update. */
+  readonly shortcuts?: true;
   /** The fields of a value that select the entries which are searched next. Each is a word in their keys. */
   readonly scopes?: readonly FieldPattern[];
   /** HAProxy reads the keys and values as plain strings, so it cannot reject an entry. */

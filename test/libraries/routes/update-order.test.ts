@@ -37,8 +37,6 @@ podSuite("the order of an update", { libraries: ["nginx-ingress"] }, (test) => {
         assert.deepEqual(lost, []);
       });
 
-      // Candidates come before plain paths, so this one cannot wait: docs/reference/reloads.md#during-an-update.
-      if (beside === "an expression for all paths") continue;
       test(`an ${kind} that comes and goes together with ${beside} leaves it no request`, async (pod) => {
         const lost = [];
         await pod.deploy();

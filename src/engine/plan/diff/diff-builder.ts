@@ -6,6 +6,7 @@ import { isJwtKey } from "../files/jwt-keys.ts";
 import type { Op, OpKind } from "../ops.ts";
 import { MAX_REASONS, moreReasons, type ReasonDetails, reloadReason, type ReloadReason } from "../reasons/reasons.ts";
 import type { ReloadRuleName } from "../reasons/reload-rules.ts";
+import { Precedence } from "./precedence.ts";
 import { ScopeOrder } from "./scope-order.ts";
 
 type Paths = Pick<ReadonlySet<string>, "has">;
@@ -37,8 +38,10 @@ const STAGES = [
   "crtAdd",
   "settings",
   "create",
+  // Entries that leave their requests to a slower search, which also works while the rules change.
+  "mapFallback",
   "mapAdd",
-  // Entries that hand their requests over to other entries, which must be there first.
+  // New values that need all new entries: a switch to another scope, and the members of lists.
   "mapHandOver",
   "servers",
   // Routes that move to another backend, while both backends have servers.
@@ -48,6 +51,8 @@ const STAGES = [
   // Routes that lose a guard.
   "mapOpen",
   "mapDel",
+  // Entries that take requests from the slower search again, or that no longer lead to any rule.
+  "mapShortcut",
   "crtDel",
   "remove",
   "settingsDel",
@@ -74,6 +79,7 @@ export class DiffBuilder {
   backendChanges = 0;
   readonly backendsWithServerChanges = new Set<string>();
   readonly scopes = new ScopeOrder();
+  readonly precedence = new Precedence();
   readonly #supported: ReadonlySet<OpKind>;
   readonly #loaded: LoadedFiles | undefined;
   /** Reasons by rule, at most MAX_REASONS for each. */
@@ -166,10 +172,12 @@ export class DiffBuilder {
     // refer to an entry of a map whose path sorts earlier.
     const pathOf = (op: Op): string => ("path" in op ? op.path : "");
     const byPathDescending = (a: Op, b: Op): number => Number(pathOf(a) < pathOf(b)) - Number(pathOf(a) > pathOf(b));
+    const { precedence, scopes } = this;
     return STAGES.flatMap((stage) => {
       const ops = this.#stages.get(stage) as Op[];
-      if (stage === "mapAdd") return this.scopes.withScopesFirst(ops);
-      return stage === "mapDel" ? this.scopes.withScopesLast(ops.toSorted(byPathDescending)) : ops;
+      if (stage === "mapAdd") return precedence.joinSteps(scopes.withScopesFirst(precedence.withWinnersFirst(ops)));
+      if (stage !== "mapDel") return ops;
+      return precedence.joinSteps(scopes.withScopesLast(precedence.withWinnersLast(ops.toSorted(byPathDescending))));
     });
   }
 

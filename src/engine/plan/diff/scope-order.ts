@@ -6,21 +6,22 @@ import type { Op } from "../ops.ts";
 
 export class ScopeOrder {
   readonly #selected = new Map<Op, ReadonlySet<string>>();
-  readonly #movable = new Map<Op, string>();
+  readonly #movable = new Set<Op>();
 
   noteSelector(op: Op, scopes: ReadonlySet<string>): void {
     this.#selected.set(op, scopes);
+    this.#movable.delete(op);
   }
 
-  noteMovable(op: Op, key: string): void {
-    this.#movable.set(op, key);
+  noteMovable(op: Op): void {
+    this.#movable.add(op);
   }
 
   withScopesFirst(ops: readonly Op[]): readonly Op[] {
     const scopesOf = (op: Op): string[] => [...(this.#selected.get(op) ?? [])];
     const scopes = new Set(ops.flatMap(scopesOf));
     if (scopes.size === 0) return ops;
-    const wordsOf = (op: Op): string[] => this.#movable.get(op)?.match(/\w+/g) ?? [];
+    const wordsOf = (op: Op): string[] => (this.#movable.has(op) ? (op.key!.match(/\w+/g) ?? []) : []);
     const byScope = new Map([...scopes].map((scope): [string, Op[]] => [scope, []]));
     for (const op of ops) for (const word of wordsOf(op)) byScope.get(word)?.push(op);
     // The set keeps the first occurrence of each operation.

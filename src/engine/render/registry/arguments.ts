@@ -158,7 +158,9 @@ export function groupLayout(value: unknown, tokens: Tokens): GroupLayout {
   return { common, ...surroundings, ...purposeOf(record, where) };
 }
 
-const MAP_FIELD_KEYS = new Set(["backends", "keys", "files", "guards", "precedence", "members", "scopes", "plain"]);
+const OPTIONAL_PATTERNS = ["guards", "precedence", "family", "lengths", "scopes"];
+const MAP_FLAGS = ["plain", "lists", "shortcuts"];
+const MAP_FIELD_KEYS = new Set(["backends", "keys", "files", ...OPTIONAL_PATTERNS, ...MAP_FLAGS, "fallback"]);
 
 export function mapFields(value: unknown, path: string): MapFields {
   const where = `the fields of ${path}`;
@@ -167,17 +169,25 @@ export function mapFields(value: unknown, path: string): MapFields {
   const patterns = (key: string): FieldPattern[] =>
     list(record[key], `${where}: ${key}`).map((item) => fieldPattern(item, `${where}: ${key}`));
   const has = (key: string): boolean => record[key] !== undefined && record[key] !== null;
-  const plain = record["plain"] ?? false;
-  if (typeof plain !== "boolean") throw new TemplateFault(`${where}: plain must be true or false`);
+  const flags = MAP_FLAGS.filter((key) => {
+    const flag = record[key] ?? false;
+    if (typeof flag !== "boolean") throw new TemplateFault(`${where}: ${key} must be true or false`);
+    return flag;
+  });
+  const fallback = has("fallback") ? scalar(record["fallback"], `${where}: fallback`) : undefined;
+  if ((fallback !== undefined || flags.includes("shortcuts")) && !/^[\w.-]+$/.test(fallback ?? "")) {
+    throw new TemplateFault(
+      `${where}: fallback must be one word, and shortcuts need it`,
+      'give the value that leaves a request to the slower search, such as "-"',
+    );
+  }
   return {
-    ...(plain && { plain }),
+    ...Object.fromEntries(flags.map((key) => [key, true])),
     backends: patterns("backends"),
     keys: patterns("keys"),
     files: patterns("files"),
-    ...(has("guards") && { guards: patterns("guards") }),
-    ...(has("precedence") && { precedence: patterns("precedence") }),
-    ...(has("members") && { members: patterns("members") }),
-    ...(has("scopes") && { scopes: patterns("scopes") }),
+    ...Object.fromEntries(OPTIONAL_PATTERNS.filter(has).map((key) => [key, patterns(key)])),
+    ...(fallback !== undefined && { fallback }),
   };
 }
 

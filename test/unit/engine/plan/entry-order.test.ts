@@ -31,7 +31,7 @@ test("a map that is replaced whole gains a guard before its servers change, and 
 
 const HOSTS = "maps/hosts.map";
 const PATHS = "maps/paths.map";
-const hostFields = { ...fields[ROUTES], scopes: [["scope=(\\w+)"]], members: [["rule=(\\w+)"]] };
+const hostFields = { ...fields[ROUTES], scopes: [["scope=(\\w+)"]] };
 
 /** The keys in the order of their operations, while the paths also move from the key `old` to `new`. */
 function keysOf(oldHosts: string, newHosts: string) {
@@ -57,9 +57,68 @@ test("an entry gains a guard before its scope gains entries", () => {
   assert.equal(keysOf("host scope=new\n", "host scope=new,guard=key\n"), ["host", "new", "old"]);
 });
 
-test("a list waits for the new entries if it loses a member, unless it also gains one", () => {
-  assert.equal(keysOf("list rule=a,rule=b\n", "list rule=a\n"), ["new", "list", "old"]);
-  assert.equal(keysOf("list rule=a,rule=b\n", "list rule=c\n"), ["list", "new", "old"]);
+const precedence = { family: [["^(x)?"]], precedence: [["^(\\w+)"], ["(/.*)"]] };
+const noFields = { backends: [], keys: [], files: [] };
+const RULE_FIELDS = {
+  entries: { ...noFields, lengths: [["^(\\d+)"]] },
+  lists: { ...noFields, ...precedence, lists: true },
+  paths: { ...noFields, ...precedence },
+  shortcuts: { ...noFields, shortcuts: true, fallback: "-" },
+};
+
+/** The operations between two sets of maps, as `MAP KEY VALUE`. */
+function editsOf(before: Record<string, string[]>, after: Record<string, string[]>) {
+  const byPath = (valueOf) =>
+    Object.fromEntries(Object.keys(RULE_FIELDS).map((name) => [`maps/${name}.map`, valueOf(name)]));
+  const planOf = (maps) =>
+    plan({
+      fields: byPath((name) => RULE_FIELDS[name]),
+      maps: byPath((name) => ["kept value", ...(maps[name] ?? []), ""].join("\n")),
+    });
+  const { ops } = diffPlans(planOf(after), planOf(before), { haproxyVersion: "3.4.7", agentOps: ALL_OPS });
+  return ops.map(({ kind, path, key, value = "" }) => `${kind.slice(4)} ${path.slice(5, -4)} ${key} ${value}`.trim());
+}
+const withoutEntries = (edits: string[]) => edits.filter((edit) => !edit.includes(" entries "));
+
+const NESTED = { entries: ["long 20", "short 2"], lists: ["shop long,short"], paths: ["shop/api route"] };
+
+test("a list changes in steps if a path ranks between its members", () => {
+  const additions = ["add lists shop long", "add paths shop/api route", "set lists shop long,short"];
+  assert.equal(withoutEntries(editsOf({}, NESTED)), additions);
+  assert.equal(withoutEntries(editsOf(NESTED, {})), ["set lists shop long", "del paths shop/api", "del lists shop"]);
+});
+
+test("a list changes in one step beside the paths of another host", () => {
+  const after = { ...NESTED, paths: ["blog/api route"] };
+  assert.equal(withoutEntries(editsOf({}, after)), ["add lists shop long,short", "add paths blog/api route"]);
+  assert.equal(withoutEntries(editsOf(after, {})), ["del lists shop", "del paths blog/api"]);
+});
+
+test("a list keeps a removed member in its group until the new rules are there", () => {
+  const edits = editsOf({ lists: ["shop a,b+|c,d"] }, { lists: ["shop e,b+|c"], paths: ["shop/ route"] });
+  assert.equal(edits, ["set lists shop e,a,b+|c,d", "add paths shop/ route", "set lists shop e,b+|c"]);
+});
+
+test("a list that is stored elsewhere, or whose steps would not fit a command, changes at once", () => {
+  assert.equal(editsOf({ lists: ["shop a,b"] }, { lists: ["shop @text/2"] }), ["set lists shop @text/2"]);
+  const listOf = (letter: string) => `shop ${Array.from({ length: 700 }, (_, i) => letter.repeat(6) + i).join()}`;
+  assert.equal(editsOf({ lists: [listOf("a")] }, { lists: [listOf("b")] }), [`set lists ${listOf("b")}`]);
+});
+
+test("a rule gets its new value after the new rules and before the deletions", () => {
+  const before = { entries: ["a 2,old"], lists: ["shop a"], paths: ["shop/ old", "shop/gone route"] };
+  const after = { entries: ["a 2,new"], lists: ["shop a"], paths: ["shop/ new", "shop/api route"] };
+  const edits = ["add paths shop/api route", "set paths shop/ new", "set entries a 2,new", "del paths shop/gone"];
+  assert.equal(editsOf(before, after), edits);
+});
+
+test("a shortcut has its fallback value while the rules change", () => {
+  const before = { paths: ["shop/old route"], shortcuts: ["changed a", "gone a"] };
+  const after = { paths: ["shop/new route"], shortcuts: ["changed b", "new b"] };
+  const edits = editsOf(before, after);
+  assert.equal(edits.slice(0, 2).toSorted(), ["set shortcuts changed -", "set shortcuts gone -"]);
+  assert.equal(edits.slice(2, 4), ["add paths shop/new route", "del paths shop/old"]);
+  assert.equal(edits.slice(4).toSorted(), ["add shortcuts new b", "del shortcuts gone", "set shortcuts changed b"]);
 });
 
 test.run();

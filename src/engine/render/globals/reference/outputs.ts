@@ -115,7 +115,7 @@ export const OUTPUTS: readonly Provided[] = [
   {
     name: "planRegistry.MapFields",
     where: "root",
-    doc: "Declares the meaning of a map's entries, by name or path. Keys for the time that a reload is pending: backends (the fields of a value that name a backend), keys (the same for a key), files (the names of files that a guard needs) and guards (the fields of a value that protect its route). Keys for the order within an update: precedence (the fields of a key whose lengths decide which entry wins), members (the items of a value that lists routes) and scopes (the fields of a value that select other entries). Each is a list of RE2 patterns with one group. A nested list searches each pattern within the groups of the previous one. With plain: true, HAProxy reads keys and values only as strings, so admission need not start it for a new entry.",
+    doc: "Declares the meaning of a map's entries, by name or path. Keys for the time that a reload is pending: backends (the fields of a value that name a backend), keys (the same for a key), files (the names of files that a guard needs) and guards (the fields of a value that protect its route). Each is a list of RE2 patterns with one group. A nested list searches each pattern within the groups of the previous one. The keys precedence, family, lists, lengths, fallback, shortcuts and scopes order the entries within an update. With plain: true, HAProxy reads keys and values only as strings, so admission need not start it for a new entry.",
     examples: [
       ['{{ planRegistry.MapFields("routes.map", map[string]any{"backends": []string{`^([^:]+)`}}) }}done', "done\n"],
     ],

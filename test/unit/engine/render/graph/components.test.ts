@@ -214,6 +214,14 @@ test("planRegistry.MapFields rejects a pattern that is not in a list, with a hin
   assert.match(problems[0].hint, "[]string{");
 });
 
+test("planRegistry.MapFields rejects shortcuts without a fallback value of one word", async () => {
+  for (const keys of ['"shortcuts": true', '"fallback": "two words"']) {
+    const service = serviceOf({ "haproxy.cfg": `{{ planRegistry.MapFields("a.map", map[string]any{${keys}}) }}` });
+    const { problems } = await service.render(context(cluster(0)), never);
+    assert.match(problems[0].message, "fallback must be one word");
+  }
+});
+
 const PAIR = { "c-a": ['{{ shared.Publish("c", "k", map[string]any{}) }}', PUBLISH], "c-b": ["", PUBLISH] };
 const whenAny = (keys) => [
   `{{ planRegistry.BackendWhenAny(map[string]any{"name": "b"}, "backend b", "c", []string{${keys}}) }}`,

@@ -62,10 +62,15 @@ templateSnippets:
   util-key-precedence:
     template: |
       {%%
-        // Of two keys that match a request, the one with the longer host wins. A Gateway's exact paths (=) come next,
-        // then its expressions (~), the longer path, and the copy for gRPC.
-        var KeyPrecedence = func() []string {
-          return []string{`^(?:grpc\|)?[=~]?([^/|~]*)`, `^(?:grpc\|)?(=)`, `^(~)`, `(/.*)`, `^(grpc)\|`}
+        // Of two keys that match a request, the one with the longer host wins. Exact paths come next, then a Gateway's
+        // expressions (~), and then the longer path. A key may start with the pattern `lead`. Only a Gateway's keys
+        // have a "|" after the host.
+        var KeyPrecedence = func(lead string, exact string) map[string]any {
+          start := `^(?:` + lead + `)?`
+          return map[string]any{
+            "family": []string{`^[^/|]*(\|)`},
+            "precedence": []string{start + `[=~]?([^/|~]*)`, start + exact, start + `(~).`, `(/.*)`},
+          }
         }
       %%}
 
@@ -75,15 +80,15 @@ templateSnippets:
       {%- import "util-route-fields" for RouteFields -%}
       {%%
         fields := RouteFields()
-        for name in []string{"path-exact", "path-prefix", "path-prefix-exact"} {
-          planRegistry.MapFields(name + ".map", merge(fields, map[string]any{"precedence": KeyPrecedence()}))
+        planRegistry.MapFields("path-exact.map", merge(fields, KeyPrecedence("", `(.)`)))
+        order := KeyPrecedence("", `(=)`)
+        for name in []string{"path-prefix", "path-prefix-exact"} {
+          planRegistry.MapFields(name + ".map", merge(fields, order))
         }
-        planRegistry.MapFields("candidate-entries.map", fields)
-        planRegistry.MapFields("candidate-lists.map", map[string]any{
-          "members": []string{`(\w+)`},
-          "precedence": KeyPrecedence(),
-          "plain": true,
-        })
+        // The length of PathCondition.
+        lengths := []string{`^if_path,[^,]*,[^,]*,(\d+)`}
+        planRegistry.MapFields("candidate-entries.map", merge(fields, map[string]any{"lengths": lengths}))
+        planRegistry.MapFields("candidate-lists.map", merge(order, map[string]any{"lists": true, "plain": true}))
         planRegistry.MapFields("path-regex.map", merge(fields, map[string]any{"plain": false}))
         for name in []string{"host", "error-pages", "address-lists", "annotation-credentials"} {
           planRegistry.MapFields(name + ".map", map[string]any{"plain": true})

@@ -76,7 +76,6 @@ templateSnippets:
           lines := []string{}
           for position, member := range members {
             literal := member.details.literal
-            // An entry that stops being true is changed, because deletions come last in an update.
             own, value := byStart[tostring(literal.start)], "-"
             if own.Position == position and not own.IsMixed and not own.IsBeaten {
               value = join_key("/", tostring(literal.length), tostring(literal.offset), member.id)
@@ -100,8 +99,7 @@ templateSnippets:
       {%%
         const name = "expression-starts.map"
         RegisterMap(name, incremental_ranked_text_fragment("route-lists", name), false)
-        // "-" keeps the candidates reachable that only Lua finds.
-        planRegistry.MapFields(name, map[string]any{"members": []string{`^(-)$`}, "plain": true})
+        planRegistry.MapFields(name, map[string]any{"shortcuts": true, "fallback": "-", "plain": true})
       %%}
 
   # Ends the lookups of frontend-routing, whose ACLs it uses.

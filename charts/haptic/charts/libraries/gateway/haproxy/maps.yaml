@@ -19,10 +19,10 @@ templateSnippets:
       {%%-
         const relayBackend = `^\w+:\d+:([^:]+)`
         const listenerID = `^(\w+)(?:-filtered)?:\d+:`
-        pathFields := merge(RouteFields(relayBackend), map[string]any{"precedence": KeyPrecedence()})
-        // "conditional" keeps a hostname's candidates reachable.
-        hostFields := merge(pathFields, map[string]any{
-          "members": []string{`^(conditional)$`},
+        pathFields := merge(RouteFields(relayBackend), KeyPrecedence(`grpc\|`, `(=)`))
+        hostFields := merge(RouteFields(relayBackend), map[string]any{
+          "precedence": []string{`^([^|]*)`},
+          "fallback": "conditional",
           "scopes": []string{listenerID},
         })
         register := func(name string, fields map[string]any, ordered bool) string {

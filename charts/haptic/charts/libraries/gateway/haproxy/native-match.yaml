@@ -4,7 +4,7 @@
 #   DIGEST + KEY   CANDIDATE ID   for the digest of "=NAME: VALUE"
 #   ~KEY           NAME:          or "-" if the key needs Lua
 #   ~NAME:KEY      complete       added after the digests, so that a missing digest means that no candidate matches
-# An update reaches this map after the candidates and before the paths.
+# An update sets each changed entry to "-" first, and gives it its new value last.
 templateSnippets:
   util-gateway-header-matches:
     template: |
@@ -29,7 +29,6 @@ templateSnippets:
           lines, seen := []string{}, map[string]bool{}
           for member in members {
             if name == "-" or len(members) > maxValues or member.details.name != name {
-              // The entry is changed, because deletions come last in an update.
               lines, name = []string{}, "-"
               break
             }
@@ -47,12 +46,13 @@ templateSnippets:
   features-990-gateway-headers:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
+      {%- import "util-key-precedence" for KeyPrecedence -%}
       {%- import "util-register-map" for RegisterMap -%}
       {%%
         const name = "gateway-headers.map"
         RegisterMap(name, incremental_ranked_text_fragment("route-lists", name), false)
-        // "-" keeps the candidates reachable that only Lua finds.
-        planRegistry.MapFields(name, map[string]any{"members": []string{`^(-)$`}, "plain": true})
+        order := KeyPrecedence(`[0-9A-F]{40}|~(?:[-.\w]+:)?`, `(=)`)
+        planRegistry.MapFields(name, merge(order, map[string]any{"shortcuts": true, "fallback": "-", "plain": true}))
       %%}
 
   gateway-native-match:

@@ -2,7 +2,7 @@
 #   path-versions.map   HOST                              VERSION
 #   path-shortcuts.map  VERSION|PORT + START OF THE PATH  CANDIDATE ID, or - if route-match.lua must decide
 # The longest key wins, and a "?" stands for the end of the path. So an entry is true only beside all longer ones.
-# Another set of keys is therefore another version, which takes effect once its entries have been added.
+# Any other set of entries is therefore another version, which takes effect once its entries have been added.
 templateSnippets:
   util-traefik-shortcuts:
     template: |
@@ -107,7 +107,7 @@ templateSnippets:
               ids["|" + port + start] = id
             }
           }
-          version := sha256(host + join(keys(ids), " "))[:24]
+          version := sha256(host + toJSON(ids))[:24]
           lines := keys(ids) | map(key => version + key + " " + ids[key] + "\n")
           MapEntry("path-versions.map", host, version, host)
           shared.PublishRanked("path-shortcuts.map", host, host, join(lines, ""))
@@ -161,8 +161,9 @@ templateSnippets:
       {%%
         for name in []string{"path-shortcuts.map", "path-versions.map"} {
           RegisterMap(name, incremental_ranked_text_fragment("route-lists", name), false)
-          planRegistry.MapFields(name, map[string]any{"plain": true})
         }
+        planRegistry.MapFields("path-shortcuts.map", map[string]any{"plain": true})
+        planRegistry.MapFields("path-versions.map", map[string]any{"shortcuts": true, "fallback": "-", "plain": true})
       %%}
 
   frontend-before-routing-600-traefik:
