@@ -83,7 +83,7 @@ export class EntryOrder {
   #addList(edit: EntryEdit): void {
     const { key, was: oldValue = "", is: newValue = "" } = edit;
     const rank = this.#rankOf(key);
-    const rankWith = (length: number) => rank && { ...rank, lengths: rank.lengths.with(-1, length) };
+    const rankWith = (length: number) => rank && { ...rank, lengths: [...rank.lengths.slice(0, -1), length] };
     const keyLength = rank?.lengths.at(-1) || LONGEST;
     const lengthOf = (id: string): number => this.#builder.precedence.memberLengths.get(id) ?? keyLength;
     const steps = planListSteps(key, oldValue, newValue, lengthOf);
