@@ -49,5 +49,18 @@ podSuite("the order of operations", { agent }, (test) => {
       pod.libraries.remove(admin);
       await assertSecondPodStaysGuarded(pod, serving("web", [one]));
     });
+
+    test(`a pod that comes with a guarded expression never answers the one that it replaces, ${when}`, async (pod) => {
+      const expression = (name, path, annotations = {}) =>
+        annotated(name, "web", { ...annotations, "path-type": "regex" }, `~shop.test${path}`);
+      const open = expression("open", "/adm.*");
+      const other = expression("other", "/oth.*");
+      const guarded = expression("guarded", "/adm.*", guard);
+      await pod.deploy(open, other);
+      pod.libraries.remove(open);
+      await assertSecondPodStaysGuarded(pod, guarded, serving("web", [two]));
+      for (const each of [guarded, other]) pod.libraries.remove(each);
+      await pod.deploy(serving("web", [one]));
+    });
   }
 });

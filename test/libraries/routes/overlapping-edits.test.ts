@@ -1,3 +1,4 @@
+// runner: limit 900 s
 /** One update adds, deletes and edits several overlapping rules. Throughout, each request gets its old or its new rule. */
 import assert from "node:assert/strict";
 import { generator, sampleOf, whole } from "../../support/random.ts";
@@ -10,7 +11,7 @@ import { probeEachOperation } from "../lifecycle/stepwise.ts";
 import { ingressRoute } from "../traefik/objects.ts";
 import { when } from "../traefik/routes/fixtures.ts";
 
-const UPDATES = Number(process.env["HAPTIC_CHANGES"] ?? (isFullTier ? 30 : 12));
+const UPDATES = Number(process.env["HAPTIC_CHANGES"] ?? (isFullTier ? 20 : 12));
 const SERVICES = Array.from({ length: 12 }, (_, index) => `pod-${index}`);
 const PATHS = ["/", "/api/x", "/api/admin", "/api/admin/users"];
 

@@ -57,6 +57,19 @@ podSuite("the order of an update", { libraries: ["nginx-ingress"] }, (test) => {
     for (const edit of [split, whole]) assert.deepEqual(await outcomesDuring(pod, "moving.test", edit), ["admin"]);
   });
 
+  test("a new hostname's rule comes before a wider rule for its wildcard", async (pod) => {
+    const onGet = (name, service, path, hostname) =>
+      route(name, [rule({ path: { value: path }, method: "GET" }, service)], { hostnames: [hostname] });
+    const earlier = onGet("earlier", "web", "/other", "*.new.gateway.test");
+    const added = [
+      onGet("own", "admin", "/admin", "a.new.gateway.test"),
+      onGet("wide", "web", "/", "*.new.gateway.test"),
+    ];
+    await pod.deploy(earlier);
+    assert.deepEqual(await outcomesDuring(pod, "a.new.gateway.test", added), [404, "admin"]);
+    for (const each of [earlier, ...added]) pod.libraries.remove(each);
+  });
+
   const { host } = SITES.HTTPRoute;
   const http = (name, hostname) => listener(name, "HTTP", 80, hostname && { hostname });
   const LISTENERS = {

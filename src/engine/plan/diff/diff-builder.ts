@@ -38,10 +38,11 @@ const STAGES = [
   "crtAdd",
   "settings",
   "create",
-  // Entries that leave their requests to a slower search, which also works while the rules change.
+  // Entries that only lead to rules, or to a slower search that also works while the rules change.
   "mapFallback",
   "mapAdd",
-  // New values that need all new entries: a switch to another scope, and the members of lists.
+  // New values that need all new entries: a switch to another scope, a member of a list, and a list that must lose
+  // members before the servers change.
   "mapHandOver",
   "servers",
   // Routes that move to another backend, while both backends have servers.

@@ -71,12 +71,24 @@ export class EntryOrder {
       const isEdit = this.#fields.family !== undefined;
       return this.#add(this.#stageOfNewValue(oldValue, newValue), op, this.#rankOf(key, isEdit));
     }
-    if (oldValue !== undefined && this.#leadsToRules(oldValue)) return this.#builder.add("mapShortcut", [op]);
-    const [length] = this.#findLength(oldValue ?? newValue);
-    if (length !== undefined) this.#builder.precedence.memberLengths.set(key, Number(length) || 0);
-    const scopes = this.#findScopes(oldValue ?? newValue);
+    const value = (oldValue ?? newValue)!;
+    if (this.#leadsToRules(value)) {
+      if (newValue === undefined) return this.#builder.add("mapShortcut", [op]);
+      if (!this.#isOrdered) return this.#builder.add("mapFallback", [op]);
+    }
+    if (this.#fields.lengths !== undefined) this.#noteMember(key, value, newValue === undefined);
+    const scopes = this.#findScopes(value);
     this.#add(this.#stageOf(edit), op, this.#rankOf(key));
     if (scopes.length > 0) this.#builder.scopes.noteSelector(op, new Set(scopes));
+  }
+
+  #noteMember(key: string, value: string, isRemoved: boolean): void {
+    const { precedence, backendsWithServerChanges } = this.#builder;
+    const [length] = this.#findLength(value);
+    if (length !== undefined) precedence.memberLengths.set(key, Number(length) || 0);
+    if (isRemoved && this.#readFormat().backends(value, (name) => backendsWithServerChanges.has(name)).length > 0) {
+      precedence.leavingBeforeServers.add(key);
+    }
   }
 
   /** A list gains its members among the additions of other maps, and loses them among the deletions. */
@@ -93,6 +105,8 @@ export class EntryOrder {
       const kind = index === 0 && edit.was === undefined ? "map_add" : "map_set";
       this.#add("mapAdd", { kind, path: this.#path, key, value: value! }, rankWith(length));
     }
+    const mustLeaveEarly = steps.removedIds.some((id) => this.#builder.precedence.leavingBeforeServers.has(id));
+    if (mustLeaveEarly && edit.is !== undefined) return this.#builder.add("mapHandOver", [edit.op]);
     for (const { length, value } of steps.removals) {
       const op: Op = value === undefined ? edit.op : { kind: "map_set", path: this.#path, key, value };
       this.#add("mapDel", op, rankWith(length));
@@ -180,7 +194,8 @@ export class EntryOrder {
 
   /** Whether an entry only says where to search, as that of a hostname does. It is harmless without its rules. */
   #leadsToRules(value: string): boolean {
-    if (this.#fields.fallback === undefined || this.#findScopes(value).length > 0) return false;
+    if (this.#fields.fallback === undefined || this.#fields.shortcuts) return false;
+    if (this.#findScopes(value).length > 0) return false;
     return this.#readFormat().backends(value, () => true).length === 0;
   }
 }

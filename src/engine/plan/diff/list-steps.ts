@@ -18,9 +18,10 @@ export interface ListSteps {
   readonly additions: readonly ListStep[];
   /** Shortest first. */
   readonly removals: readonly ListStep[];
+  readonly removedIds: readonly string[];
 }
 
-const LIST = /^[\w+,|]*$/;
+const LIST = /^(\w+\+?([,|]\w+\+?)*)?$/;
 
 const idOf = (member: string): string => member.replace("+", "");
 
@@ -96,5 +97,6 @@ export function planListSteps(
       length,
       value: format(merged, (id) => newIds.has(id) || removed.get(id)! > length),
     })),
+    removedIds: [...removedIds],
   };
 }

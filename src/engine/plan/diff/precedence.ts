@@ -20,6 +20,8 @@ const isSameEntry = (a: Op, b: Op): boolean => a.path === b.path && a.key === b.
 export class Precedence {
   /** The `lengths` of the members that come or go, by their keys. */
   readonly memberLengths = new Map<string, number>();
+  /** The removed members whose backend's servers change. They must not reach a new server, or an empty backend. */
+  readonly leavingBeforeServers = new Set<string>();
   readonly #ranks = new Map<Op, Rank>();
 
   noteRank(op: Op, rank: Rank): void {

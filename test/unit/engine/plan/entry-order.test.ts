@@ -99,6 +99,22 @@ test("a list keeps a removed member in its group until the new rules are there",
   assert.equal(edits, ["set lists shop e,a,b+|c,d", "add paths shop/ route", "set lists shop e,b+|c"]);
 });
 
+test("a list loses a member before the servers of that member's backend stop", () => {
+  const planOf = (members: string[], servers: string[]) =>
+    plan({
+      fields: {
+        "maps/entries.map": { ...RULE_FIELDS.entries, backends: [[",(\\w+)"]] },
+        "maps/lists.map": RULE_FIELDS.lists,
+      },
+      backends: { blue: { servers: servers.map((name) => server(name)) } },
+      maps: {
+        "maps/entries.map": members.map((id) => `${id} 2,blue\n`).join(""),
+        "maps/lists.map": `shop ${members.join()}\n`,
+      },
+    });
+  assert.equal(stepsOf(planOf(["a", "b"], ["a"]), planOf(["a"], [])), ["map_set", "server_disable", "map_del"]);
+});
+
 test("a list that is stored elsewhere, or whose steps would not fit a command, changes at once", () => {
   assert.equal(editsOf({ lists: ["shop a,b"] }, { lists: ["shop @text/2"] }), ["set lists shop @text/2"]);
   const listOf = (letter: string) => `shop ${Array.from({ length: 700 }, (_, i) => letter.repeat(6) + i).join()}`;
