@@ -10,7 +10,16 @@ import { ingressRoute, rule, traefikAnnotations, traefikCrds } from "./objects.t
 
 /** Each provider loads all of its objects at once, so one route of each shows that Traefik is ready. */
 const READY_HOSTS = ["ready-ingress.invalid", "ready-crd.invalid"];
+/** Traefik updates its entry points one after another. A route of a later update shows that all have the first. */
+const LATER_HOST = "ready-later.invalid";
 const HIGHEST = 2_000_000_000;
+const readinessRoute = (name, host, ingressClass) =>
+  ingressRoute(
+    name,
+    [rule(`Host(\`${host}\`)`, "ready", { priority: HIGHEST })],
+    { entryPoints: ["private"] },
+    ingressClass ? { "kubernetes.io/ingress.class": ingressClass } : undefined,
+  );
 const readinessObjects = (ingressClass) => [
   workload(refusingBackend("ready")),
   ingress(
@@ -19,12 +28,7 @@ const readinessObjects = (ingressClass) => [
     {},
     traefikAnnotations({ "router.priority": HIGHEST, "router.entrypoints": "private" }),
   ),
-  ingressRoute(
-    "ready",
-    [rule(`Host(\`${READY_HOSTS[1]}\`)`, "ready", { priority: HIGHEST })],
-    { entryPoints: ["private"] },
-    ingressClass && { "kubernetes.io/ingress.class": ingressClass },
-  ),
+  readinessRoute("ready", READY_HOSTS[1], ingressClass),
 ];
 
 /** The object as a client would send it. */
@@ -48,7 +52,7 @@ async function startApi(objects) {
 
 /** The entry points `web` and `websecure` have HAProxy's ports, 8080 and 8443. `private` has 8081. */
 export async function startTraefik(objects, flags = [], ingressClass = "") {
-  const api = await startApi([traefikCrds, objects, readinessObjects(ingressClass || undefined)]);
+  const api = await startApi([traefikCrds, objects, readinessObjects(ingressClass)]);
   const block = await takeAddresses();
   const address = block.pod(0);
   const allFlags = [
@@ -82,13 +86,15 @@ export async function startTraefik(objects, flags = [], ingressClass = "") {
     await api.close();
     block.release();
   };
+  const untilServed = (host) =>
+    eventually(
+      () => `Traefik serves ${host}:\n${log}`,
+      async () => (await send(address, { host, port: 8081 })).status === 502,
+    );
   try {
-    for (const host of READY_HOSTS) {
-      await eventually(
-        () => `Traefik serves ${host}:\n${log}`,
-        async () => (await send(address, { host, port: 8081 })).status === 502,
-      );
-    }
+    for (const host of READY_HOSTS) await untilServed(host);
+    api.objects.apply(toManifest(readinessRoute("ready-later", LATER_HOST, ingressClass)));
+    await untilServed(LATER_HOST);
   } catch (error) {
     await close();
     throw error;
