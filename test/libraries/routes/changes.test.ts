@@ -154,9 +154,9 @@ plain(
         "map_add maps/address-lists.map",
         "map_add maps/candidate-entries.map",
         "map_add maps/candidate-lists.map",
-        "map_add maps/expression-starts.map",
         "map_del maps/path-prefix.map",
         "map_del maps/address-lists.map",
+        "map_add maps/expression-starts.map",
       ],
     );
   },
