@@ -5,7 +5,7 @@
  * Reads: nothing. Emits: nothing.
  */
 import { assertEvent, assign, fromPromise, setup } from "xstate";
-import type { Address } from "../../src/sidecars/ratelimit/sentinel.ts";
+import type { Address } from "../../src/common/valkey-sentinel.ts";
 
 type StoreEvent =
   | { readonly type: "COMMAND.FAILED" }

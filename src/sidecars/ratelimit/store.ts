@@ -11,7 +11,7 @@ import { exponentialBackoff } from "../../common/backoff.ts";
 import { rateLimitStoreMachine } from "../../../machines/ratelimit/rateLimitStore.ts";
 import type { Limit, TakeTokens } from "./buckets.ts";
 import { ANY_ADDRESS_FAMILY } from "../../common/valkey.ts";
-import { type Address, isConnectedTo, watchFailovers } from "./sentinel.ts";
+import { type Address, isConnectedTo, watchFailovers } from "../../common/valkey-sentinel.ts";
 
 export interface StoreOptions {
   readonly connection: Pick<
@@ -156,8 +156,7 @@ export function openStore(options: StoreOptions): { take: TakeTokens; close(): v
   );
   actor.start();
 
-  // Switches if the announced primary is another server. The Valkey client's own failover detector is not used,
-  // because it reconnects on every announcement, even a late one for the current primary.
+  // Switches if the announced primary is another server.
   async function followPrimary(primary: Address): Promise<void> {
     const current = client;
     if (!(await isConnectedTo(current?.stream, primary)) && current === client) {

@@ -4,6 +4,7 @@ import { Redis, type RedisOptions } from "iovalkey";
 import { LRUCache } from "lru-cache";
 import type { Logger } from "pino";
 import { ANY_ADDRESS_FAMILY } from "../../common/valkey.ts";
+import { type Address, isConnectedTo, watchFailovers } from "../../common/valkey-sentinel.ts";
 
 const MAX_LOCAL_BYTES = 32 << 20;
 const COMMAND_TIMEOUT_MS = 300;
@@ -26,8 +27,34 @@ function connect({ connection, caFile }: ValkeyOptions): Redis {
     connectTimeout: 1_000,
     sentinelCommandTimeout: 1_000,
     disconnectTimeout: 100,
+    // Leaves a primary that hangs, even if the announcement of its successor was missed.
+    socketTimeout: 5_000,
+    // The detector gets no connections, see `watchFailovers`. It still rewinds the client's list of Sentinels, whose end
+    // would be reported as "All sentinels are unreachable".
     failoverDetector: true,
+    sentinelMaxConnections: 0,
     reconnectOnError: ({ message }) => message.startsWith("READONLY"),
+  });
+}
+
+/** Reconnects when a Sentinel announces another primary than the connected one. Returns a function that stops this. */
+function followFailovers(valkey: Redis, connection: RedisOptions): () => void {
+  let announced: Address | undefined;
+
+  // Only a ready client may be disconnected. One that is still asking the Sentinels would give up for good.
+  async function checkConnection(): Promise<void> {
+    if (announced === undefined || valkey.status !== "ready") return;
+    const primary = announced;
+    const { stream } = valkey;
+    announced = undefined;
+    const isCurrent = await isConnectedTo(stream, primary);
+    if (!isCurrent && stream.writable) valkey.disconnect(true);
+  }
+
+  valkey.on("ready", () => void checkConnection());
+  return watchFailovers(connection, (primary) => {
+    announced = primary;
+    void checkConnection();
   });
 }
 
@@ -47,15 +74,17 @@ export class Store {
   });
   readonly #locks = new Set<string>();
   readonly #valkey: Redis | undefined;
+  readonly #stopFollowing: (() => void) | undefined;
   readonly #log: Logger;
   readonly #reported = new LRUCache<string, true>({ max: 16, ttl: 60_000 });
 
   constructor(valkey: ValkeyOptions | undefined, log: Logger) {
     this.#log = log;
-    this.#valkey = valkey && connect(valkey);
-    this.#valkey
-      ?.on("error", (error) => this.#report(error))
+    if (valkey === undefined) return;
+    this.#valkey = connect(valkey)
+      .on("error", (error) => this.#report(error))
       .on("ready", () => log.info({ event: "sign_in_store_ready" }, "The store for refreshes is ready"));
+    this.#stopFollowing = followFailovers(this.#valkey, valkey.connection);
   }
 
   /** Returns this pod's value and Valkey's. Either may be the newer one. */
@@ -87,6 +116,7 @@ export class Store {
   }
 
   close(): void {
+    this.#stopFollowing?.();
     this.#valkey?.disconnect();
   }
 

@@ -6,14 +6,15 @@
 import { execFile, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { createServer } from "node:net";
+import { connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { delimiter, join, resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { pino } from "pino";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { watchFailovers } from "../../../src/sidecars/ratelimit/sentinel.ts";
+import { watchFailovers } from "../../../src/common/valkey-sentinel.ts";
 import { Store } from "../../../src/sidecars/signin/store.ts";
 import { isolated } from "../../e2e/harness/isolation.ts";
 import { kubernetesFolder, missingPrograms, programPath } from "../../parts/programs.ts";
@@ -158,6 +159,113 @@ test("users stay signed in, pods share refreshes and the rate limiter hears ever
       const outcomes = await Promise.all([0, 1].map((pod) => refresh(visitor, pod)));
       assert.equal([...outcomes, provider.count("/token")], ["web", "web", calls + 1], pods.log);
     }
+  }
+});
+
+const silent = pino({ level: "silent" });
+const hasClient = async (host, name) => (await cli(host, 16379, "client", "list")).includes(` name=${name} `);
+
+/** Relays connections to a Sentinel. `restartSlowly` cuts them, and holds each later one for this long. */
+async function startSentinelRelay(host, { dropsAnnouncements = false } = {}) {
+  const sockets = new Set();
+  const relay = { subscriptions: 0 };
+  let delayMs = 0;
+  const server = createServer(async (client) => {
+    sockets.add(client.on("error", () => {}));
+    await sleep(delayMs);
+    const sentinel = connect(26379, host).on("error", () => {});
+    sockets.add(sentinel);
+    client.pipe(sentinel).on("data", (reply) => {
+      if (reply.includes("\r\nsubscribe\r\n")) relay.subscriptions++;
+      if (!(dropsAnnouncements && reply.includes("\r\nmessage\r\n"))) client.write(reply);
+    });
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  relay.address = { host: "127.0.0.1", port: server.address().port };
+  relay.restartSlowly = (milliseconds) => {
+    delayMs = milliseconds;
+    for (const socket of sockets) socket.destroy();
+  };
+  cleanups.push(() => {
+    server.close();
+    for (const socket of sockets) socket.destroy();
+  });
+  return relay;
+}
+
+test("sign-in leaves a primary that hangs: when the failover is announced, or else when commands time out", async () => {
+  const hanging = await findPrimary();
+  const others = HOSTS.filter((host) => host !== hanging);
+  const relay = await startSentinelRelay(hanging, { dropsAnnouncements: true });
+  const idle = new Store({ connection: { ...connection, connectionName: "idle" } }, silent);
+  const deaf = new Store({ connection: { ...connection, connectionName: "deaf", sentinels: [relay.address] } }, silent);
+  cleanups.push(
+    () => idle.close(),
+    () => deaf.close(),
+  );
+  await waitFor("both use the primary", async () => (await hasClient(hanging, "idle")) && hasClient(hanging, "deaf"));
+  const pid = Number(/^process_id:(\d+)/m.exec(await cli(hanging, 16379, "info", "server"))[1]);
+  process.kill(pid, "SIGSTOP");
+  try {
+    await waitFor(
+      "the idle one moves",
+      async () => (await hasClient(others[0], "idle")) || hasClient(others[1], "idle"),
+    );
+    await waitFor("a write of the other one arrives", async () => {
+      await deaf.write("moved", "yes", 60);
+      const values = await Promise.all(others.map((host) => cli(host, 16379, "get", "haptic:sign-in:moved")));
+      return values.every((value) => value === "yes\n");
+    });
+  } finally {
+    process.kill(pid, "SIGCONT");
+  }
+});
+
+test("sign-in reconnects through a healthy Sentinel without a warning", async () => {
+  const primary = await findPrimary();
+  const events = [];
+  const logger = pino({}, { write: (line) => events.push(JSON.parse(line).event) });
+  const options = {
+    ...connection,
+    connectionName: "cut",
+    sentinels: [connection.sentinels[0]],
+    updateSentinels: false,
+  };
+  const store = new Store({ connection: options }, logger);
+  cleanups.push(() => store.close());
+  const untilReady = (times) =>
+    waitFor("it is ready", () => events.filter((event) => event === "sign_in_store_ready").length === times);
+  await untilReady(1);
+  const [, id] = /^id=(\d+) .* name=cut /m.exec(await cli(primary, 16379, "client", "list"));
+  await cli(primary, 16379, "client", "kill", "id", id);
+  await untilReady(2);
+  assert.equal(events, ["sign_in_store_ready", "sign_in_store_ready"]);
+});
+
+test("sign-in keeps running when a Sentinel is slow after its restart", async () => {
+  const primary = await findPrimary();
+  const relay = await startSentinelRelay(HOSTS[0]);
+  const rejections = [];
+  const record = (error) => rejections.push(error.message);
+  process.on("unhandledRejection", record);
+  // The client's own subscribers would wait a minute before they reconnect.
+  const options = { ...connection, sentinels: [relay.address], sentinelReconnectStrategy: () => 100 };
+  const store = new Store({ connection: options }, silent);
+  const untilStored = (value) =>
+    waitFor(`the primary has "${value}"`, async () => {
+      await store.write("running", value, 60);
+      return (await cli(primary, 16379, "get", "haptic:sign-in:running")) === `${value}\n`;
+    });
+  try {
+    await untilStored("before");
+    await waitFor("it subscribes", () => relay.subscriptions === 1);
+    relay.restartSlowly(3_000);
+    await waitFor("it subscribes again", () => relay.subscriptions === 2 || rejections.length > 0);
+    assert.equal(rejections, []);
+    await untilStored("after");
+  } finally {
+    process.off("unhandledRejection", record);
+    store.close();
   }
 });
 

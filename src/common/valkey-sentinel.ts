@@ -2,7 +2,7 @@
 import { lookup } from "node:dns/promises";
 import type { Socket } from "node:net";
 import { Redis, type RedisOptions } from "iovalkey";
-import { ANY_ADDRESS_FAMILY } from "../../common/valkey.ts";
+import { ANY_ADDRESS_FAMILY } from "./valkey.ts";
 
 export interface Address {
   readonly host: string;
@@ -14,6 +14,9 @@ const RESUBSCRIBE_MS = 1_000;
 /**
  * Calls `onPrimary` for each announcement. Every Sentinel makes its own, up to seconds apart. Returns a function that
  * stops watching.
+ *
+ * This replaces the Valkey client's own failover detector, which ends the process with an unhandled rejection if a
+ * Sentinel is slow after a reconnect. It also reconnects on a late announcement for the current primary.
  */
 export function watchFailovers(
   { sentinels = [], sentinelPassword, name }: Pick<RedisOptions, "sentinels" | "sentinelPassword" | "name">,
