@@ -1,6 +1,7 @@
 // runner: tier ci
 // runner: limit 600 s
 /** An idle connection's last request to an old worker, after its route's backend or pods have changed. */
+import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import * as assert from "uvu/assert";
 import { createAuthority } from "../../../src/adapters/pki/authority.ts";
@@ -88,6 +89,16 @@ async function across(pod, requests, change) {
   return { last, next };
 }
 
+/**
+ * Stops a pod, and waits until HAProxy has dropped its idle connections to it. If a request reused one, HAProxy would
+ * pass the close on to the client instead of responding.
+ */
+async function stopListening(stopped) {
+  stopped.refuse();
+  const filter = ["state", "established", "state", "close-wait", "dst", `${stopped.address}:${stopped.port}`];
+  await until("no connection leads to the pod", () => execFileSync("ss", ["-Htn", ...filter]).length === 0);
+}
+
 process.env["HAPTIC_CACHE_TOKEN"] = "t0ken";
 const extraContext = { sharedCache: { enabled: true }, timeouts: { connect: "300ms", httpKeepAlive: "10m" } };
 
@@ -154,7 +165,7 @@ podSuite("last requests", { libraries: ["nginx-ingress"], extraContext }, (test)
     await pod.deploy(...objects);
     const logged = () => readFileSync(pod.logFile, "utf8").split('"worker_replaced"').length;
     const before = logged();
-    assert.equal(await replaceAndStop(pod, () => blue.refuse()), {
+    assert.equal(await replaceAndStop(pod, () => stopListening(blue)), {
       last: each(ALL, RETRY),
       next: each(ALL, "200 app-3"),
     });
