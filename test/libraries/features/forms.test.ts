@@ -2,6 +2,7 @@
 /** A feature behaves the same as an annotation and as a field of an HAProxyRoutePolicy, and guards keep their order. */
 import * as assert from "uvu/assert";
 import { featureNamed, features, isReported, pairsOf, placementsOf } from "./features.ts";
+import { oneThread } from "./one-thread.ts";
 import { collectFaults, faultsOf, featureSuite, isRejection, sendTo, sitesOf, violate } from "./routes.ts";
 import { preflight } from "./traffic.ts";
 
@@ -80,7 +81,7 @@ function comparable({ status, headers, body, echo }) {
     .replaceAll(/(?<="(retry-after|x-request-id)":")[^"]+/g, "*");
 }
 
-featureSuite("forms of route features", sites, (test) => {
+function defineTests(test) {
   test("each route feature takes effect in every way it can be configured, such as by annotation or policy", async (context) => {
     assert.is(await collectFaults(alone, (site) => faultsOf(context, site)), "");
   });
@@ -109,4 +110,6 @@ featureSuite("forms of route features", sites, (test) => {
     });
     assert.is(faults, "");
   });
-});
+}
+
+featureSuite("forms of route features", sites, defineTests, oneThread);

@@ -5,6 +5,7 @@ import * as assert from "uvu/assert";
 import { generator, sampleOf } from "../../support/random.ts";
 import { isFullTier, testSeed } from "../../support/tier.ts";
 import { features, pairsOf, placementsOf } from "./features.ts";
+import { limitsConcurrency, oneThread } from "./one-thread.ts";
 import { collectFaults, faultsOf, featureSuite, sitesOf } from "./routes.ts";
 import { shortClientTimeout, slowClientFaultsOf, withLongTimeout } from "./slow-clients.ts";
 import { stageFaultsOf } from "./stages.ts";
@@ -17,6 +18,19 @@ const sample = (items, count) => sampleOf(random, items, count);
 const wanted = process.env["HAPTIC_PAIRS"];
 const pairs = pairsOf(features).filter((pair) => pair.some(({ name }) => new RegExp(wanted ?? "").test(name)));
 
+function pairSuite(name, sites, options) {
+  const define = (test) => {
+    test(`two features on one route both take effect or report a conflict (${sites.length} pairs, seed ${seed})`, async (context) => {
+      assert.is(await collectFaults(sites, (site) => faultsOf(context, site)), "");
+    });
+
+    test("no server gets a forged identity header, and no spelling of a path avoids a guard", async (context) => {
+      assert.is(await collectFaults(sites, (site) => stageFaultsOf(context, site)), "");
+    });
+  };
+  featureSuite(name, sites, define, options);
+}
+
 const slowPlacements = [];
 for (const kind of ["Ingress", "HTTPRoute"]) {
   const placements = pairs.flatMap((pair) => sample(placementsOf(pair, kind), wanted ? Infinity : 2));
@@ -27,15 +41,9 @@ for (const kind of ["Ingress", "HTTPRoute"]) {
   slowPlacements.push(
     ...(wanted ? patient : [...sample(patient, isFullTier ? 80 : 14), ...sample(withHop, isFullTier ? 40 : 6)]),
   );
-  featureSuite(`pairs of features on an ${kind}`, sites, (test) => {
-    test(`two features on one route both take effect or report a conflict (${sites.length} pairs, seed ${seed})`, async (context) => {
-      assert.is(await collectFaults(sites, (site) => faultsOf(context, site)), "");
-    });
-
-    test("no server gets a forged identity header, and no spelling of a path avoids a guard", async (context) => {
-      assert.is(await collectFaults(sites, (site) => stageFaultsOf(context, site)), "");
-    });
-  });
+  const { limited, others } = Object.groupBy(sites, (site) => (limitsConcurrency(site) ? "limited" : "others"));
+  if (others) pairSuite(`pairs of features on an ${kind}`, others);
+  if (limited) pairSuite(`pairs with a limit on concurrent requests on an ${kind}`, limited, oneThread);
 }
 
 const slowSites = sitesOf(slowPlacements);

@@ -2,6 +2,7 @@
 import { importReleased } from "../../support/last-release.ts";
 import type { HaproxyVersion } from "../../support/parts.ts";
 import { until } from "../../support/poll.ts";
+import { oneThread } from "../features/one-thread.ts";
 import type { withGatewayClass } from "../gateway/objects.ts";
 import { serve } from "../harness/proxy.ts";
 import { mask, type Recording } from "./compare.ts";
@@ -86,7 +87,8 @@ export async function recordFeatures(
   version: HaproxyVersion,
   sites: readonly object[],
 ): Promise<Recording> {
-  const rendered = await createLibraries({ version, ...table.featureOptions })
+  const extraContext = { ...table.featureOptions.extraContext, ...oneThread.extraContext };
+  const rendered = await createLibraries({ version, ...table.featureOptions, extraContext })
     .put(...table.objectsOf(sites))
     .render();
   const proxy = await serve(rendered);
