@@ -4,6 +4,7 @@
  * removal, a listener takes over the address for a minute and records late connections.
  */
 import { createServer } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
 import { type EchoBackend, startSample } from "../../../src/toolkit/devcluster/workloads/echo-backend.ts";
 
 export type BackendOrder =
@@ -39,8 +40,9 @@ async function remove(address: string): Promise<void> {
   const removedAt = performance.now();
   const backend = living.get(address);
   living.delete(address);
+  await sleep(GRACE_MS);
   await backend?.stop();
-  await new Promise((wake) => setTimeout(wake, Math.max(0, LATE_MS - (performance.now() - removedAt))));
+  await sleep(Math.max(0, LATE_MS - (performance.now() - removedAt)));
   const witness = createServer((socket) => {
     late.push(`${address} +${Math.round(performance.now() - removedAt)} ms`);
     socket.destroy();
@@ -55,7 +57,7 @@ async function obey(order: BackendOrder): Promise<BackendReport | undefined> {
   }
   if (order.do === "start") {
     const { address, name } = order;
-    const backend = await startSample({ name, address, ports: [BACKEND_PORT], graceMs: GRACE_MS });
+    const backend = await startSample({ name, address, ports: [BACKEND_PORT] });
     living.set(address, backend);
     answered.set(address, backend.answered);
   } else {

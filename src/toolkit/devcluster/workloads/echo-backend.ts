@@ -7,11 +7,6 @@ import type { AddressInfo } from "node:net";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { acceptAnyMethod } from "./any-method.ts";
 
-/**
- * How long a backend keeps serving after `stop`, like a container with a preStop sleep. With less, a busy machine could
- * fail requests before HAProxy is updated.
- */
-const GRACE_MS = 500;
 const MAX_DELAY_MS = 10_000;
 /** More than HAProxy's largest buffer, so that only its limit applies. */
 const MAX_HEADER_BYTES = 2 * 1024 * 1024;
@@ -22,7 +17,7 @@ export interface EchoBackend {
   readonly answered: () => number;
   /** Listens on a further port, or on a free one for 0, and resolves with its number. */
   listen(port: number): Promise<number>;
-  /** Keeps serving for the grace period, then closes every connection. */
+  /** Stops listening and closes every connection. */
   stop(): Promise<void>;
 }
 
@@ -31,8 +26,6 @@ export interface SampleOptions {
   readonly name: string;
   readonly address: string;
   readonly ports: readonly number[];
-  /** How long to keep serving after `stop`; default 500 ms. */
-  readonly graceMs?: number;
 }
 
 /** Starts an echo backend, and resolves when it is listening. */
@@ -87,7 +80,6 @@ export async function startSample(options: SampleOptions): Promise<EchoBackend> 
     address: options.address,
     answered: () => answered,
     async stop() {
-      await new Promise((wake) => setTimeout(wake, options.graceMs ?? GRACE_MS));
       await Promise.all(
         servers.map(
           (server) =>

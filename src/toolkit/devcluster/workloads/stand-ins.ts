@@ -3,7 +3,7 @@
  * objects, and writes the EndpointSlices of Services. `reconcile` is level-triggered; machines/dev/devWorkloads.ts
  * decides when to call it.
  */
-import { setImmediate } from "node:timers/promises";
+import { setImmediate, setTimeout as sleep } from "node:timers/promises";
 import { DevClusterError, messageOf } from "../../../common/errors.ts";
 import { labelsOfReplica, podsOf, resolveTargetPort, selects, type WorkloadPods } from "../../../common/workloads.ts";
 import type { ApiObject, EmbeddedApi } from "../api/index.ts";
@@ -37,6 +37,10 @@ export interface WorkloadsDeps {
 }
 
 const DEFAULT_PORT = 8080;
+/** A terminating pod stops after this time without a request. */
+const DRAIN_IDLE_MS = 1_000;
+/** Ends the wait for a pod that keeps getting requests, such as a Service's last one. */
+const MAX_DRAIN_PERIODS = 5;
 const uidOf = ({ metadata }: ApiObject): string => metadata.uid ?? "";
 
 const isSelected = (service: ApiObject, owner: ApiObject, { labels }: WorkloadPods): boolean =>
@@ -191,8 +195,21 @@ export class Workloads {
     if (pod.state === "serving") pod.state = "terminating";
   }
 
+  /** Waits until HAProxy no longer uses a backend. A fixed sleep would be too short on a busy machine. */
+  async #drain(backend: EchoBackend): Promise<void> {
+    for (let period = 0; period < MAX_DRAIN_PERIODS; period++) {
+      const answered = backend.answered();
+      await sleep(DRAIN_IDLE_MS);
+      // After a stall, timers fire before the requests that arrived meanwhile are read.
+      await setImmediate();
+      if (backend.answered() === answered) return;
+    }
+  }
+
   async #end(pod: RunningPod): Promise<void> {
     pod.state = "stopping";
+    await this.#drain(pod.backend);
+    if (this.#closed) return;
     await pod.backend.stop();
     this.#pods.delete(pod);
     this.#deps.addresses.give(pod.backend.address);

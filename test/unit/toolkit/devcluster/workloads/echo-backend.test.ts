@@ -7,7 +7,7 @@ import { test } from "uvu";
 import { startSample } from "../../../../../src/toolkit/devcluster/workloads/echo-backend.ts";
 
 const host = "127.0.0.1";
-const pod = await startSample({ name: "web", address: host, ports: [], graceMs: 0 });
+const pod = await startSample({ name: "web", address: host, ports: [] });
 const port = await pod.listen(0);
 test.after(() => pod.stop());
 

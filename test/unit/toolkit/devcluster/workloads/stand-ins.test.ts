@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { networkInterfaces } from "node:os";
+import { setTimeout as sleep } from "node:timers/promises";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { createActor, fromCallback, fromPromise } from "xstate";
@@ -142,6 +143,29 @@ test("a dev cluster Deployment gets ready pods and endpoints that serve HTTP, an
   const refused = await fetch(`http://${leaving[0]!.addresses[0]}:8080/`).catch((error: Error) => error);
   assert.instance(refused, Error);
   await close();
+});
+
+test("a terminating pod serves while a slow proxy still sends it requests, but not for ever", async () => {
+  const { api, slice, close } = await cluster();
+  api.objects.create(service);
+  api.objects.create(deployment(1));
+  const [address] = readyOf(await until("one endpoint", () => slice()?.endpoints.length === 1 && slice()));
+  const send = () =>
+    fetch(`http://${address}:8080/`, { method: "POST", body: "order" }).then(
+      async (response) => (await response.json()).method,
+      () => "refused",
+    );
+  await send();
+
+  api.objects.apply(deployment(0));
+  const answers = [];
+  for (let sent = 0; sent < 20; sent++) {
+    answers.push(await send());
+    await sleep(100);
+  }
+  await until("the pod stops although requests continue", async () => (await send()) === "refused");
+  await close();
+  assert.equal(answers, Array(20).fill("POST"));
 });
 
 test("changing a Deployment's pod template replaces all pods with new IPs, starting the new pods first", async () => {
