@@ -9,6 +9,12 @@ export class DeploymentOutcome {
   #pending: { readonly total: number } | undefined;
   #planId = "";
   readonly #applied = new Set<string>();
+  #isCompleted = false;
+
+  /** How many pods have the last deployment's plan, after retries too. It is undefined while that deployment runs. */
+  get convergedPods(): number | undefined {
+    return this.#isCompleted ? this.#applied.size : undefined;
+  }
 
   /** Returns the outcome that this event decides, if any. */
   note(event: BusEvent): "succeeded" | "failed" | undefined {
@@ -23,9 +29,11 @@ export class DeploymentOutcome {
         this.#pending = undefined;
         this.#planId = event.planId;
         this.#applied.clear();
+        this.#isCompleted = false;
         return undefined;
       case "DEPLOYMENT.COMPLETED":
         this.#pending = event;
+        this.#isCompleted = true;
         if (event.failed > 0) return "failed";
         return event.pending === 0 ? "succeeded" : undefined;
       case "POD.APPLIED":

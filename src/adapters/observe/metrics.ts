@@ -277,7 +277,9 @@ export class ControllerMetrics {
         return counters.renderErrors.inc();
       case "DEPLOYMENT.COMPLETED":
         counters.deployments.inc();
-        return counters.converged.set(event.succeeded);
+        return this.#countConvergedPods();
+      case "POD.APPLIED":
+        return this.#countConvergedPods();
       case "PODS.CHANGED":
         return this.#notePods(event);
       case "HTTP.FETCHED":
@@ -327,6 +329,11 @@ export class ControllerMetrics {
     counter.inc();
   }
 
+  #countConvergedPods(): void {
+    const { convergedPods } = this.#deployment;
+    if (convergedPods !== undefined) this.#counters.converged.set(convergedPods);
+  }
+
   #noteDeploymentOutcome(event: BusEvent): void {
     const counters = this.#counters;
     const outcome = this.#deployment.note(event);
@@ -335,7 +342,6 @@ export class ControllerMetrics {
       counters.consecutiveFailures.inc();
     } else if (outcome === "succeeded") {
       counters.consecutiveFailures.set(0);
-      counters.converged.set(this.#fleet);
       counters.lastSync.set(this.#wallClock() / 1_000);
     }
   }
