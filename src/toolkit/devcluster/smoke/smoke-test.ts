@@ -8,6 +8,7 @@ import type { DevCluster } from "../cluster.ts";
 import type { PodSpec } from "../workloads/haproxy-pods.ts";
 import type { DevSession } from "../session.ts";
 import { type LoadResponse, type LoadGenerator, type LaneReport, startLane, sumOf } from "./load/index.ts";
+import { countReloads, countReloadsOnceDeployed } from "./reloads.ts";
 import { NEW_HOST, newWorkload, type Scenario, selectScenario } from "./scenarios.ts";
 
 export interface SmokeTestResult {
@@ -80,12 +81,7 @@ export async function runSmokeTest(cluster: DevCluster, startMs: number): Promis
   const lanes: LoadGenerator[] = [];
   try {
     await Promise.all(session.pods.map(({ spec }) => firstResponse(spec, scenario.host)));
-    // Each pod loads its first configuration with a reload, and may serve it before the controller has counted that
-    // reload.
-    const before = await waitUntil("the first deployment", async () => {
-      const { deployments, reloads: count } = await countersOf(session);
-      return deployments > 0 && count >= session.pods.length ? count : undefined;
-    });
+    const before = await waitUntil("the first deployment", () => countReloadsOnceDeployed(session), 100);
     cluster.reporter.reloadReasons.clear();
     // Create the new host's workload before the scale-up. Watch events are ordered, so once the scale-up is served, the
     // controller also knows this workload's EndpointSlice.
@@ -97,7 +93,7 @@ export async function runSmokeTest(cluster: DevCluster, startMs: number): Promis
     scale(cluster, scenario, 1);
     inForceMs.host = await addHost(cluster, scenario, reports);
     await requestsMade(lanes, MIN_REQUESTS);
-    reloads = (await countersOf(session)).reloads - before;
+    reloads = (await countReloads(session)) - before;
   } catch (error) {
     problems.push(messageOf(error));
   }
@@ -261,20 +257,6 @@ async function addHost({ session }: DevCluster, scenario: Scenario, reports: Lan
   } finally {
     reports.push(...(await Promise.all(lanes.map((lane) => lane.stop()))));
   }
-}
-
-/** Sums the counters of all controllers. Only a leader increments them. */
-async function countersOf(session: DevSession): Promise<{ readonly reloads: number; readonly deployments: number }> {
-  const counters = session.controllers.map(async ({ debugUrl }) => {
-    const response = await fetch(`${debugUrl}/debug/vars/counters`, { signal: AbortSignal.timeout(5_000) });
-    return (await response.json()) as { reloads: number; deployments: number };
-  });
-  const sums = { reloads: 0, deployments: 0 };
-  for (const { reloads, deployments } of await Promise.all(counters)) {
-    sums.reloads += reloads;
-    sums.deployments += deployments;
-  }
-  return sums;
 }
 
 function rounded(ms: number): number {
