@@ -1,17 +1,22 @@
 /** Waits for a condition. The time limit is generous, because only a failing test reaches it. */
 import { setTimeout as sleep } from "node:timers/promises";
+import { scaled } from "./time-factor.ts";
 
 /** What is awaited, for the error. A function runs at the timeout, so it can include logs or state. */
 type Description = string | (() => string);
 type Absent = false | null | undefined;
 
+/** A number is a timeout in milliseconds, which the time factor scales. A deadline is an assertion, and stays as it is. */
+export type Limit = number | { readonly deadlineMs: number };
+
 /** Polls until the condition returns a truthy value, and resolves with it. An error in the condition fails the wait. */
 export async function until<T>(
   what: Description,
   condition: () => T | Promise<T>,
-  limitMs = 60_000,
+  limit: Limit = 60_000,
   pauseMs = 10,
 ): Promise<Exclude<T, Absent>> {
+  const limitMs = typeof limit === "number" ? scaled(limit) : limit.deadlineMs;
   const deadline = performance.now() + limitMs;
   for (;;) {
     // Read the clock first. If this process is not scheduled for a while, the condition then gets another chance.
@@ -27,7 +32,7 @@ export async function until<T>(
 export async function eventually<T>(
   what: Description,
   attempt: () => T | Promise<T>,
-  limitMs?: number,
+  limit?: Limit,
   pauseMs = 15,
 ): Promise<Exclude<T, Absent>> {
   let lastError = "";
@@ -41,7 +46,7 @@ export async function eventually<T>(
       return undefined;
     }
   };
-  const [value] = await until(() => describe(what) + lastError, tryOnce, limitMs, pauseMs);
+  const [value] = await until(() => describe(what) + lastError, tryOnce, limit, pauseMs);
   return value as Exclude<T, Absent>;
 }
 

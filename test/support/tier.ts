@@ -1,5 +1,8 @@
-/** The tier of the current run, for tests that do more work in `npm run test:full`. */
-export const isFullTier: boolean = process.env["HAPTIC_TEST_TIER"] === "full";
+/** For the few sizes that only a release needs. */
+export const isReleaseTier: boolean = process.env["HAPTIC_TEST_TIER"] === "release";
+
+/** For tests that do more work in the full tier, which the release tier includes. */
+export const isFullTier: boolean = isReleaseTier || process.env["HAPTIC_TEST_TIER"] === "full";
 
 /** The seed of a randomized test: `HAPTIC_SEED` if set, otherwise `fixed`. The runner sets a new one daily in the full tier. */
 export const testSeed = (fixed: number): number => Number(process.env["HAPTIC_SEED"] ?? fixed);
@@ -8,6 +11,12 @@ export const testSeed = (fixed: number): number => Number(process.env["HAPTIC_SE
 export function scenarioSeeds(): number[] {
   const [first = 1, last = first] = (process.env["HAPTIC_SCENARIOS"] ?? "1").split("-").map(Number);
   return Array.from({ length: last - first + 1 }, (_, index) => first + index);
+}
+
+/** Whether this job runs a file's case with this index. The directive `shares N` divides them among N jobs in the full tier. */
+export function isOwnShare(index: number): boolean {
+  const [share = 1, count = 1] = (process.env["HAPTIC_SHARE"] ?? "1/1").split("/").map(Number);
+  return index % count === share - 1;
 }
 
 /** The HAProxy version of the rollout and fault suites: `HAPTIC_TEST_HAPROXY`, or else 3.4. */

@@ -6,8 +6,10 @@ import { existsSync, readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 
 /** Each tier includes the ones before it. */
-export const TIERS = ["fast", "ci", "full"] as const;
+export const TIERS = ["fast", "ci", "full", "release"] as const;
 export type Tier = (typeof TIERS)[number];
+export const includesTier = (tier: Tier, other: Tier): boolean => TIERS.indexOf(tier) >= TIERS.indexOf(other);
+
 export const PARTS = [
   "haproxy",
   "kubectl",
@@ -44,8 +46,10 @@ export interface TestFile {
   openRealm: boolean;
   /** The file may run in a process that has run other files. */
   sharesProcess: boolean;
-  /** The full tier runs the file this often, each time with another `HAPTIC_SCENARIOS`. */
+  /** The full tier runs a job for this many new seeds each day, and for each seed that has failed. */
   seeds?: number;
+  /** The full tier divides the file's cases among this many jobs. */
+  shares?: number;
   limitMs: number;
   readonly needs: Part[];
   /** External dependencies that the file needs only in the full tier. */
@@ -65,6 +69,7 @@ function apply(test: TestFile, directive: string, source: string): void {
   else if (directive === "open realm") test.openRealm = true;
   else if (/^(shared|own) process$/.test(directive)) test.sharesProcess = keyword === "shared";
   else if (/^seeds [1-9]\d*$/.test(directive)) test.seeds = Number(values[0]);
+  else if (/^shares [1-9]\d*$/.test(directive)) test.shares = Number(values[0]);
   else if (/^limit \d+ s$/.test(directive)) test.limitMs = Number(values[0]) * 1_000;
   else if (keyword === "tier") test.tier = oneOf(TIERS, values.join(" "), source);
   else if (keyword === "needs") test.needs.push(...values.map((value) => oneOf(PARTS, value, source)));
