@@ -5,6 +5,7 @@ import { existsSync } from "node:fs";
 import { appendFile, cp, mkdir, mkdtemp, readFile, realpath, rename, rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { promisify } from "node:util";
+import { RELEASES, type Version } from "../support/releases.ts";
 import { cacheFolder } from "./index.ts";
 import { programPath } from "./programs.ts";
 
@@ -136,8 +137,9 @@ export async function buildImage(folder: string): Promise<Image> {
   return { name: TEST_IMAGE, archive };
 }
 
-/** The folder with the files of an earlier commit, extracted once into the cache. */
-export async function releaseSource(commit: string): Promise<string> {
+/** The folder with the files of a release, extracted once into the cache. */
+export async function releaseSource(version: Version): Promise<string> {
+  const commit = RELEASES[version];
   const source = join(cacheFolder("release", commit), "source");
   if (!existsSync(source)) {
     await mkdir(dirname(source), { recursive: true });
@@ -154,17 +156,20 @@ export async function releaseSource(commit: string): Promise<string> {
   return source;
 }
 
-/** The image and chart of an earlier commit, built once into the cache. */
-export async function buildRelease(commit: string): Promise<Image & { readonly chart: string }> {
-  const source = await releaseSource(commit);
+/** The image and chart of a release, built once into the cache. */
+export async function buildRelease(
+  version: Version,
+): Promise<Image & { readonly tag: string; readonly chart: string }> {
+  const source = await releaseSource(version);
   const archive = join(dirname(source), "haptic.tar");
-  const name = `localhost/haptic:${commit}`;
+  const tag = RELEASES[version];
+  const name = `localhost/haptic:${tag}`;
   if (!existsSync(archive)) {
     await buildDockerfile(source, name);
     await buildah("push", "--quiet", name, `oci-archive:${archive}.new:${name}`);
     await rename(`${archive}.new`, archive);
   }
-  return { name, archive, chart: join(source, "charts/haptic") };
+  return { name, tag, archive, chart: join(source, "charts/haptic") };
 }
 
 /** An image whose only file and entry point is the statically linked `program`. */

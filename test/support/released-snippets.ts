@@ -2,10 +2,11 @@
 import * as assert from "uvu/assert";
 import { readLibraries } from "../../tools/release/names/collect.ts";
 import { releaseSource } from "../parts/images.ts";
+import type { Version } from "./releases.ts";
 
-/** The returned function copies a snippet of that commit, and replaces a part of its text. */
-export async function snippetsOf(commit: string) {
-  const { templateSnippets } = readLibraries(await releaseSource(commit));
+/** The returned function copies a snippet of that release, and replaces a part of its text. */
+export async function snippetsOf(version: Version) {
+  const { templateSnippets } = readLibraries(await releaseSource(version));
   return (name: string, from = "", to = "") => {
     assert.ok(templateSnippets[name].template.includes(from), from);
     return { [name]: templateSnippets[name].template.replace(from, () => to) };

@@ -4,19 +4,10 @@
  */
 
 /** New objects, fields and permissions. These patterns do not excuse a fact that is changed or removed. */
-export const ADDITIONS: RegExp[] = [/^Deployment\/\S+-controller .*(ALWAYS_RUN_TESTS|WEBHOOK_DRAIN_MAX_WAIT)/];
+export const ADDITIONS: RegExp[] = [];
 
 /** Different text with the same effect. */
 export const EQUIVALENTS: RegExp[] = [];
 
 /** `note` quotes the release notes. */
-export const CHANGES: { note: string; facts: RegExp[] }[] = [
-  {
-    note: "spread each revision by itself",
-    facts: [/^Deployment\/\S+ \S*\.topologySpreadConstraints\[0\]\.matchLabelKeys\[\] = "pod-template-hash"/],
-  },
-  {
-    note: "Varnish raises its soft limit of open files",
-    facts: [/^ConfigMap\/haptic-cache \.data\.start\.sh /, /^StatefulSet\/haptic-cache .*\.checksum\/config /],
-  },
-];
+export const CHANGES: { note: string; facts: RegExp[] }[] = [];

@@ -8,14 +8,14 @@ import { test as base } from "uvu";
 import { parse, stringify } from "yaml";
 import { releaseSource } from "../../parts/images.ts";
 import { missingPrograms } from "../../parts/index.ts";
-import { LAST_RELEASE } from "../../support/last-release.ts";
+import { LAST_RELEASE } from "../../support/releases.ts";
 import { needing } from "../../support/skip.ts";
 import { ADDITIONS, CHANGES, EQUIVALENTS } from "./released-differences.ts";
 import { chart, helm } from "./render.ts";
 
 const test = needing(base, missingPrograms("helm"));
 const root = resolve(chart, "../..");
-const source = await releaseSource(LAST_RELEASE.commit);
+const source = await releaseSource(LAST_RELEASE);
 const read = (...path) => readFileSync(join(...path), "utf8");
 const usedEntries = new Set();
 

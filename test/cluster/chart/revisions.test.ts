@@ -3,32 +3,26 @@
 // runner: limit 600 s
 /** Installs, upgrades and rollbacks with Helm 3 and Helm 4 lose no certificate and no capacity. */
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { X509Certificate } from "node:crypto";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test as base } from "uvu";
 import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { loadFiles, parseObjects } from "../../../src/engine/config/index.ts";
+import { releaseSource } from "../../parts/images.ts";
 import { needing } from "../../support/skip.ts";
 import { HelmCluster, HELMS, missingParts } from "./helm-cluster.ts";
 import { chart } from "./render.ts";
 
 const test = needing(base, missingParts);
 const cluster = new HelmCluster();
-const folder = mkdtempSync(join(tmpdir(), "haptic-revisions-"));
 /** The last release whose manifest always holds the default certificate. */
-const RELEASED = "dc5e03d0";
-const released = join(folder, "charts/haptic");
+const released = join(await releaseSource("0.2.0"), "charts/haptic");
 const SECRET = "haptic-default-certificate";
 /** The libraries play no part here, and the single-file configuration renders several times faster. */
 const small = { config: { spec: { dataplane: { port: 5555 } } } };
 let issued;
 
 test.before(async () => {
-  execFileSync("git", ["archive", `--output=${folder}/chart.tar`, RELEASED, "charts"], { cwd: join(chart, "../..") });
-  execFileSync("tar", ["-xf", "chart.tar"], { cwd: folder });
   const { certificate, key } = await (await createAuthority("company", new Date())).issue(["shop.example"], "server");
   issued = { "tls.crt": btoa(certificate), "tls.key": btoa(key) };
   await cluster.start("127.98.43.1");
@@ -38,7 +32,6 @@ test.before(async () => {
 });
 test.after(async () => {
   await cluster.plane?.close();
-  rmSync(folder, { recursive: true });
 });
 
 let releases = 0;

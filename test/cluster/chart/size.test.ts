@@ -99,7 +99,7 @@ test("with default values, the chart's estimate of the Helm release size is at m
 
 test("a Helm release with every feature but Traefik's and four extra template libraries still fits in its Secret", async () => {
   // The user's libraries have a fixed size, 490 kB, so that only the room that the chart leaves is measured.
-  const { withBundledLibraries } = await importFrom({ commit: "67fac2f6" }, "src/config/index.ts");
+  const { withBundledLibraries } = await importFrom("0.6.0", "src/config/index.ts");
   const extraObjects = withBundledLibraries(["nginx-ingress", "haproxytech", "governance"])
     .libraries.filter(({ object }) => /nginx|haproxytech|governance|gateway/.test(object.metadata.name))
     .map(({ object }, index) => library(`mine-${index}`, object.spec));

@@ -11,8 +11,8 @@ import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { documented, targetingPolicies } from "../../cluster/chart/gitops-guide.ts";
 import { releaseSource } from "../../parts/images.ts";
 import { CONTROL_PLANE, missingPrograms } from "../../parts/programs.ts";
-import { LAST_RELEASE } from "../../support/last-release.ts";
 import { eventually } from "../../support/poll.ts";
+import { LAST_RELEASE } from "../../support/releases.ts";
 import { needing } from "../../support/skip.ts";
 import { isolated } from "../harness/isolation.ts";
 import { ArgoCD } from "./argo-cd.ts";
@@ -77,7 +77,7 @@ async function statusOf(name) {
 }
 
 test.before(async () => {
-  cpSync(await releaseSource(LAST_RELEASE.commit), sources.released, { recursive: true });
+  cpSync(await releaseSource(LAST_RELEASE), sources.released, { recursive: true });
   symlinkSync(join(sources.current, "node_modules"), join(sources.released, "node_modules"));
   await cluster.start(sources);
   await argo.start(cluster);

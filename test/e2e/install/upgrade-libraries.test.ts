@@ -7,7 +7,7 @@ import { provideNode } from "../../parts/real-node.ts";
 import { needing } from "../../support/skip.ts";
 import { Release, until } from "./release.ts";
 
-const PREVIOUS = "8991938";
+const PREVIOUS = "0.2.0-preview";
 const test = needing(base, (await provideNode())?.reason);
 const release = new Release();
 const { get, helm, upgrade, curl, withoutLoss, untilAllPodsRun } = release;
@@ -22,7 +22,7 @@ const identity = async () => [
 test.before(async () => {
   previous = await buildRelease(PREVIOUS);
   await release.start([previous.archive]);
-  await upgrade({}, previous.chart, `--set-string=image.tag=${PREVIOUS}`);
+  await upgrade({}, previous.chart, `--set-string=image.tag=${previous.tag}`);
   await release.node.kubectl("rollout", "status", "deployment/web");
   await until("the Ingress is served", async () => (await curl()).includes("hello"));
 });

@@ -7,13 +7,13 @@ import { provideNode } from "../../parts/real-node.ts";
 import { needing } from "../../support/skip.ts";
 import { chart, Release, until } from "./release.ts";
 
-const PREVIOUS = "cb5d51f";
+const PREVIOUS = "0.1.0";
 const test = needing(base, (await provideNode())?.reason);
 const release = new Release();
 const { kubectl, get, helm, upgrade, curl, withoutLoss, untilAllPodsRun } = release;
 let previous;
 
-const installPrevious = (values) => upgrade(values, previous.chart, `--set=image.tag=${PREVIOUS}`);
+const installPrevious = (values) => upgrade(values, previous.chart, `--set-string=image.tag=${previous.tag}`);
 const identity = async () => [
   await get("service/haptic", "{.metadata.uid} {.spec.clusterIP} {.spec.ports} {.status}"),
   await get("secret/haptic-agent-tls", "{.data}"),

@@ -20,7 +20,7 @@ import {
   WILDCARD,
   wildcardListener,
 } from "../../libraries/owners/objects.ts";
-import { importFrom, RELEASE_0_4 } from "../../support/last-release.ts";
+import { importFrom } from "../../support/last-release.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { CONFIG } from "../harness/configuration.ts";
@@ -79,7 +79,7 @@ test("the published record has every host", async () => {
 
 test("0.4.0 finds the hand-over in that publication", async () => {
   const { readPublished, deployedStateFromPlan } = await importFrom(
-    RELEASE_0_4,
+    "0.4.0",
     "src/publish/index.ts",
     "src/render/index.ts",
   );

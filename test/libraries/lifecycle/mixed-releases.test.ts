@@ -1,22 +1,24 @@
 // runner: tier full
 /** The deployment code and the agent of earlier releases, together with today's. */
 import { execFileSync } from "node:child_process";
-import { readFileSync, statSync, symlinkSync } from "node:fs";
+import { existsSync, readFileSync, statSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import * as assert from "uvu/assert";
 import { removeScratch, scratch } from "../../e2e/agent/harness.ts";
 import { ROOT } from "../../e2e/harness/configuration.ts";
-import { LAST_RELEASE } from "../../support/last-release.ts";
 import { until } from "../../support/poll.ts";
+import { LAST_RELEASE, RELEASES, type Version } from "../../support/releases.ts";
 import { apps, outcomesOf, passwordChange, site, weakCertificate, withKey } from "./failover.ts";
 import { agent, annotated, basicAuth } from "./pending.ts";
 import { type LivePod, podSuite } from "./pod.ts";
 
 /** The last release without `worker_record` and request outcomes. */
 const LEGACY = "0.3.0";
-const EARLIER = [LEGACY, LAST_RELEASE.version];
+/** Agents also open the state file and the journal of 0.6.0. */
+const EARLIER = [LEGACY, "0.6.0", LAST_RELEASE];
 
-function extract(commit: string): string {
+function extract(version: Version): string {
+  const commit = RELEASES[version];
   const folder = scratch("release");
   process.once("exit", () => removeScratch(folder));
   execFileSync("git", ["-C", ROOT, "archive", `--output=${folder}/all.tar`, commit, "src", "machines", "package.json"]);
@@ -26,18 +28,21 @@ function extract(commit: string): string {
 }
 
 async function load(root: string) {
+  // These modules have moved in 0.7.0.
+  const hasMoved = existsSync(join(root, "src/controller/deploy/agents"));
   const files = [
     "agent/run",
     "agent/state/state-store",
     "controller/deploy/pod-sessions",
-    root === ROOT ? "controller/deploy/agents/connection" : "controller/agents/connection",
-    root === ROOT ? "controller/report/traffic/server-states" : "controller/servers/server-states",
+    hasMoved ? "controller/deploy/agents/connection" : "controller/agents/connection",
+    hasMoved ? "controller/report/traffic/server-states" : "controller/servers/server-states",
   ];
   return Object.assign({}, ...(await Promise.all(files.map((file) => import(`${root}/src/${file}.ts`)))));
 }
 const releases = {
-  [LEGACY]: await load(extract("812e85f8")),
-  [LAST_RELEASE.version]: await load(extract(LAST_RELEASE.commit)),
+  [LEGACY]: await load(extract(LEGACY)),
+  "0.6.0": await load(extract("0.6.0")),
+  [LAST_RELEASE]: await load(extract(LAST_RELEASE)),
   new: await load(ROOT),
 };
 

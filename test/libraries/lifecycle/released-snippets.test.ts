@@ -1,4 +1,4 @@
-// runner: tier full
+// runner: tier release
 // runner: limit 3600 s
 /**
  * A user's copy of any one released snippet works with today's other snippets: routes are served, and the embedded tests
@@ -12,8 +12,8 @@ import { isStable } from "../../../src/engine/config/interface/stable-names.ts";
 import { readLibraries } from "../../../tools/release/names/collect.ts";
 import { ROOT } from "../../e2e/harness/configuration.ts";
 import { releaseSource } from "../../parts/images.ts";
-import { COMPATIBLE_RELEASES, LAST_RELEASE } from "../../support/last-release.ts";
 import { testHaproxy } from "../../support/parts.ts";
+import { COMPATIBLE_RELEASES, LAST_RELEASE } from "../../support/releases.ts";
 import { needing } from "../../support/skip.ts";
 import { config, failures, loadText, toYaml } from "../../unit/adapters/validation/suite.ts";
 import { startBackend, workload } from "../harness/index.ts";
@@ -70,8 +70,8 @@ async function findFaults(copies: [string, string][]): Promise<string[]> {
 const add = (title: string, run: () => Promise<void>) => wanted.test(title) && test(title, run);
 const tried = new Set(Object.entries(today).map(([name, { template }]) => name + template));
 
-for (const { version, commit } of COMPATIBLE_RELEASES.toReversed()) {
-  const { haproxyConfig, templateSnippets } = readLibraries(await releaseSource(commit));
+for (const version of COMPATIBLE_RELEASES.toReversed()) {
+  const { haproxyConfig, templateSnippets } = readLibraries(await releaseSource(version));
   const copies = Object.entries(templateSnippets)
     .map(([name, { template }]) => [name, template])
     .filter(([name, template]) => isStable("snippet", name) && !tried.has(name + template));
@@ -83,7 +83,7 @@ for (const { version, commit } of COMPATIBLE_RELEASES.toReversed()) {
   }
 
   // Neighbors in a file belong together, and one could make up for a fault of the other.
-  const count = Math.ceil(copies.length / (version === LAST_RELEASE.version ? BATCH_SIZE / 2 : BATCH_SIZE));
+  const count = Math.ceil(copies.length / (version === LAST_RELEASE ? BATCH_SIZE / 2 : BATCH_SIZE));
   for (const batch of Map.groupBy(copies, (_, index) => index % count).values()) {
     add(
       `the embedded tests pass with these copies from ${version}: ${batch.map(([name]) => name).join(", ")}`,

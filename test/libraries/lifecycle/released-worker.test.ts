@@ -6,23 +6,23 @@ import { join } from "node:path";
 import * as assert from "uvu/assert";
 import { removeScratch, scratch } from "../../e2e/agent/harness.ts";
 import { ROOT } from "../../e2e/harness/configuration.ts";
-import { LAST_RELEASE } from "../../support/last-release.ts";
+import { LAST_RELEASE, RELEASES, type Version } from "../../support/releases.ts";
 import { client, native, opaque, site } from "../annotations/fixtures.ts";
 import { issue, Libraries, secret, startBackend, trafficSuite, workload } from "../harness/index.ts";
 import { serve } from "../harness/proxy.ts";
 import { basic } from "../routes/site.ts";
 
-function loadHarness(commit: string) {
+function loadHarness(version: Version) {
   const folder = scratch("release");
   process.once("exit", () => removeScratch(folder));
-  execFileSync("git", ["-C", ROOT, "archive", `--output=${folder}/all.tar`, commit]);
+  execFileSync("git", ["-C", ROOT, "archive", `--output=${folder}/all.tar`, RELEASES[version]]);
   execFileSync("tar", ["-xf", "all.tar"], { cwd: folder });
   symlinkSync(join(ROOT, "node_modules"), join(folder, "node_modules"));
   return import(`${folder}/test/libraries/harness/render.ts`);
 }
 const releases = {
-  "0.3.0": await loadHarness("812e85f8"),
-  [LAST_RELEASE.version]: await loadHarness(LAST_RELEASE.commit),
+  "0.3.0": await loadHarness("0.3.0"),
+  [LAST_RELEASE]: await loadHarness(LAST_RELEASE),
 };
 
 const objects = [

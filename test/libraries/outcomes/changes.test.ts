@@ -4,7 +4,7 @@
 import { once } from "node:events";
 import { get } from "node:http";
 import * as assert from "uvu/assert";
-import { importFrom, RELEASE_0_5 } from "../../support/last-release.ts";
+import { importFrom } from "../../support/last-release.ts";
 import { eventually } from "../../support/poll.ts";
 import { annotated } from "../../support/routes-server.ts";
 import { backendRef } from "../gateway/objects.ts";
@@ -156,7 +156,7 @@ podSuite("routes whose responses change", {}, (test) => {
   });
 
   test("a controller of 0.5.0 takes a pod's 404 for a success", async (pod) => {
-    const { RequestOutcomes } = await importFrom(RELEASE_0_5, "src/controller/servers/request-outcomes.ts");
+    const { RequestOutcomes } = await importFrom("0.5.0", "src/controller/servers/request-outcomes.ts");
     const requests = new RequestOutcomes(() => 0);
     const report = await pod.client.outcomes("");
     requests.add([report]);

@@ -3,7 +3,7 @@
 /** The record across changes of the configuration and the release, and at full size. */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import { importFrom, RELEASE_0_4 } from "../../support/last-release.ts";
+import { importFrom } from "../../support/last-release.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { withGatewayClass } from "../gateway/objects.ts";
@@ -13,7 +13,7 @@ import { serve } from "../harness/proxy.ts";
 import { basics, guardedRoute, openIngress, SHARED, SHOP, WILDCARD } from "./objects.ts";
 
 const test = needing(base, missingHaproxy("3.4"));
-const released = await importFrom(RELEASE_0_4, "test/libraries/gateway/objects.ts");
+const released = await importFrom("0.4.0", "test/libraries/gateway/objects.ts");
 const RECORD = "shared-hand-overs.map";
 const site = [...basics, sharedGateway(), openIngress("ann/shop"), handingOver(guardedRoute("ann/shop"))];
 /** Without its policy the route could not get the host, so only the record keeps it there. */

@@ -9,7 +9,7 @@ import { ingress, Libraries, trafficSuite } from "../harness/index.ts";
 import { caSecret, CLIENT, STRONG, WEAK_CLIENT } from "./certificates.ts";
 import { basics, openIngress, SHOP, WILDCARD } from "./objects.ts";
 
-const copyOf = await snippetsOf("76ca43f4");
+const copyOf = await snippetsOf("0.5.0");
 const COPIES = [
   ["ingress-certificates", "ingress-conflicts", "annotation-input-210-tls-settings"],
   ["ingress-publish-wildcards", "annotation-default-certificate", "status-patches-500-ingress"],

@@ -7,9 +7,10 @@
  */
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { importReleased, LAST_RELEASE } from "../../support/last-release.ts";
+import { importReleased } from "../../support/last-release.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { generator, sampleOf } from "../../support/random.ts";
+import { LAST_RELEASE } from "../../support/releases.ts";
 import { needing } from "../../support/skip.ts";
 import { haproxyVersions, isFullTier, testSeed } from "../../support/tier.ts";
 import { withGatewayClass } from "../gateway/objects.ts";
@@ -22,16 +23,7 @@ const seed = testSeed(1);
 const random = generator(seed);
 const wanted = process.env["HAPTIC_PAIRS"];
 
-/**
- * In 0.6.0, all clients of such a route share one limit, so a request that has just ended may still count against the next.
- * features/client-header.test.ts has the corrected result.
- */
-const sharesOneLimit = ({ placed }) =>
-  placed.some(({ name, form }) => name === "concurrent requests" && form.endsWith("policy")) &&
-  placed.some(({ name }) => name === "client address from a header");
-
-const placementsOf = (rows) =>
-  ["Ingress", "HTTPRoute"].flatMap((kind) => table.placementsOf(rows, kind)).filter((each) => !sharesOneLimit(each));
+const placementsOf = (rows) => ["Ingress", "HTTPRoute"].flatMap((kind) => table.placementsOf(rows, kind));
 const singles = table.features
   .flatMap((row) => placementsOf([row]))
   .filter(({ kind, placed }) => isFullTier || kind === "Ingress" || /^(policy|filter|rule)$/.test(placed[0].form));
@@ -41,7 +33,7 @@ const pairs = table
   .flatMap((pair) => sampleOf(random, placementsOf(pair), 1));
 
 for (const version of haproxyVersions) {
-  const test = needing(suite(`the features of ${LAST_RELEASE.version} on HAProxy ${version}`), missingHaproxy(version));
+  const test = needing(suite(`the features of ${LAST_RELEASE} on HAProxy ${version}`), missingHaproxy(version));
   const sites = table.sitesOf(version === haproxyVersions[0] ? [...singles, ...pairs] : singles);
   const baselines = [];
 

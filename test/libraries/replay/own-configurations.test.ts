@@ -2,15 +2,17 @@
 // runner: limit 1800 s
 /**
  * Configurations that users wrote for a release still pass the load gate, and give the same results today: the examples
- * of that release's manual, and copies of its snippets. CI takes them together, and the full tier also one by one.
+ * of that release's manual, and copies of its snippets. CI takes those of the last release together. The full tier
+ * adds each of them alone, and those of each older release together. The release tier also takes the older ones alone.
  */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { mergeAll } from "../../../src/engine/config/index.ts";
-import { COMPATIBLE_RELEASES, importFrom } from "../../support/last-release.ts";
+import { importFrom } from "../../support/last-release.ts";
 import { missingHaproxy } from "../../support/parts.ts";
+import { COMPATIBLE_RELEASES, LAST_RELEASE } from "../../support/releases.ts";
 import { needing } from "../../support/skip.ts";
-import { isFullTier } from "../../support/tier.ts";
+import { isFullTier, isReleaseTier } from "../../support/tier.ts";
 import { assertNoBreaks } from "./compare.ts";
 import { listCopies, listExamples } from "./own-configurations.ts";
 import { PRODUCT_FILES, recordSite, runLoadGate } from "./own-site.ts";
@@ -28,8 +30,10 @@ const GUARDS_OF_ALL_ROUTES = [DENIES_ALL, "ingress-route-900-badge", "annotation
 
 const hasOneOf = ({ templateSnippets }, names) => names.some((name) => name in templateSnippets);
 
-for (const release of COMPATIBLE_RELEASES) {
-  const released = await importFrom(release, ...Object.values(PRODUCT_FILES));
+for (const release of isFullTier ? COMPATIBLE_RELEASES : [LAST_RELEASE]) {
+  const hasFormerPaths = ["0.4.0", "0.5.0", "0.6.0"].includes(release);
+  const paths = hasFormerPaths ? Object.values(PRODUCT_FILES) : Object.keys(PRODUCT_FILES);
+  const released = await importFrom(release, ...paths);
   const configurations = [...(await listExamples(release)), ...(await listCopies(release))];
   const mergeWithout = (names) => mergeAll(configurations.flatMap(([, spec]) => (hasOneOf(spec, names) ? [] : spec)));
 
@@ -39,7 +43,7 @@ for (const release of COMPATIBLE_RELEASES) {
     return before;
   }
 
-  test(`${configurations.length} configurations for ${release.version} load together, and give the same results`, async () => {
+  test(`${configurations.length} configurations for ${release} load together, and give the same results`, async () => {
     assert.equal(await runLoadGate(today, mergeWithout(GUARDS_OF_ALL_ROUTES)), {});
     const before = await replay(mergeWithout([DENIES_ALL]));
     const seen = (name) => before.get(`Ingress, ${name}`);
@@ -52,9 +56,9 @@ for (const release of COMPATIBLE_RELEASES) {
     );
   });
 
-  if (isFullTier) {
+  if (isReleaseTier || (isFullTier && release === LAST_RELEASE)) {
     for (const [name, spec] of configurations) {
-      test(`${name} of ${release.version} loads as it did, and gives the same results`, async () => {
+      test(`${name} of ${release} loads as it did, and gives the same results`, async () => {
         const failures = await runLoadGate(today, spec);
         if (!hasOneOf(spec, GUARDS_OF_ALL_ROUTES)) assert.equal(failures, {});
         else assert.equal(Object.keys(failures), Object.keys(await runLoadGate(released, spec)));

@@ -5,14 +5,15 @@ import { parseAllDocuments } from "yaml";
 import { readLibraries } from "../../../tools/release/names/collect.ts";
 import { readPublic } from "../../../tools/release/names/public.ts";
 import { releaseSource } from "../../parts/images.ts";
+import type { Version } from "../../support/releases.ts";
 
 type Configuration = [name: string, spec: object];
 
 const today = readLibraries(resolve(import.meta.dirname, "../../.."));
 
 /** The examples of the manual that fill an extension point, as an object, a fragment or Helm values. */
-export async function listExamples({ commit }): Promise<Configuration[]> {
-  const root = await releaseSource(commit);
+export async function listExamples(version: Version): Promise<Configuration[]> {
+  const root = await releaseSource(version);
   return globSync("docs/{.,concepts,guides,recipes,reference}/*.md", { cwd: root })
     .toSorted()
     .flatMap((page) =>
@@ -27,8 +28,8 @@ export async function listExamples({ commit }): Promise<Configuration[]> {
 }
 
 /** Verbatim copies of the public snippets and of the header hooks, if today's differ. */
-export async function listCopies({ commit }): Promise<Configuration[]> {
-  const released = readLibraries(await releaseSource(commit)).templateSnippets;
+export async function listCopies(version: Version): Promise<Configuration[]> {
+  const released = readLibraries(await releaseSource(version)).templateSnippets;
   const hooks = ["annotation-policy-150-response-headers", "annotation-policy-600-request-headers"];
   return [...Object.keys(readPublic(today).snippets), ...hooks]
     .filter((name) => name in released && released[name].template !== today.templateSnippets[name].template)

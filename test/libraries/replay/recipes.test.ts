@@ -9,8 +9,9 @@ import { runSignIn } from "../../../src/sidecars/signin/index.ts";
 import { prepareCluster, readPages, serveRecipes } from "../../e2e/docs/recipe-site.ts";
 import { missingPrograms } from "../../parts/index.ts";
 import { missingXdsProtos } from "../../parts/xds-protos.ts";
-import { importReleased, LAST_RELEASE } from "../../support/last-release.ts";
+import { importReleased } from "../../support/last-release.ts";
 import { missingHaproxy } from "../../support/parts.ts";
+import { LAST_RELEASE } from "../../support/releases.ts";
 import { needing } from "../../support/skip.ts";
 import { isFullTier } from "../../support/tier.ts";
 import { withGatewayClass } from "../gateway/objects.ts";
@@ -21,7 +22,7 @@ const test = needing(base, missingHaproxy("3.4") ?? missingPrograms("kubectl") ?
 const recipes = await importReleased(
   ...["page", "sign-in", "stand-ins"].map((name) => `test/e2e/docs/recipe-${name}.ts`),
 );
-const released = await importReleased("test/libraries/gateway/objects.ts", "src/signin/index.ts");
+const released = await importReleased("test/libraries/gateway/objects.ts", "src/sidecars/signin/index.ts");
 const pages = readPages(recipes);
 
 /** Such a command counts the pods that HAProxy chose at random. */
@@ -63,7 +64,7 @@ async function record(cluster, product): Promise<Recording> {
   return recording;
 }
 
-test(`clients and pods get the same from the recipes of ${LAST_RELEASE.version} (${checks.length} commands)`, async () => {
+test(`clients and pods get the same from the recipes of ${LAST_RELEASE} (${checks.length} commands)`, async () => {
   const cluster = await prepareCluster(recipes, pages);
   const before = await record(cluster, released);
   const { headers, received } = before.get("jwt.md, command 3");

@@ -8,7 +8,7 @@ import { issue, startBackend, trafficSuite, workload } from "../harness/index.ts
 import { bearer, immutable, issuer, policy, uses } from "../policies/fixtures.ts";
 import { basic, BCRYPT, clientOf, httpRoute, site, withEdge } from "./site.ts";
 
-const [v2, v3, v4] = await Promise.all(["dc5e03d0", "812e85f8", "3e200a2e"].map(snippetsOf));
+const [v2, v3, v4] = await Promise.all([snippetsOf("0.2.0"), snippetsOf("0.3.0"), snippetsOf("0.4.0")]);
 
 const OFFICE = "127.0.1.9";
 const MONITOR = "127.0.1.10";

@@ -13,7 +13,7 @@ import { reasons, startBackend, trafficSuite, workload } from "../harness/index.
 import { bearer, issuer, JWKS_URL, policy, uses, withKeySet } from "../policies/fixtures.ts";
 import { clientOf, httpRoute, site, withEdge } from "./site.ts";
 
-const [v3, v4, v5] = await Promise.all(["812e85f8", "3e200a2e", "76ca43f4"].map(snippetsOf));
+const [v3, v4, v5] = await Promise.all([snippetsOf("0.3.0"), snippetsOf("0.4.0"), snippetsOf("0.5.0")]);
 const JWT = "route-guard-auth-300-jwt";
 const HEADERS = "annotation-policy-600-request-headers";
 

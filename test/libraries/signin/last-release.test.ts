@@ -9,9 +9,10 @@ import { join } from "node:path";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { missingPrograms, programPath } from "../../parts/programs.ts";
-import { importReleased, LAST_RELEASE } from "../../support/last-release.ts";
+import { importReleased } from "../../support/last-release.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { until } from "../../support/poll.ts";
+import { LAST_RELEASE } from "../../support/releases.ts";
 import { needing } from "../../support/skip.ts";
 import { podPort } from "../gateway/objects.ts";
 import { startBackend, workload } from "../harness/index.ts";
@@ -20,9 +21,9 @@ import { startPods } from "./pods.ts";
 import { signInSecret, startProvider } from "./provider.ts";
 
 const test = needing(base, missingHaproxy("3.4") ?? missingPrograms("valkey-server"));
-const released = await importReleased("test/libraries/routes/site.ts", "src/signin/index.ts");
+const released = await importReleased("test/libraries/routes/site.ts", "src/sidecars/signin/index.ts");
 const APP = "http://app.test/";
-const PODS = ["today's pod", `a pod of ${LAST_RELEASE.version}`];
+const PODS = ["today's pod", `a pod of ${LAST_RELEASE}`];
 /** The long name spreads the session over two cookies. */
 const USER = {
   name: "n".repeat(3000),

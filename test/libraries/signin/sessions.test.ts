@@ -11,6 +11,7 @@ import * as assert from "uvu/assert";
 import { missingPrograms, programPath } from "../../parts/programs.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { until } from "../../support/poll.ts";
+import { RELEASES } from "../../support/releases.ts";
 import { needing } from "../../support/skip.ts";
 import { gateway, listener, podPort } from "../gateway/objects.ts";
 import { reasons, startBackend, workload } from "../harness/index.ts";
@@ -21,7 +22,6 @@ import { signInSecret, startProvider } from "./provider.ts";
 
 const test = needing(base, missingHaproxy("3.4") ?? missingPrograms("valkey-server", "valkey-cli"));
 const ROOT = resolve(import.meta.dirname, "../../..");
-const RELEASE = "812e85f8";
 const APP = "http://app.test/";
 /** Pod 0 has no Valkey. */
 const SHARING = 1;
@@ -64,7 +64,7 @@ async function loadRelease() {
     ROOT,
     "archive",
     `--output=${folder}/all.tar`,
-    RELEASE,
+    RELEASES["0.3.0"],
     "src",
     "machines",
     "package.json",

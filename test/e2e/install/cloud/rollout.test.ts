@@ -22,7 +22,7 @@ const release = new Release();
 test.after(() => release.stop());
 
 /** The manual of 0.5.0 had values without a preStop sleep. */
-const RELEASE_0_5 = "76ca43f4";
+const WITHOUT_SLEEP = "0.5.0";
 const HAPROXY_PODS = "--selector=app.kubernetes.io/component=loadbalancer";
 /** Ports 80 and 443 of the release's Service and of the Gateway's. */
 const PORTS = 4;
@@ -64,7 +64,7 @@ async function startNode(): Promise<void> {
 }
 
 async function releasedValues(platform: string): Promise<string> {
-  const page = readFileSync(join(await releaseSource(RELEASE_0_5), "docs/guides/load-balancers.md"), "utf8");
+  const page = readFileSync(join(await releaseSource(WITHOUT_SLEEP), "docs/guides/load-balancers.md"), "utf8");
   const file = join(release.node.folder, `${platform}-values.yaml`);
   writeFileSync(file, parsePage("load-balancers", page).valuesFiles.get(`${platform}-values.yaml`));
   return file;

@@ -10,12 +10,11 @@ import { crdFiles } from "../../../conformance/cluster.ts";
 import { corazaAgent, missingCoraza } from "../../../parts/coraza.ts";
 import { buildRelease, programImage, servicesImage } from "../../../parts/images.ts";
 import { provideNode } from "../../../parts/real-node.ts";
-import { LAST_RELEASE } from "../../../support/last-release.ts";
+import { LAST_RELEASE } from "../../../support/releases.ts";
 import { needing } from "../../../support/skip.ts";
 import { chart, Release } from "../release.ts";
 import { Features, settles } from "./features.ts";
 
-const PREVIOUS = LAST_RELEASE.commit;
 const VALUES = `--values=${join(import.meta.dirname, "values.yaml")}`;
 /** The chart's default. The shorter one of the other tests is too little for a node with this many pods. */
 const QUIET_PERIOD = "--set=haproxy.drain.quietPeriod=5s";
@@ -122,7 +121,7 @@ async function inventory() {
 let before;
 
 test.before(async () => {
-  previous = await buildRelease(PREVIOUS);
+  previous = await buildRelease(LAST_RELEASE);
   const images = [
     previous,
     await servicesImage(),
@@ -144,8 +143,8 @@ test.after(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-test(`the older chart at ${PREVIOUS} installs, and serves requests with its optional features on`, async () => {
-  await release.upgrade({}, previous.chart, VALUES, QUIET_PERIOD, `--set-string=image.tag=${PREVIOUS}`);
+test(`the chart of ${LAST_RELEASE} installs, and serves requests with its optional features on`, async () => {
+  await release.upgrade({}, previous.chart, VALUES, QUIET_PERIOD, `--set-string=image.tag=${previous.tag}`);
   await settles("the policy is admitted", () => node.exec(["kubectl", "apply", "-f-"], JSON.stringify(POLICY)));
   await rolledOut();
   await features.assertWorking(RELEASED_FEATURES);

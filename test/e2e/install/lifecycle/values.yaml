@@ -1,5 +1,5 @@
-# Every optional feature of commit 812e85f8. Small CPU requests let a rollout fit a node with two cores, and long timeouts
-# keep the verdicts independent of the machine's load.
+# Every optional feature of the last release. Small CPU requests let a rollout fit a node with two cores, and long
+# timeouts keep the verdicts independent of the machine's load.
 controller:
   resources: {requests: {cpu: 80m}}
   templateLibraries:
