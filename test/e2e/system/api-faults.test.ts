@@ -1,16 +1,16 @@
 // runner: needs kubernetes, haproxy
 // runner: limit 1500 s
-// runner: seeds 4
+// runner: shares 4
 /**
  * Fails each watched kind on a real kube-apiserver, under traffic. CI runs a sample. `HAPTIC_CASES=REGEX` selects tests
- * by title. The full tier runs the cases as four jobs, which `HAPTIC_SCENARIOS` selects.
+ * by title.
  */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { QuarantineStore } from "../../../src/controller/index.ts";
 import { missingRealPlane } from "../../cluster/kube/real-plane.ts";
 import { needing } from "../../support/skip.ts";
-import { isFullTier, scenarioSeeds } from "../../support/tier.ts";
+import { isFullTier, isOwnShare } from "../../support/tier.ts";
 import { CONFIG } from "../harness/configuration.ts";
 import { awaitAnswers, type Expected, whileAnswering } from "./answers.ts";
 import { promtool } from "./api-faults/alerts.ts";
@@ -96,12 +96,11 @@ test("the installation serves and guards its routes, and publishes its addresses
 });
 
 let cases = 0;
-const jobOf = (index: number): number => Math.min(4, 1 + Math.floor(index / 32));
+const isSelected = (title: string): boolean => isOwnShare(cases++) && selection.test(title);
 
 /** Runs `work` under traffic, and then requires a full recovery. */
 function scenario(title: string, work: (name: string) => Promise<void>): void {
-  const job = jobOf(cases++);
-  if (!selection.test(title) || (isFullTier && !scenarioSeeds().includes(job))) return;
+  if (!isSelected(title)) return;
   test(title, async () => {
     assert.ok(isInstalled, "the installation has not started");
     await whileAnswering(cluster, steady(), async () => {
@@ -404,7 +403,7 @@ for (const [fault, edit] of Object.entries({
 }
 
 const UNINSTALL = "uninstalling Gateway API removes the Gateway's Service, even while its watch fails";
-if (selection.test(UNINSTALL)) {
+if (isSelected(UNINSTALL)) {
   test(UNINSTALL, () =>
     whileAnswering(cluster, { "ann.test/": "blue" }, async () => {
       await cluster.fail("gateways", 500);

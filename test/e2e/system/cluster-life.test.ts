@@ -1,6 +1,6 @@
 // runner: needs kubernetes, haproxy
 // runner: limit 1200 s
-// runner: seeds 6
+// runner: seeds 2
 /**
  * Ordinary trouble in the control plane of a real kube-apiserver, while teams edit their routes under traffic.
  * `HAPTIC_SCENARIOS=FIRST-LAST` selects seeds and runs them with every incident, and `HAPTIC_CASES=REGEX` selects incidents.
@@ -53,6 +53,7 @@ async function install(cluster: Installation, limitsNamespaces: boolean): Promis
 const test = needing(base, missingRealPlane());
 
 for (const seed of scenarioSeeds()) {
+  // A day's two seeds are consecutive, so each variant runs.
   const limitsNamespaces = seed % 2 === 0;
   const variant = limitsNamespaces ? "watchNamespaces" : "the default installation";
   test(`seed ${seed} with ${variant}: no request passes a guard, and none that is served fails`, async () => {

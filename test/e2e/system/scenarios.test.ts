@@ -1,5 +1,5 @@
 // runner: limit 1200 s
-// runner: seeds 30
+// runner: seeds 4
 /**
  * Seeded scenarios of the whole system. `HAPTIC_SCENARIOS=FIRST-LAST` selects seeds, and `HAPTIC_STEPS` replays a printed sequence.
  * See docs/development/testing.md.

@@ -1,6 +1,6 @@
 // runner: needs kubernetes, haproxy
 // runner: limit 900 s
-// runner: seeds 4
+// runner: seeds 2
 /**
  * Teams rename, split, merge and move their objects while a real kube-apiserver answers slowly. Every response must be
  * one that a state of the cluster gives. `HAPTIC_SCENARIOS=FIRST-LAST` selects seeds and runs their long form.
