@@ -55,7 +55,8 @@ const DIFFERENT = {
 };
 
 const folder = new Folder();
-const convert = (...args) => folder.haptic(["convert", "--haproxy", testHaproxy("3.4"), ...args]);
+const CONVERT = ["convert", "--haproxy", testHaproxy("3.4")];
+const convert = (...args) => folder.call([...CONVERT, ...args]);
 const LIBRARIES = ["nginx-ingress", "haproxytech", "haproxy-ingress"].flatMap((name) => ["--library", name]);
 let result;
 
@@ -164,7 +165,8 @@ ofRelease.before(async (context) => {
     "release.json": asList([{ ...EMPTY_CONFIG, spec: { templatingSettings: { extraContext } } }, ...ingresses]),
   });
   const flags = ["--library", "nginx-ingress", ...["a", "b", "nginx", "ngnix"].flatMap((name) => ["--class", name])];
-  Object.assign(context, JSON.parse((await convert("-f", "release.json", ...flags, "-o", "json")).out));
+  const { out } = await folder.haptic([...CONVERT, "-f", "release.json", ...flags, "-o", "json"]);
+  Object.assign(context, JSON.parse(out));
 });
 
 ofRelease(

@@ -47,10 +47,11 @@ const folder = new Folder().write({
   "empty.yaml": "",
 });
 test.after(() => folder.remove());
-const diff = (words, input) => folder.haptic(["diff", ...words.split(" ")], input);
+const diff = (words) => folder.call(["diff", ...words.split(" ")]);
+const diffAsChild = (words, input) => folder.haptic(["diff", ...words.split(" ")], input);
 
 test("a removed allow list fails the check, in files without an IngressClass", async () => {
-  const { code, out, err } = await diff("--requests --fail-on protection old.yaml open.yaml");
+  const { code, out, err } = await diffAsChild("--requests --fail-on protection old.yaml open.yaml");
   assert.match(
     out,
     /^To decide\n(.+\n)+\nLost protection\n {2}shop\.example\.com\/admin: 403 becomes 200; the allow list is gone\n/,
@@ -69,7 +70,7 @@ test("a plain diff assumes the class too", async () => {
 
 if (isFullTier) {
   test("reordered and reformatted files show nothing, also from standard input", async () => {
-    const { code, out } = await diff("--requests reformatted.yaml -", documents(shop, admin));
+    const { code, out } = await diffAsChild("--requests reformatted.yaml -", documents(shop, admin));
     assert.match(out, /^Compared 2 routes .*: 0 lost protection, 0 unverified, 0 changed, 2 unchanged\.\n$/);
     assert.equal(code, 0);
   });

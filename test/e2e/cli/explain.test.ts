@@ -29,7 +29,8 @@ import { Folder, root } from "./harness.ts";
 
 const test = needing(suite("haptic explain"), missingHaproxy("3.4"));
 const folder = new Folder();
-const haptic = (...args: string[]) => folder.haptic(["explain", "--haproxy", testHaproxy("3.4"), ...args]);
+const EXPLAIN = ["explain", "--haproxy", testHaproxy("3.4")];
+const haptic = (...args: string[]) => folder.call([...EXPLAIN, ...args]);
 const list = (...objects: object[]) => JSON.stringify({ apiVersion: "v1", kind: "List", items: objects.flat() });
 const NGINX = "nginx.ingress.kubernetes.io/";
 const annotated = (name: string, annotations: object) =>
@@ -492,7 +493,14 @@ test("without input files, explain reads the configuration and the objects from 
       const scope = kind === "CustomResourceDefinition" ? {} : { namespace: "default" };
       await kube.create({ apiVersion, resource, ...scope }, object);
     }
-    const { code, out, err } = await haptic("http://web.test/", "--kubeconfig", "kubeconfig", "-n", "default");
+    const { code, out, err } = await folder.haptic([
+      ...EXPLAIN,
+      "http://web.test/",
+      "--kubeconfig",
+      "kubeconfig",
+      "-n",
+      "default",
+    ]);
     assert.is(code, 0, err);
     assert.match(out, new RegExp(`forwarded to 127.0.0.1:${web.port}; the pod was not contacted`));
     assert.match(out, /Based on: +a render of the cluster.*\nNot checked: The deployed files: .* published none/);

@@ -12,6 +12,17 @@ export interface Ran {
   readonly err: string;
 }
 
+/** Collects what is written to the stream instead of printing it. */
+function capture(stream: NodeJS.WriteStream): { text(): string; stop(): void } {
+  const original = stream.write;
+  let text = "";
+  stream.write = (chunk: string | Uint8Array) => {
+    text += Buffer.from(chunk).toString();
+    return true;
+  };
+  return { text: () => text, stop: () => void (stream.write = original) };
+}
+
 export class Folder {
   readonly path = mkdtempSync(join(tmpdir(), "haptic-cli-"));
 
@@ -23,7 +34,28 @@ export class Folder {
     return this;
   }
 
-  /** `haptic ARGUMENTS` with this folder as the working directory. */
+  /**
+   * Like `haptic`, but in this process, which saves loading the sources and the libraries. Await one call before the
+   * next. It has no standard input. `diff`, `explain` and `test` read each `--values` path only once.
+   */
+  async call(args: readonly string[]): Promise<Ran> {
+    const { commands } = await import("../../../src/cli/program/commands.ts");
+    const { runProgram } = await import("../../../src/cli/program/program.ts");
+    const previousFolder = process.cwd();
+    process.chdir(this.path);
+    const out = capture(process.stdout);
+    const err = capture(process.stderr);
+    try {
+      const code = await runProgram(commands, args);
+      return { code, out: out.text(), err: err.text() };
+    } finally {
+      out.stop();
+      err.stop();
+      process.chdir(previousFolder);
+    }
+  }
+
+  /** `haptic ARGUMENTS` as a child process, with this folder as the working directory. */
   haptic(args: readonly string[], input = "", env: Readonly<Record<string, string>> = {}): Promise<Ran> {
     return new Promise((done, fail) => {
       const child = spawn(process.execPath, [join(root, "bin/haptic.mjs"), ...args], {

@@ -22,7 +22,7 @@ spec: {controller: haproxy-haptic.org/ingress}
 
 test("haptic render reports the file and line of a name or namespace that Kubernetes rejects", async () => {
   const folder = new Folder().write({ "app.yaml": MANIFESTS });
-  const { code, err } = await folder.haptic(["render", "--library", "default", "-f", "app.yaml"]);
+  const { code, err } = await folder.call(["render", "--library", "default", "-f", "app.yaml"]);
   folder.remove();
   assert.equal(code, 1);
   assert.match(err, /app\.yaml:4\b.*Kubernetes rejects this name\./);

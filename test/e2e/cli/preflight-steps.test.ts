@@ -131,7 +131,7 @@ const config = (version) => ({
 const folder = new Folder().write({ "release.json": JSON.stringify(config("9.0.0")) });
 test.after(() => folder.remove());
 const preflight = (...args) =>
-  folder.haptic(["preflight", "--rendered=release.json", `--haproxy=${testHaproxy("3.4")}`, ...args]);
+  folder.call(["preflight", "--rendered=release.json", `--haproxy=${testHaproxy("3.4")}`, ...args]);
 
 test("preflight prints the steps since the cluster's version that its objects and snippets select", async () => {
   const api = await startEmbeddedApi();

@@ -140,55 +140,46 @@ odd two
 
 test("`haptic render --snippet` prints only the output of the named template snippet", async () => {
   const args = ["render", "-f", "c.yaml", "--resources", "resources/apps.yaml", "--snippet", "apps"];
-  const { code, out } = await folder.haptic([...args, "--namespace", "shop"]);
+  const { code, out } = await folder.call([...args, "--namespace", "shop"]);
   assert.is(code, 0);
   assert.is(
     out,
     "backend shop_one from d\n    server s 127.0.0.1:80\nbackend shop_two from d\n    server s 127.0.0.1:80\n",
   );
-  const unknown = await folder.haptic(["render", "-f", "c.yaml", "--snippet", "app"]);
+  const unknown = await folder.call(["render", "-f", "c.yaml", "--snippet", "app"]);
   assert.is(unknown.code, 2);
   assert.match(unknown.err, "snippets: apps");
 });
 
 test("`haptic render --schema-dir` reports a template's misspelled field with its line and a hint", async () => {
   const args = ["--resources", "resources", "--schema-dir", "schemas"];
-  const { code, err } = await folder.haptic(["render", "-f", "misspelt.yaml", ...args]);
+  const { code, err } = await folder.call(["render", "-f", "misspelt.yaml", ...args]);
   assert.is(code, 1);
   assert.match(err, "resources.apps.Spec has no field hots");
   assert.match(err, /spec\.maps\["?hosts\.map"?\]\.template \(misspelt\.yaml:\d+\)/);
   assert.match(err, 'hint: did you mean "host"?');
-  const good = await folder.haptic(["render", "-f", "c.yaml", ...args]);
+  const good = await folder.call(["render", "-f", "c.yaml", ...args]);
   assert.is(good.code, 0, good.err);
-  assert.is((await folder.haptic(["render", "-f", "c.yaml", "--schema-dir", "nowhere"])).code, 1);
+  assert.is((await folder.call(["render", "-f", "c.yaml", "--schema-dir", "nowhere"])).code, 1);
 });
 
 test("`haptic render --output-dir` writes every file, with private keys readable only by the owner", async () => {
   const example = join(root, "examples/ingress");
   const args = ["render", "-f", join(example, "config.yaml"), "--resources", join(example, "demo.yaml")];
-  const { code, out } = await folder.haptic([...args, "--output-dir", "out"]);
+  const { code, out } = await folder.call([...args, "--output-dir", "out"]);
   assert.is(code, 0);
   assert.is(out, "");
   const written = new Set(readdirSync(join(folder.path, "out"), { recursive: true }).map(String));
   for (const name of ["haproxy.cfg", "maps/path-exact.map", "certs/default.pem"]) assert.ok(written.has(name), name);
   assert.is(statSync(join(folder.path, "out/certs/default.pem")).mode & 0o777, 0o600);
-  const printed = await folder.haptic(args);
+  const printed = await folder.call(args);
   assert.not.match(printed.out, "PRIVATE KEY");
   assert.match(printed.out, "==> certs/default.pem <==");
   assert.ok(printed.out.includes(readFileSync(join(folder.path, "out/haproxy.cfg"), "utf8")));
 });
 
 test("the JSON output of `haptic render` has the rendered files, notes, Events and template timings", async () => {
-  const { out } = await folder.haptic([
-    "render",
-    "-f",
-    "c.yaml",
-    "--resources",
-    "resources",
-    "-o",
-    "json",
-    "--profile",
-  ]);
+  const { out } = await folder.call(["render", "-f", "c.yaml", "--resources", "resources", "-o", "json", "--profile"]);
   const report = JSON.parse(out) as {
     ok: boolean;
     files: { path: string; kind: string; size: number; text: string }[];
@@ -216,7 +207,7 @@ test("the JSON output of `haptic render` has the rendered files, notes, Events a
 });
 
 test("`haptic render` prints timings with --profile, and each template's start and end with --trace", async () => {
-  const { err } = await folder.haptic(["render", "-f", "c.yaml", "--resources", "resources", "--profile", "--trace"]);
+  const { err } = await folder.call(["render", "-f", "c.yaml", "--resources", "resources", "--profile", "--trace"]);
   assert.match(err, /count +total ms +self ms +max ms {2}template\n/);
   assert.match(err, / 2 +[\d.]+ +[\d.]+ +[\d.]+ {2}apps\n/);
   assert.match(err, /Rendering: apps\nCompleted: apps \([\d.]+ms\)\n/);
@@ -241,12 +232,12 @@ test("`haptic render` reports configuration errors with file and line", async ()
     ["empty.yaml", /^empty\.yaml: no HAProxyTemplateConfig found; .*--library default/],
     ["none.yaml", /none\.yaml.*cannot be read/],
   ] as const) {
-    const { code, out, err } = await folder.haptic(["render", "-f", file]);
+    const { code, out, err } = await folder.call(["render", "-f", file]);
     assert.is(code, 1, file);
     assert.is(out, "");
     assert.match(err, message);
   }
-  const { out } = await folder.haptic(["render", "-f", "wrong.yaml", "-o", "json"]);
+  const { out } = await folder.call(["render", "-f", "wrong.yaml", "-o", "json"]);
   const { problems } = JSON.parse(out) as { problems: { file: string; fileLine: number; code: string }[] };
   assert.equal(
     problems.map(({ file, fileLine, code }) => [file, fileLine, code]),
@@ -255,13 +246,13 @@ test("`haptic render` reports configuration errors with file and line", async ()
 });
 
 test("haptic render exits with 2 for invalid command-line arguments", async () => {
-  assert.is((await folder.haptic(["render"])).code, 2);
-  assert.is((await folder.haptic(["render", "-f", "c.yaml", "--chekc"])).code, 2);
-  assert.is((await folder.haptic(["rendr"])).code, 2);
+  assert.is((await folder.call(["render"])).code, 2);
+  assert.is((await folder.call(["render", "-f", "c.yaml", "--chekc"])).code, 2);
+  assert.is((await folder.call(["rendr"])).code, 2);
 });
 
 checked("--check validates the output with HAProxy", async () => {
-  const good = await folder.haptic([
+  const good = await folder.call([
     "render",
     "-f",
     "c.yaml",
@@ -272,7 +263,7 @@ checked("--check validates the output with HAProxy", async () => {
   ]);
   assert.match(good.err, "HAProxy accepted the configuration");
   assert.is(good.code, 0, good.err);
-  const bad = await folder.haptic([
+  const bad = await folder.call([
     "render",
     "-f",
     "refused.yaml",
@@ -296,7 +287,7 @@ test("haptic render --check fails if HAProxy is missing and cannot be downloaded
 
 test("`haptic render --explain-lines` labels output lines with the template and Kubernetes object that produced them", async () => {
   const run = (more: readonly string[]): ReturnType<Folder["haptic"]> =>
-    folder.haptic(["render", "-f", "c.yaml", "--resources", "resources", ...more]);
+    folder.call(["render", "-f", "c.yaml", "--resources", "resources", ...more]);
   const { code, out, err } = await run(["--explain-lines"]);
   assert.is(code, 0, err);
   const line = (text: string): string => out.split("\n").find((each) => each.endsWith(`| ${text}`)) ?? "";

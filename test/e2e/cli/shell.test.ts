@@ -35,20 +35,21 @@ test("the CLI exits with 1 and a one-line error if it writes its output to a ful
   assert.match(stderr, /^haptic: cannot write to standard output: ENOSPC.*\n$/);
 });
 
-test("haptic render -o json reports an unwritable output file or a missing HAProxy binary as JSON", () => {
+test("haptic render -o json reports an unwritable output file or a missing HAProxy binary as JSON", async () => {
   for (const [flags, message] of [
     ["--output-dir blocked", "haproxy.cfg"],
     ["--check --haproxy ./absent", "absent"],
   ]) {
-    const { status, stdout, stderr } = bash(`haptic render -f c.yaml -o json ${flags}`);
-    assert.is(status, 1);
-    assert.match(JSON.parse(stdout).problems[0].message, message);
-    assert.not.match(stderr, "    at ");
+    const { code, out, err } = await folder.call(`render -f c.yaml -o json ${flags}`.split(" "));
+    assert.is(code, 1);
+    assert.match(JSON.parse(out).problems[0].message, message);
+    assert.not.match(err, "    at ");
   }
 });
 
-test("haptic render --output-dir lists leftover files in the directory that it did not write", () => {
-  assert.match(bash("haptic render -f c.yaml --output-dir out").stderr, "did not write: certs/old.pem\n");
+test("haptic render --output-dir lists leftover files in the directory that it did not write", async () => {
+  const { err } = await folder.call(["render", "-f", "c.yaml", "--output-dir", "out"]);
+  assert.match(err, "did not write: certs/old.pem\n");
 });
 
 test("bash completes commands, flags and choices, and leaves file names to the shell", () => {

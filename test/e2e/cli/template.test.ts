@@ -22,15 +22,15 @@ const folder = new Folder().write({
 test.after(() => folder.remove());
 
 test("`haptic template -e` prints the expression's value followed by a newline", async () => {
-  assert.equal(await folder.haptic(["template", "-e", "1 + 2 * 3"]), { code: 0, out: "7\n", err: "" });
-  const { out } = await folder.haptic(["template", "-e", '"hello " + name | toUpper()', "--values", "values.yaml"]);
+  assert.equal(await folder.call(["template", "-e", "1 + 2 * 3"]), { code: 0, out: "7\n", err: "" });
+  const { out } = await folder.call(["template", "-e", '"hello " + name | toUpper()', "--values", "values.yaml"]);
   assert.is(out, "HELLO WORLD\n");
 });
 
 test("if two --values files set the same variable, `haptic template` uses the value from the last file", async () => {
-  const { out } = await folder.haptic(["template", "-e", "name", "--values", "values.yaml", "--values", "more.json"]);
+  const { out } = await folder.call(["template", "-e", "name", "--values", "values.yaml", "--values", "more.json"]);
   assert.is(out, "you\n");
-  const hostile = await folder.haptic(["template", "-e", "constructor"]);
+  const hostile = await folder.call(["template", "-e", "constructor"]);
   assert.is(hostile.code, 1);
   assert.match(hostile.err, "undefined: constructor");
 });
@@ -38,24 +38,19 @@ test("if two --values files set the same variable, `haptic template` uses the va
 test("`haptic template --schema-dir` rejects a template that misspells a custom resource's field, and suggests the right name", async () => {
   const crd = join(import.meta.dirname, "../../../examples/custom-resource/crd.yaml");
   const flags = ["--values", "routes.yaml", "--schema-dir", crd];
-  const well = await folder.haptic([
-    "template",
-    "-e",
-    "route.Spec.Host + all[1].spec.host + route.spec.path",
-    ...flags,
-  ]);
+  const well = await folder.call(["template", "-e", "route.Spec.Host + all[1].spec.host + route.spec.path", ...flags]);
   assert.equal(well, { code: 0, out: "a.examplea.example\n", err: "" });
   for (const expression of ["route.spec.hots", "all[0].spec.hots"]) {
-    const { code, err } = await folder.haptic(["template", "-e", expression, ...flags]);
+    const { code, err } = await folder.call(["template", "-e", expression, ...flags]);
     assert.is(code, 1);
     assert.match(err, /has no field hots\n[^]*did you mean "host"\?/);
   }
-  assert.is((await folder.haptic(["template", "-e", "route.spec.hots", "--values", "routes.yaml"])).out, "\n");
+  assert.is((await folder.call(["template", "-e", "route.spec.hots", "--values", "routes.yaml"])).out, "\n");
 });
 
 test("`haptic template` lets a template include and import the other files on the command line", async () => {
   const files = ["t/main.tmpl", "t/lib.tmpl", "t/part-a.tmpl"].flatMap((name) => ["-f", name]);
-  const { code, out, err } = await folder.haptic(["template", ...files, "--values", "values.yaml"]);
+  const { code, out, err } = await folder.call(["template", ...files, "--values", "values.yaml"]);
   assert.is(err, "");
   assert.is(out, "a.example:80\nb.example:443\npart of world\n");
   assert.is(code, 0);
@@ -67,7 +62,7 @@ test("`haptic template` renders a template read from standard input", async () =
 });
 
 test("every template error is reported with file, line, column and caret, and the exit code is 1", async () => {
-  const { code, out, err } = await folder.haptic(["template", "-f", "bad.tmpl", "--values", "values.yaml"]);
+  const { code, out, err } = await folder.call(["template", "-f", "bad.tmpl", "--values", "values.yaml"]);
   assert.is(code, 1);
   assert.is(out, "");
   assert.match(err, "bad.tmpl:3:");
@@ -75,7 +70,7 @@ test("every template error is reported with file, line, column and caret, and th
 });
 
 test("`haptic template` includes the file and line in errors printed as JSON", async () => {
-  const { code, out } = await folder.haptic(["template", "-f", "fails.tmpl", "--values", "values.yaml", "-o", "json"]);
+  const { code, out } = await folder.call(["template", "-f", "fails.tmpl", "--values", "values.yaml", "-o", "json"]);
   assert.is(code, 1);
   const { ok, problems } = JSON.parse(out) as { ok: boolean; problems: Record<string, unknown>[] };
   assert.is(ok, false);
@@ -88,34 +83,34 @@ test("`haptic template` includes the file and line in errors printed as JSON", a
 });
 
 test("`haptic template --check` reports compile errors without running the template", async () => {
-  assert.equal(await folder.haptic(["template", "-f", "fails.tmpl", "--values", "values.yaml", "--check"]), {
+  assert.equal(await folder.call(["template", "-f", "fails.tmpl", "--values", "values.yaml", "--check"]), {
     code: 0,
     out: "",
     err: "",
   });
-  assert.is((await folder.haptic(["template", "-f", "bad.tmpl", "--check"])).code, 1);
+  assert.is((await folder.call(["template", "-f", "bad.tmpl", "--check"])).code, 1);
 });
 
 test("`haptic template --emit` prints the JavaScript that the template compiles to", async () => {
-  const { code, out } = await folder.haptic(["template", "-e", "1 + 1", "--emit"]);
+  const { code, out } = await folder.call(["template", "-e", "1 + 1", "--emit"]);
   assert.is(code, 0);
   assert.match(out, "// root:expression\n");
   assert.match(out, "function*");
 });
 
 test("`haptic template` reports an invalid --values file with file name and line", async () => {
-  const broken = await folder.haptic(["template", "-e", "1", "--values", "broken.yaml"]);
+  const broken = await folder.call(["template", "-e", "1", "--values", "broken.yaml"]);
   assert.is(broken.code, 1);
   assert.match(broken.err, /^broken\.yaml:1: YAML: /);
   assert.match(
-    (await folder.haptic(["template", "-e", "1", "--values", "list.yaml"])).err,
+    (await folder.call(["template", "-e", "1", "--values", "list.yaml"])).err,
     "list.yaml:1: expected a map",
   );
   assert.match(
-    (await folder.haptic(["template", "-e", "1", "--values", "names.yaml"])).err,
+    (await folder.call(["template", "-e", "1", "--values", "names.yaml"])).err,
     'the key "a-b" is not a valid',
   );
-  const missing = await folder.haptic(["template", "-e", "1", "--values", "none.yaml"]);
+  const missing = await folder.call(["template", "-e", "1", "--values", "none.yaml"]);
   assert.is(missing.code, 1);
   assert.match(missing.err, /^none\.yaml: cannot be read: /);
 });
@@ -127,7 +122,7 @@ test("`haptic template` exits with 2 and names the flag if an argument is invali
     [["-e", "1", "-o", "xml"], "-o"],
     [["-e", "1", "--vaules", "x"], "--vaules"],
   ] as const) {
-    const { code, err } = await folder.haptic(["template", ...args]);
+    const { code, err } = await folder.call(["template", ...args]);
     assert.is(code, 2, args.join(" "));
     assert.match(err, message);
     assert.match(err, "HAPTIC_E_USAGE");
@@ -135,7 +130,7 @@ test("`haptic template` exits with 2 and names the flag if an argument is invali
 });
 
 test("the help of `haptic template` lists every flag", async () => {
-  const { code, out } = await folder.haptic(["help", "template"]);
+  const { code, out } = await folder.call(["help", "template"]);
   assert.is(code, 0);
   for (const flag of ["-e", "-f", "--values", "--check", "--emit", "-o"]) assert.match(out, flag);
 });
