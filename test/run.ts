@@ -7,19 +7,23 @@ import { HaproxyNotFoundError } from "../src/common/errors.ts";
 import { cacheFolder } from "../src/adapters/haproxy/binary/locate.ts";
 import { Dependencies } from "./support/runner/affected.ts";
 import { listChanged, watchFiles } from "./support/runner/changes.ts";
-import { type TestFile, type Tier, TIERS } from "./support/runner/directives.ts";
-import { estimateSeconds, readDurations, updateDurations } from "./support/runner/durations.ts";
+import { includesTier, type TestFile, type Tier, TIERS } from "./support/runner/directives.ts";
+import { estimateSeconds, findLimitMs, readDurations, updateDurations } from "./support/runner/durations.ts";
 import { Executor, type JobResult } from "./support/runner/execute.ts";
-import { type Job, toJobs } from "./support/runner/jobs.ts";
+import { addFailedSeed, readFailedSeeds } from "./support/runner/failed-seeds.ts";
+import { type Job, type Seeds, toJobs } from "./support/runner/jobs.ts";
 import { failMissingParts, PRIVILEGES } from "./support/runner/missing-parts.ts";
 import { printResult, printRows, printSummary } from "./support/runner/output.ts";
 import { RunRecord } from "./support/runner/record.ts";
+import { describeRepeat } from "./support/runner/repeat.ts";
 import { inStartOrder, parseShard, selectShard, type Shard } from "./support/runner/schedule.ts";
-import { selectFiles } from "./support/runner/select.ts";
+import { omitRunInCi, selectFiles } from "./support/runner/select.ts";
 import { killAll } from "./support/runner/test-process.ts";
 
 interface Options {
   readonly tier: Tier;
+  readonly installation?: boolean;
+  readonly afterCi?: boolean;
   readonly changed?: boolean;
   readonly since?: string;
   readonly watch?: boolean;
@@ -32,6 +36,14 @@ interface Options {
   readonly json?: string;
   readonly strict?: boolean;
   readonly allowMissing?: readonly string[];
+}
+
+/** What the jobs of one run have in common. */
+interface Run extends Options {
+  /** `HAPTIC_SEED`. Without one, the tests use fixed seeds. */
+  readonly seed: string | undefined;
+  readonly seeds: Seeds;
+  readonly record: RunRecord | undefined;
 }
 
 const root = resolve(import.meta.dirname, "..");
@@ -50,25 +62,21 @@ async function runInParallel(
   jobs: readonly Job[],
   workers: number,
   env: NodeJS.ProcessEnv,
-  report: (result: JobResult) => void,
+  report: (job: Job, result: JobResult) => void,
 ): Promise<void> {
   const queue = jobs.values();
   const work = async (): Promise<void> => {
     const executor = new Executor(env);
-    for (const job of queue) report(await executor.run(job));
+    for (const job of queue) report(job, await executor.run(job));
     await executor.close();
   };
   await Promise.all(Array.from({ length: workers }, work));
 }
 
 /** Installs the parts that the jobs need, and runs them in this order. */
-async function runJobs(
-  jobs: readonly Job[],
-  { tier, jobs: count, allowMissing = [] }: Options,
-  seed: string | undefined,
-  record: RunRecord | undefined,
-): Promise<JobResult[]> {
-  const needed = new Set(jobs.flatMap((job) => [...job.needs, ...(tier === "full" ? job.fullNeeds : [])]));
+async function runJobs(jobs: readonly Job[], run: Run): Promise<JobResult[]> {
+  const { tier, seed, record, jobs: count, allowMissing = [] } = run;
+  const needed = new Set(jobs.flatMap((job) => [...job.needs, ...(includesTier(tier, "full") ? job.fullNeeds : [])]));
   if (allowMissing.some((name) => /^haproxy/i.test(name))) needed.delete("haproxy");
   if (needed.size > 0) await (await import("./support/runner/provide.ts")).provideParts(needed, tier);
 
@@ -81,29 +89,30 @@ async function runJobs(
     NODE_COMPILE_CACHE: process.env["NODE_COMPILE_CACHE"] ?? join(cacheFolder(process.env), "compile-cache"),
   };
   const results: JobResult[] = [];
-  const report = (result: JobResult): void => {
+  const report = (job: Job, result: JobResult): void => {
     results.push(result);
     record?.add(result);
-    printResult(result);
+    printResult(result, describeRepeat(job, tier, seed));
+    if (result.failed > 0 && job.seed !== undefined && job.file.startsWith("test/")) {
+      addFailedSeed(job.file, job.seed);
+      console.log(`  seed ${job.seed} is now in test/failed-seeds.json; commit that with the fix`);
+    }
   };
   const { parallel = [], alone = [] } = Object.groupBy(jobs, (job) => (job.alone ? "alone" : "parallel"));
-  // Most files spend part of their time waiting for servers. The full tier also measures, so it keeps a core for each.
-  await runInParallel(parallel, count ?? Math.ceil(availableParallelism() * (tier === "full" ? 1 : 1.5)), env, report);
+  // Most files spend part of their time waiting for servers.
+  await runInParallel(parallel, count ?? Math.ceil(availableParallelism() * 1.5), env, report);
   await runInParallel(alone, 1, env, report);
   return results;
 }
 
 /** Runs the jobs, or reuses their recorded results, and prints the summary. Returns whether all passed. */
-async function runTests(jobs: readonly Job[], options: Options): Promise<boolean> {
-  const { tier, json, strict, allowMissing = [] } = options;
+async function runTests(jobs: readonly Job[], run: Run): Promise<boolean> {
+  const { tier, seed, record, json, strict, allowMissing = [] } = run;
   const allowed = strict ? allowMissing : [...PRIVILEGES, ...allowMissing];
   const required = strict || tier === "ci" ? /./ : /^needs HAProxy/;
   const checkParts = (result: JobResult): JobResult => failMissingParts(result, required, allowed);
 
-  const dailySeed = tier === "full" ? String(Math.floor(Date.now() / 86_400_000)) : undefined;
-  const record = options.resume ? new RunRecord(root, tier, dailySeed) : undefined;
-  const seed = record?.seed ?? process.env["HAPTIC_SEED"] ?? dailySeed;
-  if (tier === "full") console.log(`HAPTIC_SEED=${seed}`);
+  if (includesTier(tier, "full")) console.log(`HAPTIC_SEED=${seed}`);
   const current = record?.findCurrent(jobs, new Dependencies(root, pathsOf(withAllFiles(jobs)))) ?? [];
   // A job that skipped all its tests costs nothing to try again, and its part may be there by now.
   const reused = current.filter((result) => result.passed > 0 && checkParts(result).failed === 0);
@@ -113,21 +122,42 @@ async function runTests(jobs: readonly Job[], options: Options): Promise<boolean
 
   const done = new Set(reused.map(({ name }) => name));
   const pending = jobs.filter(({ name }) => !done.has(name));
-  const results = [...reused, ...(await runJobs(pending, options, seed, record))];
-  if (options.updateDurations) {
-    const existing = selectFiles(import.meta.dirname, []).flatMap((test) => toJobs(test, tier));
-    updateDurations(tier, results, new Set(existing.map(({ name }) => name)));
+  const results = [...reused, ...(await runJobs(pending, run))];
+  if (run.updateDurations) {
+    const existing = selectFiles(import.meta.dirname, []).flatMap((test) => toJobs(test, tier, run.seeds));
+    updateDurations(tier, results, existing);
   }
   const rows = results.flatMap((result) => result.rows);
   if (rows.length > 0) printRows(rows);
   if (json !== undefined) writeFileSync(json, `${JSON.stringify(rows, null, 2)}\n`);
-  return printSummary(results.map(checkParts), reused);
+  const repeatOf = (name: string): string =>
+    describeRepeat(
+      jobs.find((job) => job.name === name)!,
+      tier,
+      seed,
+    );
+  return printSummary(results.map(checkParts), reused, repeatOf);
 }
 
-/**
- * Runs or lists the selected files of the tier; a file that is named runs whatever its tier. With `changed`, it takes only
- * those that these files may affect.
- */
+function startRun(options: Options): Run {
+  const { tier, resume, list } = options;
+  const today = includesTier(tier, "full") ? String(Math.floor(Date.now() / 86_400_000)) : undefined;
+  const record = resume && !list ? new RunRecord(root, tier, today) : undefined;
+  const seed = record?.seed ?? process.env["HAPTIC_SEED"] ?? today;
+  return { ...options, seed, record, seeds: { daily: Number(seed), failed: readFailedSeeds() } };
+}
+
+/** The files that belong to this command. A file that is named runs whatever its tier. */
+function selectForCommand(tests: readonly TestFile[], selectors: readonly string[], options: Options) {
+  const named = new Set(selectors.map((selector) => resolve(selector)));
+  return Object.groupBy(tests, ({ file, tier, isInstallation }) => {
+    if (named.has(resolve(file))) return "taken";
+    if (!includesTier(options.tier, tier)) return "higher";
+    return isInstallation === (options.installation ?? false) ? "taken" : "other";
+  });
+}
+
+/** Runs or lists the selected files. With `changed`, it takes only those that these files may affect. */
 async function runSelection(selectors: string[], options: Options, changed?: readonly string[]): Promise<boolean> {
   let tests = selectFiles(import.meta.dirname, selectors);
   if (changed !== undefined) {
@@ -136,32 +166,38 @@ async function runSelection(selectors: string[], options: Options, changed?: rea
     tests = tests.filter(({ file }) => affected.has(resolve(file)));
     console.log(`changed files: ${changed.length}; affected test files: ${tests.length} of ${paths.length}`);
   }
-  const named = new Set(selectors.map((selector) => resolve(selector)));
-  const { taken = [], higher = [] } = Object.groupBy(tests, (test) =>
-    named.has(resolve(test.file)) || TIERS.indexOf(test.tier) <= TIERS.indexOf(options.tier) ? "taken" : "higher",
-  );
-  if (higher.length > 0) {
-    const message = `${higher.length} of ${tests.length} files are in a higher tier than ${options.tier}; --tier selects it`;
-    if (taken.length === 0 && changed === undefined) throw new Error(message);
-    if (!options.list) console.log(message);
-  }
-  if (taken.length === 0) return true;
   const { tier, shard, limit } = options;
+  if (options.afterCi) tests = omitRunInCi(import.meta.dirname, tests);
+  const { taken = [], higher = [], other = [] } = selectForCommand(tests, selectors, options);
+  const reasons = [
+    [higher.length, `are in a higher tier than ${tier}; --tier selects it`],
+    [other.length, `belong to npm run ${options.installation ? "test:full" : "test:install"}`],
+  ] as const;
+  const leftOut = reasons.flatMap(([count, reason]) =>
+    count > 0 ? `${count} of ${tests.length} files ${reason}` : [],
+  );
+  if (taken.length === 0 && changed === undefined) throw new Error(leftOut.join("\n") || "CI has run all these files");
+  if (!options.list) for (const line of leftOut) console.log(line);
+  if (taken.length === 0) return true;
+
+  const run = startRun(options);
   const durations = readDurations();
   const estimate = (job: Job): number => estimateSeconds(durations, tier, job);
-  const all = taken.flatMap((test) => toJobs(test, tier));
+  const all = taken.flatMap((test) => toJobs(test, tier, run.seeds));
   const jobs = shard === undefined ? all : selectShard(all, shard, estimate);
   if (jobs.length === 0) throw new Error(`this shard is empty; use at most ${all.length} shards for these files`);
   if (options.list) {
     for (const job of jobs) console.log([job.tier.padEnd(4), job.name, ...new Set(job.needs)].join(" "));
     return true;
   }
-  const ordered = inStartOrder(jobs, estimate);
-  return runTests(limit === undefined ? ordered : ordered.map((job) => ({ ...job, limitMs: limit * 1_000 })), options);
+  const limitOf = (job: Job): number => (limit === undefined ? findLimitMs(durations, tier, job) : limit * 1_000);
+  const ordered = inStartOrder(jobs, estimate).map((job) => ({ ...job, limitMs: limitOf(job) }));
+  return runTests(ordered, run);
 }
 
 async function main(selectors: string[], options: Options): Promise<void> {
   if (options.resume && process.env["CI"]) throw new Error("CI always runs every test; remove --resume, or unset CI");
+  if (!/^\d{1,9}$/.test(process.env["HAPTIC_SEED"] ?? "0")) throw new Error("HAPTIC_SEED must be a whole number");
   const waitForSave = options.watch ? watchFiles(root) : undefined;
   const onlyChanged = options.changed || options.since !== undefined || (options.watch && selectors.length === 0);
   const changed = onlyChanged ? listChanged(root, options.since ?? "HEAD") : undefined;
@@ -183,6 +219,8 @@ for (const signal of ["SIGINT", "SIGTERM"] as const) {
 await new Command("npm test --")
   .argument("[selector...]", "a test file, a folder, or an area: any folder or file name under test/")
   .addOption(new Option("--tier <tier>", "each tier includes the previous one").choices(TIERS).default("fast"))
+  .option("--installation", "run the tests of real nodes, installation and conformance instead of the others")
+  .option("--after-ci", "leave out the files that the ci tier runs in the same way")
   .option("--changed", "run only the files that uncommitted changes may affect")
   .option("--since <revision>", "like --changed, for everything since the branch left this revision")
   .option("--watch", "run the affected files again whenever a file is saved")

@@ -1,5 +1,12 @@
-/** How much slower than usual this machine is. The runner's `--time-factor` sets it. */
-export const timeFactor: number = Number(process.env["HAPTIC_TIME_FACTOR"] || 1);
+const setting = process.env["HAPTIC_TIME_FACTOR"] || "1";
+
+/** How much slower than usual this machine is. */
+export const timeFactor: number = Number(setting);
+
+// Node's timers overflow at 25 days.
+if (!(timeFactor >= 1 && timeFactor <= 100)) {
+  throw new Error(`HAPTIC_TIME_FACTOR is "${setting}". Set it to a number from 1 to 100, such as 2.5.`);
+}
 
 /**
  * A timeout that only keeps a failing test from waiting for ever. Do not scale a deadline that the product promises, or

@@ -1,9 +1,10 @@
 /**
  * Finds the test files that a change may affect. A source file depends on every file or folder that one of its string
- * literals names. That covers imports, spawned scripts and data such as the chart.
+ * literals names. That covers imports, spawned scripts and data such as the chart. Markdown pages have a narrower rule.
  */
 import { readFileSync, statSync } from "node:fs";
-import { dirname, resolve } from "node:path";
+import { dirname, relative, resolve } from "node:path";
+import { isPage, readsPage } from "./pages.ts";
 
 const MODULE = /\.(ts|m?js)$/;
 /** The comment for a source file that packs, copies or scans the repository. */
@@ -18,10 +19,12 @@ const GLOBAL_INPUTS = ["package.json", "package-lock.json", "test/run.ts", "test
 
 const isWithin = (path: string, folder: string): boolean => `${path}/`.startsWith(`${folder}/`);
 
+const readSource = (file: string): string =>
+  MODULE.test(file) && statSync(file, { throwIfNoEntry: false })?.isFile() ? readFileSync(file, "utf8") : "";
+
 /** The existing files and folders that a source file names, relative to itself or to the repository. */
 function readDependencies(file: string, root: string): string[] {
-  if (!MODULE.test(file) || !statSync(file, { throwIfNoEntry: false })?.isFile()) return [];
-  const source = readFileSync(file, "utf8");
+  const source = readSource(file);
   const literals = source.replaceAll(TYPE_IMPORT, "").match(LITERALS) ?? [];
   const paths = literals
     .flatMap((literal) => [literal.replaceAll('", "', "/"), ...literal.split('", "')])
@@ -66,9 +69,10 @@ export class Dependencies {
 
   /** The tests that depend on one of the `changed` files, directly or not. */
   findAffected(changed: readonly string[]): ReadonlySet<string> {
-    const containsChange = (path: string): boolean => changed.some((file) => isWithin(file, path));
+    const { pages = [], others = [] } = Object.groupBy(changed, (file) => (this.#isPage(file) ? "pages" : "others"));
+    const containsChange = (path: string): boolean => others.some((file) => isWithin(file, path));
     if (GLOBAL_INPUTS.some((path) => containsChange(resolve(this.#root, path)))) return this.#tests;
-    const affected = new Set(this.#dependents.keys().filter(containsChange));
+    const affected = new Set([...this.#dependents.keys().filter(containsChange), ...this.#findReaders(pages)]);
     for (const file of affected) for (const dependent of this.#dependents.get(file)!) affected.add(dependent);
     return affected.intersection(this.#tests);
   }
@@ -78,7 +82,22 @@ export class Dependencies {
    * computed path, or for a deleted module, whose importers no longer lead to it. A deleted test affects nothing.
    */
   isTraced(file: string): boolean {
+    if (this.#isPage(file)) return true;
     if (MODULE.test(file) && !exists(file)) return file.endsWith(".test.ts");
     return this.#dependents.keys().some((path) => path !== this.#root && isWithin(file, path));
+  }
+
+  #isPage(file: string): boolean {
+    return isPage(relative(this.#root, file));
+  }
+
+  #findReaders(pages: readonly string[]): string[] {
+    if (pages.length === 0) return [];
+    // The product names pages in its messages, and reads none.
+    const candidates = [...this.#dependents.keys()].filter((file) => !isWithin(file, resolve(this.#root, "src")));
+    return candidates.filter((file) => {
+      const source = readSource(file);
+      return source.includes(".md") && pages.some((page) => readsPage(source, relative(this.#root, page)));
+    });
   }
 }

@@ -42,6 +42,8 @@ export type Part = (typeof PARTS)[number];
 export interface TestFile {
   readonly file: string;
   tier: Tier;
+  /** The file belongs to `npm run test:install`, and not to `npm run test:full`. */
+  isInstallation: boolean;
   alone: boolean;
   openRealm: boolean;
   /** The file may run in a process that has run other files. */
@@ -66,6 +68,7 @@ export function oneOf<T extends string>(allowed: readonly T[], value: string, wh
 function apply(test: TestFile, directive: string, source: string): void {
   const [keyword, ...values] = directive.split(/[ ,]+/);
   if (directive === "alone" || directive === "beside") test.alone = directive === "alone";
+  else if (directive === "installation") test.isInstallation = true;
   else if (directive === "open realm") test.openRealm = true;
   else if (/^(shared|own) process$/.test(directive)) test.sharesProcess = keyword === "shared";
   else if (/^seeds [1-9]\d*$/.test(directive)) test.seeds = Number(values[0]);
@@ -89,6 +92,7 @@ export function readDirectives(file: string, root: string): TestFile {
   const test: TestFile = {
     file,
     tier: "fast",
+    isInstallation: false,
     alone: false,
     openRealm: false,
     sharesProcess: false,
@@ -101,6 +105,7 @@ export function readDirectives(file: string, root: string): TestFile {
   const text = readFileSync(file, "utf8");
   for (const [, directive] of text.matchAll(/^\/\/ runner: (.+)$/gm)) apply(test, directive!, file);
   if (/\b(test|missing)Haproxy\(/.test(text)) test.needs.push("haproxy");
+  if (test.needs.includes("node")) test.isInstallation = true;
   // Such a file starts itself again in namespaces, and exits.
   if (text.includes("isolated(import.meta")) test.sharesProcess = false;
   // `npm test` downloads nothing but HAProxy.

@@ -15,7 +15,7 @@ export interface JobResult extends Outcome {
 const NO_OUTCOME: Outcome = { passed: 0, failed: 0, skipped: 0, suites: 0, skips: [], rows: [] };
 
 function findProblem({ outcome, abnormalExit, isTimedOut }: Run, { limitMs }: Job): string | undefined {
-  if (isTimedOut) return `exceeded its time limit of ${limitMs / 1_000} s`;
+  if (isTimedOut) return `exceeded its time limit of ${limitMs / 1_000} s; on a slow machine, set HAPTIC_TIME_FACTOR`;
   if (outcome === undefined) return `ended before its tests did (${abnormalExit ?? "exit code 0"})`;
   const { suites, passed, failed, skipped, skips } = outcome;
   if (suites === 0 || passed + failed + skipped === 0) return "ran no test: is `test.run()` missing?";

@@ -3,7 +3,7 @@ import type { Row } from "../report.ts";
 import type { JobResult } from "./execute.ts";
 import type { RecordedResult } from "./record.ts";
 
-export function printResult(result: JobResult): void {
+export function printResult(result: JobResult, repeat: string): void {
   const { name, passed, failed, skips, output, complaints, tookMs } = result;
   const counts = [
     `${passed} passed`,
@@ -13,13 +13,15 @@ export function printResult(result: JobResult): void {
   process.stdout.write(`${failed ? "✘" : "•"} ${name}  ${counts.join(", ")}  (${(tookMs / 1_000).toFixed(1)} s)\n`);
   if (failed > 0 || /^ {2}note: /m.test(output)) process.stdout.write(`${output.trimEnd()}\n`);
   for (const complaint of complaints) process.stdout.write(`  ${name} ${complaint}\n`);
+  if (failed > 0) process.stdout.write(`  repeat: ${repeat}\n`);
 }
 
-/** Prints the name and the first line of the message of each failed test. */
-function printFailures({ name: job, output, complaints }: JobResult): void {
+/** Prints the name and the first line of the message of each failed test, and how to repeat the job. */
+function printFailures({ name: job, output, complaints }: JobResult, repeat: string): void {
   const tests = [...output.matchAll(/^ +FAIL +(.+)\n *(.{0,200})/gm)].map(([, name, why]) => `${name}: ${why}`);
   const hooks = output.match(/a \S+ hook failed: .{0,200}/g) ?? [];
-  process.stdout.write(`failed, ${job}:\n${[...tests, ...hooks, ...complaints].map((line) => `  ${line}\n`).join("")}`);
+  const lines = [...tests, ...hooks, ...complaints, `repeat: ${repeat}`];
+  process.stdout.write(`failed, ${job}:\n${lines.map((line) => `  ${line}\n`).join("")}`);
 }
 
 export function printRows(rows: readonly Row[]): void {
@@ -48,7 +50,11 @@ const describeCounts = (results: readonly JobResult[]): string =>
   COUNTS.map((key) => `${sum(results, key)} ${key}`).join(", ");
 
 /** Prints skips, failures and the closing count. `results` include the reused ones. Returns whether the run succeeded. */
-export function printSummary(results: readonly JobResult[], reused: readonly RecordedResult[]): boolean {
+export function printSummary(
+  results: readonly JobResult[],
+  reused: readonly RecordedResult[],
+  repeatOf: (job: string) => string,
+): boolean {
   const reasons = Map.groupBy(
     results.flatMap((result) => result.skips.map((skip) => ({ ...skip, job: result.name }))),
     (skip) => skip.reason,
@@ -57,7 +63,7 @@ export function printSummary(results: readonly JobResult[], reused: readonly Rec
     process.stdout.write(`skipped, ${reason}:\n${skipped.map(({ job, name }) => `  ${job}: ${name}\n`).join("")}`);
   }
   // Repeat the failures at the end, because a long output may be truncated in the log.
-  for (const result of results.filter(({ failed }) => failed > 0)) printFailures(result);
+  for (const result of results.filter(({ failed }) => failed > 0)) printFailures(result, repeatOf(result.name));
   if (reused.length > 0) {
     const commits = [...new Set(reused.map(({ commit }) => commit.slice(0, 8)))].join(", ");
     const earlier = new Set(reused.map(({ name }) => name));

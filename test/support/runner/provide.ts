@@ -17,7 +17,7 @@ import { provideSpop } from "../../parts/spop.ts";
 import { provideVarnish } from "../../parts/varnish.ts";
 import { provideXdsProtos } from "../../parts/xds-protos.ts";
 import { type HaproxyVersion, haproxyVariable, testHaproxy } from "../parts.ts";
-import { oneOf, type Part, PARTS, type Tier } from "./directives.ts";
+import { includesTier, oneOf, type Part, PARTS, type Tier } from "./directives.ts";
 
 const search = { needsLua: true, environment: process.env, say: console.log };
 
@@ -46,7 +46,7 @@ async function findInstalledVersion(): Promise<HaproxyVersion | undefined> {
 
 /** The fast tier runs on any supported version. Many tests of the higher tiers require 3.4. */
 async function selectHaproxyVersions(tier: Tier): Promise<readonly HaproxyVersion[]> {
-  if (tier === "full") return installableVersions;
+  if (includesTier(tier, "full")) return installableVersions;
   const installed = tier === "fast" && !process.env["HAPTIC_TEST_HAPROXY"] ? await findInstalledVersion() : undefined;
   if (installed !== undefined && installed !== "3.4") process.env["HAPTIC_TEST_HAPROXY"] = installed;
   const version = oneOf(installableVersions, process.env["HAPTIC_TEST_HAPROXY"] || "3.4", "HAPTIC_TEST_HAPROXY");

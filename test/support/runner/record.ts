@@ -5,14 +5,17 @@
 import { hash } from "node:crypto";
 import { appendFileSync, existsSync, mkdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
-import { fileURLToPath } from "node:url";
 import { cacheFolder } from "../../../src/adapters/haproxy/binary/locate.ts";
 import type { Dependencies } from "./affected.ts";
 import { listDifferences, readCommit, readModificationTimes } from "./changes.ts";
 import type { Tier } from "./directives.ts";
 import { DURATIONS_FILE } from "./durations.ts";
 import type { JobResult } from "./execute.ts";
+import { FAILED_SEEDS_FILE } from "./failed-seeds.ts";
 import type { Job } from "./jobs.ts";
+
+/** The runner writes these. They change which jobs run and in which order, but no job's result. */
+const BOOKKEEPING = new Set([DURATIONS_FILE, FAILED_SEEDS_FILE]);
 
 export interface RecordedResult extends JobResult {
   readonly commit: string;
@@ -69,10 +72,10 @@ export class RunRecord {
     this.#commit = readCommit(root);
     this.#times = readModificationTimes(root);
     this.#starts = readStarts(this.path);
-    const { HAPTIC_SEED, ...variables } = process.env;
-    const settings = Object.entries(variables).filter(([name]) => name.startsWith("HAPTIC_"));
+    // A job that has passed would also pass with more time.
+    const settings = Object.entries(process.env).filter(([name]) => /^HAPTIC_(?!SEED$|TIME_FACTOR$)/.test(name));
     this.#header = {
-      seed: HAPTIC_SEED ?? this.#starts.at(-1)?.header.seed ?? newSeed,
+      seed: process.env["HAPTIC_SEED"] ?? this.#starts.at(-1)?.header.seed ?? newSeed,
       settings: JSON.stringify(settings.sort(([a], [b]) => (a < b ? -1 : 1))),
       checksums: Object.fromEntries(this.#times.keys().map((file) => [file, hash("sha1", readFileSync(file))])),
     };
@@ -99,8 +102,7 @@ export class RunRecord {
       if (header.seed !== this.seed || header.settings !== this.#header.settings) continue;
       const later = listDifferences(new Map(Object.entries(header.checksums)), checksums);
       for (const group of Map.groupBy(results, ({ edited }) => edited.join()).values()) {
-        // The durations change only the order of the jobs.
-        const changed = [...later, ...group[0]!.edited].filter((file) => file !== fileURLToPath(DURATIONS_FILE));
+        const changed = [...later, ...group[0]!.edited].filter((file) => !BOOKKEEPING.has(file));
         untraced = changed.find((file) => !dependencies.isTraced(file));
         const affected = dependencies.findAffected(changed);
         for (const result of group) {

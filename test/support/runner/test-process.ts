@@ -2,12 +2,13 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import type { Row, Skip } from "../report.ts";
+import { scaled } from "../time-factor.ts";
 
 /** The Node.js hardening flags that HAPTIC runs with. The directive `open realm` turns them off for a test file. */
 const CLOSED_REALM = ["--disallow-code-generation-from-strings", "--disable-proto=throw"];
 const COMMON = ["--max-semi-space-size=4", "-C", "development"];
 /** After its tests, a process ends itself within seconds, unless its main thread is blocked. */
-const BLOCKED_MS = 30_000;
+const BLOCKED_MS = scaled(30_000);
 
 export interface Request {
   readonly file: string;
@@ -121,7 +122,7 @@ export class TestProcess {
   /** Lets a process that is ready exit, so that its exit handlers remove their files. */
   async close(): Promise<void> {
     if (this.#child.connected) this.#child.disconnect();
-    const timer = setTimeout(() => this.kill(), 10_000);
+    const timer = setTimeout(() => this.kill(), scaled(10_000));
     await this.#exited;
     clearTimeout(timer);
   }

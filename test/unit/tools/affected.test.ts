@@ -74,7 +74,35 @@ test("an edited template or Lua file selects the tests that load the libraries, 
     assert.deepEqual(affectedBy(`charts/haptic/charts/libraries/base/${file}`), [true, true, true, false, true]);
   }
   assert.deepEqual(affectedBy("src/main.ts"), [false, true, true, false, true]);
-  assert.deepEqual(affectedBy("SECURITY.md"), [false, false, false, false, true]);
+  assert.deepEqual(affectedBy("knip.json"), [false, false, false, false, true]);
+});
+
+test("an edited page selects only the tests that read it, by its name, a computed name or a pattern", () => {
+  // The runner would take whole names for pages that this file reads.
+  const extension = ".md";
+  const sources = {
+    named: `read("../docs/guides/jwt${extension}");`,
+    computed: `["jwt", "cors"].map((name) => read(\`\${folder}/\${name}${extension}\`));`,
+    pattern: `globSync("docs/guides/*${extension}");`,
+    request: 'get("/docs/"); site("jwt");',
+    packs: "// Depends on the whole checkout",
+    product: 'import "../src/hint.ts";',
+  };
+  write({ [`docs/guides/jwt${extension}`]: "", "src/hint.ts": `hint("docs/guides/jwt${extension}");` });
+  write(Object.fromEntries(Object.entries(sources).map(([name, text]) => [`pages/${name}.ts`, text])));
+  const dependencies = new Dependencies(
+    root,
+    Object.keys(sources).map((name) => join(root, `pages/${name}.ts`)),
+  );
+  const readersOf = (name: string) => {
+    const page = join(root, `docs/${name}${extension}`);
+    assert.ok(dependencies.isTraced(page));
+    return [...dependencies.findAffected([page])].map((file) => basename(file, ".ts")).sort();
+  };
+  assert.deepEqual(readersOf("guides/jwt"), ["computed", "named", "pattern"]);
+  assert.deepEqual(readersOf("guides/new"), ["pattern"]);
+  assert.deepEqual(readersOf("concepts/other"), []);
+  for (const folder of ["docs", "src", "pages"]) rmSync(join(root, folder), { recursive: true });
 });
 
 test("the search for affected tests counts files as changed if they are untracked or differ from the given Git revision", () => {

@@ -13,7 +13,7 @@ import { RunRecord } from "../../support/runner/record.ts";
 const folder = mkdtempSync(join(tmpdir(), "haptic-resume-"));
 test.after(() => rmSync(folder, { recursive: true, force: true }));
 process.env["XDG_CACHE_HOME"] = join(folder, "cache");
-for (const name of ["CI", "HAPTIC_SEED", "HAPTIC_SCENARIOS"]) delete process.env[name];
+for (const name of ["CI", "HAPTIC_SEED", "HAPTIC_SCENARIOS", "HAPTIC_TIME_FACTOR"]) delete process.env[name];
 
 function write(root: string, files: Record<string, string>) {
   for (const [path, content] of Object.entries(files)) {
@@ -62,6 +62,7 @@ for (const [title, change, expected] of [
   ["an edited Lua file reruns the tests that load it", (root) => write(root, { "lua/a.lua": "1" }), ["plain"]],
   ["a new file reruns the tests that read its folder", (root) => write(root, { "lua/b.lua": "" }), ["plain"]],
   ["a file saved without a change reruns nothing", (root) => write(root, { "lua/a.lua": "" }), ["lua", "plain"]],
+  ["a page that no test reads reruns nothing", (root) => write(root, { "lib/new.md": "1" }), ["lua", "plain"]],
   ["a file that no test names reruns everything", (root) => write(root, { "unnamed.txt": "1" }), []],
   ["a deleted module reruns everything", (root) => rmSync(join(root, "lib/load.ts")), []],
 ] as const) {
@@ -99,7 +100,7 @@ test("an interrupted run continues with the jobs that have not passed, and repor
     test.run();`;
   const files = {
     "a.test.ts": sample("a", 'if (!isRepaired) throw new Error("wrong");'),
-    "b.test.ts": `// runner: seeds 3\n${sample("b", 'if (seed === "2" && !isRepaired) for (;;);')}`,
+    "b.test.ts": `// runner: seeds 3\n${sample("b", 'if (seed === "16" && !isRepaired) for (;;);')}`,
   };
   write(folder, { ...files, "package.json": '{"type": "module"}' });
   const args = ["--tier=full", "--resume", "--jobs=1", ...Object.keys(files).map((name) => join(folder, name))];
@@ -109,12 +110,12 @@ test("an interrupted run continues with the jobs that have not passed, and repor
     });
 
   const first = start({ HAPTIC_SEED: "5" });
-  await until("the second seed runs", () => existsSync(log) && readFileSync(log, "utf8").endsWith("b2"));
+  await until("the second seed runs", () => existsSync(log) && readFileSync(log, "utf8").endsWith("b16"));
   first.kill("SIGINT");
   await once(first, "exit");
   writeFileSync(repaired, "");
-  const output = await text(start().stdout);
-  assert.equal(readFileSync(log, "utf8"), " a b1 b2 a b2 b3");
+  const output = await text(start({ HAPTIC_TIME_FACTOR: "2" }).stdout);
+  assert.equal(readFileSync(log, "utf8"), " a b15 b16 a b16 b17");
   assert.match(output, /^HAPTIC_SEED=5$/m);
   assert.match(
     output,

@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { test } from "uvu";
@@ -43,6 +43,52 @@ test("with --strict, a test that lacks a required tool or root privileges fails 
   assert.equal(run('"needs containerd"', ["--tier=full", "--strict"]), failed);
   assert.equal(run('"needs root"', ["--tier=ci"]), skipped);
   assert.equal(run('"needs root"', ["--tier=ci", "--strict"]), failed);
+});
+
+function runSample(source: string, args: readonly string[], environment = {}) {
+  const file = join(folder, "other sample.test.ts");
+  writeFileSync(file, `import { test } from "${import.meta.resolve("uvu")}";\n${source}\ntest.run();`);
+  const env = { ...process.env, ...environment };
+  return spawnSync(process.execPath, [join(tests, "run.ts"), file, ...args], { env, encoding: "utf8" });
+}
+
+test("a failure prints a command that repeats only that job, with its seeds and settings", () => {
+  const source = `// runner: seeds 2
+    const { HAPTIC_SEED, HAPTIC_SCENARIOS, HAPTIC_CASES } = process.env;
+    test("sample", () => { if (HAPTIC_SEED + HAPTIC_SCENARIOS + HAPTIC_CASES === "511it's (a|b)") throw new Error(); });`;
+  const first = runSample(source, ["--tier=full"], { HAPTIC_SEED: "5", HAPTIC_CASES: "it's (a|b)" });
+  assert.match(first.stdout, /\n1 passed, 1 failed, 0 skipped\n$/);
+  const [, command] = /repeat: (.*)/.exec(first.stdout);
+  const second = spawnSync(command, { shell: true, cwd: join(tests, ".."), encoding: "utf8" });
+  assert.match(second.stdout, /\n0 passed, 1 failed, 0 skipped\n$/);
+});
+
+test("the time factor scales a job's limit and a wait's timeout, but no deadline", () => {
+  const source = `// runner: limit 1 s
+    import { until } from "${tests}/support/poll.ts";
+    test("timeout", () => until("timeout", () => false, 20));
+    test("deadline", () => until("deadline", () => false, { deadlineMs: 20 }));`;
+  const { stdout } = runSample(source, [], { HAPTIC_TIME_FACTOR: "60" });
+  assert.match(stdout, "not within 1200 ms: timeout");
+  assert.match(stdout, "not within 20 ms: deadline");
+  assert.match(runSample(source, [], { HAPTIC_TIME_FACTOR: "2,5" }).stderr, 'HAPTIC_TIME_FACTOR is "2,5"');
+});
+
+test("every job belongs to exactly one of the full tier's commands, and only one of them needs a kubelet", () => {
+  const list = (...args: string[]) =>
+    spawnSync(process.execPath, [join(tests, "run.ts"), "--list", "--tier=release", ...args], { encoding: "utf8" })
+      .stdout.trim()
+      .split("\n")
+      .map((line) => line.split(/ +/));
+  const filesOf = (jobs) => [...new Set(jobs.map(([, name]) => resolve(name.split("#")[0])))];
+  const first = list();
+  const second = list("--installation");
+  const all = globSync(join(tests, "**/*.test.ts"));
+  assert.equal([...filesOf(first), ...filesOf(second)].sort(), all.sort());
+  assert.equal(
+    [first, second].map((jobs) => jobs.some((words) => words.includes("node"))),
+    [false, true],
+  );
 });
 
 const emptyMachine = {

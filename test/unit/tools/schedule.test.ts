@@ -1,13 +1,19 @@
 import assert from "node:assert/strict";
-import { resolve } from "node:path";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
 import { test } from "uvu";
-import { estimateSeconds, readDurations } from "../../support/runner/durations.ts";
+import { estimateSeconds, findLimitMs, readDurations } from "../../support/runner/durations.ts";
+import { addFailedSeed, readFailedSeeds } from "../../support/runner/failed-seeds.ts";
 import { toJobs } from "../../support/runner/jobs.ts";
 import { inStartOrder, parseShard, selectShard } from "../../support/runner/schedule.ts";
-import { selectFiles } from "../../support/runner/select.ts";
+import { omitRunInCi, selectFiles } from "../../support/runner/select.ts";
+import { scaled } from "../../support/time-factor.ts";
 
 delete process.env["HAPTIC_SCENARIOS"];
-const files = selectFiles(resolve(import.meta.dirname, "../.."), []).flatMap((file) => toJobs(file, "full"));
+const root = resolve(import.meta.dirname, "../..");
+const SEEDS = { daily: 100, failed: readFailedSeeds() };
+const files = selectFiles(root, []).flatMap((file) => toJobs(file, "full", SEEDS));
 const names = (jobs) => jobs.map(({ name }) => name);
 const durations = readDurations();
 const measured = (job) => estimateSeconds(durations, "full", job);
@@ -26,7 +32,7 @@ test("every job is in exactly one shard, whatever the order of the jobs", () => 
 });
 
 test("a job that was measured as long gets a shard of its own, whatever its time limit", () => {
-  const jobs = [9, 9, 1, 9].map((limit, at) => ({ name: "abcd"[at], limitMs: limit * 1_000 }));
+  const jobs = [9, 9, 1, 9].map((limit, at) => ({ name: "abcd"[at], timedAs: "abcd"[at], limitMs: limit * 1_000 }));
   const times = { ci: {}, full: { a: 1, b: 1, c: 3, d: 1 } };
   const shards = split(jobs, 2, (job) => estimateSeconds(times, "full", job));
   assert.deepEqual(shards.map(names), [["c"], ["a", "b", "d"]]);
@@ -39,15 +45,51 @@ test("eight shards have about the same measured work", () => {
   assert.ok(Math.max(...loads) <= Math.min(...loads) * 1.05, loads.join());
 });
 
-test("each seed of a long file is a job, so the file can be spread over all shards", () => {
-  const isSeed = ({ file }) => file.endsWith("system/transitions.test.ts");
-  const seeds = files.filter(isSeed).map(({ env }) => Number(env.HAPTIC_SCENARIOS));
+test("a long file has a job for each seed that has failed and for each new seed of the day, and one job in CI", () => {
+  const long = { file: "long", seeds: 3, limitMs: 1 };
+  const jobsOn = (daily, tier = "full") => toJobs(long, tier, { daily, failed: { long: [7, 300] } });
+  const seedsOn = (daily) => jobsOn(daily).map(({ env }) => Number(env.HAPTIC_SCENARIOS));
+  assert.deepEqual(seedsOn(100), [7, 300, 301, 302]);
+  assert.deepEqual(seedsOn(101), [7, 300, 303, 304, 305]);
+  assert.ok(split(jobsOn(100), 4).every((shard) => shard.length === 1));
+  assert.deepEqual(names(jobsOn(100, "ci")), ["long"]);
+});
+
+test("a failed seed is stored once, beside the earlier ones", () => {
+  const folder = mkdtempSync(join(tmpdir(), "haptic-seeds-"));
+  const path = join(folder, "seeds.json");
+  writeFileSync(path, '{"a": [10], "b": [1]}');
+  for (const seed of [9, 9]) addFailedSeed("a", seed, path);
+  assert.deepEqual(readFailedSeeds(path), { a: [9, 10], b: [1] });
+  rmSync(folder, { recursive: true });
+});
+
+test("every failed seed has a job, so a renamed file cannot lose its seeds", () => {
+  const expected = Object.entries(SEEDS.failed).flatMap(([file, seeds]) => seeds.map((seed) => `${file}#${seed}`));
+  assert.deepEqual(new Set(expected).difference(new Set(names(files))), new Set());
+});
+
+test("the full tier divides a file into its shares", () => {
+  const sharesIn = (tier) => toJobs({ file: "long", shares: 2 }, tier, SEEDS).map(({ env }) => env.HAPTIC_SHARE);
+  assert.deepEqual([sharesIn("full"), sharesIn("ci")], [["1/2", "2/2"], [undefined]]);
+});
+
+test("a job that has come close to its time limit gets a longer one", () => {
+  const limitAfter = (seconds) => findLimitMs({ ci: { a: seconds }, full: {} }, "ci", { file: "a", limitMs: 60_000 });
+  assert.deepEqual([1, 50].map(limitAfter), [60_000, 250_000].map(scaled));
+});
+
+test("after CI, only the files remain that it omits or runs differently", () => {
+  const remaining = [
+    "test/e2e/package/package.test.ts",
+    "test/libraries/core/routing.test.ts",
+    "test/libraries/routes/spellings.test.ts",
+  ];
+  const tests = selectFiles(root, [...remaining, "test/unit/tools/ci-summary.test.ts"]);
   assert.deepEqual(
-    seeds,
-    Array.from({ length: 20 }, (_, index) => index + 1),
+    omitRunInCi(root, tests).map(({ file }) => file),
+    remaining,
   );
-  assert.ok(split(files.filter(isSeed), 8).every((shard) => shard.length > 0));
-  assert.equal(toJobs(files.find(isSeed), "ci").length, 1);
 });
 
 test("an invalid shard is refused", () => {

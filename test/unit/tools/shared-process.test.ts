@@ -50,12 +50,13 @@ test("files share a process, but no test module, context, variable, working dire
 });
 
 test("two seeds of a file share a process, and each runs with its own", () => {
+  process.env["HAPTIC_SEED"] = "1";
   const { output, processes } = run(
     { a: '\n// runner: seeds 2\nappendFileSync("' + join(folder, "processes") + '", process.env.HAPTIC_SCENARIOS);' },
     "--tier=full",
   );
   assert.match(output, /^2 passed, 0 failed/m);
-  assert.match(processes, /^a1a2$|^a2a1$/);
+  assert.match(processes, /^a2a3$|^a3a2$/);
 });
 
 test("a failure, crash or timeout names its file, and the next file gets a new process", () => {

@@ -1,0 +1,28 @@
+/**
+ * Finds out whether a source file reads a Markdown page. Any of these reads docs/guides/jwt.md:
+ *
+ *     read("../guides/jwt.md")
+ *     ["jwt", "cors"].map((name) => read(`docs/guides/${name}.md`))
+ *     globSync("docs/guides/*.md")
+ *
+ * A file that finds its pages in another way gives their pattern in a comment.
+ */
+import { basename, matchesGlob } from "node:path";
+
+const NAMES = /[\w./-]+\.md(?=["'`])/g;
+const PATTERNS = /[\w./{},-]*\*[\w./*-]*\.md\b/g;
+const COMPUTED_NAME = "}.md`";
+
+/** The path starts at the root of the repository. Helm packs the chart's Markdown, so that counts as data. */
+export const isPage = (path: string): boolean => path.endsWith(".md") && !path.startsWith("charts/");
+
+/** Each path is relative to some folder, so only its end is compared. */
+const findPaths = (source: string, expression: RegExp): string[] =>
+  (source.match(expression) ?? []).map((path) => path.replace(/^[./]+/, ""));
+
+export function readsPage(source: string, page: string): boolean {
+  if (findPaths(source, NAMES).some((name) => `/${page}`.endsWith(`/${name}`))) return true;
+  if (findPaths(source, PATTERNS).some((pattern) => matchesGlob(page, `**/${pattern}`))) return true;
+  const name = basename(page, ".md");
+  return source.includes(COMPUTED_NAME) && (source.includes(`"${name}"`) || source.includes(`/${name}"`));
+}
