@@ -9,10 +9,19 @@ on:
 permissions:
   contents: read
 
+# A new push to a pull request cancels the run for the previous one.
+concurrency:
+  group: ci-${{ github.event.pull_request.number || github.run_id }}
+  cancel-in-progress: true
+
 jobs:
   ci:
     runs-on: ubuntu-24.04
-    timeout-minutes: 45
+    timeout-minutes: 25
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3]
     # The tests unpack HAProxy from Debian packages, and need privileges for network namespaces.
     container:
       image: node:24-bookworm
@@ -27,9 +36,27 @@ jobs:
         with:
           init-shell: none
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: .ci/run
+      # Each shard needs other parts. A new key each week brings their new versions.
+      - id: week
+        run: echo "number=$(date +%G-%V)" >>"$GITHUB_OUTPUT"
+      - uses: actions/cache@v5
+        with:
+          path: |
+            ~/.cache/haptic
+            ~/.npm
+          key: ci-${{ matrix.shard }}-${{ steps.week.outputs.number }}-${{ hashFiles('package-lock.json', 'test/parts/**') }}
+      - run: .ci/run --shard ${{ matrix.shard }}/${{ strategy.job-total }}
         env:
+          HAPTIC_TIME_FACTOR: 2
           DIAGRAMS_BASE: ${{ github.event.pull_request.base.sha }}
+
+  # One name for a required check, whatever the number of shards.
+  passed:
+    if: always()
+    needs: [ci, readme]
+    runs-on: ubuntu-24.04
+    steps:
+      - run: test "${{ needs.ci.result }} ${{ needs.readme.result }}" = "success success"
 
   # A new user's machine: Ubuntu without HAProxy, no root, and the oldest Node.js that the README allows.
   readme:

@@ -12,11 +12,13 @@ permissions:
 jobs:
   full:
     runs-on: ${{ vars.FULL_TIER_RUNNER || 'ubuntu-24.04' }}
-    timeout-minutes: 360
+    timeout-minutes: 180
     strategy:
       fail-fast: false
       matrix:
-        shard: [1, 2, 3, 4, 5, 6, 7, 8]
+        # CI has run on this commit, or runs beside this workflow.
+        command: ["test:full -- --tier release --after-ci", "test:install --"]
+        shard: [1, 2, 3, 4]
     container:
       image: node:24-bookworm
       # The agents and checks keep their files in /dev/shm, which Docker limits to 64 MB by default.
@@ -48,7 +50,9 @@ jobs:
         run: test -e /proc/sys/net/bridge || modprobe br_netfilter
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: npm ci
-      - run: npm run test:full -- --strict --shard ${{ matrix.shard }}/${{ strategy.job-total }}
+      - run: npm run ${{ matrix.command }} --strict --shard ${{ matrix.shard }}/4
         env:
-          # As in `npm run test:install`. Without it, the slowest installation tests are skipped.
-          HAPTIC_INSTALL_REQUESTS: 50000
+          HAPTIC_TIME_FACTOR: 2
+      - name: Show the seeds to add to the repository
+        if: failure()
+        run: git diff test/failed-seeds.json

@@ -9,11 +9,11 @@ const folder = mkdtempSync(join(tmpdir(), "haptic-ci-"));
 test.after(() => rmSync(folder, { recursive: true }));
 
 /** With these stand-ins the script installs and tests nothing. */
-function runCi(npm: string, environment = {}) {
+function runCi(npm: string, environment = {}, args = []) {
   writeFileSync(join(folder, "npm"), `#!/bin/sh\n${npm}\n`, { mode: 0o755 });
   writeFileSync(join(folder, "id"), "#!/bin/sh\necho 1000\n", { mode: 0o755 });
   const env = { PATH: folder + delimiter + process.env["PATH"], ...environment };
-  return spawnSync(join(import.meta.dirname, "../../../.ci/run"), { encoding: "utf8", env });
+  return spawnSync(join(import.meta.dirname, "../../../.ci/run"), args, { encoding: "utf8", env });
 }
 
 test(".ci/run appends the state machines' changes to the job summary, and logs them", () => {
@@ -39,6 +39,14 @@ test("a failed test fails the run although the checks pass", () => {
   const { status, stdout } = runCi('case "$*" in test*) echo "4 passed, 1 failed, 0 skipped"; exit 1 ;; esac');
   assert.is(status, 1);
   assert.match(stdout, /\n4 passed, 1 failed, 0 skipped\n$/);
+});
+
+test("only the first shard runs the checks", () => {
+  const npm = 'case "$*" in *check) exit 1 ;; test*) echo "5 passed, 0 failed, 0 skipped" ;; esac';
+  const statuses = [["--shard", "1/3"], ["--shard", "2/3"], ["--shard=10/12"]].map(
+    (args) => runCi(npm, {}, args).status,
+  );
+  assert.equal(statuses, [1, 0, 0]);
 });
 
 test.run();

@@ -12,6 +12,7 @@ import { needing } from "../../support/skip.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
 const read = (path: string) => parse(readFileSync(resolve(root, path), "utf8"));
+const countFromOne = (items) => items.map((_, index) => index + 1);
 const workflows = globSync(".github/workflows/*.yml", { cwd: root }).map((file) => resolve(root, file));
 
 needing(test, missingPrograms("actionlint"))("actionlint accepts the workflows", () => {
@@ -32,14 +33,24 @@ test("the release workflow builds only after the checks and the full test suite,
   const commands = jobs.build.needs
     .flatMap((name: string) => Object.values(read(jobs[name].uses).jobs))
     .flatMap(({ steps }) => steps.map(({ run }) => run));
-  const shard = "${{ matrix.shard }}/${{ strategy.job-total }}";
-  const required = new Set([".ci/run", `npm run test:full -- --strict --shard ${shard}`]);
+  const { shard, command } = read(".github/workflows/nightly.yml").jobs.full.strategy.matrix;
+  const required = new Set([
+    ".ci/run --shard ${{ matrix.shard }}/${{ strategy.job-total }}",
+    `npm run \${{ matrix.command }} --strict --shard \${{ matrix.shard }}/${shard.length}`,
+  ]);
   assert.deepEqual(required.difference(new Set(commands)), new Set());
+  assert.deepEqual(command, ["test:full -- --tier release --after-ci", "test:install --"]);
+  for (const each of command) assert.ok(each.split(" ")[0] in manifest.scripts, each);
+});
+
+test("CI runs every shard", () => {
+  const { matrix } = read(".github/workflows/ci.yml").jobs.ci.strategy;
+  assert.deepEqual(matrix, { shard: countFromOne(matrix.shard) });
 });
 
 test("the full tier runs every shard, with every system package that the manual lists", () => {
   const { strategy, steps } = read(".github/workflows/nightly.yml").jobs.full;
-  assert.deepEqual(strategy.matrix, { shard: strategy.matrix.shard.map((_, index) => index + 1) });
+  assert.deepEqual(strategy.matrix, { command: strategy.matrix.command, shard: countFromOne(strategy.matrix.shard) });
   const packagesOf = (text: string) => new Set(/apt-get install (.*\\\n)*.*/.exec(text)[0].split(/\s+/));
   const documented = packagesOf(readFileSync(resolve(root, "docs/development/testing.md"), "utf8"));
   assert.deepEqual(documented.difference(packagesOf(steps.map(({ run }) => run).join("\n"))), new Set());
