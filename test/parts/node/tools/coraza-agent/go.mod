@@ -1,4 +1,4 @@
-module lab/coraza-agent
+module haptic-tests/coraza-agent
 
 go 1.26.0
 

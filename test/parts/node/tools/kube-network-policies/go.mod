@@ -1,4 +1,4 @@
-module lab/kube-network-policies
+module haptic-tests/kube-network-policies
 
 go 1.26
 
