@@ -10,6 +10,7 @@ import { crdFiles } from "../../../conformance/cluster.ts";
 import { corazaAgent, missingCoraza } from "../../../parts/coraza.ts";
 import { buildRelease, programImage, servicesImage } from "../../../parts/images.ts";
 import { provideNode } from "../../../parts/real-node.ts";
+import { timeoutFlag } from "../../../parts/timeout-flag.ts";
 import { LAST_RELEASE } from "../../../support/releases.ts";
 import { needing } from "../../../support/skip.ts";
 import { chart, Release } from "../release.ts";
@@ -133,9 +134,9 @@ test.before(async () => {
   );
   ({ node } = release);
   await node.kubectl("create", ...crdFiles().map((file) => `--filename=${file}`));
-  await node.kubectl("wait", "--for=condition=Established", "crd", "--all");
+  await node.kubectl("wait", "--for=condition=Established", "crd", "--all", timeoutFlag(30));
   await node.kubectl("create", "--filename", join(import.meta.dirname, "routes.yaml"));
-  await node.kubectl("wait", "--for=condition=Ready", "pods", "--all", "--all-namespaces", "--timeout=180s");
+  await node.kubectl("wait", "--for=condition=Ready", "pods", "--all", "--all-namespaces", timeoutFlag(180));
   before = await inventory();
 });
 test.after(async () => {
@@ -160,7 +161,7 @@ test("an Ingress edit that HAProxy rejects gets an Event, and the previous revis
   await settles("the Event is written", async () =>
     assert.match(await node.kubectl("events", "--for=ingress/edited"), /HAProxyValidationFailed.*unknown keyword/),
   );
-  await kubectl("wait", "secret/haptic-quarantine", "--for=create");
+  await kubectl("wait", "secret/haptic-quarantine", "--for=create", timeoutFlag(30));
   assert.equal(await features.status("edited.test"), 200);
 });
 
@@ -216,9 +217,11 @@ test("disabling OIDC sign-in and the WAF makes only the routes that require them
 });
 
 test("a Helm upgrade that disables Gateway API deletes the Gateways' Services and keeps Ingresses served", async () => {
-  for (const key of ["gateway", "haproxytech", "haproxyIngress", "nginxIngress", "zoneAwareRouting", "governance"]) {
+  const vendors = ["haproxytech", "haproxyIngress", "nginxIngress", "traefik"];
+  for (const key of ["gateway", "clusterTrustBundles", "zoneAwareRouting", "governance", ...vendors]) {
     values[`controller.templateLibraries.${key}.enabled`] = false;
   }
+  values["sharedAddress.namespaces"] = [];
   await transition(() => upgrade(values), ["ingress"]);
   await isGone("services,endpointslices", OF_GATEWAYS);
   await isGone("gatewayclasses");
@@ -234,7 +237,7 @@ test("helm uninstall leaves only CRDs, user objects, GatewayClass, Gateway Servi
   await helm("uninstall");
   const documented = [
     /^default\/HAProxyRoutePolicy\/read-only$/,
-    /\/GatewayClass\/haptic$/,
+    /\/GatewayClass\/haptic(-shared)?$/,
     /\/(Service|Endpoints|EndpointSlice)\/gateway-(edge|local)-/,
     /\/Secret\/haptic-default-certificate$/,
   ];

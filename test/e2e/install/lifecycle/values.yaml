@@ -6,6 +6,8 @@ controller:
     haproxytech: {enabled: true}
     haproxyIngress: {enabled: true}
     nginxIngress: {enabled: true}
+    traefik: {enabled: true}
+    clusterTrustBundles: {enabled: true}
     spoaHub: {enabled: true}
     governance: {enabled: true}
     zoneAwareRouting: {enabled: true}
@@ -37,5 +39,6 @@ spoaHub:
     args: [/etc/coraza/config.yaml, "9000"]
     resources: {requests: {cpu: 20m}}
     volumeMounts: [{name: coraza, mountPath: /etc/coraza}, {name: coraza-tmp, mountPath: /tmp}]
+sharedAddress: {namespaces: [default]}
 networkPolicy: {enabled: true}
 signIn: {enabled: true, allowedIssuers: ["http://provider.default.svc"]}
