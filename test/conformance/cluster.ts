@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { buildImage, programImage, SERVICES_IMAGE, servicesImage } from "../parts/images.ts";
 import type { Missing } from "../parts/index.ts";
 import { provideGoProgram, provideNode, type RealNode, realNode } from "../parts/real-node.ts";
+import { timeoutFlag } from "../parts/timeout-flag.ts";
 import { goModule } from "../support/go-modules.ts";
 
 /** Must match test/parts/node/tools/gateway-conformance/go.mod. */
@@ -75,14 +76,14 @@ export async function install(node: RealNode, values: readonly string[], files: 
   ];
   const chart = join(import.meta.dirname, "../../charts/haptic");
   const flags = [...files.map((file) => `--values=${file}`), ...settings.map((value) => `--set=${value}`)];
-  await node.helm("install", "haptic", chart, "--wait", "--timeout=3m", ...flags);
+  await node.helm("install", "haptic", chart, "--wait", timeoutFlag(180), ...flags);
   // Helm does not wait for the Valkey StatefulSet, which the controller creates.
   if (await node.kubectl("get", "service/haptic-valkey", "--ignore-not-found")) {
     for (const state of ["create", "jsonpath={.status.readyReplicas}=3"]) {
-      await node.kubectl("wait", "statefulset/haptic-valkey", `--for=${state}`, "--timeout=90s");
+      await node.kubectl("wait", "statefulset/haptic-valkey", `--for=${state}`, timeoutFlag(90));
     }
   }
   for (const state of ["create", "condition=Accepted"]) {
-    await node.kubectl("wait", "gatewayclass/haptic", `--for=${state}`);
+    await node.kubectl("wait", "gatewayclass/haptic", `--for=${state}`, timeoutFlag(30));
   }
 }

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import manifest from "../../package.json" with { type: "json" };
 import type { RealNode } from "../parts/real-node.ts";
+import { scaled } from "../support/time-factor.ts";
 import { install, provideSuite, startNode } from "./cluster.ts";
 
 /** Who submits the report. The defaults are placeholders: replace them before submitting one. */
@@ -35,11 +36,39 @@ interface Options {
   readonly flags?: readonly string[];
 }
 
+/**
+ * The suite's default waits in seconds, for the time factor. Conformance requires the 30 seconds of
+ * MaxTimeToConsistency, and RequestTimeout must leave room for a retry within them, so neither is scaled.
+ */
+const WAITS = {
+  10: ["GetTimeout"],
+  30: ["DeleteTimeout"],
+  60: [
+    "CreateTimeout",
+    "DefaultTestTimeout",
+    "GatewayListenersMustHaveConditions",
+    "GatewayStatusMustHaveListeners",
+    "HTTPRouteMustHaveCondition",
+    "HTTPRouteMustNotHaveParents",
+    "LatestObservedGenerationSet",
+    "ListenerSetListenersMustHaveConditions",
+    "RouteMustHaveParents",
+    "TCPRouteMustHaveCondition",
+    "TLSRouteMustHaveCondition",
+  ],
+  180: ["GatewayMustHaveAddress", "GatewayMustHaveCondition", "GWCMustBeAccepted", "ListenerSetMustHaveCondition"],
+  300: ["NamespacesMustBeReady"],
+};
+const scaledWaits = Object.entries(WAITS).flatMap(([seconds, names]) =>
+  names.map((name) => `${name}:${scaled(Number(seconds))}`),
+);
+
 /** No flag lists the supported features, so the suite reads them from the GatewayClass's status. */
 const FLAGS = [
   "-test.v",
   // The tests that the suite marks as parallel mostly wait. With 16 at once, admission timed out on two busy cores.
   "-test.parallel=4",
+  `-timeout-config-overrides=${scaledWaits.join(";")}`,
   "-gateway-class=haptic",
   "-conformance-profiles=GATEWAY-HTTP,GATEWAY-GRPC,GATEWAY-TLS,GATEWAY-TCP",
   "-cleanup-base-resources=false",

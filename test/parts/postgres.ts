@@ -7,6 +7,7 @@ import { promisify } from "node:util";
 import { takeAddresses } from "../../src/toolkit/devcluster/host/addresses.ts";
 import type { Identity } from "../../src/adapters/pki/authority.ts";
 import { until } from "../support/poll.ts";
+import { scaled } from "../support/time-factor.ts";
 import { programPath } from "./programs.ts";
 
 const run = promisify(execFile);
@@ -23,7 +24,7 @@ export interface Postgres {
 
 /** Returns the rows, or else the error message. */
 export function psql(connection: string, sql: string): Promise<string> {
-  const args = ["-XAt", "-v", "ON_ERROR_STOP=1", `user=postgres connect_timeout=30 ${connection}`];
+  const args = ["-XAt", "-v", "ON_ERROR_STOP=1", `user=postgres connect_timeout=${scaled(30)} ${connection}`];
   const running = run(program("psql"), args, { env: {}, maxBuffer: 1 << 26 });
   running.child.stdin!.on("error", () => {}).end(sql);
   return running.then(

@@ -4,10 +4,11 @@ import { existsSync } from "node:fs";
 import { rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { scaled } from "../support/time-factor.ts";
 import { cacheFolder } from "./index.ts";
 
 const run = promisify(execFile);
-const TIMEOUT_MS = 120_000;
+const TIMEOUT_MS = scaled(120_000);
 
 interface Package {
   readonly name: string;

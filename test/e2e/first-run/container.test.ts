@@ -12,6 +12,7 @@ import { localBuildFlags, storeEnvironment } from "../../parts/images.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { until } from "../../support/poll.ts";
 import { missingRoot, missingTools, needing } from "../../support/skip.ts";
+import { scaled } from "../../support/time-factor.ts";
 
 const test = needing(base, missingRoot() ?? missingTools("podman", "buildah", "debootstrap", "iptables", "curl"));
 const root = resolve(import.meta.dirname, "../../..");
@@ -25,7 +26,8 @@ let onHost: string[];
 
 const run = async (...[program, ...args]: string[]) =>
   (await promisify(execFile)(program!, args, { cwd, env })).stdout.trim();
-const curl = (...args: string[]) => run(...onHost, "curl", "-fsSk", "--noproxy", "*", "--max-time", "30", ...args);
+const curl = (...args: string[]) =>
+  run(...onHost, "curl", "-fsSk", "--noproxy", "*", "--max-time", `${scaled(30)}`, ...args);
 
 /** Starts a command that serves until Ctrl-C. */
 async function start(...[program, ...args]: string[]) {
@@ -82,7 +84,13 @@ test("a command builds the image, reads and writes the current directory, and re
 });
 
 test("dev serves traffic and the live page on the host's loopback, and keeps the API inside", async () => {
-  const { log, stop } = await start(...haptic, "container", "dev", "--manifests=mine", "--startup-timeout=4m");
+  const { log, stop } = await start(
+    ...haptic,
+    "container",
+    "dev",
+    "--manifests=mine",
+    `--startup-timeout=${scaled(4)}m`,
+  );
   const [, header, url] = /curl -H '(.*)' (\S+)/.exec(log)!;
   assert.is(url, "http://127.0.0.1:8080/");
   assert.match(await curl("-H", header!, url!), '"pod":"web-');
@@ -108,7 +116,7 @@ test("dev serves traffic and the live page on the host's loopback, and keeps the
 });
 
 test("explain reads a cluster on the host's loopback with the caller's kubeconfig", async () => {
-  const dev = ["dev", "--pods=1", "--startup-timeout=4m", `--haproxy=${testHaproxy("3.4")}`];
+  const dev = ["dev", "--pods=1", `--startup-timeout=${scaled(4)}m`, `--haproxy=${testHaproxy("3.4")}`];
   const { log } = await start(...onHost, ...haptic, ...dev);
   const kubeconfig = /KUBECONFIG=\S+/.exec(log)![0];
   assert.match(

@@ -11,6 +11,7 @@ import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { documented, targetingPolicies } from "../../cluster/chart/gitops-guide.ts";
 import { releaseSource } from "../../parts/images.ts";
 import { CONTROL_PLANE, missingPrograms } from "../../parts/programs.ts";
+import { timeoutFlag } from "../../parts/timeout-flag.ts";
 import { eventually } from "../../support/poll.ts";
 import { LAST_RELEASE } from "../../support/releases.ts";
 import { needing } from "../../support/skip.ts";
@@ -97,7 +98,7 @@ test("a commit upgrades the release, which then reports Deployed", async () => {
   const uid = readUid();
   await syncRelease("current");
   assert.equal(readUid(), uid, "the configuration owns other objects, so it must not be recreated");
-  cluster.kubectl(["wait", "-n", "haptic-system", "htplcfg/haptic", "--for=condition=Deployed"]);
+  cluster.kubectl(["wait", "-n", "haptic-system", "htplcfg/haptic", "--for=condition=Deployed", timeoutFlag(30)]);
   assert.equal(await statusOf("kibana"), 302);
 });
 

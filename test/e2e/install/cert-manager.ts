@@ -1,5 +1,6 @@
 /** A stand-in for cert-manager's CA issuer and CA injector. */
 import { createAuthority } from "../../../src/adapters/pki/authority.ts";
+import { timeoutFlag } from "../../parts/timeout-flag.ts";
 import { until } from "./release.ts";
 import { defineForeignKinds } from "./variants.ts";
 
@@ -13,7 +14,7 @@ async function issueAll({ node, kubectl }) {
   );
   // Helm deletes its own Secrets last, after it has created the Certificates.
   const webhookSecret = `secret/${isInjected(webhook).split("/")[1]}`;
-  await kubectl("wait", "--for=delete", webhookSecret);
+  await kubectl("wait", "--for=delete", webhookSecret, timeoutFlag(30));
   const authority = await createAuthority("cert-manager", new Date());
   for (const { metadata, spec } of (await list("certificates")).filter((each) => !each.spec.isCA)) {
     const usage = spec.usages.includes("client auth") ? "client" : "server";
@@ -25,7 +26,7 @@ async function issueAll({ node, kubectl }) {
       metadata: { name: spec.secretName, namespace: metadata.namespace, labels },
       stringData: { "tls.crt": certificate, "tls.key": key, "ca.crt": authority.certificate },
     };
-    await kubectl("wait", "--for=delete", `secret/${spec.secretName}`);
+    await kubectl("wait", "--for=delete", `secret/${spec.secretName}`, timeoutFlag(30));
     await node.exec(["kubectl", "create", "-f", "-"], JSON.stringify(secret));
   }
   const webhooks = webhook.webhooks.map(({ name }) => ({

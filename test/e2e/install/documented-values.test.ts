@@ -11,6 +11,7 @@ import { gateway, listener, route, rule } from "../../libraries/gateway/objects.
 import { provideNode } from "../../parts/real-node.ts";
 import { eventually } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { assertOutput, folder, parsePage } from "../docs/recipe-page.ts";
 import { withCertManager } from "./cert-manager.ts";
 import { chart, HOST, Release, until } from "./release.ts";
@@ -28,7 +29,7 @@ let node;
 let revision = 0;
 
 const settled = (check) => eventually("the check passes", async () => (await check(), true), 90_000, 500);
-const curl = (url, host = HOST) => node.exec(["curl", "-si", "-m5", "-H", `Host: ${host}`, url]);
+const curl = (url, host = HOST) => node.exec(["curl", "-si", `-m${scaled(5)}`, "-H", `Host: ${host}`, url]);
 const field = (object, path) => node.kubectl("get", object, `--output=jsonpath={${path}}`);
 const balancerOf = (name) =>
   until(`${name} has an address`, () => release.get(`service/${name}`, "{.status.loadBalancer.ingress[0].ip}"));

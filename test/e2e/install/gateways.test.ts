@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test as base } from "uvu";
 import { crdFiles } from "../../conformance/cluster.ts";
 import { provideNode } from "../../parts/real-node.ts";
+import { timeoutFlag } from "../../parts/timeout-flag.ts";
 import { needing } from "../../support/skip.ts";
 import { chart, NAMESPACE, Release, until } from "./release.ts";
 
@@ -118,7 +119,7 @@ test("a Gateway in HAProxy's namespace keeps serving if one HAProxy pod is delet
   } finally {
     await scaleControllers(1);
   }
-  await release.kubectl("wait", "--for=condition=Available", "deployment", "--all", "--timeout=240s");
+  await release.kubectl("wait", "--for=condition=Available", "deployment", "--all", timeoutFlag(240));
 });
 
 test("removing one of a Gateway's two spec.addresses keeps the existing Service of the remaining address", async () => {

@@ -7,7 +7,9 @@ import { test as base } from "uvu";
 import { crdFiles } from "../../conformance/cluster.ts";
 import { missingPrograms, programPath } from "../../parts/index.ts";
 import { provideNode } from "../../parts/real-node.ts";
+import { timeoutFlag } from "../../parts/timeout-flag.ts";
 import { needing } from "../../support/skip.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { chart, NAMESPACE, Release, until } from "./release.ts";
 
 const test = needing(base, (await provideNode())?.reason ?? missingPrograms("helm3"));
@@ -28,7 +30,8 @@ const trueConditions = () => get("htplcfg/haptic", '{.status.conditions[?(@.stat
 const upgradeInternal = (settings) =>
   release.node.exec([
     programPath("helm3"),
-    ..."upgrade --install internal --namespace=internal --create-namespace --timeout=300s".split(" "),
+    ..."upgrade --install internal --namespace=internal --create-namespace".split(" "),
+    timeoutFlag(300),
     chart,
     "--set=image.repository=localhost/haptic,image.tag=test,controller.replicas=1,haproxy.replicas=1",
     "--set=ingressClass.name=internal,crds.upgradeJob.enabled=false",
@@ -49,11 +52,11 @@ test.after(() => release.stop());
 
 test("after a Helm 4 install, a Gateway is Programmed and HTTPS serves the default certificate", async () => {
   await upgrade(values);
-  const programmed = ["wait", "gateway/shop", "--for=condition=Programmed", "--timeout=120s"];
+  const programmed = ["wait", "gateway/shop", "--for=condition=Programmed", timeoutFlag(120)];
   await release.node.kubectl(...programmed);
   await until("the Ingress is served", async () => (await curl()).includes("hello"));
   const url = `https://${await release.address()}/`;
-  assert.match(await release.node.exec(["curl", "-sk", "-m10", "-w", "%{certs}", url]), /default\.invalid/);
+  assert.match(await release.node.exec(["curl", "-sk", `-m${scaled(10)}`, "-w", "%{certs}", url]), /default\.invalid/);
 });
 
 test("a Helm upgrade with autoscaling enabled keeps the existing HAProxy pods", async () => {

@@ -3,12 +3,13 @@
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { provideNode } from "../../parts/real-node.ts";
+import { timeoutFlag } from "../../parts/timeout-flag.ts";
 import { needing } from "../../support/skip.ts";
-import { chart, HOST, isThorough, NAMESPACE, Release, until } from "./release.ts";
+import { scaled } from "../../support/time-factor.ts";
+import { chart, HOST, NAMESPACE, Release, until } from "./release.ts";
 import { defineForeignKinds, variants } from "./variants.ts";
 
 const test = needing(base, (await provideNode())?.reason);
-const later = isThorough ? test : needing(base, "takes minutes: run `npm run test:install`");
 
 /** An arbitrary id in the root group, as OpenShift assigns it. */
 const IDS = { runAsUser: 1_000_680_000, runAsGroup: 0, fsGroup: 1_000_680_000 };
@@ -44,10 +45,15 @@ test("the chart installs under restricted Pod Security, and an Ingress is served
   await until("the Ingress is served", async () => (await curl()).includes("hello"));
   const address = await release.get("service/haptic", "{.status.loadBalancer.ingress[0].ip}");
   assert.is(
-    await node.exec(["curl", "-sk", "-m10", "--connect-to", `::${address}:443`, `https://${HOST}/`]),
+    await node.exec(["curl", "-sk", `-m${scaled(10)}`, "--connect-to", `::${address}:443`, `https://${HOST}/`]),
     "hello\n",
   );
-  await node.kubectl("wait", "ingress/web", `--for=jsonpath={.status.loadBalancer.ingress[0].ip}=${address}`);
+  await node.kubectl(
+    "wait",
+    "ingress/web",
+    `--for=jsonpath={.status.loadBalancer.ingress[0].ip}=${address}`,
+    timeoutFlag(30),
+  );
   assert.equal(
     (await release.warnings()).filter((line) => /forbidden/i.test(line)),
     [],
@@ -72,18 +78,18 @@ test("controller and HAProxy pods export their mTLS certificate's expiry time as
 });
 
 test("the controller's custom resources show status columns in `kubectl get` and support `kubectl wait`", async () => {
-  await kubectl("wait", "haproxytemplateconfig/haptic", "--for=condition=Validated", "--timeout=60s");
+  await kubectl("wait", "haproxytemplateconfig/haptic", "--for=condition=Validated", timeoutFlag(60));
   await until("the configuration is published", async () => (await kubectl("get", "hpcfg", "-o", "name")) !== "");
   const shown = async (kind: string): Promise<string> => kubectl("get", kind);
   assert.match(await shown("haproxytemplateconfigs"), /NAME +STATUS +AGE\nhaptic +Valid /);
   assert.match(await shown("haproxycfgs"), /NAME +READY .*\nhaptic-haproxycfg +/);
   const files = "haproxymapfiles,haproxygeneralfiles,haproxycrtlistfiles";
-  await kubectl("wait", files, "--all", "--for=condition=Ready", "--timeout=60s");
+  await kubectl("wait", files, "--all", "--for=condition=Ready", timeoutFlag(60));
   assert.match(await shown("haproxymapfiles"), /path-prefix\.map +maps\/path-prefix\.map +\d+ +True /);
   assert.match(await shown("haproxygeneralfiles"), /404\.http +general\/404\.http +\d+ +True /);
   assert.match(await shown("haproxycrtlistfiles"), /certificates\.list +general\/certificates\.list +\d+ +True /);
   assert.match(await kubectl("get", "haproxymapfiles", "-o", "wide"), /2 of 2 HAProxy pods run it +sha256:/);
-  await kubectl("wait", "haproxycfg/haptic-haproxycfg", "--for=condition=Synced", "--timeout=60s");
+  await kubectl("wait", "haproxycfg/haptic-haproxycfg", "--for=condition=Synced", timeoutFlag(60));
 });
 
 test("No container runs as root, writes its root file system or holds a capability", async () => {
@@ -152,43 +158,40 @@ test("an HAProxy pod deleted under load fails no request and terminates before i
   await withoutLoss(async () => {
     const [victim] = await podsOf("loadbalancer");
     await kubectl("delete", "pod", victim, "--wait=true", "--timeout=45s");
-    await kubectl("rollout", "status", "deployment/haptic-haproxy", "--timeout=120s");
+    await kubectl("rollout", "status", "deployment/haptic-haproxy", timeoutFlag(120));
   });
 });
 
-later(
-  "when the leading controller pod is killed under load, a new leader takes over and no request fails",
-  async () => {
-    const holder = async (): Promise<string> =>
-      (await kubectl("get", "lease", "haptic", "--output=jsonpath={.spec.holderIdentity}")).trim();
-    await withoutLoss(async () => {
-      const leader = await holder();
-      await kubectl("delete", "pod", leader, "--force", "--grace-period=0");
-      await until("another one leads", async () => ![leader, ""].includes(await holder()));
-      await node.kubectl("scale", "deployment/web", "--replicas=3");
-      await until(
-        "its changes reach HAProxy",
-        async () =>
-          (
-            await node.kubectl(
-              "-n",
-              NAMESPACE,
-              "exec",
-              (await podsOf("loadbalancer"))[0],
-              "-c",
-              "haproxy",
-              "--",
-              "sh",
-              "-c",
-              "cat /etc/haproxy/current/haproxy.cfg",
-            )
+test("when the leading controller pod is killed under load, a new leader takes over and no request fails", async () => {
+  const holder = async (): Promise<string> =>
+    (await kubectl("get", "lease", "haptic", "--output=jsonpath={.spec.holderIdentity}")).trim();
+  await withoutLoss(async () => {
+    const leader = await holder();
+    await kubectl("delete", "pod", leader, "--force", "--grace-period=0");
+    await until("another one leads", async () => ![leader, ""].includes(await holder()));
+    await node.kubectl("scale", "deployment/web", "--replicas=3");
+    await until(
+      "its changes reach HAProxy",
+      async () =>
+        (
+          await node.kubectl(
+            "-n",
+            NAMESPACE,
+            "exec",
+            (await podsOf("loadbalancer"))[0],
+            "-c",
+            "haproxy",
+            "--",
+            "sh",
+            "-c",
+            "cat /etc/haproxy/current/haproxy.cfg",
           )
-            .split("\n")
-            .filter((line) => /^\s*server \S+ 10\.244\./.test(line)).length === 3,
-      );
-    });
-  },
-);
+        )
+          .split("\n")
+          .filter((line) => /^\s*server \S+ 10\.244\./.test(line)).length === 3,
+    );
+  });
+});
 
 test("an HAProxy or controller pod that is deleted during its startup terminates within 60 seconds", async () => {
   for (const component of ["loadbalancer", "controller"]) {
@@ -203,8 +206,8 @@ test("an HAProxy or controller pod that is deleted during its startup terminates
     const victim = await fresh();
     if (victim !== undefined) await kubectl("delete", "pod", victim, "--wait=true", "--timeout=60s");
   }
-  await kubectl("rollout", "status", "deployment/haptic-haproxy", "--timeout=120s");
-  await kubectl("rollout", "status", "deployment/haptic-controller", "--timeout=120s");
+  await kubectl("rollout", "status", "deployment/haptic-haproxy", timeoutFlag(120));
+  await kubectl("rollout", "status", "deployment/haptic-controller", timeoutFlag(120));
 });
 
 test("helm upgrade, rollback and uninstall succeed while the controller and its admission webhook are down", async () => {

@@ -6,7 +6,9 @@ import { test as base } from "uvu";
 import { earlierCrdFolder } from "../../conformance/cluster.ts";
 import { missingPrograms, OLDEST_KUBERNETES, programPath, provideOldestKubernetes } from "../../parts/index.ts";
 import { provideNode } from "../../parts/real-node.ts";
+import { timeoutFlag } from "../../parts/timeout-flag.ts";
 import { needing } from "../../support/skip.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { chart, NAMESPACE, Release, until } from "./release.ts";
 
 const kubernetes = await provideOldestKubernetes();
@@ -16,7 +18,7 @@ const release = new Release();
 const readJson = async (...args) => JSON.parse(await release.node.kubectl(...args, "--output=json"));
 const apply = (object) => release.node.exec(["kubectl", "apply", "-f-"], JSON.stringify(object));
 const helm3 = (verb, ...args) =>
-  release.node.exec([programPath("helm3"), verb, "haptic", ...args, "-n", NAMESPACE, "--wait", "--timeout=600s"]);
+  release.node.exec([programPath("helm3"), verb, "haptic", ...args, "-n", NAMESPACE, "--wait", timeoutFlag(600)]);
 const VALUES = "--set=image.repository=localhost/haptic,image.tag=test,haproxy.drain.quietPeriod=2s";
 const resource = (kind, spec) => ({
   apiVersion: "gateway.networking.k8s.io/v1",
@@ -58,11 +60,11 @@ test("a Gateway and an HTTPRoute of Gateway API 1.1 serve requests and get their
     "gatewayclass/haptic": "Accepted",
     "gateway/shop": "Programmed",
   })) {
-    await release.node.kubectl("wait", object, `--for=condition=${condition}`, "--timeout=180s");
+    await release.node.kubectl("wait", object, `--for=condition=${condition}`, timeoutFlag(180));
   }
 
   const [{ value: address }] = (await readJson("get", "gateway/shop")).status.addresses;
-  const get = (path) => release.node.exec(["curl", "-si", "-m10", `http://${address}${path}`]).catch(String);
+  const get = (path) => release.node.exec(["curl", "-si", `-m${scaled(10)}`, `http://${address}${path}`]).catch(String);
   await until("the route is served", async () => /x-via: shop.*hello/is.test(await get("/cart")));
   assert.match(await get("/other"), /^HTTP\/1.1 404/);
   const routeConditions = async () =>
@@ -75,7 +77,7 @@ test("an upgrade that adds a sidecar replaces the HAProxy pods without losing a 
   const before = await release.podsOf("loadbalancer");
   await release.withoutLoss(async () => {
     await helm3("upgrade", chart, VALUES, "--set=haproxy.telemetry.enabled=true");
-    await release.kubectl("rollout", "status", "deployment/haptic-haproxy", "--timeout=300s");
+    await release.kubectl("rollout", "status", "deployment/haptic-haproxy", timeoutFlag(300));
   });
   const after = await release.podsOf("loadbalancer");
   assert.deepEqual([after.length, after.filter((pod) => before.includes(pod))], [2, []]);

@@ -10,6 +10,7 @@ import { standardChannel } from "../../conformance/cluster.ts";
 import { buildImage } from "../../parts/images.ts";
 import { missingPrograms, programPath } from "../../parts/index.ts";
 import { provideNode, realNode } from "../../parts/real-node.ts";
+import { timeoutFlag } from "../../parts/timeout-flag.ts";
 import { needing } from "../../support/skip.ts";
 import { NAMESPACE, until } from "./release.ts";
 
@@ -96,7 +97,7 @@ for (const [title, helm] of Object.entries({ "Helm 3": "helm3", "Helm 4": "helm"
     await runSections(helm, [...GATEWAY, "Request the Ingress"]);
 
     await node.exec(["kubectl", "apply", "-f-"], OTHER_GATEWAY);
-    await node.kubectl("wait", "gateways", "--all", "-A", "--for=condition=Programmed", "--timeout=120s");
+    await node.kubectl("wait", "gateways", "--all", "-A", "--for=condition=Programmed", timeoutFlag(120));
     await runSections(helm, ["A Gateway in another namespace"]);
     const request = ["curl", "-s", "http://127.0.0.1:8082/"];
     await until("the route is served", async () => (await node.exec(request)) === "Hello from the demo\n");

@@ -5,15 +5,16 @@ import { join, resolve } from "node:path";
 import * as assert from "uvu/assert";
 import { buildImage } from "../../parts/images.ts";
 import { realNode } from "../../parts/real-node.ts";
+import { timeoutFlag } from "../../parts/timeout-flag.ts";
 import { until as poll } from "../../support/poll.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { underLoad } from "./load.ts";
 
 export const chart = resolve(import.meta.dirname, "../../../charts/haptic");
 export const NAMESPACE = "haptic-system";
 export const HOST = "web.example.com";
-/** Set by `npm run test:install`: more requests in each step, and the slowest steps too. */
-export const isThorough = process.env.HAPTIC_INSTALL_REQUESTS !== undefined;
-const MIN_REQUESTS = Number(process.env.HAPTIC_INSTALL_REQUESTS ?? 1_000);
+/** The least number of requests in each step under load. */
+const MIN_REQUESTS = Number(process.env.HAPTIC_INSTALL_REQUESTS ?? 50_000);
 const BASE_VALUES = "--set=image.repository=localhost/haptic,image.tag=test,haproxy.drain.quietPeriod=2s";
 
 /** Polls slowly, because most conditions run kubectl. */
@@ -47,12 +48,14 @@ export class Release {
   get = (what, jsonPath) => this.kubectl("get", what, `--output=jsonpath=${jsonPath}`);
   address = () => this.get(`service/${this.name}`, "{.spec.clusterIP}");
   curl = async (host = HOST) =>
-    this.node.exec(["curl", "-si", "-m10", "-H", `Host: ${host}`, `http://${await this.address()}/`]).catch(String);
+    this.node
+      .exec(["curl", "-si", `-m${scaled(10)}`, "-H", `Host: ${host}`, `http://${await this.address()}/`])
+      .catch(String);
 
   /** A failure includes the state of the pods and the controllers' last warnings. */
   helm = async (verb, ...args) => {
     try {
-      return await this.node.helm(verb, this.name, ...args, `--namespace=${NAMESPACE}`, "--wait", "--timeout=600s");
+      return await this.node.helm(verb, this.name, ...args, `--namespace=${NAMESPACE}`, "--wait", timeoutFlag(600));
     } catch (error) {
       throw new Error(
         `${error.message}\n${await this.kubectl("get", "pods")}${(await this.warnings()).slice(-5).join("\n")}`,
@@ -96,7 +99,7 @@ export class Release {
 
   /** Runs `action` under HTTP/1.1 and HTTP/2 load and asserts that no request fails. */
   withoutLoss = async (action, settings = {}) => {
-    const options = { address: await this.address(), host: HOST, pauseMs: isThorough ? 2 : 25, least: MIN_REQUESTS };
+    const options = { address: await this.address(), host: HOST, pauseMs: 2, least: MIN_REQUESTS };
     const { h1, h2 } = await underLoad(this.node, { ...options, ...settings }, action);
     console.log(
       `\n  note: HTTP/1.1: ${h1.requests} requests, ${h1.failed} failed; HTTP/2: ${h2.requests}, ${h2.failed} failed, ${h2.repeated} retried`,

@@ -1,4 +1,6 @@
 /** Combinations of chart values. The API server must accept the manifests of each. */
+import { timeoutFlag } from "../../parts/timeout-flag.ts";
+
 export interface Variant {
   readonly name: string;
   readonly sets: readonly string[];
@@ -30,7 +32,7 @@ export async function defineForeignKinds(node) {
     };
   });
   await node.exec(["kubectl", "apply", "-f", "-"], JSON.stringify({ apiVersion: "v1", kind: "List", items: crds }));
-  await node.kubectl("wait", "--for=condition=Established", "--timeout=60s", "crd", "--all");
+  await node.kubectl("wait", "--for=condition=Established", timeoutFlag(60), "crd", "--all");
 }
 
 export const variants: readonly Variant[] = [

@@ -23,6 +23,7 @@ import {
 import { importFrom } from "../../support/last-release.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { CONFIG } from "../harness/configuration.ts";
 import { awaitAnswers, whileAnswering } from "./answers.ts";
 import { clusterObjects } from "./objects.ts";
@@ -53,7 +54,7 @@ const stopped = Object.fromEntries(Object.keys(served).map((request) => [request
 
 async function countPublishedOwners(): Promise<number> {
   const place = { namespace: "default", configName: CONFIG.name, map: "shared-hand-overs.map" };
-  const file = await readPublishedMap(system.client, place, AbortSignal.timeout(60_000));
+  const file = await readPublishedMap(system.client, place, AbortSignal.timeout(scaled(60_000)));
   return (
     joinBlocks(file?.blocks ?? [])
       .toString()
@@ -84,7 +85,7 @@ test("0.4.0 finds the hand-over in that publication", async () => {
     "src/render/index.ts",
   );
   const published = await eventually("the publication is complete", () =>
-    readPublished(system.client, "default", CONFIG.name, AbortSignal.timeout(60_000)),
+    readPublished(system.client, "default", CONFIG.name, AbortSignal.timeout(scaled(60_000))),
   );
   const lines = deployedStateFromPlan(published).currentFiles["shared-hand-overs.map"].split("\n");
   assert.equal(

@@ -8,6 +8,7 @@ import { removeScratch, scratch } from "../../e2e/agent/harness.ts";
 import { ROOT } from "../../e2e/harness/configuration.ts";
 import { until } from "../../support/poll.ts";
 import { LAST_RELEASE, RELEASES, type Version } from "../../support/releases.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { apps, outcomesOf, passwordChange, site, weakCertificate, withKey } from "./failover.ts";
 import { agent, annotated, basicAuth } from "./pending.ts";
 import { type LivePod, podSuite } from "./pod.ts";
@@ -83,7 +84,7 @@ podSuite("request outcomes in mixed releases", { agent }, (test) => {
       for (const [controller, { ServerStates, connectAgents }] of Object.entries(releases)) {
         const states = new ServerStates(connectAgents(pod.transport), () => performance.now());
         const { plan } = (await pod.libraries.render()).result;
-        await states.poll([`${pod.address}:5555`], () => plan, AbortSignal.timeout(60_000));
+        await states.poll([`${pod.address}:5555`], () => plan, AbortSignal.timeout(scaled(60_000)));
         assert.is(states.failing?.size, 0);
         if (controller !== LEGACY) assert.is(states.requests.traffic?.isComplete, name !== LEGACY ? true : undefined);
         await states.reset();

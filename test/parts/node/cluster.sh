@@ -31,6 +31,7 @@ shift 2
 
 : "${NODES:=1}" "${DUAL_STACK:=}" "${KUBE_BIN:=}" "${CLUSTER_DNS:=}" "${PROXY_MODE:=nftables}"
 [ ! -e "$dir/settings" ] || source "$dir/settings"
+wait_seconds=$(awk "BEGIN { print int(180 * ${HAPTIC_TIME_FACTOR:-1}) }")
 source "$here/network.sh"
 source "$here/node.sh"
 
@@ -50,7 +51,7 @@ on() { # MACHINE COMMAND...
 }
 
 wait_until() { # LOG COMMAND...: shows the end of the log if the command keeps failing
-  local deadline=$((SECONDS + 180))
+  local deadline=$((SECONDS + wait_seconds))
   until "${@:2}" > /dev/null 2>&1; do
     if [ $SECONDS -ge $deadline ]; then
       tail -n 15 "$1" >&2

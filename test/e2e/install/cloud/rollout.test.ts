@@ -10,6 +10,7 @@ import { test as base } from "uvu";
 import { crdFiles } from "../../../conformance/cluster.ts";
 import { releaseSource } from "../../../parts/images.ts";
 import { provideNode } from "../../../parts/real-node.ts";
+import { timeoutFlag } from "../../../parts/timeout-flag.ts";
 import { eventually, until as poll } from "../../../support/poll.ts";
 import { needing } from "../../../support/skip.ts";
 import { parsePage } from "../../docs/recipe-page.ts";
@@ -90,7 +91,7 @@ async function uninstall(): Promise<void> {
 
 async function rollApplication(): Promise<void> {
   await release.node.kubectl("rollout", "restart", "deployment/web");
-  await release.node.kubectl("rollout", "status", "deployment/web", "--timeout=300s");
+  await release.node.kubectl("rollout", "status", "deployment/web", timeoutFlag(300));
 }
 
 /**
@@ -124,7 +125,7 @@ const rollUnderLoad = (platform: string) =>
           return left.length === 0 || state().lost > 0;
         });
         if (state().lost > 0) return;
-        await release.kubectl("rollout", "status", "deployment/haptic-haproxy", "--timeout=60s");
+        await release.kubectl("rollout", "status", "deployment/haptic-haproxy", timeoutFlag(60));
         await untilInRotation(await release.podsOf("loadbalancer"));
       },
     );

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { eventually } from "../../../support/poll.ts";
+import { scaled } from "../../../support/time-factor.ts";
 
 /** Polls slowly, because each attempt starts programs in the node. */
 export const settles = (what, attempt, seconds = 120) =>
@@ -17,7 +18,16 @@ export class Features {
   /** The head of the response. */
   request = async (url, address, ...flags) => {
     const target = ["--connect-to", `::${address ?? `${await this.#release.address()}:80`}`];
-    return this.#release.node.exec(["curl", "-s", "-m10", "-D-", "-o/dev/null", ...target, ...flags, `http://${url}`]);
+    return this.#release.node.exec([
+      "curl",
+      "-s",
+      `-m${scaled(10)}`,
+      "-D-",
+      "-o/dev/null",
+      ...target,
+      ...flags,
+      `http://${url}`,
+    ]);
   };
 
   status = async (...args) => Number((await this.request(...args)).split(" ")[1]);

@@ -11,6 +11,7 @@ import { crdFiles } from "../../../conformance/cluster.ts";
 import { servicesImage } from "../../../parts/images.ts";
 import { enforcePolicies, missingPolicyEngine, policyEngineImage } from "../../../parts/policy-engine/index.ts";
 import { provideNode } from "../../../parts/real-node.ts";
+import { timeoutFlag } from "../../../parts/timeout-flag.ts";
 import { needing } from "../../../support/skip.ts";
 import { Features, settles } from "../lifecycle/features.ts";
 import { chart, HOST, NAMESPACE, Release } from "../release.ts";
@@ -43,7 +44,7 @@ async function createRoutes() {
     .map((document) => document.toJS())
     .filter(({ metadata }) => names.has(metadata.name));
   await node.kubectl("create", ...crdFiles().map((file) => `--filename=${file}`));
-  await node.kubectl("wait", "--for=condition=Established", "crd", "--all");
+  await node.kubectl("wait", "--for=condition=Established", "crd", "--all", timeoutFlag(30));
   await node.exec(["kubectl", "create", "--filename=-"], JSON.stringify({ apiVersion: "v1", kind: "List", items }));
 }
 
@@ -98,7 +99,7 @@ test.before(async () => {
   await createPeers();
   // The controller applies Valkey's StatefulSet, so Helm does not wait for it.
   await settles("Valkey's pods exist", async () => (await release.podsOf("rate-limit-store")).length === 3, 300);
-  await node.kubectl("wait", "--for=condition=Ready", "pods", "--all", "--all-namespaces", "--timeout=300s");
+  await node.kubectl("wait", "--for=condition=Ready", "pods", "--all", "--all-namespaces", timeoutFlag(300));
   targets = await settles("the Gateway has its Service", listTargets);
 });
 test.after(async () => {

@@ -7,6 +7,7 @@ import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { test as base } from "uvu";
 import { provideNode } from "../../../parts/real-node.ts";
+import { timeoutFlag } from "../../../parts/timeout-flag.ts";
 import { needing } from "../../../support/skip.ts";
 import { NAMESPACE } from "../release.ts";
 import { outcomesOf, withProbes } from "./probes.ts";
@@ -61,13 +62,13 @@ test("each node serves Ingresses and Gateways in both IP families, and IPv6 clie
 
 test("a drain of the leader's node needs --delete-emptydir-data, and fails no request and no edit", async () => {
   const { node } = await cluster.prepareNodeOf("leader");
-  const drain = (...flags) => release.kubectl("drain", node, "--ignore-daemonsets", "--timeout=300s", ...flags);
+  const drain = (...flags) => release.kubectl("drain", node, "--ignore-daemonsets", timeoutFlag(300), ...flags);
   await assert.rejects(drain(), /local storage.*--delete-emptydir-data/);
   await traffic.withoutFailures(async () => {
     const startedAt = Date.now();
     await drain("--delete-emptydir-data");
     note(`the drain took ${seconds(startedAt, Date.now())}`);
-    await release.kubectl("rollout", "status", "deployment", "--timeout=300s");
+    await release.kubectl("rollout", "status", "deployment", timeoutFlag(300));
   });
   await cluster.untilConverged();
   assert.notEqual((await cluster.findLeader()).node, node);
@@ -78,7 +79,7 @@ test("rollouts on the two remaining nodes keep the HAProxy pods apart", async ()
   await traffic.withoutFailures(async () => {
     for (let rollout = 0; rollout < 3; rollout++) {
       await release.kubectl("rollout", "restart", "deployment/haptic-haproxy");
-      await release.kubectl("rollout", "status", "deployment/haptic-haproxy", "--timeout=300s");
+      await release.kubectl("rollout", "status", "deployment/haptic-haproxy", timeoutFlag(300));
       await cluster.assertApart();
     }
   });
@@ -258,7 +259,7 @@ test("an upgrade with a dead node replaces all pods, keeps them apart, and fails
     await cluster.upgrade({ "haproxy.podAnnotations": annotations, "controller.podAnnotations": annotations });
     note(`the upgrade took ${seconds(startedAt, Date.now())}`);
     const leaving = [...before].map((name) => `pod/${name}`);
-    await release.kubectl("wait", "--for=delete", ...leaving, "--timeout=300s");
+    await release.kubectl("wait", "--for=delete", ...leaving, timeoutFlag(300));
   });
   await cluster.untilConverged();
   await cluster.assertApart();

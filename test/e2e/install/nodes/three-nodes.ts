@@ -2,7 +2,9 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { crdFiles } from "../../../conformance/cluster.ts";
+import { timeoutFlag } from "../../../parts/timeout-flag.ts";
 import { eventually } from "../../../support/poll.ts";
+import { scaled } from "../../../support/time-factor.ts";
 import { chart, NAMESPACE, Release } from "../release.ts";
 
 export const NODES = ["node1", "node2", "node3"];
@@ -36,7 +38,7 @@ export const conditionOf = (object, type) => object.status?.conditions?.find((ea
 
 /** Resolves with the time at which the object's Ready condition has this status. */
 export async function whenReadyIs(status, object) {
-  await release.kubectl("wait", object, `--for=condition=Ready=${status}`, "--timeout=300s");
+  await release.kubectl("wait", object, `--for=condition=Ready=${status}`, timeoutFlag(300));
   return Date.now();
 }
 
@@ -90,7 +92,7 @@ export async function findLeader() {
 }
 
 export async function readMetric({ address }, name) {
-  const page = await release.node.exec(["curl", "-sf", "-m20", `http://${address}:9090/metrics`]);
+  const page = await release.node.exec(["curl", "-sf", `-m${scaled(20)}`, `http://${address}:9090/metrics`]);
   return Number(new RegExp(`^${name}(?:{.*})? (\\S+)`, "m").exec(page)[1]);
 }
 
