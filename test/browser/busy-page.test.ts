@@ -1,3 +1,4 @@
+// runner: alone
 // runner: open realm
 import type { Browser } from "playwright-core";
 import { test as base } from "uvu";

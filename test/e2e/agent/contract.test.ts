@@ -1,4 +1,3 @@
-// runner: beside
 /**
  * Tests the agent's protocol apart from single operations: batches, plan checksums ("proofs"), file sets that HAProxy
  * rejected, and the check of HAProxy's runtime state after an apply.

@@ -1,4 +1,3 @@
-// runner: beside
 /** Tests draining with a real HAProxy: which connections delay it, and what the readiness path returns meanwhile. */
 import type { ChildProcess } from "node:child_process";
 import { join } from "node:path";

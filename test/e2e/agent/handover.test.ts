@@ -1,4 +1,3 @@
-// runner: beside
 // runner: tier ci
 /** The handover of the listening sockets, and a reload's result when HAProxy starts the new worker despite an alert. */
 import { once } from "node:events";

@@ -1,4 +1,3 @@
-// runner: beside
 // runner: limit 400 s
 import { fork, type ChildProcess } from "node:child_process";
 import { once } from "node:events";

@@ -1,5 +1,4 @@
 // runner: tier ci
-// runner: beside
 // runner: limit 600 s
 /** Deploys more than 4,096 certificates (the file limit of older agents), and checks them with real TLS handshakes. */
 import "reflect-metadata";

@@ -1,5 +1,4 @@
 // runner: tier ci
-// runner: beside
 /** A template cannot disconnect the agent from HAProxy: without a usable stats socket, it uses the master socket. */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";

@@ -1,4 +1,3 @@
-// runner: beside
 import { connect } from "node:net";
 import { test } from "uvu";
 import * as assert from "uvu/assert";

@@ -1,4 +1,3 @@
-// runner: beside
 /** Tests mutual TLS while certificates rotate as in a mounted Secret: the `..data` link is switched to a new folder. */
 import { X509Certificate } from "node:crypto";
 import { mkdirSync, renameSync, symlinkSync, writeFileSync } from "node:fs";

@@ -1,5 +1,4 @@
 // runner: tier ci
-// runner: beside
 /** Files that another process in the pod reads. */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";

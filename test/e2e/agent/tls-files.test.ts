@@ -1,4 +1,3 @@
-// runner: beside
 /** Adds and removes certificates and CA files in a running HAProxy, and checks the result in the worker's listings. */
 import "reflect-metadata";
 import { connect, type TLSSocket } from "node:tls";

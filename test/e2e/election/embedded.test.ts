@@ -1,4 +1,3 @@
-// runner: beside
 // runner: limit 320 s
 import { test } from "uvu";
 import { isolated } from "../harness/isolation.ts";

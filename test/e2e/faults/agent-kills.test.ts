@@ -1,4 +1,3 @@
-// runner: beside
 // runner: limit 3000 s
 /**
  * Kills the agents of a cluster repeatedly while objects change. No request may fail, each pod's files must always be

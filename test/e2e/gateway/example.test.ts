@@ -1,5 +1,4 @@
 // runner: tier full
-// runner: beside
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { request } from "undici";

@@ -1,4 +1,3 @@
-// runner: beside
 // runner: limit 600 s
 import { appendFileSync } from "node:fs";
 import { test } from "uvu";

@@ -1,4 +1,3 @@
-// runner: beside
 // runner: limit 600 s
 import { test } from "uvu";
 import * as assert from "uvu/assert";

@@ -1,3 +1,4 @@
+// runner: alone
 // runner: limit 600 s
 /** A shorter `npm run stress rollout` for CI, with fewer pods, requests, reloads and backends. */
 import { test as base } from "uvu";

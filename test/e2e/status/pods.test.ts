@@ -1,5 +1,4 @@
 // runner: tier full
-// runner: beside
 // runner: limit 400 s
 /** Tests resource status with two real HAProxy pods that have a minimum interval between reloads. */
 import { test as base } from "uvu";

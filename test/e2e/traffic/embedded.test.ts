@@ -1,3 +1,4 @@
+// runner: alone
 // runner: limit 240 s
 import { test } from "uvu";
 import { isolated } from "../harness/isolation.ts";
