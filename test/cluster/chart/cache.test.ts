@@ -3,16 +3,16 @@ import assert from "node:assert/strict";
 import { test as base } from "uvu";
 import { missingPrograms } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
-import { notesOf, renderChart } from "./render.ts";
+import { notesOf, renderSlimChart } from "./render.ts";
 
 const test = needing(base, missingPrograms("helm"));
-const render = (varnish, more) => renderChart({ cache: { varnish: { enabled: true, ...varnish } }, ...more });
+const render = (varnish, more) => renderSlimChart({ cache: { varnish: { enabled: true, ...varnish } }, ...more });
 const tokenOf = ({ containers }) =>
   containers[0].env.find(({ name }) => name === "HAPTIC_CACHE_TOKEN")?.valueFrom.secretKeyRef.name;
 const settingsOf = (release) => release.get("HAProxyTemplateConfig").spec.templatingSettings.extraContext.sharedCache;
 
 test("by default the chart renders no Service, token or settings for the Varnish cache", async () => {
-  const release = await renderChart({});
+  const release = await renderSlimChart({});
   assert.deepEqual([tokenOf(release.pod("haproxy")), settingsOf(release)], [undefined, undefined]);
   assert.equal(release.get("Service", "haptic-cache"), undefined);
 });

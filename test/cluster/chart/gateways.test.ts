@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test as base } from "uvu";
 import { missingPrograms } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
-import { renderChart } from "./render.ts";
+import { renderSlimChart } from "./render.ts";
 
 const test = needing(base, missingPrograms("helm"));
 const AWS = "service.beta.kubernetes.io/aws-load-balancer-";
@@ -13,7 +13,7 @@ const grants = (role, resource) =>
   [...new Set(role.rules.filter(({ resources }) => resources.includes(resource)).flatMap(({ verbs }) => verbs))].join();
 
 async function inheritedFrom(service, extraContext = {}, values = {}) {
-  const release = await renderChart({
+  const release = await renderSlimChart({
     ...values,
     haproxy: { service },
     controller: { config: { templatingSettings: { extraContext } } },
@@ -97,7 +97,7 @@ test("a Gateway's Service inherits the annotations of haproxy.service.internal o
 
 test("with Gateway API disabled, RBAC lets the controller delete leftover Services and EndpointSlices but not create them", async () => {
   const templateLibraries = { gateway: { enabled: false } };
-  const { all, get } = await renderChart({ controller: { templateLibraries, watchNamespaces: ["shop"] } });
+  const { all, get } = await renderSlimChart({ controller: { templateLibraries, watchNamespaces: ["shop"] } });
   const cluster = get("ClusterRole", "edge-haptic");
   const shop = all("Role").find((r) => r.metadata.namespace === "shop");
   const resources = ["services", "endpointslices", "gateways", "gateways/status", "gatewayclasses"];
@@ -109,13 +109,13 @@ test("with Gateway API disabled, RBAC lets the controller delete leftover Servic
   assert.deepEqual(sorted(cluster), ["", "", "", "", canRemove]);
   assert.equal(grants(get("Role", "haptic"), "statefulsets"), remove);
 
-  const strict = await renderChart({ controller: { templateLibraries }, rbac: { cleanup: false } });
+  const strict = await renderSlimChart({ controller: { templateLibraries }, rbac: { cleanup: false } });
   assert.deepEqual(sorted(strict.get("ClusterRole", "edge-haptic")), [canRead, canRead, "", "", ""]);
   assert.equal(grants(strict.get("Role", "haptic"), "statefulsets"), "");
 });
 
 test("listing a namespace in sharedAddress adds its library and names its class after the release's", async () => {
-  const specOf = async (values) => (await renderChart(values)).get("HAProxyTemplateConfig").spec;
+  const specOf = async (values) => (await renderSlimChart(values)).get("HAProxyTemplateConfig").spec;
   const spec = await specOf({ sharedAddress: { namespaces: ["infra"] }, gatewayClass: { name: "public" } });
   assert.deepEqual(spec.templatingSettings.extraContext.sharedAddress, {
     className: "public-shared",

@@ -5,7 +5,7 @@ import { mergeAll } from "../../../src/engine/config/index.ts";
 import { missingPrograms } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
 import { argoValues, targetingPolicies } from "./gitops-guide.ts";
-import { chart, everything, helm, renderChart } from "./render.ts";
+import { chart, everything, helm, renderSlimChart } from "./render.ts";
 
 const test = needing(base, missingPrograms("helm"));
 
@@ -20,7 +20,7 @@ test("with the documented Argo CD values, helm template gives the same output tw
 });
 
 test("helm template keeps the preflight Job with extra volumes, and passes it the libraries in extraObjects", async () => {
-  const { get } = await renderChart({
+  const { get } = await renderSlimChart({
     haproxy: { extraVolumes: [{ name: "rules", configMap: { name: "rules" } }] },
     extraObjects: [
       { apiVersion: "haproxy-haptic.org/v1alpha1", kind: "HAProxyTemplateLibrary", metadata: { name: "mine" } },
@@ -32,18 +32,18 @@ test("helm template keeps the preflight Job with extra volumes, and passes it th
 });
 
 test("cert-manager issues the default certificate, but never from the agents' CA", async () => {
-  const { get } = await renderChart(argoValues);
+  const { get } = await renderSlimChart(argoValues);
   const { secretName, issuerRef } = get("Certificate", "haptic-default-certificate").spec;
   assert.equal(secretName, get("HAProxyTemplateConfig").spec.templatingSettings.extraContext.defaultCertificate.name);
   assert.deepEqual(get("Issuer", issuerRef.name).spec, { selfSigned: {} });
   await assert.rejects(
-    renderChart(argoValues, "--set=defaultCertificate.certManager.issuerRef.name=haptic-ca"),
+    renderSlimChart(argoValues, "--set=defaultCertificate.certManager.issuerRef.name=haptic-ca"),
     /Use another issuer/,
   );
 });
 
 test("with defaultCertificate.create=false alone, nothing writes the default certificate", async () => {
-  const { get } = await renderChart({ ...argoValues, defaultCertificate: { create: false } });
+  const { get } = await renderSlimChart({ ...argoValues, defaultCertificate: { create: false } });
   for (const kind of ["Secret", "Certificate"]) assert.equal(get(kind, "haptic-default-certificate"), undefined);
 });
 
@@ -54,7 +54,7 @@ test("the documented policies with targets are in an earlier sync wave than thei
 
 test("removing a setting changes the configuration's annotations, so that Argo CD notices it", async () => {
   const annotationsWith = async (...args) =>
-    (await renderChart(argoValues, ...args)).get("HAProxyTemplateConfig").metadata.annotations;
+    (await renderSlimChart(argoValues, ...args)).get("HAProxyTemplateConfig").metadata.annotations;
   assert.notDeepEqual(
     await annotationsWith("--set=controller.config.templatingSettings.extraContext.team=a"),
     await annotationsWith(),

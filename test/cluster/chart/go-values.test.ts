@@ -7,7 +7,7 @@ import { test as base } from "uvu";
 import { parse } from "yaml";
 import { missingPrograms } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
-import { chart, renderChart } from "./render.ts";
+import { chart, renderSlimChart } from "./render.ts";
 
 const test = needing(base, missingPrograms("helm"));
 const page = readFileSync(`${chart}/../../docs/guides/migrate-from-go-haptic.md`, "utf8");
@@ -39,7 +39,7 @@ test("every replacement Helm value named in the migration guide exists in values
 
 test("enabling extraContext.proxyProtocol adds the PROXY protocol ports to HAProxy's Service and NetworkPolicy", async () => {
   const config = { templatingSettings: { extraContext: { proxyProtocol: { enabled: true, httpPort: 9081 } } } };
-  const { all, get } = await renderChart({
+  const { all, get } = await renderSlimChart({
     controller: { config },
     ingressClass: { name: "edge" },
     networkPolicy: { enabled: true },

@@ -10,7 +10,7 @@ import { serve } from "../../libraries/harness/proxy.ts";
 import { missingPrograms } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
 import { untilEqual } from "../../support/poll.ts";
-import { renderChart } from "./render.ts";
+import { renderSlimChart } from "./render.ts";
 
 const test = needing(base, missingPrograms("helm"));
 const REQUESTS = 400;
@@ -18,7 +18,7 @@ const headers = { "user-agent": "Mozilla/5.0 ".repeat(12) };
 
 /** Sends the requests while nothing reads HAProxy's stdout. Returns how many lines HAProxy has counted as dropped. */
 async function dropWhilePaused(hasPerl: boolean): Promise<number> {
-  const { pod } = await renderChart({ config: { create: false } });
+  const { pod } = await renderSlimChart({ config: { create: false } });
   const folder = mkdtempSync(join(tmpdir(), "haptic-log-pipe-"));
   const pipe = join(folder, "stdout");
   execFileSync("mkfifo", [pipe]);

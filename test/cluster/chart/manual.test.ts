@@ -8,7 +8,7 @@ import { missingPrograms } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
 import { documented } from "./gitops-guide.ts";
 import { admits, podsOf } from "./network-policy.ts";
-import { chart, everything, helm, renderChart } from "./render.ts";
+import { chart, everything, helm, renderSlimChart } from "./render.ts";
 
 const test = needing(base, missingPrograms("helm"));
 const read = (page) => readFileSync(`${chart}/../../docs/${page}.md`, "utf8");
@@ -17,7 +17,7 @@ const valuesOf = (name) => parse(new RegExp(`^# ${name}-values.yaml\n([^]*?)^\`\
 const tenant = { namespace: "shop", labels: { app: "konnectivity-agent" }, ip: "10.244.1.9" };
 
 async function renderWebhook(name) {
-  const release = await renderChart(valuesOf(name), "--no-hooks");
+  const release = await renderSlimChart(valuesOf(name), "--no-hooks");
   const controller = release.get("Deployment", "haptic-controller").spec.template;
   const port = controller.spec.containers[0].ports.find((each) => each.name === "webhook").containerPort;
   return { release, controller, port, isAdmitted: (peer) => admits(release, controller, peer, port) };
@@ -47,7 +47,7 @@ test("the webhook's values for Cilium admit no pod, and open only the controller
 
 async function renderMesh(...names) {
   const monitoringFrom = [{ namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": "monitoring" } } }];
-  const release = await renderChart(
+  const release = await renderSlimChart(
     mergeAll([everything, { networkPolicy: { monitoringFrom } }, ...names.map(valuesOf)]),
   );
   const pods = podsOf(release);

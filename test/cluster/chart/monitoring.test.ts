@@ -9,7 +9,7 @@ import { test as base } from "uvu";
 import { missingPrograms } from "../../parts/index.ts";
 import { providePromtool } from "../../parts/promtool.ts";
 import { needing } from "../../support/skip.ts";
-import { chart, renderChart } from "./render.ts";
+import { chart, renderSlimChart } from "./render.ts";
 
 const program = await providePromtool();
 const test = needing(base, program ? missingPrograms("helm") : "needs promtool on PATH, or apt-get");
@@ -115,7 +115,7 @@ function promtool(groups, tests) {
 let get;
 test.before(async () => {
   const on = { enabled: true };
-  ({ get } = await renderChart({
+  ({ get } = await renderSlimChart({
     config: { create: false },
     monitoring: { prometheusRule: on, grafanaDashboard: on, serviceMonitor: on },
   }));

@@ -4,14 +4,14 @@ import { test as base } from "uvu";
 import { missingPrograms } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
 import { admits } from "./network-policy.ts";
-import { renderChart } from "./render.ts";
+import { renderSlimChart } from "./render.ts";
 
 const test = needing(base, missingPrograms("helm"));
 const client = { namespace: "shop", labels: {} };
 
 /** The ports that a client cannot reach, from one below the range to one above it. */
 async function listClosedPorts(first, last) {
-  const release = await renderChart(
+  const release = await renderSlimChart(
     {
       networkPolicy: { enabled: true, monitoringFrom: [{ podSelector: { matchLabels: { app: "prometheus" } } }] },
       controller: {

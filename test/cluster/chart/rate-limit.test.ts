@@ -3,15 +3,15 @@ import assert from "node:assert/strict";
 import { test as base } from "uvu";
 import { missingPrograms } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
-import { notesOf, renderChart, storeOf } from "./render.ts";
+import { notesOf, renderSlimChart, storeOf } from "./render.ts";
 
 const test = needing(base, missingPrograms("helm"));
-const render = (shared) => renderChart({ rateLimit: { shared: { enabled: true, ...shared } } });
+const render = (shared) => renderSlimChart({ rateLimit: { shared: { enabled: true, ...shared } } });
 const sidecar = ({ pod }) => pod("haproxy").initContainers.find(({ name }) => name === "rate-limiter");
 const passwordOf = ({ env }) => env.find(({ name }) => name.endsWith("PASSWORD")).valueFrom.secretKeyRef.name;
 
 test("by default the chart renders no sidecar and no store for shared rate limits", async () => {
-  const release = await renderChart({});
+  const release = await renderSlimChart({});
   assert.equal(sidecar(release), undefined);
   assert.equal(storeOf(release.get("HAProxyTemplateConfig")), undefined);
 });
@@ -27,7 +27,7 @@ test("the rate limit sidecar and the bundled Valkey store use the same generated
 });
 
 test("the default images of Valkey and Varnish name their registry, which CRI-O requires", async () => {
-  const release = await renderChart({
+  const release = await renderSlimChart({
     rateLimit: { shared: { enabled: true } },
     cache: { varnish: { enabled: true } },
   });
@@ -49,7 +49,7 @@ test("the chart leaves creating the Valkey StatefulSet to the controller, unless
   assert.deepEqual(k8sResources["rate-limit-store"].createOnlyFields, ["spec.replicas"]);
   assert.ok(release.get("Role", "haptic").rules.some(({ resources }) => resources.includes("statefulsets")));
   assert.deepEqual(release.all("StatefulSet"), []);
-  const bare = await renderChart({ rateLimit: { shared: { enabled: true } }, config: { create: false } });
+  const bare = await renderSlimChart({ rateLimit: { shared: { enabled: true } }, config: { create: false } });
   assert.deepEqual(bare.get("StatefulSet"), storeOf(release.get("HAProxyTemplateConfig")));
 });
 

@@ -4,12 +4,12 @@ import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { missingPrograms } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
-import { renderChart } from "./render.ts";
+import { renderChart, renderSlimChart } from "./render.ts";
 
 const test = needing(base, missingPrograms("helm"));
 
-const refusal = (sets) =>
-  renderChart({}, ...sets.map((set) => `--set=${set}`)).then(
+const refusal = (sets, render = renderSlimChart) =>
+  render({}, ...sets.map((set) => `--set=${set}`)).then(
     () => "",
     (error) => error.stderr,
   );
@@ -83,7 +83,7 @@ const cases: readonly { readonly sets: readonly string[]; readonly says: readonl
 
 for (const { sets, says } of cases) {
   test(`the chart rejects ${sets.join(" and ")} with an error that names the Helm values`, async () => {
-    const said = await refusal(sets);
+    const said = await refusal(sets, sets[0].startsWith("sizeLimits") ? renderChart : renderSlimChart);
     for (const word of says) assert.ok(said.includes(word), `${word} in: ${said}`);
   });
 }
@@ -94,7 +94,7 @@ test("the chart accepts the maximum values of haproxy.agent.reloadInterval (60 s
 
 test("the webhook moves to the next free port if the metrics and health ports take 9443 and 9444", async () => {
   const values = { controller: { metricsPort: 9443, healthPort: 9444 }, networkPolicy: { enabled: true } };
-  const { pod, get } = await renderChart(values);
+  const { pod, get } = await renderSlimChart(values);
   const [{ args, ports }] = pod("controller").containers;
   const byName = Object.fromEntries(ports.map(({ name, containerPort }) => [name, containerPort]));
   assert.equal([byName.metrics, byName.webhook], [9443, 9445]);

@@ -5,10 +5,10 @@ import { spawnSync } from "node:child_process";
 import { test as base } from "uvu";
 import { missingPrograms } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
-import { notesOf, renderChart } from "./render.ts";
+import { notesOf, renderSlimChart } from "./render.ts";
 
 const test = needing(base, missingPrograms("helm"));
-const render = (values) => renderChart(values, "--no-hooks");
+const render = (values) => renderSlimChart(values, "--no-hooks");
 const withContext = (extraContext) => ({ config: { templatingSettings: { extraContext } } });
 const contextOf = ({ get }) => get("HAProxyTemplateConfig").spec.templatingSettings.extraContext;
 const targets = ({ spec }) => spec.ports.map(({ port, targetPort }) => `${port}:${targetPort}`);

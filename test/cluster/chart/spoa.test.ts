@@ -5,7 +5,7 @@ import { test as base } from "uvu";
 import { recipeValues } from "../../libraries/spoa/recipe.ts";
 import { missingPrograms } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
-import { renderChart } from "./render.ts";
+import { renderSlimChart } from "./render.ts";
 
 const test = needing(base, missingPrograms("helm"));
 const container = { image: "example.com/waf" };
@@ -19,7 +19,7 @@ const values = (spoaHub, files = {}) => ({
 });
 
 test("an SPOE agent without configuration files is rendered as a native sidecar", async () => {
-  const { initContainers, containers } = (await renderChart(values({ agent: container }))).pod("haproxy");
+  const { initContainers, containers } = (await renderSlimChart(values({ agent: container }))).pod("haproxy");
   assert.partialDeepStrictEqual(initContainers.at(-1), {
     ...container,
     restartPolicy: "Always",
@@ -29,7 +29,7 @@ test("an SPOE agent without configuration files is rendered as a native sidecar"
 });
 
 test("an SPOE agent sidecar that has configuration files mounts /etc/haproxy read-only", async () => {
-  const { pod, get } = await renderChart(
+  const { pod, get } = await renderSlimChart(
     values({ agent: container, validator: container }, { "config.yaml": "a", "rules.conf": "b" }),
   );
   assert.partialDeepStrictEqual(pod("haproxy").containers[1], {
@@ -49,7 +49,7 @@ test("an SPOE agent sidecar that has configuration files mounts /etc/haproxy rea
 });
 
 test("the Coraza WAF sidecar gets its configuration file from a ConfigMap and has a writable /tmp", async () => {
-  const { pod, get } = await renderChart(recipeValues);
+  const { pod, get } = await renderSlimChart(recipeValues);
   const { initContainers, volumes } = pod("haproxy");
   const { volumeMounts, command } = initContainers.find(({ name }) => name === "spoa-hub");
   const volumeAt = (path) =>
@@ -59,19 +59,19 @@ test("the Coraza WAF sidecar gets its configuration file from a ConfigMap and ha
   assert.ok(volumeAt("/tmp").emptyDir);
   const withCatalogs = structuredClone(recipeValues);
   withCatalogs.controller.config.templatingSettings.extraContext.spoaHub.allowCatalogs = true;
-  await assert.rejects(renderChart(withCatalogs), /loads no catalogs/);
+  await assert.rejects(renderSlimChart(withCatalogs), /loads no catalogs/);
 });
 
 test("the chart rejects incomplete spoaHub values, such as an SPOE agent container without an image", async () => {
-  await assert.rejects(renderChart({ spoaHub: { agent: container } }), /needs its library/);
-  await assert.rejects(renderChart(values({ validator: container })), /nothing to check/);
-  await assert.rejects(renderChart(values({ agent: { args: [] } })), /image/);
+  await assert.rejects(renderSlimChart({ spoaHub: { agent: container } }), /needs its library/);
+  await assert.rejects(renderSlimChart(values({ validator: container })), /nothing to check/);
+  await assert.rejects(renderSlimChart(values({ agent: { args: [] } })), /image/);
 });
 
 test("the chart rejects spoaHub.routes while the SPOA template library is disabled", async () => {
   const extraContext = { spoaHub: { address: "10.0.0.9:9000", routes: { "*": "default" } } };
   const controller = { config: { templatingSettings: { extraContext } } };
-  await assert.rejects(renderChart({ controller }), /needs its library/);
+  await assert.rejects(renderSlimChart({ controller }), /needs its library/);
 });
 
 base.run();

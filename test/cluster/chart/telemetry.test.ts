@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test as base } from "uvu";
 import { missingPrograms } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
-import { renderChart } from "./render.ts";
+import { renderSlimChart } from "./render.ts";
 
 const test = needing(base, missingPrograms("helm"));
 const on = { enabled: true };
@@ -12,13 +12,13 @@ const monitored = { monitoring: { podMonitor: on, grafanaDashboard: on }, networ
 const sidecarOf = ({ pod }) => pod("haproxy").initContainers.find(({ name }) => name === "telemetry");
 
 test("by default the chart renders no telemetry sidecar and no per-route metrics", async () => {
-  const chart = await renderChart({ ...monitored, config: { create: false } });
+  const chart = await renderSlimChart({ ...monitored, config: { create: false } });
   assert.equal(sidecarOf(chart), undefined);
   assert.doesNotMatch(JSON.stringify([chart.all("ConfigMap"), chart.all("PodMonitor")]), /haptic_route|route-metrics/);
 });
 
 test("haproxy.telemetry.enabled adds the sidecar, its PodMonitor endpoint and the dashboard panels", async () => {
-  const chart = await renderChart({ ...monitored, haproxy: { telemetry: { enabled: true, port: 6000 } } });
+  const chart = await renderSlimChart({ ...monitored, haproxy: { telemetry: { enabled: true, port: 6000 } } });
   const { get } = chart;
   assert.partialDeepStrictEqual(sidecarOf(chart), {
     restartPolicy: "Always",
@@ -36,7 +36,7 @@ test("haproxy.telemetry.enabled adds the sidecar, its PodMonitor endpoint and th
 test("the telemetry sidecar gets the OTLP endpoint and cluster name as arguments", async () => {
   const tracing = { enabled: true, otlp: { endpoint: "http://collector:4318", clusterName: "eu: 1" } };
   const controller = { config: { templatingSettings: { extraContext: { tracing } } } };
-  const { args, env } = sidecarOf(await renderChart({ haproxy: { telemetry: on }, controller }));
+  const { args, env } = sidecarOf(await renderSlimChart({ haproxy: { telemetry: on }, controller }));
   assert.partialDeepStrictEqual(env, [{ name: "HAPTIC_POD_NAME" }, { name: "HAPTIC_POD_NAMESPACE" }]);
   assert.deepEqual(args.slice(4), [
     "--cluster-name=eu: 1",
@@ -46,9 +46,9 @@ test("the telemetry sidecar gets the OTLP endpoint and cluster name as arguments
 });
 
 test("the chart rejects the recording rules for ingress-nginx without the sidecar", () =>
-  assert.rejects(renderChart({ monitoring: { ingressNginxRules: on } }), /Set haproxy.telemetry.enabled/));
+  assert.rejects(renderSlimChart({ monitoring: { ingressNginxRules: on } }), /Set haproxy.telemetry.enabled/));
 
 test("the chart rejects a telemetry metricsPort that the HAProxy pod already uses", () =>
-  assert.rejects(renderChart({ haproxy: { telemetry: { enabled: true, metricsPort: 8404 } } }), /are both 8404/));
+  assert.rejects(renderSlimChart({ haproxy: { telemetry: { enabled: true, metricsPort: 8404 } } }), /are both 8404/));
 
 test.run();

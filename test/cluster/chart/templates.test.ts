@@ -3,9 +3,10 @@ import { execFileSync } from "node:child_process";
 import { test as base } from "uvu";
 import { withoutComments } from "../../../src/engine/config/bundled.ts";
 import { withBundledLibraries } from "../../../src/engine/config/bundled.ts";
+import { mergeAll } from "../../../src/engine/config/index.ts";
 import { missingPrograms } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
-import { allLibraries, catalog, renderChart } from "./render.ts";
+import { allLibraries, catalog, everything, renderChart, renderSlimChart } from "./render.ts";
 
 const test = needing(base, missingPrograms("helm"));
 const grants = ({ rules }, resource) =>
@@ -28,9 +29,24 @@ test("the chart renders the same template libraries and watchedResources as the 
   assert.deepEqual(grants(get("ClusterRole", "edge-haptic"), "ingresses/status"), ["patch"]);
 });
 
+test("the tests' slim chart renders the same objects, apart from the libraries and their revisions", async () => {
+  const withoutLibraries = ({ documents }) =>
+    documents
+      .filter((text) => !/kind"?: ?"?HAProxyTemplateLibrary/.test(text))
+      .map((text) =>
+        text.replaceAll(/(revision|checksum\/spec|\.crt|\.key|caBundle|password|token)"?: ?"?[\w+/=-]+/g, "$1"),
+      );
+  const values = mergeAll([everything, { controller: { templateLibraries: allLibraries } }]);
+  const [slim, whole] = await Promise.all([renderSlimChart(values), renderChart(values)]);
+  assert.deepEqual(withoutLibraries(slim), withoutLibraries(whole));
+});
+
 test("only a derived maxconn gets spare connections, and only while requests are limited", async () => {
   const derive = async (haproxy, extraContext = {}) => {
-    const { get } = await renderChart({ haproxy, controller: { config: { templatingSettings: { extraContext } } } });
+    const { get } = await renderSlimChart({
+      haproxy,
+      controller: { config: { templatingSettings: { extraContext } } },
+    });
     return get("HAProxyTemplateConfig").spec.templatingSettings.extraContext.spareConnections;
   };
   assert.equal(await derive({ resources: { limits: { memory: "12Gi" } } }), 100_000 - 65_536);
@@ -40,7 +56,7 @@ test("only a derived maxconn gets spare connections, and only while requests are
 
 test("the threads follow haproxy.threads or else the CPU limit, and their memory lowers maxconn", async () => {
   const derive = async (haproxy, controller = {}) => {
-    const { get } = await renderChart({ haproxy, controller });
+    const { get } = await renderSlimChart({ haproxy, controller });
     const { extraContext } = get("HAProxyTemplateConfig").spec.templatingSettings;
     return [extraContext.threads, extraContext.maxconn];
   };
@@ -110,7 +126,7 @@ test("a custom resource added to controller.config.watchedResources gets matchin
 
 test("the legacy config.spec Helm value is merged into the chart's default HAProxyTemplateConfig", async () => {
   const overlay = { files: { "404.http": { template: "mine" } }, watchedResources: { secrets: null } };
-  const { all, get } = await renderChart({ config: { spec: overlay } });
+  const { all, get } = await renderSlimChart({ config: { spec: overlay } });
   const { spec } = get("HAProxyTemplateConfig", "haptic");
   assert.deepEqual([all("HAProxyTemplateLibrary"), all("ValidatingWebhookConfiguration")], [[], []]);
   assert.equal(spec.files["404.http"].template, "mine");
@@ -120,7 +136,7 @@ test("the legacy config.spec Helm value is merged into the chart's default HAPro
 });
 
 test("controller.httpFetch.allow is passed to the controller as HTTP_FETCH_ALLOW", async () => {
-  const { pod } = await renderChart({ controller: { httpFetch: { allow: ["*.a.example", "10.0.0.0/8"] } } });
+  const { pod } = await renderSlimChart({ controller: { httpFetch: { allow: ["*.a.example", "10.0.0.0/8"] } } });
   const variable = pod("controller").containers[0].env.find(({ name }) => name === "HTTP_FETCH_ALLOW");
   assert.equal(variable.value, "*.a.example,10.0.0.0/8");
 });
@@ -130,7 +146,7 @@ test("on OpenShift, the chart sets no user or group ID in the securityContext of
     { name: "A", value: "1" },
     { name: "B", value: "$(A)0" },
   ];
-  const { all, pod } = await renderChart(
+  const { all, pod } = await renderSlimChart(
     { haproxy: { extraEnv, sidecars: [{ name: "spoa", image: "spoa" }] } },
     "--api-versions=security.openshift.io/v1",
   );
@@ -149,7 +165,7 @@ test("on OpenShift, the chart sets no user or group ID in the securityContext of
 
 test("with tls.source=certManager and defaultCertificate.create=false, the chart renders cert-manager Certificates and no Secret", async () => {
   const namespace = "n".repeat(63);
-  const { all, get } = await renderChart(
+  const { all, get } = await renderSlimChart(
     {
       tls: { source: "certManager" },
       defaultCertificate: { create: false },
@@ -167,7 +183,7 @@ test("with tls.source=certManager and defaultCertificate.create=false, the chart
 });
 
 test("cert-manager keeps the key of the release's CA when it renews it, and replaces the other keys", async () => {
-  const { all } = await renderChart({ tls: { source: "certManager" } });
+  const { all } = await renderSlimChart({ tls: { source: "certManager" } });
   assert.deepEqual(
     Object.fromEntries(all("Certificate").map(({ metadata, spec }) => [metadata.name, spec.privateKey.rotationPolicy])),
     {
@@ -181,7 +197,7 @@ test("cert-manager keeps the key of the release's CA when it renews it, and repl
 
 test("a provided caBundle replaces the generated webhook certificate", async () => {
   const caBundle = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n";
-  const { get, pod } = await renderChart({
+  const { get, pod } = await renderSlimChart({
     controller: { webhook: { enabled: true, caBundle, clientCASecret: "clients" } },
   });
   assert.equal(get("Secret", "haptic-webhook-tls"), undefined);
@@ -190,7 +206,7 @@ test("a provided caBundle replaces the generated webhook certificate", async () 
 });
 
 test("the HAProxy container binds IPv6 only if its pod has an IPv6 address", async () => {
-  const { pod } = await renderChart({ config: { create: false } });
+  const { pod } = await renderSlimChart({ config: { create: false } });
   const script = pod("haproxy").containers[0].args[0].replace(/config=.*/, 'printf %s "${HAPTIC_BIND_ADDRESS-*}"');
   const pods = [
     { POD_IPS: "10.0.0.1" },
@@ -204,7 +220,7 @@ test("the HAProxy container binds IPv6 only if its pod has an IPv6 address", asy
 });
 
 test("the HAProxy container prefers AAAA records only if its pod has no IPv4 address", async () => {
-  const { pod } = await renderChart({ config: { create: false } });
+  const { pod } = await renderSlimChart({ config: { create: false } });
   const script = pod("haproxy").containers[0].args[0].replace(/config=.*/, 'printf %s "${HAPTIC_RESOLVE_PREFER-ipv4}"');
   const pods = [
     ...["", "10.0.0.1", "10.0.0.1,fd00::1", "fd00::1,10.0.0.1", "fd00::1"].map((POD_IPS) => ({ POD_IPS })),
@@ -222,7 +238,7 @@ test("a DaemonSet gets a disruption budget only with an integer minAvailable", a
     ["50%", false],
     [2, true],
   ]) {
-    const { get } = await renderChart({
+    const { get } = await renderSlimChart({
       config: { create: false },
       haproxy: { kind: "DaemonSet", podDisruptionBudget: { minAvailable } },
     });
@@ -236,7 +252,7 @@ test("only a controller with the user's mounts always runs its validation tests"
     extraVolumeMounts: [{ name: "lua", mountPath: "/lua" }],
   };
   const settingWith = async (values) => {
-    const [{ env }] = (await renderChart(values)).pod("controller").containers;
+    const [{ env }] = (await renderSlimChart(values)).pod("controller").containers;
     return env.find(({ name }) => name === "ALWAYS_RUN_TESTS")?.value;
   };
   assert.equal(await settingWith({}), undefined);

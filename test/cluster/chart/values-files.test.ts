@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { test as base } from "uvu";
 import { missingPrograms } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
-import { chart, everything, helm, notesOf, renderChart } from "./render.ts";
+import { chart, everything, helm, notesOf, renderSlimChart } from "./render.ts";
 
 const test = needing(base, missingPrograms("helm"));
 const fileOf = (name) => `--values=${chart}/values-${name}.yaml`;
@@ -24,13 +24,13 @@ test("the chart and its subcharts pass strict linting", () => helm(["lint", "--s
 
 for (const [name, sleep] of Object.entries({ eks: 150, gke: 20, aks: 20, metallb: 0 })) {
   test(`with the values for ${name}, a deleted pod serves for ${sleep} s, and keeps the default time to drain`, async () => {
-    assert.deepEqual(stoppingOf(await renderChart({}, fileOf(name))), { sleep, left: 120 });
+    assert.deepEqual(stoppingOf(await renderSlimChart({}, fileOf(name))), { sleep, left: 120 });
   });
 }
 
 test("a stopping controller drains its webhook, unless it has validators or a short grace period", async () => {
   const drainWith = async (controller) => {
-    const [{ env }] = (await renderChart({ controller })).pod("controller").containers;
+    const [{ env }] = (await renderSlimChart({ controller })).pod("controller").containers;
     return env.find(({ name }) => name === "WEBHOOK_DRAIN_MAX_WAIT")?.value;
   };
   const validators = [{ name: "domains", socketPath: "/var/run/haptic-validators/a.sock", files: ["maps/host.map"] }];
@@ -50,7 +50,7 @@ test("the values for AKS keep its enforcer from a webhook's selector, and exclud
   const own = { key: "istio-injection", operator: "DoesNotExist" };
   const values = { controller: { webhook: { namespaceSelector: { matchExpressions: [own] } } } };
   const read = async (...args) => {
-    const { metadata, webhooks } = (await renderChart(...args)).get("ValidatingWebhookConfiguration");
+    const { metadata, webhooks } = (await renderSlimChart(...args)).get("ValidatingWebhookConfiguration");
     const keys = webhooks.map(({ namespaceSelector }) =>
       namespaceSelector?.matchExpressions.map(({ key }) => key).join(),
     );
@@ -65,7 +65,7 @@ test("the values for AKS keep its enforcer from a webhook's selector, and exclud
 });
 
 test("with the production values and every feature, no volume keeps Cluster Autoscaler from removing a node", async () => {
-  const release = await renderChart(everything, fileOf("production"), "--api-versions=monitoring.coreos.com/v1");
+  const release = await renderSlimChart(everything, fileOf("production"), "--api-versions=monitoring.coreos.com/v1");
   const workloads = ["Deployment", "StatefulSet"].flatMap(release.all);
   assert.ok(workloads.length > 2);
   for (const { metadata, spec } of workloads.map((each) => each.spec.template)) {
@@ -81,7 +81,7 @@ test("with the production values and every feature, no volume keeps Cluster Auto
 });
 
 test("with the production values, controllers are admitted to an agent by labels alone, which a stopping pod keeps", async () => {
-  const release = await renderChart({}, fileOf("production"), "--api-versions=monitoring.coreos.com/v1");
+  const release = await renderSlimChart({}, fileOf("production"), "--api-versions=monitoring.coreos.com/v1");
   const labelsOf = (name) => release.get("Deployment", `haptic-${name}`).spec.template.metadata.labels;
   const { podSelector, ingress } = release.get("NetworkPolicy", "haptic-haproxy").spec;
   const { from } = ingress.find(({ ports }) => ports.some(({ port }) => port === 5555));

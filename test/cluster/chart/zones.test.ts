@@ -5,14 +5,14 @@ import { test as base } from "uvu";
 import { parse } from "yaml";
 import { missingPrograms } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
-import { chart, renderChart } from "./render.ts";
+import { chart, renderSlimChart } from "./render.ts";
 
 const test = needing(base, missingPrograms("helm"));
 const guide = readFileSync(`${chart}/../../docs/guides/zone-aware-routing.md`, "utf8");
 const [enabled, withoutNodes] = Array.from(guide.matchAll(/^```yaml\n(.*?)^```$/gms), ([, text]) => parse(text));
 
 async function summarize(values) {
-  const { pod, get } = await renderChart(values);
+  const { pod, get } = await renderSlimChart(values);
   const variables = pod("haproxy").containers[0].env.filter(({ name }) => /^HAPTIC_(ZONE|NODE_NAME)$/.test(name));
   return {
     fields: variables.map(({ valueFrom }) => valueFrom.fieldRef.fieldPath),
