@@ -24,7 +24,7 @@ const folder = new Folder().write({
   "tests.json": JSON.stringify({ tests }),
 });
 const run = (...args) =>
-  folder.haptic([...args, "-f", "app.json", "--library", "nginx-ingress", "--haproxy", testHaproxy("3.4")]);
+  folder.call([...args, "-f", "app.json", "--library", "nginx-ingress", "--haproxy", testHaproxy("3.4")]);
 test.after(() => folder.remove());
 
 test("haptic test needs a verdict only for a request that is not exempt", async () => {

@@ -22,7 +22,7 @@ spec:
         ${line}
 `;
 const FILTER = "frontend-filters-300-region";
-const haptic = (command) => folder.haptic(command.split(" "));
+const haptic = (command) => folder.call(command.split(" "));
 
 test("haptic render traces an HAProxy error and each output line to its snippet, file and line", async () => {
   folder.write({ "bad.yaml": overrides(FILTER, "http-response set-heder X-Region {{ extraContext.region }}") });
@@ -68,10 +68,8 @@ test("`haptic validate` fails on warnings only with --strict", async () => {
     config({ haproxyConfig: { template }, templatingSettings: { extraContext: { region: "eu" } }, validationTests }),
   );
   folder.write({ "warn.yaml": text });
-  const [lenient, strict] = await Promise.all([
-    haptic("validate -f warn.yaml"),
-    haptic("validate -f warn.yaml --strict -o json"),
-  ]);
+  const lenient = await haptic("validate -f warn.yaml");
+  const strict = await haptic("validate -f warn.yaml --strict -o json");
   assert.equal([lenient.code, strict.code], [0, 1]);
   const line = text.split("\n").findIndex((each) => each.includes("regoin")) + 1;
   assert.match(lenient.err, new RegExp(`warn.yaml:${line}: .*did you mean "region"`));
@@ -105,7 +103,7 @@ test("a template that imports a macro of the former Go controller fails with a h
 
 test("`haptic schemas json` exits with 2 if --output-dir is a file", async () => {
   folder.write({ taken: "" });
-  const { code, err } = await haptic("schemas json --output-dir taken");
+  const { code, err } = await folder.haptic(["schemas", "json", "--output-dir", "taken"]);
   assert.is(code, 2);
   assert.match(err, "--output-dir: taken is a file");
 });
@@ -118,9 +116,10 @@ test("haptic render prints generated objects without Secret data, and --only sel
     },
   };
   folder.write({ "objects.yaml": toYaml(config({ k8sResources })) });
-  const [text, json, only, unknown] = await Promise.all(
-    ["", " -o json", " --only haproxy.cfg", " --only nothing"].map((flags) => haptic(`render -f objects.yaml${flags}`)),
-  );
+  const text = await haptic("render -f objects.yaml");
+  const json = await haptic("render -f objects.yaml -o json");
+  const only = await haptic("render -f objects.yaml --only haproxy.cfg");
+  const unknown = await haptic("render -f objects.yaml --only nothing");
   assert.match(text.out, /==> k8s\/front.yaml <==\napiVersion: v1\nkind: Service/);
   assert.equal(
     JSON.parse(json.out).objects.map(({ template, object }) => `${template} ${object.kind}`),

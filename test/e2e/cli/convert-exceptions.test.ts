@@ -39,15 +39,7 @@ const reportOn = (name) => result.ingresses.find((each) => each.name === name);
 
 test.before(async () => {
   folder.write({ "all.json": asList([...INGRESSES, ...(await references())]) });
-  const { out, err } = await folder.haptic([
-    "convert",
-    "--haproxy",
-    testHaproxy("3.4"),
-    "-f",
-    "all.json",
-    "-o",
-    "json",
-  ]);
+  const { out, err } = await folder.call(["convert", "--haproxy", testHaproxy("3.4"), "-f", "all.json", "-o", "json"]);
   assert.ok(out, err);
   result = JSON.parse(out);
 });

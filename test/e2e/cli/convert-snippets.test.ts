@@ -82,7 +82,7 @@ test.before(async () => {
     secret("tls", await issue(sites.map(([name]) => `${name}.test`))),
   ];
   folder.write({ "all.json": asList(objects) });
-  const { code, out, err } = await folder.haptic([
+  const { code, out, err } = await folder.call([
     "convert",
     "--haproxy",
     testHaproxy("3.4"),

@@ -101,12 +101,12 @@ function lineOf(text: string): number {
 }
 
 test("haptic diff without changes exits with 0", async () => {
-  const { code, out } = await folder.haptic(["diff", "-f", "config.yaml", "old", "same"]);
+  const { code, out } = await folder.call(["diff", "-f", "config.yaml", "old", "same"]);
   assert.equal([code, out], [0, "HAProxy 3.4, 3.2, 3.0: nothing changes\n"]);
 });
 
 test("haptic diff shows a new server timeout as one map operation on every HAProxy version", async () => {
-  const answer = told(await folder.haptic(["diff", "-f", "config.yaml", "old", "timed", "--json"]));
+  const answer = told(await folder.call(["diff", "-f", "config.yaml", "old", "timed", "--json"]));
   assert.equal(verdicts(answer), ["3.4 runtime", "3.2 runtime", "3.0 runtime"]);
   for (const { operations } of answer.versions) {
     assert.equal(operations, [
@@ -117,7 +117,7 @@ test("haptic diff shows a new server timeout as one map operation on every HAPro
 
 test("`haptic diff` reports that changing `timeout client` in the defaults section needs a reload, and names the template line", async () => {
   const args = ["diff", "-f", "old", "config.yaml", "other.yaml", "--haproxy-version", "3.2", "-o", "json"];
-  const ran = await folder.haptic(args);
+  const ran = await folder.call(args);
   const answer = told(ran);
   assert.equal([ran.code, answer.ok, answer.changes, verdicts(answer)], [1, true, true, ["3.2 reload"]]);
   assert.equal(
@@ -131,7 +131,7 @@ test("`haptic diff` reports that changing `timeout client` in the defaults secti
 
 test("`haptic diff` names the Service and the template line behind a change that needs a reload", async () => {
   const args = ["diff", "-f", "limited.yaml", "old", "limited", "--haproxy-version", "3.4", "--haproxy-version", "3.0"];
-  const { code, out, err } = await folder.haptic(args);
+  const { code, out, err } = await folder.call(args);
   assert.is(code, 1, err);
   const line = lineOf("set-header X-Forwarded-Proto http");
   assert.is(
@@ -147,7 +147,7 @@ test("`haptic diff` names the Service and the template line behind a change that
 });
 
 test("haptic diff exits with 2 for bad files, templates or flags", async () => {
-  const broken = await folder.haptic(["diff", "-f", "old", "config.yaml", "broken.yaml", "--json"]);
+  const broken = await folder.call(["diff", "-f", "old", "config.yaml", "broken.yaml", "--json"]);
   assert.is(broken.code, 2);
   assert.equal([told(broken).ok, told(broken).problems?.[0]?.template], [false, "haproxy.cfg"]);
   for (const [args, says] of [
@@ -162,7 +162,7 @@ test("haptic diff exits with 2 for bad files, templates or flags", async () => {
     [["--agent", "http://10.0.0.1", "--agent-tls-dir", ".", "-f", "config.yaml"], /require an https/],
     [["--bogus"], /haptic diff --help/],
   ] as const) {
-    const { code, err } = await folder.haptic(["diff", ...args]);
+    const { code, err } = await folder.call(["diff", ...args]);
     assert.is(code, 2, args.join(" "));
     assert.match(err, says);
     assert.not.match(err, "pw-secret");
@@ -210,7 +210,7 @@ test("`haptic diff` compares an edited configuration with the cluster's, using t
     await create(loadFiles([join(folder.path, "config.yaml")]).objects[0]!.object);
     for (const object of web) await create(object);
     const diff = (...args: string[]): Promise<Ran> =>
-      folder.haptic(["diff", "--cluster", "--kubeconfig", kubeconfig, ...args]);
+      folder.call(["diff", "--cluster", "--kubeconfig", kubeconfig, ...args]);
     const same = await diff("-f", "config.yaml");
     assert.equal([same.code, same.out], [0, "HAProxy 3.4, 3.2, 3.0: nothing changes\n"], same.err);
     const other = await diff("-f", "other.yaml", "--json");

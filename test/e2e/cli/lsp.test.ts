@@ -103,7 +103,7 @@ test("a misspelled field of a Gateway's listener is an error at its line, in the
   assert.ok(items.some(({ label }) => label === "hostname"));
 
   folder.write({ "misspelled/config.yaml": text });
-  const { code, out, err } = await folder.haptic(["validate", "--library", "default", "-f", "misspelled/config.yaml"]);
+  const { code, out, err } = await folder.call(["validate", "--library", "default", "-f", "misspelled/config.yaml"]);
   assert.is(code, 1);
   for (const part of ["misspelled/config.yaml:9", "Listener has no field hostnmae", 'did you mean "hostname"?']) {
     assert.match(out + err, part);
