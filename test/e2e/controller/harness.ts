@@ -33,11 +33,14 @@ interface StageOptions {
   readonly example?: boolean;
 }
 
+/** test/unit/adapters/validation/bundled.test.ts runs a library's validation tests, so a stage need not. */
+const withoutTests = ({ spec: { validationTests: _tests, ...spec }, ...library }) => ({ ...library, spec });
+
 /** `prefix` is a loopback network that only this test uses, such as `127.92.1`. */
 export async function startStage(prefix: string, { pods: podCount = 1, legacy, example = false }: StageOptions = {}) {
   const cluster = await new InProcessCluster().open(`${prefix}.1`);
   const { libraries, config } = example ? { libraries: [], config: exampleConfig() } : withLibraries([], emptyConfig());
-  for (const object of [...libraries, config]) cluster.api.objects.apply(object);
+  for (const object of [...libraries.map(withoutTests), config]) cluster.api.objects.apply(object);
   const pods: Pod[] = [];
   /** Starts another HAProxy pod, with an empty directory. */
   const addPod = async (): Promise<Pod> => {

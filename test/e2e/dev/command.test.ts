@@ -50,16 +50,15 @@ function dev(...flags: string[]): Running {
       done(code);
     });
   });
-  const trafficSummary = async (pattern: RegExp): Promise<string> => {
-    const end = performance.now() + 45_000;
-    for (;;) {
-      const found = pattern.exec(output);
-      if (found !== null) return found[1] ?? found[0];
-      if (performance.now() > end) throw new Error(`never said ${pattern}:\n${output}\n${errors}`);
-      await new Promise((wake) => setTimeout(wake, 10));
-    }
+  const said = async (pattern: RegExp): Promise<string> => {
+    const found = await until(
+      () => `the output matches ${pattern}:\n${output}\n${errors}`,
+      () => pattern.exec(output),
+      45_000,
+    );
+    return found[1] ?? found[0];
   };
-  return { child, output: () => output, errors: () => errors, exit, said: trafficSummary };
+  return { child, output: () => output, errors: () => errors, exit, said };
 }
 
 /** The command lines of all processes that mention a folder. */
@@ -146,7 +145,7 @@ test("`haptic dev` serves a manifests folder, applies its edits, and cleans up a
 });
 
 test("`haptic dev` leaves no child process or temporary directory behind after SIGKILL", async () => {
-  const running = dev("--pods=1");
+  const running = dev(`--manifests=${join(root, "examples/ingress")}`, "--pods=1");
   const folder = await running.said(/files in (\S+)\/haproxy-1\/base/);
   assert.ok(processesOf(folder).length >= 4);
   running.child.kill("SIGKILL");

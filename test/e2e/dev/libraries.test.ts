@@ -11,6 +11,7 @@ import { endpointSlice, ingress, issue, secret, send, startBackend, workload } f
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
 import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
+import { scaled } from "../../support/time-factor.ts";
 
 const test = needing(base, missingHaproxy("3.4"));
 const site = (name, service, secretName) => ingress(name, { [`${name}.test/`]: service }, { tls: [{ secretName }] });
@@ -25,7 +26,7 @@ async function openTunnel(address, { name, server }) {
   const socket = connect(8080, address).on("error", () => {});
   const echo = async (text) => {
     socket.write(text);
-    return String(await once(socket, "data", { signal: AbortSignal.timeout(30_000) }));
+    return String(await once(socket, "data", { signal: AbortSignal.timeout(scaled(30_000)) }));
   };
   assert.match(await echo(`GET / HTTP/1.1\r\nHost: ${name}.test\r\n${headers}`), " 101 ");
   return echo;
