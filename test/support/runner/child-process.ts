@@ -9,7 +9,7 @@ import type { Message, Outcome, Request } from "./test-process.ts";
 type UvuRun = () => Promise<[errors: string | true, passed: number, skipped: number, total: number]>;
 
 /** Modules are never unloaded, so a shared process ends when its heap has grown to this size. */
-const MAX_HEAP_BYTES = 400 << 20;
+const MAX_HEAP_BYTES = 700 << 20;
 
 const send = (message: Message): Promise<unknown> =>
   new Promise((done) => process.send!(message, undefined, undefined, done));

@@ -6,7 +6,9 @@ import { scaled } from "../time-factor.ts";
 
 /** The Node.js hardening flags that HAPTIC runs with. The directive `open realm` turns them off for a test file. */
 const CLOSED_REALM = ["--disallow-code-generation-from-strings", "--disable-proto=throw"];
-const COMMON = ["--max-semi-space-size=4", "-C", "development"];
+/** A process of its own has the product's small young generation. A shared one measures no memory, and collects less often. */
+const OWN_HEAP = ["--max-semi-space-size=4"];
+const SHARED_HEAP = ["--min-semi-space-size=32", "--max-semi-space-size=32"];
 /** After its tests, a process ends itself within seconds, unless its main thread is blocked. */
 const BLOCKED_MS = scaled(30_000);
 
@@ -64,7 +66,7 @@ export class TestProcess {
     this.#child = fork(new URL("child-process.ts", import.meta.url), only === undefined ? [] : [only.file], {
       stdio: ["ignore", "pipe", "pipe", "ipc"],
       detached: true,
-      execArgv: [...(openRealm ? [] : CLOSED_REALM), ...COMMON],
+      execArgv: [...(openRealm ? [] : CLOSED_REALM), ...(this.#isShared ? SHARED_HEAP : OWN_HEAP), "-C", "development"],
       env: { ...process.env, FORCE_COLOR: "0", ...env, ...only?.env },
     });
     running.add(this);
