@@ -1,7 +1,10 @@
 // runner: open realm
 // runner: tier ci
 // runner: needs valkey
-/** A pod with the last release's templates and sidecar, and one with today's, read each other's sessions. */
+/**
+ * A pod with a release's templates and sidecar, and one with today's, read each other's sessions. CI takes the last
+ * release, and the full tier also 0.6.0.
+ */
 import { spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -9,11 +12,12 @@ import { join } from "node:path";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { missingPrograms, programPath } from "../../parts/programs.ts";
-import { importReleased } from "../../support/last-release.ts";
+import { importFrom } from "../../support/last-release.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { until } from "../../support/poll.ts";
-import { LAST_RELEASE } from "../../support/releases.ts";
+import { LAST_RELEASE, type Version } from "../../support/releases.ts";
 import { needing } from "../../support/skip.ts";
+import { isFullTier } from "../../support/tier.ts";
 import { podPort } from "../gateway/objects.ts";
 import { startBackend, workload } from "../harness/index.ts";
 import { APIS, site, withEdge } from "../routes/site.ts";
@@ -21,9 +25,14 @@ import { startPods } from "./pods.ts";
 import { signInSecret, startProvider } from "./provider.ts";
 
 const test = needing(base, missingHaproxy("3.4") ?? missingPrograms("valkey-server"));
-const released = await importReleased("test/libraries/routes/site.ts", "src/sidecars/signin/index.ts");
+const VERSIONS: Version[] = isFullTier ? [LAST_RELEASE, "0.6.0"] : [LAST_RELEASE];
 const APP = "http://app.test/";
-const PODS = ["today's pod", `a pod of ${LAST_RELEASE}`];
+const PODS = ["today's pod", ...VERSIONS.map((version) => `a pod of ${version}`)];
+const RELEASED_PODS = VERSIONS.map((_, index) => index + 1);
+const WRITERS_AND_READERS = RELEASED_PODS.flatMap((pod) => [
+  [0, pod],
+  [pod, 0],
+]);
 /** The long name spreads the session over two cookies. */
 const USER = {
   name: "n".repeat(3000),
@@ -34,7 +43,7 @@ const USER = {
 };
 let folder, provider, rendered, pods, valkey;
 
-test("both releases start with the same objects and one Valkey", async () => {
+test("all releases start with the same objects and one Valkey", async () => {
   folder = mkdtempSync(join(tmpdir(), "haptic-sessions-"));
   const path = join(folder, "valkey");
   valkey = spawn(programPath("valkey-server"), ["--port", "0", "--unixsocket", path, "--save", ""], {
@@ -61,11 +70,14 @@ test("both releases start with the same objects and one Valkey", async () => {
       .render();
   rendered = await renderWith(withEdge);
   const sharing = { valkey: { connection: { path } } };
-  pods = await startPods(rendered, [
-    sharing,
-    { ...sharing, run: released.runSignIn, render: await renderWith(released.withEdge) },
-  ]);
-  await until("both pods use Valkey", () => pods.log.match(/sign_in_store_ready/g)?.length === 2);
+  const sidecars = [sharing];
+  for (const version of VERSIONS) {
+    const sidecar = version === "0.6.0" ? "src/signin/index.ts" : "src/sidecars/signin/index.ts";
+    const released = await importFrom(version, "test/libraries/routes/site.ts", sidecar);
+    sidecars.push({ ...sharing, run: released.runSignIn, render: await renderWith(released.withEdge) });
+  }
+  pods = await startPods(rendered, sidecars);
+  await until("all pods use Valkey", () => pods.log.match(/sign_in_store_ready/g)?.length === PODS.length);
 });
 test.after(async () => {
   valkey?.kill("SIGKILL");
@@ -85,10 +97,7 @@ async function identify(visitor) {
 }
 
 for (const api of APIS) {
-  for (const [writer, reader] of [
-    [0, 1],
-    [1, 0],
-  ]) {
+  for (const [writer, reader] of WRITERS_AND_READERS) {
     const newVisitor = (pod: number) =>
       at(pod, pods.newVisitor({ port: api === "Ingress" ? 8080 : podPort(rendered) }));
 
@@ -108,7 +117,7 @@ for (const api of APIS) {
         visitor.dropSession("app.test");
         const renewed = await identify(at(pod, visitor));
         assert.is(renewed.calls, 1);
-        assert.equal(await identify(at(1 - pod, visitor)), { ...renewed, calls: 0 });
+        assert.equal(await identify(at(pod === reader ? writer : reader, visitor)), { ...renewed, calls: 0 });
       }
       await at(reader, visitor).request(`${APP}.haptic/sign-out`);
       assert.is(visitor.jar("app.test").size, 0);
@@ -126,23 +135,25 @@ for (const api of APIS) {
   }
 }
 
-for (const writer of [0, 1]) {
-  test(`${PODS[1 - writer]} reads, renews and ends a cookie domain's session of ${PODS[writer]}`, async () => {
+for (const [writer, reader] of WRITERS_AND_READERS) {
+  test(`${PODS[reader]} reads, renews and ends a cookie domain's session of ${PODS[writer]}`, async () => {
     const url = "https://app.shop.test/";
     const visitor = at(writer, pods.newVisitor({ tls: true }));
     await visitor.visit(url, "alice");
-    assert.is((await at(1 - writer, visitor).script(url)).outcome, "web");
+    assert.is((await at(reader, visitor).script(url)).outcome, "web");
     visitor.dropSession("app.shop.test");
-    for (const pod of [1 - writer, writer]) assert.is((await at(pod, visitor).script(url)).outcome, "web");
-    assert.match((await at(1 - writer, visitor).request(`${url}.haptic/sign-out`)).next, "id_token_hint=");
+    for (const pod of [reader, writer]) assert.is((await at(pod, visitor).script(url)).outcome, "web");
+    assert.match((await at(reader, visitor).request(`${url}.haptic/sign-out`)).next, "id_token_hint=");
     assert.is(visitor.jar("app.shop.test").size, 0);
   });
 }
 
-test(`${PODS[1]} finishes a callback that ${PODS[0]} has queued`, async () => {
-  const visitor = pods.newVisitor({ tls: true });
-  const { next } = await visitor.visit("https://app.shop.test/", "alice", "haptic-attempt");
-  assert.is((await at(1, visitor).visit(next)).outcome, "web");
-});
+for (const pod of RELEASED_PODS) {
+  test(`${PODS[pod]} finishes a callback that ${PODS[0]} has queued`, async () => {
+    const visitor = pods.newVisitor({ tls: true });
+    const { next } = await visitor.visit("https://app.shop.test/", "alice", "haptic-attempt");
+    assert.is((await at(pod, visitor).visit(next)).outcome, "web");
+  });
+}
 
 test.run();
