@@ -2,12 +2,13 @@
 // Depends on the whole checkout, which it builds.
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
-import { appendFile, cp, mkdir, mkdtemp, readFile, realpath, rename, rm, writeFile } from "node:fs/promises";
+import { appendFile, cp, mkdir, mkdtemp, readFile, realpath, rename, writeFile } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { RELEASES, type Version } from "../support/releases.ts";
 import { cacheFolder } from "./index.ts";
 import { programPath } from "./programs.ts";
+import { releaseSource } from "./release-source.ts";
 
 const run = promisify(execFile);
 const here = import.meta.dirname;
@@ -135,25 +136,6 @@ export async function buildImage(folder: string): Promise<Image> {
   await buildDockerfile(root, TEST_IMAGE);
   await buildah("push", "--quiet", TEST_IMAGE, `oci-archive:${archive}:${TEST_IMAGE}`);
   return { name: TEST_IMAGE, archive };
-}
-
-/** The folder with the files of a release, extracted once into the cache. */
-export async function releaseSource(version: Version): Promise<string> {
-  const commit = RELEASES[version];
-  const source = join(cacheFolder("release", commit), "source");
-  if (!existsSync(source)) {
-    await mkdir(dirname(source), { recursive: true });
-    const staging = await mkdtemp(`${source}-`);
-    await run("git", ["-C", root, "archive", `--output=${staging}.tar`, commit]);
-    await run("tar", ["-xf", `${staging}.tar`, "-C", staging]);
-    await rm(`${staging}.tar`);
-    await rename(staging, source).catch((error: unknown) => {
-      // Another test file may have extracted it meanwhile.
-      if (!existsSync(source)) throw error;
-      return rm(staging, { recursive: true });
-    });
-  }
-  return source;
 }
 
 /** The image and chart of a release, built once into the cache. */

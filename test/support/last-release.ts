@@ -1,7 +1,7 @@
 /** Loads the modules of a release from Git history. They use today's npm packages. */
 import { registerHooks } from "node:module";
 import { pathToFileURL } from "node:url";
-import { releaseSource } from "../parts/images.ts";
+import { releaseSource } from "../parts/release-source.ts";
 import { LAST_RELEASE, type Version } from "./releases.ts";
 
 const roots = new Set<string>();

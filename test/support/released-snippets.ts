@@ -1,7 +1,7 @@
 /** The snippets of earlier releases, for tests of users' copies. */
 import * as assert from "uvu/assert";
 import { readLibraries } from "../../tools/release/names/collect.ts";
-import { releaseSource } from "../parts/images.ts";
+import { releaseSource } from "../parts/release-source.ts";
 import type { Version } from "./releases.ts";
 
 /** The returned function copies a snippet of that release, and replaces a part of its text. */

@@ -3,11 +3,11 @@
 import assert from "node:assert/strict";
 import { cpSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { join, relative, resolve } from "node:path";
 import { test as base } from "uvu";
 import { parse, stringify } from "yaml";
-import { releaseSource } from "../../parts/images.ts";
 import { missingPrograms } from "../../parts/index.ts";
+import { releaseSource } from "../../parts/release-source.ts";
 import { LAST_RELEASE } from "../../support/releases.ts";
 import { needing } from "../../support/skip.ts";
 import { ADDITIONS, CHANGES, EQUIVALENTS } from "./released-differences.ts";
@@ -20,12 +20,23 @@ const read = (...path) => readFileSync(join(...path), "utf8");
 const usedEntries = new Set();
 
 // The released chart gets today's version, which is part of labels, the image tag and the controller's revision hash.
-const releasedChart = mkdtempSync(join(tmpdir(), "haptic-released-chart-"));
-process.once("exit", () => rmSync(releasedChart, { recursive: true }));
+const copies = mkdtempSync(join(tmpdir(), "haptic-released-chart-"));
+process.once("exit", () => rmSync(copies, { recursive: true }));
+const releasedChart = join(copies, "released");
 cpSync(join(source, "charts/haptic"), releasedChart, { recursive: true });
 const { version, appVersion } = parse(read(chart, "Chart.yaml"));
 const metadata = { ...parse(read(releasedChart, "Chart.yaml")), version, appVersion };
 writeFileSync(join(releasedChart, "Chart.yaml"), stringify(metadata));
+
+// The libraries' code takes most of a render's time and is not compared, so only one case renders it.
+const wholeCharts = [releasedChart, chart];
+const slimCharts = wholeCharts.map((from, index) => {
+  const isLibraryFile = (path) => /^charts\/libraries\/.+\/.+\.(lua|yaml)$/.test(relative(from, path));
+  const hasSettings = (path) => /^(watchedResources|templatingSettings)/m.test(read(path));
+  const slim = join(copies, `slim-${index}`);
+  cpSync(from, slim, { recursive: true, filter: (path) => !isLibraryFile(path) || hasSettings(path) });
+  return slim;
+});
 
 /** The YAML blocks of the released documentation that hold Helm values. */
 function documentedValues() {
@@ -43,7 +54,7 @@ function documentedValues() {
 const { variants } = await import(join(source, "test/e2e/install/variants.ts"));
 const CASES = [
   ...variants.map(({ name, sets }) => ({ name, args: sets.map((set) => `--set=${set}`) })),
-  { name: "every feature", values: parse(read(root, "test/e2e/install/lifecycle/values.yaml")) },
+  { name: "every feature", values: parse(read(root, "test/e2e/install/lifecycle/values.yaml")), charts: wholeCharts },
   { name: "config.spec", values: { config: { spec: { dataplane: { minDeploymentInterval: "3s" } } } } },
   { name: "watched namespaces", values: { controller: { watchNamespaces: ["shop"] } } },
   ...documentedValues(),
@@ -106,17 +117,34 @@ function isListed(fact, patterns) {
   return matching.length > 0;
 }
 
+/** The removed and added facts that the patterns do not excuse. */
+function findUnlisted(before, after, changes, additions) {
+  const removed = [...before.difference(after)].filter((fact) => !isListed(fact, changes));
+  const added = [...after.difference(before)].filter((fact) => !isListed(fact, [...changes, ...additions]));
+  return [...removed.map((fact) => `- ${fact}`), ...added.map((fact) => `+ ${fact}`)];
+}
+
 const changed = [...EQUIVALENTS, ...CHANGES.flatMap(({ facts }) => facts)];
 
 for (const each of CASES) {
   test(`the chart's manifests match its previous version's, except for listed changes: ${each.name}`, async () => {
-    const [before, after] = await Promise.all([releasedChart, chart].map((at) => renderFacts(at, each)));
-    const removed = [...before.difference(after)].filter((fact) => !isListed(fact, changed));
-    const added = [...after.difference(before)].filter((fact) => !isListed(fact, [...changed, ...ADDITIONS]));
-    const lines = [...removed.map((fact) => `- ${fact}`), ...added.map((fact) => `+ ${fact}`)];
+    const [before, after] = await Promise.all((each.charts ?? slimCharts).map((at) => renderFacts(at, each)));
+    const lines = findUnlisted(before, after, changed, ADDITIONS);
     assert.ok(lines.length === 0, `Unlisted differences:\n${lines.map((line) => line.slice(0, 240)).join("\n")}`);
   });
 }
+
+test("a changed fact is reported unless it is listed as a change, and listing it as an addition is not enough", async () => {
+  const [before, after] = await Promise.all(
+    slimCharts.map((at, index) => renderFacts(at, { values: { controller: { replicas: 3 + index } } })),
+  );
+  const fact = "Deployment/haptic-controller .spec.replicas";
+  const find = (changes, additions) =>
+    findUnlisted(before, after, changes, additions).filter((line) => line.includes(fact));
+  assert.deepEqual(find([], []), [`- ${fact} = 3`, `+ ${fact} = 4`]);
+  assert.deepEqual(find([], [/replicas/]), [`- ${fact} = 3`]);
+  assert.deepEqual(find([/replicas/], []), []);
+});
 
 test("this file's list of expected manifest differences between the released and the current chart has no unused entry", () =>
   assert.deepEqual(
@@ -125,8 +153,8 @@ test("this file's list of expected manifest differences between the released and
   ));
 
 test("the release notes mention every known change from the last released chart", () => {
-  const notes = globSync("docs/releases/*.md", { cwd: root })
-    .map((page) => read(root, page))
+  const notes = globSync("*.md", { cwd: join(root, "docs/releases") })
+    .map((page) => read(root, "docs/releases", page))
     .join("\n");
   assert.deepEqual(
     CHANGES.map(({ note }) => note).filter((note) => !notes.includes(note)),

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { test as base } from "uvu";
 import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { loadFiles, parseObjects } from "../../../src/engine/config/index.ts";
-import { releaseSource } from "../../parts/images.ts";
+import { releaseSource } from "../../parts/release-source.ts";
 import { needing } from "../../support/skip.ts";
 import { HelmCluster, HELMS, missingParts } from "./helm-cluster.ts";
 import { chart } from "./render.ts";

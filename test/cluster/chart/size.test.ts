@@ -73,7 +73,7 @@ function runPreflight(name) {
   const args = containers[0].args.map((each) => each.replace("/etc/haptic/release", folder));
   const { status, output } = spawnSync(
     process.execPath,
-    [join(chart, "../../bin/haptic.mjs"), ...args, `--haproxy=${testHaproxy("3.4")}`],
+    [join(import.meta.dirname, "../../../bin/haptic.mjs"), ...args, `--haproxy=${testHaproxy("3.4")}`],
     { env: { ...process.env, KUBECONFIG: cluster.plane.kubeconfig } },
   );
   return { status, output: output.join(""), secret };
@@ -185,7 +185,13 @@ test("stored elsewhere, a release with all features is within its budget, and pr
     assert.throws(() => resolve(hookText().replace('"checksum":"', "$&0")), /differs between the chart and this image/);
     release.upgrade({ ...withPreflight, controller }, ["--no-hooks"]);
     assertRebuilt();
-    const args = [join(chart, "../../bin/haptic.mjs"), "preflight", "--offline", "--rendered=-", "--namespace=flux"];
+    const args = [
+      join(import.meta.dirname, "../../../bin/haptic.mjs"),
+      "preflight",
+      "--offline",
+      "--rendered=-",
+      "--namespace=flux",
+    ];
     const { output } = spawnSync(process.execPath, [...args, `--haproxy=${testHaproxy("3.4")}`], { input: hookText() });
     assert.match(output.join(""), /\d+ passed, 0 failed/);
     release.upgrade({ preRolloutValidation: { enabled: true, copyLibraries: true }, controller }, ["--no-hooks"]);

@@ -11,7 +11,7 @@ import { readCatalog } from "../../../src/engine/config/index.ts";
 import { isStable } from "../../../src/engine/config/interface/stable-names.ts";
 import { readLibraries } from "../../../tools/release/names/collect.ts";
 import { ROOT } from "../../e2e/harness/configuration.ts";
-import { releaseSource } from "../../parts/images.ts";
+import { releaseSource } from "../../parts/release-source.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { COMPATIBLE_RELEASES, LAST_RELEASE } from "../../support/releases.ts";
 import { needing } from "../../support/skip.ts";

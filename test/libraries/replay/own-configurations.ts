@@ -4,7 +4,7 @@ import { join, resolve } from "node:path";
 import { parseAllDocuments } from "yaml";
 import { readLibraries } from "../../../tools/release/names/collect.ts";
 import { readPublic } from "../../../tools/release/names/public.ts";
-import { releaseSource } from "../../parts/images.ts";
+import { releaseSource } from "../../parts/release-source.ts";
 import type { Version } from "../../support/releases.ts";
 
 type Configuration = [name: string, spec: object];
