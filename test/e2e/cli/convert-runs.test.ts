@@ -39,7 +39,7 @@ async function convert(objects: readonly object[], ...flags: string[]) {
   folder.write({ "all.json": asList([...references, ...objects]) });
   const common = ["--haproxy", testHaproxy("3.4")!, "-f", "all.json", "--gateway", "default/edge", "-o", "json"];
   const settings = flags.includes("--values") ? [] : ["--library", "default"];
-  const { code, out, err } = await folder.haptic(["convert", ...common, ...settings, ...flags]);
+  const { code, out, err } = await folder.call(["convert", ...common, ...settings, ...flags]);
   assert.notEqual(code, 2, err);
   return JSON.parse(out);
 }

@@ -298,7 +298,7 @@ for (const [url, reason, object, message] of [
 test("haptic explain assumes the IngressClass haptic if the manifests do not define it", async () => {
   folder.write({ "app.json": list(web, site("app", {}, { ingressClassName: "haptic" })) });
   const args = ["http://app.test/", "--library=default", "-f", "app.json", "-o", "json"];
-  const { code, out, err } = await folder.haptic(["explain", "--haproxy", testHaproxy("3.4"), ...args]);
+  const { code, out, err } = await folder.call(["explain", "--haproxy", testHaproxy("3.4"), ...args]);
   assert.is(code, 0, err);
   const { outcome, notes, findings } = JSON.parse(out);
   assert.equal([outcome, findings], ["forwarded", []]);
@@ -312,7 +312,7 @@ test("`haptic explain` and `haptic render` name an Ingress too large for the tem
   folder.write({ "huge.json": list(web, huge) });
   const input = ["--library=default", "-f", "huge.json"];
   const expected = /Ingress default\/huge: .*7 million steps.*split the Ingress/;
-  const { out } = await folder.haptic([
+  const { out } = await folder.call([
     "explain",
     "http://huge.test/p1",
     "--haproxy",
@@ -322,7 +322,7 @@ test("`haptic explain` and `haptic render` name an Ingress too large for the tem
     ...input,
   ]);
   assert.match(JSON.parse(out).cause.message, expected);
-  assert.match((await folder.haptic(["render", ...input])).err, expected);
+  assert.match((await folder.call(["render", ...input])).err, expected);
 });
 
 test.after(async () => {

@@ -50,7 +50,8 @@ function definitionOf({ apiVersion, kind }) {
 }
 
 async function check(args, expectedCode, pattern, input = "") {
-  const { code, out, err } = await folder.haptic(["migrate-check", ...args], input);
+  const line = ["migrate-check", ...args];
+  const { code, out, err } = await (input === "" ? folder.call(line) : folder.haptic(line, input));
   assert.equal(code, expectedCode, out + err);
   assert.match(out + err, pattern);
   return out;
@@ -104,8 +105,8 @@ test("`haptic convert` reads subdirectories with -R, and names them without it",
     "sites/renovate.json": "{}",
     "sites/blog/all.json": plain.map((each) => JSON.stringify(each)).join(""),
   });
-  assert.match((await folder.haptic(["convert", "-f", "sites"])).err, /Pass -R to read them: sites\/blog/);
-  const { code, out, err } = await folder.haptic(["convert", "-R", "-f", "sites"]);
+  assert.match((await folder.call(["convert", "-f", "sites"])).err, /Pass -R to read them: sites\/blog/);
+  const { code, out, err } = await folder.call(["convert", "-R", "-f", "sites"]);
   assert.equal(code, 0, err);
   assert.match(out, /kind: HTTPRoute/);
 });

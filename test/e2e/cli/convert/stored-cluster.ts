@@ -87,7 +87,7 @@ export class StoredCluster {
     const input = ["-f", "all.json", "--values", "values.yaml", "--class", ""];
     const target = ["--gateway", "default/edge", "--address", this.#isShared ? "shared" : "own"];
     const { code, out, err } = await folder
-      .haptic(["convert", "--haproxy", testHaproxy("3.4")!, ...input, ...target, "-o", "json", ...flags])
+      .call(["convert", "--haproxy", testHaproxy("3.4")!, ...input, ...target, "-o", "json", ...flags])
       .finally(() => folder.remove());
     assert.notEqual(code, 2, err);
     return { code, ...JSON.parse(out) };
