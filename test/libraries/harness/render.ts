@@ -1,4 +1,5 @@
 /** Renders the bundled libraries in process, over real stores. */
+import { LRUCache } from "lru-cache";
 import { type Decision, reviewBatch } from "../../../src/adapters/admission/index.ts";
 import { loadOfflineApi } from "../../../src/toolkit/input/schemas.ts";
 import {
@@ -79,6 +80,59 @@ function schemasWith(crds: readonly KubeObject[] | undefined): typeof schemas {
   return crds ? loadOfflineApi({}, crds).schemas : schemas;
 }
 
+/** Each slice of a render starts a watchdog thread. Tests need not yield as often as a controller does. */
+const SLICE_MS = 50;
+
+function compile({
+  libraries = [],
+  extraContext = {},
+  snippets = {},
+  files = {},
+  haproxyConfig,
+  typed = true,
+  crds,
+}: Options) {
+  const bundled = withBundledLibraries(libraries, {
+    apiVersion: "haproxy-haptic.org/v1alpha1",
+    kind: "HAProxyTemplateConfig",
+    metadata: { name: "haptic", namespace: "default" },
+    spec: {
+      templatingSettings: { extraContext },
+      files,
+      templateSnippets: Object.fromEntries(Object.entries(snippets).map(([name, template]) => [name, { template }])),
+    },
+  });
+  const checked = assembleAndCheck(
+    bundled.config,
+    bundled.libraries
+      .map(({ object }) => object as HAProxyTemplateLibrary)
+      .map((each) =>
+        haproxyConfig && each.spec.haproxyConfig ? { ...each, spec: { ...each.spec, haproxyConfig } } : each,
+      ),
+  );
+  if (!("assembled" in checked)) throw new Error(checked.message);
+  assertUsable(checked.problems);
+  const { assembled } = resolveConfig(checked.assembled);
+  const program = createRenderService({
+    spec: assembled.spec,
+    sources: toTemplateSources(assembled, bundled.libraries),
+    schemas: typed ? schemasWith(crds) : undefined,
+    cache,
+    dataplane: dataplaneOf(assembled.spec),
+    sliceMs: SLICE_MS,
+  });
+  if (program.problems.length > 0) throw new Error(program.problems.map(({ text }) => text).join("\n"));
+  return { spec: assembled.spec, program };
+}
+
+/** Equal configurations share a program. Entries expire, because a shared process never unloads this module. */
+const compiled = new LRUCache<string, ReturnType<typeof compile>, Options>({
+  max: 8,
+  ttl: 20_000,
+  ttlAutopurge: true,
+  memoMethod: (_key, _stale, { context }) => compile(context),
+});
+
 export class Libraries {
   /** Tells templates which changes wait for policies. */
   tracker: ChangeTracker | undefined;
@@ -91,63 +145,24 @@ export class Libraries {
   /** The last render, which templates see as `currentFiles`. */
   #deployed: DeployedState | undefined;
   readonly #features: readonly string[] | undefined;
+  readonly #wallClock: () => number;
   readonly #external: ReturnType<typeof mockHttp>;
 
-  constructor({
-    libraries = [],
-    extraContext = {},
-    snippets = {},
-    files = {},
-    haproxyConfig,
-    version = "3.4",
-    typed = true,
-    crds,
-    features,
-    wallClock = Date.now,
-    http = {},
-  }: Options = {}) {
+  constructor({ version = "3.4", features, wallClock = Date.now, http = {}, ...configuration }: Options = {}) {
     this.#version = version;
     this.#features = features;
+    this.#wallClock = wallClock;
     const resources = Object.entries(http).map(([url, content]) => ({ url, content }));
     this.#external = mockHttp([{ url: "*", pending: true }, ...resources], { strict: true });
-    const bundled = withBundledLibraries(libraries, {
-      apiVersion: "haproxy-haptic.org/v1alpha1",
-      kind: "HAProxyTemplateConfig",
-      metadata: { name: "haptic", namespace: "default" },
-      spec: {
-        templatingSettings: { extraContext },
-        files,
-        templateSnippets: Object.fromEntries(Object.entries(snippets).map(([name, template]) => [name, { template }])),
-      },
-    });
-    const checked = assembleAndCheck(
-      bundled.config,
-      bundled.libraries
-        .map(({ object }) => object as HAProxyTemplateLibrary)
-        .map((each) =>
-          haproxyConfig && each.spec.haproxyConfig ? { ...each, spec: { ...each.spec, haproxyConfig } } : each,
-        ),
-    );
-    if (!("assembled" in checked)) throw new Error(checked.message);
-    assertUsable(checked.problems);
-    const { assembled } = resolveConfig(checked.assembled);
-    this.#specs = watchSpecs(assembled.spec);
+    const { spec, program } = compiled.memo(JSON.stringify(configuration), { context: configuration });
+    this.#specs = watchSpecs(spec);
     for (const watch of [...this.#specs, ...watchSpecs(HAPROXY_PODS)]) {
       const store = new ObjectStore(watch, watch.target.apiVersion);
       this.#stores.attach(watch.alias, store);
       this.#watches.push({ resource: watch.target.resource, labelSelector: watch.labelSelector, store });
     }
-    const { service, problems } = createRenderService({
-      spec: assembled.spec,
-      sources: toTemplateSources(assembled, bundled.libraries),
-      wallClock,
-      schemas: typed ? schemasWith(crds) : undefined,
-      cache,
-      dataplane: dataplaneOf(assembled.spec),
-    });
-    if (problems.length > 0) throw new Error(problems.map(({ text }) => text).join("\n"));
-    this.#service = service;
-    this.extraContext = assembled.spec.templatingSettings?.extraContext;
+    this.#service = program.createService();
+    this.extraContext = spec.templatingSettings?.extraContext;
   }
 
   /** Creates or replaces objects. Lists are flattened. */
@@ -195,6 +210,7 @@ export class Libraries {
       haproxyPods: this.#stores.snapshot().alias(PODS_ALIAS),
       external: this.#external,
       deployed: this.#deployed,
+      now: this.#wallClock(),
       capabilities: capabilitiesOf(this.#version, this.#features),
       renderMode: "reconcile" as const,
     };
