@@ -8,7 +8,8 @@ import { buffer } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as assert from "uvu/assert";
 import { generator, whole } from "../../support/random.ts";
-import { isFullTier, testSeed } from "../../support/tier.ts";
+import { testSeed } from "../../support/tier.ts";
+import { hasFullSize } from "../harness/index.ts";
 import { APIS, site } from "../routes/site.ts";
 import { cached, cacheSuite, hooks, web } from "./fleet.ts";
 
@@ -163,7 +164,7 @@ cacheSuite("a full cache", objects, { shards: 1, malloc: `${SHARD_SIZE / MB}m` }
       assert.ok(withCache <= without, `${withCache} requests instead of ${without}: ${JSON.stringify(scenario)}`);
     }
     await fill(fleet, 100_000);
-    for (let batch = 0; batch < (isFullTier ? 60 : 8); batch++) {
+    for (let batch = 0; batch < (hasFullSize(fleet.version) ? 60 : 8); batch++) {
       await times(4, () => compare(randomScenario(random, fleet.version)));
     }
     assert.ok(hits > 0);

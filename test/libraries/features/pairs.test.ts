@@ -1,9 +1,10 @@
 // runner: tier ci
 // runner: limit 900 s
-/** Two features on one route. CI takes a sample. The full tier takes every pair, in some of its forms. */
+/** Two features on one route. CI takes a sample. The full size has every pair, in some of its forms. */
 import * as assert from "uvu/assert";
 import { generator, sampleOf } from "../../support/random.ts";
-import { isFullTier, testSeed } from "../../support/tier.ts";
+import { testSeed } from "../../support/tier.ts";
+import { forEachVersion, hasFullSize } from "../harness/index.ts";
 import { features, pairsOf, placementsOf } from "./features.ts";
 import { limitsConcurrency, oneThread } from "./one-thread.ts";
 import { collectFaults, faultsOf, featureSuite, sitesOf } from "./routes.ts";
@@ -11,8 +12,6 @@ import { shortClientTimeout, slowClientFaultsOf, withLongTimeout } from "./slow-
 import { stageFaultsOf } from "./stages.ts";
 
 const seed = testSeed(1);
-const random = generator(seed);
-const sample = (items, count) => sampleOf(random, items, count);
 
 /** `HAPTIC_PAIRS=REGEX` takes all forms of the pairs with a matching feature. */
 const wanted = process.env["HAPTIC_PAIRS"];
@@ -31,29 +30,36 @@ function pairSuite(name, sites, options) {
   featureSuite(name, sites, define, options);
 }
 
-const slowPlacements = [];
-for (const kind of ["Ingress", "HTTPRoute"]) {
-  const placements = pairs.flatMap((pair) => sample(placementsOf(pair, kind), wanted ? Infinity : 2));
-  const withIdentity = placements.filter(({ placed }) => placed.every((row) => row.identityHeaders ?? row.deniedPaths));
-  const sites = sitesOf(wanted || isFullTier ? placements : [...sample(placements, 90), ...sample(withIdentity, 10)]);
-  const patient = placements.flatMap(withLongTimeout);
-  const withHop = patient.filter(({ placed }) => placed.some(({ name }) => /error pages|of a rule/.test(name)));
-  slowPlacements.push(
-    ...(wanted ? patient : [...sample(patient, isFullTier ? 80 : 14), ...sample(withHop, isFullTier ? 40 : 6)]),
-  );
-  const { limited, others } = Object.groupBy(sites, (site) => (limitsConcurrency(site) ? "limited" : "others"));
-  if (others) pairSuite(`pairs of features on an ${kind}`, others);
-  if (limited) pairSuite(`pairs with a limit on concurrent requests on an ${kind}`, limited, oneThread);
-}
+forEachVersion((version) => {
+  const isFullSize = hasFullSize(version);
+  const random = generator(seed);
+  const sample = (items, count) => sampleOf(random, items, count);
+  const slowPlacements = [];
+  for (const kind of ["Ingress", "HTTPRoute"]) {
+    const placements = pairs.flatMap((pair) => sample(placementsOf(pair, kind), wanted ? Infinity : 2));
+    const withIdentity = placements.filter(({ placed }) =>
+      placed.every((row) => row.identityHeaders ?? row.deniedPaths),
+    );
+    const sites = sitesOf(wanted || isFullSize ? placements : [...sample(placements, 90), ...sample(withIdentity, 10)]);
+    const patient = placements.flatMap(withLongTimeout);
+    const withHop = patient.filter(({ placed }) => placed.some(({ name }) => /error pages|of a rule/.test(name)));
+    slowPlacements.push(
+      ...(wanted ? patient : [...sample(patient, isFullSize ? 80 : 14), ...sample(withHop, isFullSize ? 40 : 6)]),
+    );
+    const { limited, others } = Object.groupBy(sites, (site) => (limitsConcurrency(site) ? "limited" : "others"));
+    if (others) pairSuite(`pairs of features on an ${kind}`, others);
+    if (limited) pairSuite(`pairs with a limit on concurrent requests on an ${kind}`, limited, oneThread);
+  }
 
-const slowSites = sitesOf(slowPlacements);
-featureSuite(
-  "pairs of features with slow clients",
-  slowSites,
-  (test) => {
-    test(`slow and pausing clients finish within their route's timeout (${slowSites.length} pairs, seed ${seed})`, async (context) => {
-      assert.is(await collectFaults(slowSites, (site) => slowClientFaultsOf(context, site), 20), "");
-    });
-  },
-  shortClientTimeout,
-);
+  const slowSites = sitesOf(slowPlacements);
+  featureSuite(
+    "pairs of features with slow clients",
+    slowSites,
+    (test) => {
+      test(`slow and pausing clients finish within their route's timeout (${slowSites.length} pairs, seed ${seed})`, async (context) => {
+        assert.is(await collectFaults(slowSites, (site) => slowClientFaultsOf(context, site), 20), "");
+      });
+    },
+    shortClientTimeout,
+  );
+});

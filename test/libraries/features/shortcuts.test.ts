@@ -1,8 +1,10 @@
 // runner: tier ci
-// runner: limit 3600 s
+// runner: limit 1800 s
+// runner: shares 5
 /**
  * Native steps, cached verdicts and the candidate index change no response, pod request or log field. CI takes a sample
- * of the feature pairs, and the full tier all. `HAPTIC_PAIRS=REGEX` takes the pairs with a matching feature.
+ * of the feature pairs, and the full tier all on the newest HAProxy. `HAPTIC_PAIRS=REGEX` takes the pairs with a
+ * matching feature.
  */
 import { generateKeyPairSync } from "node:crypto";
 import { suite } from "uvu";
@@ -10,7 +12,8 @@ import * as assert from "uvu/assert";
 import { missingHaproxy } from "../../support/parts.ts";
 import { generator, sampleOf } from "../../support/random.ts";
 import { needing } from "../../support/skip.ts";
-import { haproxyVersions, isFullTier, testSeed } from "../../support/tier.ts";
+import { haproxyVersions, isOwnShare, testSeed } from "../../support/tier.ts";
+import { hasFullSize } from "../harness/index.ts";
 import { immutable } from "../policies/fixtures.ts";
 import { BCRYPT } from "../routes/site.ts";
 import { features, isReported, pairsOf, placementsOf } from "./features.ts";
@@ -33,7 +36,6 @@ const SITES_PER_PROCESS = 150;
 /** Before 3.4, HAProxy cannot edit headers natively, and 3.0 has no verdict cache. */
 const NEEDS_LUA = { "3.2": /CORS|header|fixed rewrite/, "3.0": /CORS|header|fixed rewrite|basic|JWT/ };
 const seed = testSeed(1);
-const random = generator(seed);
 const wanted = process.env["HAPTIC_PAIRS"];
 
 const pairs = pairsOf([...features, ...ownGuards]).filter((pair) =>
@@ -41,26 +43,30 @@ const pairs = pairsOf([...features, ...ownGuards]).filter((pair) =>
 );
 // A hook sees only the route's own annotations.
 const isPlaceable = ({ placed }) => placed.every((row) => !row.otherAnnotations || row.form === "annotation");
-const placements = pairs.flatMap((pair) =>
-  ["Ingress", "HTTPRoute"].flatMap((kind) => sampleOf(random, placementsOf(pair, kind).filter(isPlaceable), 1)),
-);
 const HAS_SHORTCUT = /list$|^(body size|basic|JWT with|redirect$|CORS|re\w+ header|header removal|\w+ rewrite$|a hook)/;
-const likely = placements.filter(({ placed }) => placed.every(({ name }) => HAS_SHORTCUT.test(name)));
-const chosen =
-  wanted || isFullTier ? placements : [...sampleOf(random, likely, 12), ...sampleOf(random, placements, 8)];
 const times = (count, make) => Array.from({ length: count }, make);
-const withRequests =
-  (count, make = randomChanges) =>
-  (site) => ({ ...site, requests: times(count, () => [make(random)].flat()) });
-const sites = sitesOf([
-  ...coveredSites.map((site) => ({ ...site, isCovered: true })).map(withRequests(isFullTier ? 400 : 30)),
-  ...entangledSites.map(withRequests(isFullTier ? 400 : 30)),
-  ...times(isFullTier ? 40 : 3, () => randomPathsSite(random)).map(withRequests(isFullTier ? 100 : 30, randomPath)),
-  ...times(isFullTier ? 40 : 3, () => randomMatchesSite(random)).map(
-    withRequests(isFullTier ? 100 : 40, randomHeaders),
-  ),
-  ...chosen.map((site, index) => ({ ...site, hasNeighbors: index % 2 === 0 })).map(withRequests(10)),
-]);
+
+function generateSites(isFullSize) {
+  const random = generator(seed);
+  const placements = pairs.flatMap((pair) =>
+    ["Ingress", "HTTPRoute"].flatMap((kind) => sampleOf(random, placementsOf(pair, kind).filter(isPlaceable), 1)),
+  );
+  const likely = placements.filter(({ placed }) => placed.every(({ name }) => HAS_SHORTCUT.test(name)));
+  const chosen =
+    wanted || isFullSize ? placements : [...sampleOf(random, likely, 12), ...sampleOf(random, placements, 8)];
+  const withRequests =
+    (count, make = randomChanges) =>
+    (site) => ({ ...site, requests: times(count, () => [make(random)].flat()) });
+  return sitesOf([
+    ...coveredSites.map((site) => ({ ...site, isCovered: true })).map(withRequests(isFullSize ? 400 : 30)),
+    ...entangledSites.map(withRequests(isFullSize ? 400 : 30)),
+    ...times(isFullSize ? 40 : 3, () => randomPathsSite(random)).map(withRequests(isFullSize ? 100 : 30, randomPath)),
+    ...times(isFullSize ? 40 : 3, () => randomMatchesSite(random)).map(
+      withRequests(isFullSize ? 100 : 40, randomHeaders),
+    ),
+    ...chosen.map((site, index) => ({ ...site, hasNeighbors: index % 2 === 0 })).map(withRequests(10)),
+  ]);
+}
 
 const { publicKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
 const REVOCATIONS = [
@@ -121,10 +127,12 @@ function defineTests(test, version, batch) {
   });
 }
 
-const batches = Math.ceil(sites.length / SITES_PER_PROCESS);
-const batchSize = Math.ceil(sites.length / batches);
+let batchIndex = 0;
 for (const version of haproxyVersions) {
+  const sites = generateSites(hasFullSize(version));
+  const batchSize = Math.ceil(sites.length / Math.ceil(sites.length / SITES_PER_PROCESS));
   for (let first = 0; first < sites.length; first += batchSize) {
+    if (!isOwnShare(batchIndex++)) continue;
     const test = needing(suite(`shortcuts on HAProxy ${version}, from route ${first}`), missingHaproxy(version));
     defineTests(test, version, sites.slice(first, first + batchSize));
     test.after((context) => context.twins?.close());

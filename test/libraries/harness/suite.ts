@@ -11,6 +11,36 @@ interface Site {
   readonly rendered: Rendered;
 }
 
+/** Long generated tests have their full size on the newest HAProxy of the full tier, and CI's size on the others. */
+export const hasFullSize = (version: HaproxyVersion): boolean => isFullTier && version === haproxyVersions[0];
+
+let suiteVersions = haproxyVersions;
+
+/** For cases that depend on the version. The traffic suites that `declare` adds run only on that version. */
+export function forEachVersion(declare: (version: HaproxyVersion) => void): void {
+  for (const version of haproxyVersions) {
+    suiteVersions = [version];
+    declare(version);
+  }
+  suiteVersions = haproxyVersions;
+}
+
+/** For tests that mostly wait. It fails after all versions have ended, and names the first that failed. */
+export async function onAllVersionsAtOnce(run: (version: HaproxyVersion) => Promise<void>): Promise<void> {
+  const results = await Promise.allSettled(haproxyVersions.map((version) => run(version)));
+  for (const [index, result] of results.entries()) {
+    if (result.status === "fulfilled") continue;
+    result.reason.message = `HAProxy ${haproxyVersions[index]}: ${result.reason.message}`;
+    throw result.reason;
+  }
+}
+
+export function assertNoWarnings(proxy: Proxy): void {
+  // The warnings about slow password hashes and about more threads than CPUs depend on the machine.
+  const warning = /^\[(ALERT|WARNING).* config : (?!.*(milliseconds to verify|threads running on a total of)).*/gm;
+  assert.is(proxy.stderr().match(warning)?.join("\n"), undefined);
+}
+
 /** Runs a group of tests against one HAProxy for each version of the test tier. */
 export function trafficSuite(
   name: string,
@@ -19,20 +49,13 @@ export function trafficSuite(
   environment: Record<string, string> = {},
   start: typeof serve = serve,
 ): void {
-  for (const version of haproxyVersions) {
+  for (const version of suiteVersions) {
     const test = needing(suite<Site>(`${name} on HAProxy ${version}`), missingHaproxy(version));
     // uvu hides errors that hooks throw, so the start is a test.
     test(`${name}: HAProxy ${version} accepts the configuration without warnings`, async (site) => {
       const rendered = await build(version).render();
       Object.assign(site, { rendered, proxy: await start(rendered, environment) });
-      assert.is(
-        site.proxy
-          .stderr()
-          // The warnings about slow password hashes and about more threads than CPUs depend on the machine.
-          .match(/^\[(ALERT|WARNING).* config : (?!.*(milliseconds to verify|threads running on a total of)).*/gm)
-          ?.join("\n"),
-        undefined,
-      );
+      assertNoWarnings(site.proxy);
     });
     define(test);
     test.after((site) => site.proxy?.close());

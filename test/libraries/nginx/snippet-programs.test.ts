@@ -1,13 +1,13 @@
 // runner: limit 1200 s
 import * as fc from "fast-check";
 import * as assert from "uvu/assert";
-import { isFullTier, testSeed } from "../../support/tier.ts";
+import { haproxyVersions, testSeed } from "../../support/tier.ts";
 import { nginx } from "../annotations/fixtures.ts";
-import { ingress, startBackend, workload } from "../harness/index.ts";
+import { forEachVersion, hasFullSize, ingress, startBackend, workload } from "../harness/index.ts";
 import { observe, oracleSuite } from "./oracle.ts";
 import { program } from "./snippet-programs.ts";
 
-const COUNT = Number(process.env.HAPTIC_PROGRAMS ?? (isFullTier ? 2_000 : 40));
+const countFor = (version) => Number(process.env.HAPTIC_PROGRAMS ?? (hasFullSize(version) ? 2_000 : 40));
 const BATCH = 250;
 const seed = testSeed(1);
 
@@ -15,7 +15,7 @@ const handle = (_, response) => response.setHeader("x-pod", "1");
 const workloads = await Promise.all(
   ["web", "app", "other"].map(async (name) => workload(await startBackend(name, { handle }))),
 );
-const programs = await fc.sample(program, { numRuns: COUNT, seed });
+const programs = await fc.sample(program, { numRuns: countFor(haproxyVersions[0]), seed });
 
 const ingressesOf = ({ server, root, app, hasRoot }, i) => [
   ingress(
@@ -39,8 +39,7 @@ function view(response) {
   return seen;
 }
 
-for (let start = 0; start < COUNT; start += BATCH) {
-  const batch = programs.slice(start, start + BATCH);
+function compareBatch(batch, start) {
   oracleSuite(`generated snippets from ${start}`, [...workloads, ...batch.flatMap(ingressesOf)], (test) => {
     test(`randomly generated snippets give the same responses in HAProxy as in NGINX (batch from ${start})`, async ({
       proxy,
@@ -66,3 +65,8 @@ for (let start = 0; start < COUNT; start += BATCH) {
     });
   });
 }
+
+forEachVersion((version) => {
+  const own = programs.slice(0, countFor(version));
+  for (let start = 0; start < own.length; start += BATCH) compareBatch(own.slice(start, start + BATCH), start);
+});

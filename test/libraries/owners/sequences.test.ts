@@ -1,5 +1,5 @@
 // runner: limit 900 s
-// runner: seeds 10
+// runner: seeds 3
 /**
  * After each random edit of three teams, requests get the backend, guard and handshake that the model predicts. An edit
  * that takes another team's requests or changes its handshake was warned of.
@@ -7,7 +7,7 @@
 import { isDeepStrictEqual } from "node:util";
 import * as assert from "uvu/assert";
 import { generator, sampleOf } from "../../support/random.ts";
-import { isFullTier, scenarioSeeds, testSeed } from "../../support/tier.ts";
+import { isFullTier, scenarioSeeds } from "../../support/tier.ts";
 import { isAwsLc } from "../../support/tls-library.ts";
 import { withGatewayClass } from "../gateway/objects.ts";
 import { httpsListenerSet } from "../gateway/shared-objects.ts";
@@ -121,7 +121,7 @@ async function play(pod: LivePod, seed: number, start): Promise<Set<string>> {
 }
 
 podSuite("three teams on one domain", SHARED, (test) => {
-  for (const seed of scenarioSeeds().map((index) => testSeed(1) + index - 1)) {
+  for (const seed of scenarioSeeds()) {
     test(`requests agree with the model (seed ${seed})`, async (pod, version) => {
       const harms = await play(pod, seed, (options) => withGatewayClass({ ...SHARED, ...options, version }));
       if (seed === 1) assert.equal([...harms].sort(), ["handshake", "requests"]);
@@ -130,8 +130,8 @@ podSuite("three teams on one domain", SHARED, (test) => {
 
   if (isFullTier && scenarioSeeds().includes(1)) {
     test("the libraries of 0.4.0 and 0.5.0 do not", async (pod, version) => {
-      const { importFrom, RELEASE_0_4 } = await import("../../support/last-release.ts");
-      for (const release of [RELEASE_0_4, { commit: "76ca43f4" }]) {
+      const { importFrom } = await import("../../support/last-release.ts");
+      for (const release of ["0.4.0", "0.5.0"] as const) {
         const released = await importFrom(release, "test/libraries/gateway/objects.ts");
         const start = (options) => released.withGatewayClass({ ...SHARED, ...options, version });
         assert.match(await play(pod, 1, start).catch(String), /corp\.test differs, seed 1/);

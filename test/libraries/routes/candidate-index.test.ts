@@ -3,11 +3,11 @@
 /** The index of a host's rules picks what trying them in turn picks, with work that does not grow with their number. */
 import * as assert from "uvu/assert";
 import { generator, whole } from "../../support/random.ts";
-import { isFullTier, testSeed } from "../../support/tier.ts";
+import { testSeed } from "../../support/tier.ts";
 import { native } from "../annotations/fixtures.ts";
 import { filter, rule } from "../gateway/objects.ts";
 import { LINEAR_WALK, TRACE_CANDIDATES } from "../harness/candidates.ts";
-import { ingress, startBackend, trafficSuite, workload } from "../harness/index.ts";
+import { forEachVersion, hasFullSize, ingress, startBackend, trafficSuite, workload } from "../harness/index.ts";
 import { serve } from "../harness/proxy.ts";
 import { podSuite } from "../lifecycle/pod.ts";
 import { clientOf, httpRoute, withEdge } from "./site.ts";
@@ -109,18 +109,20 @@ function randomRequest(host) {
   return [`h${host}${path()}${query && "?"}${query}`, options];
 }
 
-const [HOSTS, REQUESTS] = isFullTier ? [16, 400] : [2, 150];
-
-comparingSuite("random rules", times(HOSTS, randomHost), {}, (test) => {
-  for (const api of ["Ingress", "HTTPRoute"]) {
-    test(`the index picks the same route as the linear walk, with less work (${api}, seed ${seed})`, async (compare) => {
-      const results = [];
-      for (let i = 0; i < HOSTS * REQUESTS; i++) results.push(await compare(api, ...randomRequest(i % HOSTS)));
-      const total = (field) => results.reduce((sum, result) => sum + result[field], 0);
-      assert.ok(new Set(results.map(({ route }) => route)).size > 5 * HOSTS, "few routes have won");
-      assert.ok(total("work") < total("linearWork") / 1.5, `${total("work")} of ${total("linearWork")}`);
-    });
-  }
+forEachVersion((version) => {
+  const hosts = hasFullSize(version) ? 16 : 2;
+  const requests = hasFullSize(version) ? 400 : 150;
+  comparingSuite("random rules", times(hosts, randomHost), {}, (test) => {
+    for (const api of ["Ingress", "HTTPRoute"]) {
+      test(`the index picks the same route as the linear walk, with less work (${api}, seed ${seed})`, async (compare) => {
+        const results = [];
+        for (let i = 0; i < hosts * requests; i++) results.push(await compare(api, ...randomRequest(i % hosts)));
+        const total = (field) => results.reduce((sum, result) => sum + result[field], 0);
+        assert.ok(new Set(results.map(({ route }) => route)).size > 5 * hosts, "few routes have won");
+        assert.ok(total("work") < total("linearWork") / 1.5, `${total("work")} of ${total("linearWork")}`);
+      });
+    }
+  });
 });
 
 const number = (i) => String(i).padStart(3, "0");

@@ -1,13 +1,14 @@
 // runner: tier full
-// runner: limit 3600 s
-// runner: alone
+// runner: limit 1200 s
+// runner: shares 3
 /** Valid traffic from many users must not get HAProxy killed for memory, however many threads it has. */
 import { generateKeyPairSync, randomUUID, sign } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { Pool } from "undici";
 import * as assert from "uvu/assert";
+import { haproxyVersions, isOwnShare, testSeed } from "../../support/tier.ts";
 import { native, opaque } from "../annotations/fixtures.ts";
-import { ingress, startBackend, trafficSuite, workload } from "../harness/index.ts";
+import { forEachVersion, ingress, startBackend, trafficSuite, workload } from "../harness/index.ts";
 import { immutable } from "../policies/fixtures.ts";
 import { clientEntries, sessionCookie, signInContext } from "./sessions.ts";
 import { withEdge } from "./site.ts";
@@ -52,9 +53,19 @@ async function measure(proxy) {
   return { threads: Number(/^Nbthread: (\d+)/m.exec(info)[1]), mib: mibOf("VmRSS"), peakMib: mibOf("VmHWM") };
 }
 
-for (const threads of [16, 64]) {
-  for (const [kind, headersOf] of Object.entries({ tokens: bearer, sessions: session })) {
-    const build = (version) => withEdge({ version, extraContext: { ...signInContext, threads } }).put(...objects);
+const HEADERS = { tokens: bearer, sessions: session };
+const cases = haproxyVersions.flatMap((version) =>
+  [64, 16].flatMap((threads) => Object.keys(HEADERS).map((kind) => ({ version, threads, kind }))),
+);
+/** 64 threads on the newest HAProxy always run. The daily seed chooses one of the other cases. */
+const [manyTokens, manySessions, ...others] = cases;
+const ownCases = [manyTokens, manySessions, others[testSeed(1) % others.length]].filter((_, index) =>
+  isOwnShare(index),
+);
+
+forEachVersion((version) => {
+  for (const { threads, kind } of ownCases.filter((each) => each.version === version)) {
+    const build = () => withEdge({ version, extraContext: { ...signInContext, threads } }).put(...objects);
     trafficSuite(`${kind} on ${threads} threads`, build, (test) => {
       test(`${USERS} users are all served, and HAProxy grows by at most ${MAX_GROWTH_MIB} MiB`, async ({ proxy }) => {
         const before = await measure(proxy);
@@ -63,7 +74,7 @@ for (const threads of [16, 64]) {
         let sent = 0;
         const client = async () => {
           while (sent < USERS) {
-            const headers = headersOf(`user-${sent++}`);
+            const headers = HEADERS[kind](`user-${sent++}`);
             const { statusCode, body } = await pool.request({ method: "GET", path: "/", headers });
             await body.dump();
             statuses[statusCode] = (statuses[statusCode] ?? 0) + 1;
@@ -78,4 +89,4 @@ for (const threads of [16, 64]) {
       });
     });
   }
-}
+});

@@ -1,15 +1,16 @@
 // runner: limit 2400 s
+// runner: shares 3
 /** No spelling of a guarded path reaches its pod without passing the guard. */
 import { posix } from "node:path";
 import * as fc from "fast-check";
 import * as assert from "uvu/assert";
-import { isFullTier, testSeed } from "../../support/tier.ts";
+import { isFullTier, isOwnShare, isReleaseTier, testSeed } from "../../support/tier.ts";
 import { native } from "../annotations/fixtures.ts";
 import { filter, rule } from "../gateway/objects.ts";
 import { handingOver, sharedParent, withSharedAddress } from "../gateway/shared-objects.ts";
-import { ingress, startBackend, explainedSuite, workload } from "../harness/index.ts";
+import { ingress, startBackend, explainedSuite, forEachVersion, hasFullSize, workload } from "../harness/index.ts";
 import { policy, routeTarget } from "../policies/fixtures.ts";
-import { annotated, clientOf, httpRoute, onBothApis, site, withEdge } from "./site.ts";
+import { annotated, APIS, clientOf, httpRoute, site, withEdge } from "./site.ts";
 
 const GUARDS = [{ "allowlist-source-range": "10.0.0.0/8" }, { "require-headers": "X-Never" }];
 /** The same guards as fields of a policy. */
@@ -138,7 +139,7 @@ function onSharedAddress(object) {
   return handingOver({ ...object, spec: { ...object.spec, parentRefs: [sharedParent] } });
 }
 
-function defineTests(test) {
+function defineTests(test, isFullSize) {
   test("no randomly generated encoding of an access-controlled path lets an unauthorized request reach a backend pod", async (get) => {
     const counts = { served: 0, guarded: 0, ambiguous: 0 };
     const unguarded = new Set();
@@ -155,7 +156,7 @@ function defineTests(test) {
         unguarded.add(name + reading);
       }
     });
-    await fc.assert(property, { numRuns: isFullTier ? 10_000 : 400 });
+    await fc.assert(property, { numRuns: isFullSize ? 10_000 : 400 });
     assert.ok(Math.min(...Object.values(counts)) > 10, JSON.stringify(counts));
   });
 
@@ -169,7 +170,7 @@ function defineTests(test) {
         if (echo) served++;
         for (const reading of echo ? readings(echo.url) : []) assert.ok(`${reading}/`.startsWith(prefix), reading);
       });
-      await fc.assert(property, { numRuns: isFullTier ? 2000 : 150 });
+      await fc.assert(property, { numRuns: isFullSize ? 2000 : 150 });
       assert.ok(served > 5, `${served} served`);
     }
   });
@@ -183,16 +184,29 @@ function defineTests(test) {
   });
 }
 
-explainedSuite(
-  "spellings",
-  (version) => withEdge({ version }).put(workload(web), objects),
-  (test) => defineTests(onBothApis(test)),
-);
+/** Each API has a share of its own, and the shared address has the last. */
+const ownApis = APIS.filter((_, index) => isOwnShare(index));
 
-explainedSuite(
-  "spellings on the shared address",
-  (version) =>
-    withSharedAddress({ version, libraries: ["nginx-ingress"] }).put(workload(web), objects.map(onSharedAddress)),
-  (test) =>
-    defineTests((name, run) => test(`${name} (shared address)`, (context) => run(clientOf(context, "Ingress")))),
-);
+forEachVersion((version) => {
+  const isFullSize = isReleaseTier || hasFullSize(version);
+  const defineFor = (test, api, label) =>
+    defineTests((name, run) => test(`${name} (${label})`, (context) => run(clientOf(context, api))), isFullSize);
+
+  if (ownApis.length > 0) {
+    explainedSuite(
+      "spellings",
+      () => withEdge({ version }).put(workload(web), objects),
+      (test) => {
+        for (const api of ownApis) defineFor(test, api, api);
+      },
+    );
+  }
+  if (isOwnShare(APIS.length)) {
+    explainedSuite(
+      "spellings on the shared address",
+      () =>
+        withSharedAddress({ version, libraries: ["nginx-ingress"] }).put(workload(web), objects.map(onSharedAddress)),
+      (test) => defineFor(test, "Ingress", "shared address"),
+    );
+  }
+});
