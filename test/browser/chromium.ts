@@ -2,6 +2,7 @@
 import { accessSync, constants } from "node:fs";
 import { delimiter, join } from "node:path";
 import { type Browser, chromium, type Page } from "playwright-core";
+import { scaled } from "../support/time-factor.ts";
 
 const ARGUMENTS = [
   "--no-sandbox",
@@ -27,8 +28,10 @@ export function findChromium(): string | undefined {
   return undefined;
 }
 
-export const launch = (executablePath: string): Promise<Browser> =>
-  chromium.launch({ executablePath, args: ARGUMENTS, timeout: 60_000 });
+export async function launch(executablePath: string): Promise<Browser> {
+  const browser = await chromium.launch({ executablePath, args: ARGUMENTS, timeout: scaled(60_000) });
+  return browser.on("context", (context) => context.setDefaultTimeout(scaled(30_000)));
+}
 
 /** Collects the page's errors and its requests to other origins. Tests expect the list to stay empty. */
 export function watchPage(page: Page, origin: string): readonly string[] {

@@ -17,6 +17,7 @@ import { kubernetesFolder, missingPrograms } from "../parts/programs.ts";
 import { missingHaproxy, testHaproxy } from "../support/parts.ts";
 import { eventually, until } from "../support/poll.ts";
 import { needing } from "../support/skip.ts";
+import { scaled } from "../support/time-factor.ts";
 import { startBalancer } from "./balancer.ts";
 import { findChromium, launch } from "./chromium.ts";
 
@@ -98,7 +99,7 @@ async function startCluster({ certificate, key }) {
     environment,
   };
   const sink = { line: (line) => (output += `${line}\n`) };
-  cluster = startDevCluster({ ...options, haproxy: testHaproxy("3.4"), startupTimeoutMs: 240_000 }, sink, {
+  cluster = startDevCluster({ ...options, haproxy: testHaproxy("3.4"), startupTimeoutMs: scaled(240_000) }, sink, {
     verbose: true,
   });
   await cluster.live;
@@ -112,7 +113,7 @@ const callApi = async (pod, headers) =>
 async function untilStatus(status, headers) {
   const describe = () => `both pods respond with ${status}\n${output.slice(-3_000)}`;
   for (const pod of [0, 1]) {
-    await eventually(describe, async () => (await callApi(pod, headers)) === status, 60_000, 100);
+    await eventually(describe, async () => (await callApi(pod, headers)) === status, { deadlineMs: 60_000 }, 100);
   }
 }
 

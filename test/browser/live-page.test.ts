@@ -1,3 +1,4 @@
+// runner: alone
 // runner: tier full
 // runner: open realm
 // runner: limit 240 s
@@ -15,6 +16,7 @@ import { needing } from "../support/skip.ts";
 import { findChromium, launch, watchPage } from "./chromium.ts";
 import { reserveRelay } from "../support/inspector-relay.ts";
 import { isFullTier } from "../support/tier.ts";
+import { scaled } from "../support/time-factor.ts";
 
 type Controller = DevCluster["session"]["controllers"][number];
 
@@ -199,9 +201,12 @@ test("--inspect sends the XState inspector each state machine's definition befor
 test("selecting an EndpointSlice change on the dashboard shows its progress from watch to HAProxy pod", async () => {
   const service = { apiVersion: "v1", kind: "Service", name: "api", namespace: "default" };
   cluster.session.api.objects.patch(service, { spec: { selector: { app: "web" } } });
-  await page.locator("#traces li", { hasText: "Service default/api" }).first().waitFor({ timeout: 10_000 });
+  await page
+    .locator("#traces li", { hasText: "Service default/api" })
+    .first()
+    .waitFor({ timeout: scaled(10_000) });
   const inForce = page.locator('#traces li[data-state="in force"]', { hasText: "EndpointSlice default/api" }).first();
-  await inForce.waitFor({ timeout: 10_000 });
+  await inForce.waitFor({ timeout: scaled(10_000) });
   await inForce.locator(".mode").nth(1).waitFor();
   const id = await inForce.getAttribute("data-id");
   // Select the entry with the keyboard only.
@@ -283,7 +288,7 @@ test("Secret data never appears in the dashboard, the controllers' event streams
     type: "kubernetes.io/tls",
     data: { "tls.crt": encoded, "tls.key": encoded },
   });
-  await page.locator('#stores li[data-alias="secrets"][data-objects="3"]').waitFor({ timeout: 10_000 });
+  await page.locator('#stores li[data-alias="secrets"][data-objects="3"]').waitFor({ timeout: scaled(10_000) });
   await page.keyboard.press("a");
   await page.waitForTimeout(500);
   const dom = await page.content();
@@ -328,7 +333,7 @@ test("the dashboard names an Ingress with a missing Service, and shows the raw e
     },
   });
   const fault = page.locator("#held li.fault", { hasText: "default/broken" }).first();
-  await fault.waitFor({ timeout: 10_000 });
+  await fault.waitFor({ timeout: scaled(10_000) });
   await page.evaluate("window.scrollTo(0, 0)");
   assert.is(await fault.locator("pre").count(), 0);
   await page.locator("#messages").click();
@@ -344,7 +349,7 @@ test("the dashboard names an Ingress with a missing Service, and shows the raw e
   await health.locator("#traces li").first().waitFor();
   await health.close();
   objects.delete(ingress);
-  await page.locator("#held .fine").waitFor({ timeout: 10_000 });
+  await page.locator("#held .fine").waitFor({ timeout: scaled(10_000) });
   assert.equal(complaints, []);
 });
 
@@ -385,8 +390,8 @@ test("after the leader is killed, the standby's dashboard shows it leading and d
     }).observe(document.body, { subtree: true, attributes: true, attributeFilter: ["class"] });
   `);
   process.kill(leader.pid!, "SIGKILL");
-  await page.waitForSelector('body[data-connection="reconnecting"]', { timeout: 10_000 });
-  await other.locator("#chips", { hasText: "leading" }).waitFor({ timeout: 20_000 });
+  await page.waitForSelector('body[data-connection="reconnecting"]', { timeout: scaled(10_000) });
+  await other.locator("#chips", { hasText: "leading" }).waitFor({ timeout: scaled(20_000) });
   const lease = cluster.session.api.objects.get({
     apiVersion: "coordination.k8s.io/v1",
     kind: "Lease",
@@ -402,7 +407,7 @@ test("after the leader is killed, the standby's dashboard shows it leading and d
   await other
     .locator('#traces li[data-state="in force"]', { hasText: "EndpointSlice default/web" })
     .first()
-    .waitFor({ timeout: 10_000 });
+    .waitFor({ timeout: scaled(10_000) });
   assert.ok(
     lines.some((line) => line.startsWith(`${leader.name} exited`)),
     lines.slice(-10).join("\n"),
@@ -411,8 +416,8 @@ test("after the leader is killed, the standby's dashboard shows it leading and d
 });
 
 test("an open dashboard page reconnects when its killed controller restarts, and shows that controller as a standby", async () => {
-  await page.waitForSelector('body[data-connection="live"]', { timeout: 60_000 });
-  await page.locator("#chips", { hasText: `following ${follower.podName}` }).waitFor({ timeout: 20_000 });
+  await page.waitForSelector('body[data-connection="live"]', { timeout: scaled(60_000) });
+  await page.locator("#chips", { hasText: `following ${follower.podName}` }).waitFor({ timeout: scaled(20_000) });
   [leader, follower] = [follower, leader];
 });
 

@@ -1,5 +1,4 @@
 // runner: tier ci
-// runner: beside
 // runner: open realm
 // The playground in Chromium. HAPTIC_PICTURES=DIR saves screenshots.
 import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
@@ -24,7 +23,6 @@ test.before(async () => {
   }
   [playground, browser] = await Promise.all([startPlayground(["my-templates"], undefined, { cwd }), launch(chromium)]);
   page = await browser.newPage({ viewport: { width: 1400, height: 800 } });
-  page.setDefaultTimeout(30_000);
   complaints = watchPage(page, new URL(playground.url).origin);
   await page.goto(playground.url);
 });

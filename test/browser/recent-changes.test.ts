@@ -9,6 +9,7 @@ import { startDevCluster } from "../../src/toolkit/devcluster/cluster.ts";
 import { missingHaproxy, testHaproxy } from "../support/parts.ts";
 import { until } from "../support/poll.ts";
 import { needing } from "../support/skip.ts";
+import { scaled } from "../support/time-factor.ts";
 import { findChromium, launch, watchPage } from "./chromium.ts";
 
 const executable = findChromium();
@@ -42,7 +43,10 @@ async function awaitDriftChecks() {
 test.before(async () => {
   const manifests = resolve(import.meta.dirname, "../../examples/ingress");
   const options = { manifests, pods: 2, controllers: 2, apiPort: 6443, httpPort: 8080, environment: process.env };
-  cluster = startDevCluster({ ...options, haproxy: testHaproxy("3.4"), startupTimeoutMs: 180_000 }, { line() {} });
+  cluster = startDevCluster(
+    { ...options, haproxy: testHaproxy("3.4"), startupTimeoutMs: scaled(180_000) },
+    { line() {} },
+  );
   await cluster.live;
   const [first, second] = cluster.session.controllers;
   [leader, standby] = (await read(first, "/debug/vars/term")).leading ? [first, second] : [second, first];

@@ -10,6 +10,7 @@ import { ingress, issue, secret } from "../libraries/harness/index.ts";
 import { missingHaproxy, testHaproxy } from "../support/parts.ts";
 import { pods } from "../support/routes-server.ts";
 import { needing } from "../support/skip.ts";
+import { scaled } from "../support/time-factor.ts";
 import { findChromium, launch, watchPage } from "./chromium.ts";
 
 const executable = findChromium();
@@ -63,7 +64,7 @@ test("the dashboard sorts, paginates and searches 10,000 routes on both the lead
     const states: string[] = [];
     for (const { livePage, debugUrl } of cluster.session.controllers) {
       const page = await browser.newPage();
-      page.setDefaultTimeout(120_000);
+      page.setDefaultTimeout(scaled(120_000));
       const complaints = watchPage(page, debugUrl);
       const shows = (selector: string, hasText: string | RegExp) =>
         page.locator(selector, { hasText }).first().waitFor();

@@ -12,6 +12,7 @@ import { ingress, issue, Libraries, secret } from "../libraries/harness/index.ts
 import { missingHaproxy } from "../support/parts.ts";
 import { demoSite, pods, SECRET, startRoutesServer } from "../support/routes-server.ts";
 import { needing } from "../support/skip.ts";
+import { scaled } from "../support/time-factor.ts";
 import { findChromium, launch, watchPage } from "./chromium.ts";
 
 const executable = findChromium();
@@ -85,7 +86,7 @@ async function search(words: string) {
 }
 
 async function answer() {
-  await page.waitForSelector('#answer:not([data-state="running"])', { timeout: 60_000 });
+  await page.waitForSelector('#answer:not([data-state="running"])', { timeout: scaled(60_000) });
   return text("#answer");
 }
 

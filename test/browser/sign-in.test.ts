@@ -11,6 +11,7 @@ import { CLIENT_SECRET, signInSecret, startProvider } from "../libraries/signin/
 import { missingHaproxy, testHaproxy } from "../support/parts.ts";
 import { eventually, until } from "../support/poll.ts";
 import { needing } from "../support/skip.ts";
+import { scaled } from "../support/time-factor.ts";
 import { startBalancer } from "./balancer.ts";
 import { findChromium, launch } from "./chromium.ts";
 
@@ -65,7 +66,7 @@ test.before(async () => {
   const environment = { ...process.env, NODE_EXTRA_CA_CERTS: join(manifests, "ca.crt") };
   const options = { manifests, pods: 2, controllers: 1, apiPort: 6443, httpPort: 8080, keep: false, environment };
   const sink = { line: (line) => (output += `${line}\n`) };
-  cluster = startDevCluster({ ...options, haproxy: testHaproxy("3.4"), startupTimeoutMs: 180_000 }, sink, {
+  cluster = startDevCluster({ ...options, haproxy: testHaproxy("3.4"), startupTimeoutMs: scaled(180_000) }, sink, {
     verbose: true,
   });
   await cluster.live;

@@ -1,4 +1,3 @@
-// runner: beside
 /** Tests how the agent handles timeouts and limits of reloads, server removals and request bodies. */
 import { spawnSync } from "node:child_process";
 import fs from "node:fs";
@@ -20,6 +19,7 @@ import type { Op } from "../../../src/engine/plan/ops.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
 import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { TestController } from "./controller.ts";
 import {
   CLIENT_NAME,
@@ -441,7 +441,7 @@ const haptic = (args: readonly string[], env: Record<string, string>): string =>
   const { status, stderr } = spawnSync(command, rest, {
     encoding: "utf8",
     env: { ...process.env, ...env },
-    timeout: 60_000,
+    timeout: scaled(60_000),
   });
   assert.is(status, 2, stderr);
   return stderr;

@@ -1,4 +1,3 @@
-// runner: beside
 import { connect } from "node:tls";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
@@ -7,6 +6,7 @@ import type { Op } from "../../../src/engine/plan/ops.ts";
 import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
 import { testHaproxy } from "../../support/parts.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { TestController } from "./controller.ts";
 import {
   configText,
@@ -409,7 +409,7 @@ check34(
     let ended = false;
     void running.then(() => (ended = true));
     // Each further removal restarts the agent's processing of pending removals.
-    const deadline = Date.now() + 20_000;
+    const deadline = Date.now() + scaled(20_000);
     for (let turn = 0; !ended; turn++) {
       assert.ok(Date.now() < deadline, `the request still runs after ${turn} removals`);
       const other = { backend: "two", server: `t${turn}` };

@@ -1,4 +1,3 @@
-// runner: beside
 import { existsSync, readdirSync, readFileSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "uvu";
@@ -308,7 +307,7 @@ check(
     await until(
       "the pending reload runs",
       async () => (await pod.client.state()).running_plan_id === controller.planId,
-      4000,
+      { deadlineMs: 4_000 },
     );
     const state = await pod.client.state();
     assert.is.not(state.haproxy!.worker_pid, worker);

@@ -3,6 +3,7 @@
  */
 import type { RunningProcess } from "../../../src/toolkit/devcluster/host/process-supervisor.ts";
 import { eventually } from "../../support/poll.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { type Cluster } from "../harness/cluster.ts";
 
 /**
@@ -42,7 +43,7 @@ export abstract class Candidate {
 
   async variable<T>(name: string): Promise<T> {
     const answer = await fetch(`http://127.0.0.1:${this.port}/debug/vars/${name}`, {
-      signal: AbortSignal.timeout(3_000),
+      signal: AbortSignal.timeout(scaled(3_000)),
     });
     return (await answer.json()) as T;
   }
@@ -54,7 +55,8 @@ export abstract class Candidate {
   async ready(limitMs = 120_000): Promise<void> {
     await eventually(
       `${this.name} is ready`,
-      async () => (await fetch(`http://127.0.0.1:${this.port}/readyz`, { signal: AbortSignal.timeout(3_000) })).ok,
+      async () =>
+        (await fetch(`http://127.0.0.1:${this.port}/readyz`, { signal: AbortSignal.timeout(scaled(3_000)) })).ok,
       limitMs,
     );
   }

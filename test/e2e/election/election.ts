@@ -8,7 +8,7 @@ import type { Test } from "uvu";
 import * as assert from "uvu/assert";
 import { createAgentClient } from "../../../src/agent/client.ts";
 import { podStateOf, promotion } from "../../../src/controller/deploy/apply-request.ts";
-import { eventually } from "../../support/poll.ts";
+import { eventually, type Limit } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { Cluster } from "../harness/cluster.ts";
@@ -48,8 +48,8 @@ export function electionProof(base: Test, network: Network, api: ApiChoice): voi
   });
 
   /** Waits until the follower leads, then swaps `leader` and `follower`. */
-  const followed = async (limitMs: number): Promise<void> => {
-    await eventually(`${follower.name} leads`, () => follower.leads(), limitMs).catch((error: unknown) => {
+  const followed = async (limit: Limit): Promise<void> => {
+    await eventually(`${follower.name} leads`, () => follower.leads(), limit).catch((error: unknown) => {
       throw new Error(`${String(error)}\n${cluster.tail()}`, { cause: error });
     });
     [leader, follower] = [follower, leader];
@@ -97,7 +97,7 @@ export function electionProof(base: Test, network: Network, api: ApiChoice): voi
       const stopped = performance.now();
       const ended = leader.stop();
       const former = leader;
-      await followed(HAND_OVER_MS);
+      await followed({ deadlineMs: HAND_OVER_MS });
       const tookMs = Math.round(performance.now() - stopped);
       await ended;
       assert.equal(await leaseOf(cluster), { holder: leader.name, epoch: epoch + 1 });

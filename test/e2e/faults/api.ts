@@ -183,7 +183,7 @@ export function apiFaultsProof(base: Test, network: Network, api: ApiChoice): vo
       await underLoad(cluster, { host: HOST, pauseMs: 100 }, async () => {
         relay.forget();
         const by = await site.moveOther();
-        await served(cluster, OTHER_HOST, { by, limitMs: SILENCE_MS + 45_000 });
+        await served(cluster, OTHER_HOST, { by, deadlineMs: SILENCE_MS + 45_000 });
         await healed(by);
       }),
     );
@@ -201,8 +201,8 @@ export function apiFaultsProof(base: Test, network: Network, api: ApiChoice): vo
             await cluster.setSnippet("global-top-900-edit", "{% if %}");
             await named(/HAProxyTemplateConfig/, "ConfigInvalid");
             await named(/HAProxyTemplateConfig/, "StatusWriteFailed", HEALED_MS);
-            await served(cluster, OTHER_HOST, { by: await site.moveOther(), limitMs: OTHERS_MS });
-            await served(cluster, await newName(), { limitMs: OTHERS_MS });
+            await served(cluster, OTHER_HOST, { by: await site.moveOther(), deadlineMs: OTHERS_MS });
+            await served(cluster, await newName(), { deadlineMs: OTHERS_MS });
           } finally {
             await cluster.api.failWrites(false);
           }
@@ -228,7 +228,7 @@ export function apiFaultsProof(base: Test, network: Network, api: ApiChoice): vo
           relay.cut();
           await named(/watchedResources\.endpointSlices/, "WatchFailed");
           const by = await moveOtherUnseen();
-          await served(cluster, await newName(), { limitMs: OTHERS_MS });
+          await served(cluster, await newName(), { deadlineMs: OTHERS_MS });
           await eventOf("WatchFailed", "Warning", /watchedResources\.endpointSlices/);
           await cluster.api.forbid(false);
           await healed(by);

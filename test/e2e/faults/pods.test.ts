@@ -1,4 +1,3 @@
-// runner: beside
 // runner: limit 600 s
 /** Tests faults in a pod: HAProxy crashes, the disk is full or read-only, files are damaged, or clocks jump. */
 import { spawnSync } from "node:child_process";
@@ -108,7 +107,7 @@ for (const victim of ["worker", "master"] as const) {
           const pid = victim === "worker" ? await cluster.workerPid(0) : wounded!.pod.pid("haproxy")!;
           process.kill(pid, "SIGSEGV");
           const host = await site.newHost();
-          await served(cluster, host, { tls: true, limitMs: OTHERS_MS, pods: [1] });
+          await served(cluster, host, { tls: true, deadlineMs: OTHERS_MS, pods: [1] });
           await healed(await site.moveOther(), host);
         }),
       );
@@ -127,9 +126,9 @@ part(true)(
       await underLoad(cluster, { host: HOST }, async () => {
         fill(filler);
         const by = await site.moveOther();
-        await served(cluster, OTHER_HOST, { by, limitMs: OTHERS_MS, pods: [1] });
+        await served(cluster, OTHER_HOST, { by, deadlineMs: OTHERS_MS, pods: [1] });
         const host = await site.newHost();
-        await served(cluster, host, { tls: true, limitMs: OTHERS_MS, pods: [1] });
+        await served(cluster, host, { tls: true, deadlineMs: OTHERS_MS, pods: [1] });
         await podNamed(/ENOSPC/);
         rmSync(filler);
         await healed(by, host);
@@ -164,9 +163,9 @@ part(false)(
           return true;
         });
         const by = await site.moveOther();
-        await served(cluster, OTHER_HOST, { by, limitMs: OTHERS_MS, pods: [1] });
+        await served(cluster, OTHER_HOST, { by, deadlineMs: OTHERS_MS, pods: [1] });
         const host = await site.newHost();
-        await served(cluster, host, { tls: true, limitMs: OTHERS_MS, pods: [1] });
+        await served(cluster, host, { tls: true, deadlineMs: OTHERS_MS, pods: [1] });
         await eventually("its agent says so", () => heard("haproxy-1/agent", /EROFS|read-only/i, from));
         run("mount", "-o", "remount,rw", tree());
         await healed(by, host);
@@ -264,8 +263,8 @@ for (const seconds of [HOUR, -HOUR]) {
         for (const [name, pid] of processes) {
           clocks!.step(pid, seconds);
           const host = await site.newHost();
-          await served(cluster, host, { tls: true, limitMs: OTHERS_MS });
-          await served(cluster, OTHER_HOST, { by: await site.moveOther(), limitMs: OTHERS_MS });
+          await served(cluster, host, { tls: true, deadlineMs: OTHERS_MS });
+          await served(cluster, OTHER_HOST, { by: await site.moveOther(), deadlineMs: OTHERS_MS });
           if (name === "controller") {
             await eventually("the controller's clock is stepped", () => Math.abs(controllerClock() - seconds) < 60);
           }

@@ -18,6 +18,7 @@ import { masterProcesses } from "../../../src/adapters/haproxy/index.ts";
 import { kubernetesFolder } from "../../parts/index.ts";
 import { type HaproxyVersion, testHaproxy } from "../../support/parts.ts";
 import { eventually } from "../../support/poll.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { slice } from "../../unit/examples/objects.ts";
 import { Backends } from "./backends.ts";
 import { BACKEND_PORT } from "./backends-process.ts";
@@ -227,7 +228,7 @@ export class Cluster {
     const { example = false, libraries: names = [] } = this.options;
     const crds = ["crds", ...(example ? [] : ["examples/gateway/crds.yaml"])];
     await this.kubectl(["apply", "--server-side", ...crds.flatMap((path) => ["-f", join(ROOT, path)])]);
-    await this.kubectl(["wait", "--for=condition=Established", "crd", "--all", "--timeout=20s"]);
+    await this.kubectl(["wait", "--for=condition=Established", "crd", "--all", `--timeout=${scaled(20_000)}ms`]);
     const own = example ? exampleConfig() : emptyConfig();
     own.spec.dataplane = { ...own.spec.dataplane, ...this.options.dataplane };
     this.options.configure?.(own, this.folder);
@@ -339,7 +340,7 @@ export class Cluster {
 
   async variable<T>(name: string): Promise<T> {
     const answer = await fetch(`http://127.0.0.1:${DEBUG_PORT}/debug/vars/${name}`, {
-      signal: AbortSignal.timeout(2_000),
+      signal: AbortSignal.timeout(scaled(2_000)),
     });
     return (await answer.json()) as T;
   }

@@ -5,6 +5,7 @@ import { parse } from "yaml";
 import { candidateVersions, EMPTY_CONFIG, withBundledLibraries } from "../../../src/engine/config/index.ts";
 import type { Authority } from "../../../src/adapters/pki/authority.ts";
 import { tlsSecret } from "../../unit/examples/objects.ts";
+import { scaled } from "../../support/time-factor.ts";
 
 export const ROOT = resolve(import.meta.dirname, "../../..");
 export const NAMESPACE = "default";
@@ -60,6 +61,11 @@ export async function gatewayObjects(authority: Authority): Promise<object[]> {
     },
   ];
 }
+
+/** How long the API server waits for the webhook. Kubernetes allows 30 s at most. */
+export const WEBHOOK_SECONDS: number = Math.min(30, scaled(10));
+/** The controller's own limit for a review, which ends earlier. */
+export const ADMISSION_MS: number = 900 * WEBHOOK_SECONDS;
 
 /**
  * Builds the webhook registration that sends the validated kinds to one controller. Writes are admitted while the

@@ -2,6 +2,7 @@
 import { request } from "node:http";
 import { request as requestTls } from "node:https";
 import { eventually } from "../../support/poll.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { BACKEND_PORT } from "./backends-process.ts";
 import { type Cluster } from "./cluster.ts";
 import { INGRESS_PORTS, type Ports, type RouteKind, routeObject, routeOf } from "./routes.ts";
@@ -73,7 +74,8 @@ export function ask(
   ports: Ports = INGRESS_PORTS,
 ): Promise<HostAnswer> {
   return new Promise((done, failed) => {
-    const common = { host: cluster.address(pod), path: "/", headers: { host }, agent: false, timeout: 3_000 } as const;
+    const timeout = scaled(3_000);
+    const common = { host: cluster.address(pod), path: "/", headers: { host }, agent: false, timeout } as const;
     const outgoing = tls
       ? requestTls({ ...common, port: ports.https, servername: host, ca: cluster.authority.certificate })
       : request({ ...common, port: ports.http });
@@ -87,7 +89,7 @@ export function ask(
         }),
       );
     });
-    outgoing.on("timeout", () => outgoing.destroy(new Error("no answer within 3 s")));
+    outgoing.on("timeout", () => outgoing.destroy(new Error(`no answer within ${timeout} ms`)));
     outgoing.on("error", failed);
     outgoing.end();
   });
@@ -95,14 +97,14 @@ export function ask(
 
 /**
  * Waits until every pod, or each of `pods`, responds with 200 on every route of the host. `by` names the backend pod
- * that must respond. Returns the elapsed milliseconds.
+ * that must respond. The time factor scales `limitMs`, but not `deadlineMs`. Returns the elapsed milliseconds.
  */
 export async function served(
   cluster: Cluster,
   host: string,
-  options: { tls?: boolean; limitMs?: number; by?: string; pods?: readonly number[] } = {},
+  options: { tls?: boolean; limitMs?: number; deadlineMs?: number; by?: string; pods?: readonly number[] } = {},
 ): Promise<number> {
-  const { tls = false, limitMs = 20_000, by, pods = [...cluster.pods.keys()] } = options;
+  const { tls = false, limitMs = 20_000, deadlineMs, by, pods = [...cluster.pods.keys()] } = options;
   const began = performance.now();
   await Promise.all(
     pods.flatMap((pod) =>
@@ -113,7 +115,7 @@ export async function served(
             const answer = await ask(cluster, pod, route.host, tls, route.ports);
             return answer.status === 200 && answer.kind === route.kind && (by === undefined || answer.pod === by);
           },
-          limitMs,
+          deadlineMs === undefined ? limitMs : { deadlineMs },
         ).catch((error: unknown) => {
           throw new Error(`${String(error)}\n${cluster.tail()}`, { cause: error });
         }),

@@ -21,6 +21,7 @@ import { PodSessions } from "../../../src/controller/deploy/pod-sessions.ts";
 import { PlanCache } from "../../../src/controller/plans/plan-cache.ts";
 import { joinBlocks, type RenderPlan } from "../../../src/engine/plan/index.ts";
 import { until } from "../../support/poll.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { CLIENT_NAME, type Identities, type Pod, SERVER_NAME, startPod } from "../agent/harness.ts";
 import { startFresh } from "./fresh.ts";
 import { type Model, objectsOf } from "./model.ts";
@@ -254,7 +255,7 @@ export class Rig {
     if (wrong.length > 0) return wrong;
     const fresh = await startFresh(this.#options.binary, this.#pod.baseDir, this.#options.freshAddress);
     try {
-      const deadline = performance.now() + patienceMs;
+      const deadline = performance.now() + scaled(patienceMs);
       for (;;) {
         const worker = await this.worker();
         const started = await readWorker({ socket: fresh.workerSocket, ordered: isOrdered });

@@ -27,17 +27,17 @@ export async function slowReload(stage: Stage, holdMs: number): Promise<string[]
       const by = await site.moveOther();
       const host = await site.newHostAtRuntime();
       await stage.loaded(mark, [QUICK]);
-      await served(cluster, host, { tls: true, limitMs: SERVED_MS, pods: [QUICK] });
-      await served(cluster, OTHER_HOST, { by, limitMs: SERVED_MS, pods: [QUICK] });
-      await served(cluster, HOST, { by: added!.pod, limitMs: SERVED_MS, pods: [QUICK] });
+      await served(cluster, host, { tls: true, deadlineMs: SERVED_MS, pods: [QUICK] });
+      await served(cluster, OTHER_HOST, { by, deadlineMs: SERVED_MS, pods: [QUICK] });
+      await served(cluster, HOST, { by: added!.pod, deadlineMs: SERVED_MS, pods: [QUICK] });
       await sleep(Math.max(0, holdMs - (performance.now() - held)));
       assert.equal(await cluster.reloadsOf(QUICK), before[QUICK]! + 1, "one reload where it is quick");
       reload.release();
       const released = performance.now();
       await stage.loaded(mark, [SLOW]);
-      await served(cluster, OTHER_HOST, { by, limitMs: SERVED_MS, pods: [SLOW] });
-      await served(cluster, host, { tls: true, limitMs: SERVED_MS, pods: [SLOW] });
-      await served(cluster, HOST, { by: added!.pod, limitMs: SERVED_MS, pods: [SLOW] });
+      await served(cluster, OTHER_HOST, { by, deadlineMs: SERVED_MS, pods: [SLOW] });
+      await served(cluster, host, { tls: true, deadlineMs: SERVED_MS, pods: [SLOW] });
+      await served(cluster, HOST, { by: added!.pod, deadlineMs: SERVED_MS, pods: [SLOW] });
       afterMs = performance.now() - released;
       await cluster.settled();
       assert.equal(
@@ -62,10 +62,10 @@ export async function slowReload(stage: Stage, holdMs: number): Promise<string[]
       await stage.edit();
       await waiting.started();
       const late = await site.moveOther();
-      await served(cluster, OTHER_HOST, { by: late, limitMs: SERVED_MS, pods: [QUICK] });
+      await served(cluster, OTHER_HOST, { by: late, deadlineMs: SERVED_MS, pods: [QUICK] });
       await sleep(SENT_MS);
       waiting.release();
-      await served(cluster, OTHER_HOST, { by: late, limitMs: SERVED_MS, pods: [SLOW] });
+      await served(cluster, OTHER_HOST, { by: late, deadlineMs: SERVED_MS, pods: [SLOW] });
     } finally {
       reload.release();
     }

@@ -9,6 +9,7 @@ import { findProblems } from "../../../src/diagnosis/routes/index.ts";
 import { issue, send, startBackend } from "../../libraries/harness/index.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { checkAlerts, promtool } from "./api-faults/alerts.ts";
 import { site } from "./incidents/incident.ts";
 import { podsOn } from "./incidents/responses.ts";
@@ -111,7 +112,7 @@ test("doctor reports a Service without endpoints, but not that of a canary at re
     );
     return true;
   });
-  const release = new Release({ kube: system.client, namespace: "default" }, {}, AbortSignal.timeout(60_000));
+  const release = new Release({ kube: system.client, namespace: "default" }, {}, AbortSignal.timeout(scaled(60_000)));
   const findings = await Array.fromAsync(checkBackends(release));
   assert.equal(
     findings.filter(({ code }) => code === "NoEndpoints").map(({ object }) => object),

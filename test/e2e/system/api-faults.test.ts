@@ -11,6 +11,7 @@ import { QuarantineStore } from "../../../src/controller/index.ts";
 import { missingRealPlane } from "../../cluster/kube/real-plane.ts";
 import { needing } from "../../support/skip.ts";
 import { isFullTier, isOwnShare } from "../../support/tier.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { CONFIG } from "../harness/configuration.ts";
 import { awaitAnswers, type Expected, whileAnswering } from "./answers.ts";
 import { promtool } from "./api-faults/alerts.ts";
@@ -124,7 +125,7 @@ async function awaitHandover(isRecorded: boolean): Promise<void> {
   const store = new QuarantineStore({ kube: cluster.admin, namespace: "default", configName: CONFIG.name });
   await eventually("the leader has stored its state", async () => {
     const { variables } = (await cluster.leader()).replica!;
-    const { watches } = await store.read(AbortSignal.timeout(10_000));
+    const { watches } = await store.read(AbortSignal.timeout(scaled(10_000)));
     const isPublished = variables["published"]().planId === variables["rendered"]().id;
     return isPublished && (!isRecorded || Object.keys(watches.stale).length > 0);
   });

@@ -17,6 +17,7 @@ import { parseViewQuery } from "../../../src/adapters/observe/live/view-query.ts
 import { refusingBackend, send } from "../../libraries/harness/index.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { site } from "./incidents/incident.ts";
 import { picky, podsOn, RESPONSE_INCIDENTS as INCIDENTS, SECRET } from "./incidents/responses.ts";
 import { clusterObjects, endpoints, workload } from "./objects.ts";
@@ -59,7 +60,7 @@ const rowOf = async (role: string, namespace: string) =>
 
 async function runDoctor() {
   const cluster = { kube: system.client, namespace: "default" };
-  const { findings, incomplete } = shown(await diagnose(new Release(cluster, {}, AbortSignal.timeout(60_000))));
+  const { findings, incomplete } = shown(await diagnose(new Release(cluster, {}, AbortSignal.timeout(scaled(60_000)))));
   const isOwn = ({ check }): boolean => check === "backends" || check === "routes";
   assert.equal(incomplete.filter(isOwn), []);
   return findings.filter(isOwn);

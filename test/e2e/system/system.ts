@@ -18,17 +18,15 @@ import { type HaproxyVersion, testHaproxy } from "../../support/parts.ts";
 import { eventually as poll } from "../../support/poll.ts";
 import { writeScript } from "../../support/scripts.ts";
 import type { Pod } from "../agent/harness.ts";
-import { CONFIG } from "../harness/configuration.ts";
+import { ADMISSION_MS, CONFIG, WEBHOOK_SECONDS } from "../harness/configuration.ts";
 import { InProcessCluster, readObjects } from "../harness/in-process.ts";
 import { JWT_SETTINGS, provider } from "./issuer.ts";
 import { POISON_SNIPPET } from "./objects.ts";
 
 const LEASE_TIMES = { leaseDuration: "4s", renewDeadline: "3s", retryPeriod: "500ms" };
 const POD = { apiVersion: "v1", kind: "Pod", namespace: "default" };
-/** The timeout for waits. It is generous, because only a failing test reaches it. */
-const LIMIT_MS = Number(process.env["HAPTIC_WAIT_MS"] ?? 60_000);
 
-export const eventually = <T>(what: string, condition: () => T | Promise<T>) => poll(what, condition, LIMIT_MS, 75);
+export const eventually = <T>(what: string, condition: () => T | Promise<T>) => poll(what, condition, 60_000, 75);
 
 export interface Replica {
   readonly name: string;
@@ -155,7 +153,7 @@ export class System {
       kube: this.#options.wrapClient?.(this.#cluster.connect()),
       relativeBaseDir: true,
       leaseTimes: LEASE_TIMES,
-      webhook: { certDir: this.#cluster.webhookCertDir, host: this.#addresses.api, port: 0, timeoutMs: 9_000 },
+      webhook: { certDir: this.#cluster.webhookCertDir, host: this.#addresses.api, port: 0, timeoutMs: ADMISSION_MS },
       httpAllowList: new AllowList(`${provider.address}:${provider.port}`),
       ...this.#options.controller,
       ...options,
@@ -166,14 +164,14 @@ export class System {
       if (!handle.ready()) throw new Error(JSON.stringify(handle.faults()));
       return true;
     });
-    this.#webhook.setReady(this.#webhookUrl(handle), true);
+    this.#setWebhookReady(this.#webhookUrl(handle), true);
   }
 
   /** A killed replica loses its API connection first, so it neither releases the Lease nor finishes a write. */
   async stopReplica(name: string, how: "terminate" | "kill" = "terminate"): Promise<void> {
     const { handle, kube } = this.replicas.get(name)!;
     this.replicas.delete(name);
-    this.#webhook.setReady(this.#webhookUrl(handle), false);
+    this.#setWebhookReady(this.#webhookUrl(handle), false);
     if (how === "kill") await kube.close();
     await handle.close();
   }
@@ -181,8 +179,8 @@ export class System {
   /** Admission requests go to the replica that has been ready for the longest time. */
   async admitOnStandby(): Promise<void> {
     const url = this.#webhookUrl((await this.leader()).handle);
-    this.#webhook.setReady(url, false);
-    this.#webhook.setReady(url, true);
+    this.#setWebhookReady(url, false);
+    this.#setWebhookReady(url, true);
   }
 
   /** Kills all controllers before starting new ones, so that no in-memory state survives. */
@@ -285,6 +283,15 @@ export class System {
     // busy-cpu.test.ts runs without this.
     const interpreter = "#!/usr/bin/env -S setsid --wait sh";
     return writeScript("haproxy", `${interpreter}\n${wait}\nexec ${this.#binary} "$@"\n`);
+  }
+
+  #setWebhookReady(url: string, isReady: boolean): void {
+    this.#webhook.setReady(url, isReady);
+    const [registration] = this.api.objects.list("admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration");
+    if (registration === undefined) return;
+    const { apiVersion, kind, metadata, webhooks } = registration;
+    const webhook = { ...webhooks[0], timeoutSeconds: WEBHOOK_SECONDS };
+    this.put({ apiVersion, kind, metadata: { name: metadata.name }, webhooks: [webhook] });
   }
 
   #webhookUrl(handle: ControllerHandle): string {

@@ -89,10 +89,10 @@ export function faultProof(base: Test, network: Network, api: ApiChoice): void {
    */
   const othersFlow = async (): Promise<void> => {
     const report = await underLoad(cluster, { host: HOST }, async () => {
-      await served(cluster, OTHER_HOST, { limitMs: OTHERS_MS, by: await site.moveOther() });
+      await served(cluster, OTHER_HOST, { deadlineMs: OTHERS_MS, by: await site.moveOther() });
       const host = await site.newHost();
-      await served(cluster, host, { limitMs: OTHERS_MS });
-      await served(cluster, host, { tls: true, limitMs: OTHERS_MS });
+      await served(cluster, host, { deadlineMs: OTHERS_MS });
+      await served(cluster, host, { tls: true, deadlineMs: OTHERS_MS });
     });
     site.unharmed(report, 0);
   };
@@ -190,18 +190,18 @@ export function faultProof(base: Test, network: Network, api: ApiChoice): void {
         ({ type, reason }) => type === "Warning" && reason === "InvalidCertificate",
       ),
     );
-    await served(cluster, OTHER_HOST, { tls: true, limitMs: OTHERS_MS, by: await site.moveOther() });
+    await served(cluster, OTHER_HOST, { tls: true, deadlineMs: OTHERS_MS, by: await site.moveOther() });
     const host = await site.newHost();
-    await served(cluster, host, { limitMs: OTHERS_MS });
-    await served(cluster, host, { tls: true, limitMs: OTHERS_MS });
+    await served(cluster, host, { deadlineMs: OTHERS_MS });
+    await served(cluster, host, { tls: true, deadlineMs: OTHERS_MS });
     // The affected host is still served, with the default certificate, and its endpoints are still updated.
     const [own] = await cluster.newEndpoints(NAME, 1);
     await cluster.setEndpoints(NAME, [own!]);
-    await served(cluster, HOST, { limitMs: OTHERS_MS, by: own!.pod });
+    await served(cluster, HOST, { deadlineMs: OTHERS_MS, by: own!.pod });
     for (const pod of cluster.pods.keys()) assert.is(await certificateName(cluster, pod, HOST), DEFAULT_NAME);
     assert.is((await validated())?.status, "True", "the configuration is not to blame");
     await cluster.apply(secretOf(secret, good.certificate, good.key));
-    await served(cluster, HOST, { tls: true, limitMs: OTHERS_MS });
+    await served(cluster, HOST, { tls: true, deadlineMs: OTHERS_MS });
     await cleared();
     await eventually("an Event on the Secret answers it", async () =>
       (await events("Secret", secret)).some(({ type, reason }) => type === "Normal" && reason === "Resolved"),

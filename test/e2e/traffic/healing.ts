@@ -64,7 +64,7 @@ export function healingProof(base: Test, network: Network, api: ApiChoice): void
         const more = await cluster.newEndpoints(NAME, 1);
         await cluster.setEndpoints(NAME, [...cluster.endpointsOf(NAME), ...more]);
         await struck;
-        await served(cluster, await host, { limitMs: 5_000, pods: [1] });
+        await served(cluster, await host, { deadlineMs: 5_000, pods: [1] });
         await site.moveOther();
         await healed(await host);
       }
@@ -81,7 +81,7 @@ export function healingProof(base: Test, network: Network, api: ApiChoice): void
       process.kill(wounded!.pod.pid("haproxy")!, "SIGKILL");
       host = await site.newHost();
       await site.moveOther();
-      await served(cluster, host, { limitMs: 5_000, pods: [1] });
+      await served(cluster, host, { deadlineMs: 5_000, pods: [1] });
       await served(cluster, HOST, { limitMs: HEALED_MS, pods: [0] });
       await healed(host);
     });

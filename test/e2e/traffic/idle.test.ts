@@ -1,4 +1,3 @@
-// runner: beside
 // runner: limit 600 s
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
@@ -149,7 +148,7 @@ test("a restarted controller neither updates nor reloads HAProxy, and runs `hapr
   assert.equal(await publishedStatus(), status);
   assert.equal(otherWrites(now), {}, "what is published is what it finds");
   assert.equal(await cluster.workerPids(), pids);
-  await served(cluster, "app.example", { tls: true, limitMs: 1_000 });
+  await served(cluster, "app.example", { tls: true, deadlineMs: 1_000 });
 });
 
 test.run();

@@ -109,7 +109,7 @@ export function reloadProof(base: Test, network: Network, version: HaproxyVersio
       await eventually("the old workers have exited", async () => !(await cluster.hasOldWorkers()));
       const [moved] = await cluster.newEndpoints(NAME, 1);
       await cluster.setEndpoints(NAME, [moved!]);
-      await served(cluster, HOST, { by: moved!.pod, limitMs: 4_000 });
+      await served(cluster, HOST, { by: moved!.pod, deadlineMs: 4_000 });
       assert.equal(await seen(), reloads, "nothing was reloaded for it");
       await served(cluster, "waits.example", { limitMs: 15_000 });
       await cluster.settled();

@@ -80,8 +80,8 @@ export function scalingProof(base: Test, network: Network, api: ApiChoice): void
         const host = `host-${hosts}.example`;
         const kinds = [ROUTE_KINDS[hosts % ROUTE_KINDS.length]!];
         await cluster.apply(...(await hostObjects(cluster, `host-${hosts}`, host, { tls: true, kinds })));
-        await served(cluster, host, { limitMs: 5_000 });
-        await served(cluster, host, { tls: true, limitMs: 5_000 });
+        await served(cluster, host, { deadlineMs: 5_000 });
+        await served(cluster, host, { tls: true, deadlineMs: 5_000 });
         noted(`${host} is served`);
       }
     });

@@ -9,11 +9,13 @@ import { diagnose } from "../../../../src/toolkit/doctor/report.ts";
 import { startRealPlane } from "../../../cluster/kube/real-plane.ts";
 import { send } from "../../../libraries/harness/index.ts";
 import type { Pod } from "../../agent/harness.ts";
-import { CONFIG, NAMESPACE, webhookRegistration } from "../../harness/configuration.ts";
+import { ADMISSION_MS, CONFIG, NAMESPACE, WEBHOOK_SECONDS, webhookRegistration } from "../../harness/configuration.ts";
 import { InProcessCluster, readObjects, type Replica } from "../../harness/in-process.ts";
 import { eventually } from "../system.ts";
 import { checkAlerts } from "./alerts.ts";
 import { type Fault, FaultProxy } from "./proxy.ts";
+import { scaled } from "../../../support/time-factor.ts";
+import { eventually as poll } from "../../../support/poll.ts";
 
 export const { config, libraries } = withBundledLibraries([], {
   ...EMPTY_CONFIG,
@@ -39,6 +41,8 @@ const CRDS = { apiVersion: "apiextensions.k8s.io/v1", resource: "customresourced
 /** Shorter than the defaults, so that a case takes seconds. */
 const LEASE_TIMES = { leaseDuration: "5s", renewDeadline: "4s", retryPeriod: "500ms" };
 const CLIENT_OPTIONS = { requestTimeoutMs: 8_000, backoff: { baseMs: 100, capMs: 500, livedMs: 1_000 } };
+/** The pause between two runs of promtool or the doctor, which would otherwise keep a core busy. */
+const COSTLY_POLL_MS = 500;
 
 export interface Controller {
   readonly proxy: FaultProxy;
@@ -78,7 +82,7 @@ export class Installation extends InProcessCluster {
         metricsHost: this.#addresses.api,
         metricsPort: 0,
         debugPort: 0,
-        webhook: { certDir: this.webhookCertDir, host: this.#addresses.api, port: 0, timeoutMs: 9_000 },
+        webhook: { certDir: this.webhookCertDir, host: this.#addresses.api, port: 0, timeoutMs: ADMISSION_MS },
       });
     }
   }
@@ -138,22 +142,23 @@ export class Installation extends InProcessCluster {
 
   /** Waits until the leader's metrics fire exactly these of the alerts that match `pattern`. */
   async awaitAlerts(firing: string[], pattern = firing.join("|")): Promise<void> {
-    await eventually(`the alerts are [${firing.join()}]`, async () => {
-      const response = await fetch(
-        `http://${this.#addresses.api}:${(await this.leader()).replica!.metricsPort}/metrics`,
-      );
+    const check = async () => {
+      const { metricsPort } = (await this.leader()).replica!;
+      const response = await fetch(`http://${this.#addresses.api}:${metricsPort}/metrics`);
       await checkAlerts(this.root, await response.text(), pattern, firing);
       return true;
-    });
+    };
+    await poll(`the alerts are [${firing.join()}]`, check, 60_000, COSTLY_POLL_MS);
   }
 
   async awaitFinding(code: string, object: RegExp): Promise<void> {
-    await eventually(`doctor reports ${code}`, async () => {
+    const isReported = async () => {
       const { findings } = await diagnose(
-        new Release({ kube: this.admin, namespace: NAMESPACE }, {}, AbortSignal.timeout(30_000)),
+        new Release({ kube: this.admin, namespace: NAMESPACE }, {}, AbortSignal.timeout(scaled(30_000))),
       );
       return findings.some((each) => each.severity === "error" && each.code === code && object.test(each.object));
-    });
+    };
+    await poll(`doctor reports ${code}`, isReported, 60_000, COSTLY_POLL_MS);
   }
 
   override async close(): Promise<void> {
@@ -177,7 +182,7 @@ export class Installation extends InProcessCluster {
 
   async #registerWebhook({ replica }: Controller): Promise<void> {
     const url = `https://${this.#addresses.api}:${replica!.webhookPort}/validate`;
-    await this.apply(webhookRegistration(config, url, this.identities.authority));
+    await this.apply(webhookRegistration(config, url, this.identities.authority, { timeoutSeconds: WEBHOOK_SECONDS }));
   }
 
   /** Otherwise the controllers would read discovery only at their next poll. */
