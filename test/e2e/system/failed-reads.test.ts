@@ -1,3 +1,4 @@
+// runner: shared process
 /** A failed read that stops all changes is reported, blames nothing, and ends by itself. */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";

@@ -1,3 +1,4 @@
+// runner: shared process
 /** Invalid parameters and deleted classes stop no route that was served. */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";

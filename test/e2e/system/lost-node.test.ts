@@ -1,3 +1,4 @@
+// runner: shared process
 /**
  * An HAProxy pod's node is cut off, and returns or stays dead. There is no kubelet: the test writes the pod's status as
  * Kubernetes would, and the controllers reach the pod's agent through a link that can be cut.

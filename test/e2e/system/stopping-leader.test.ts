@@ -1,3 +1,4 @@
+// runner: shared process
 /** A leader that gets SIGTERM publishes the owners of shared hosts before it stops. */
 import { test as base } from "uvu";
 import { rule } from "../../libraries/gateway/objects.ts";

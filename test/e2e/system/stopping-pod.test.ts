@@ -1,3 +1,4 @@
+// runner: shared process
 /**
  * A terminating HAProxy pod gets changes for as long as it serves, and holds nothing up afterwards. The test writes the
  * pod's status as a kubelet would. The tests follow one pod to its end.

@@ -1,3 +1,4 @@
+// runner: shared process
 // runner: limit 600 s
 /** A Secret that cannot be read affects only its own routes. */
 import { setTimeout as sleep } from "node:timers/promises";
@@ -9,6 +10,7 @@ import { Release } from "../../../src/toolkit/doctor/index.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { isFullTier } from "../../support/tier.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { awaitAnswers, whileAnswering } from "./answers.ts";
 import { clusterObjects, endpoints, ingress, keySecret, secret, tenant, tlsSecret } from "./objects.ts";
 import { eventually, System } from "./system.ts";
@@ -72,7 +74,11 @@ for (const [verb, failure] of Object.entries(FAILURES)) {
     await eventually("the Secret has an Event", () => has("ObjectUnreadable"));
     await eventually("the Ingress has an Event", () => has("Secret ann/keys cannot be read"));
     await eventually("doctor names the Secret", async () => {
-      const release = new Release({ kube: system.client, namespace: "default" }, {}, AbortSignal.timeout(30_000));
+      const release = new Release(
+        { kube: system.client, namespace: "default" },
+        {},
+        AbortSignal.timeout(scaled(30_000)),
+      );
       const findings = await Array.fromAsync(checkInputs(release));
       return findings.some(({ code, object }) => code === "ObjectUnreadable" && object === "Secret ann/keys");
     });
