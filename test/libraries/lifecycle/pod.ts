@@ -21,8 +21,10 @@ import {
 import { type HaproxyVersion, missingHaproxy, testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { haproxyVersions } from "../../support/tier.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { backendRef, gateway, listener, podPort, route, withGatewayClass } from "../gateway/objects.ts";
 import { type Libraries, type Rendered, send } from "../harness/index.ts";
+import { onAllVersionsAtOnce } from "../harness/suite.ts";
 import type { ApplyRecord } from "../../../src/controller/plans/apply-record.ts";
 
 type Options = ConstructorParameters<typeof Libraries>[0] & { readonly agent?: Partial<PodOptions> };
@@ -31,6 +33,8 @@ export type LivePod = Awaited<ReturnType<typeof startLivePod>>;
 /** An HTTPRoute for NAME.gateway.test on the pod's Gateway. */
 export const httpRoute = (name: string, service: string, rule: object = {}) =>
   route(name, [{ backendRefs: [backendRef(service)], ...rule }], { hostnames: [`${name}.gateway.test`] });
+
+const timeout = (): AbortSignal => AbortSignal.timeout(scaled(60_000));
 
 async function startLivePod(version: HaproxyVersion, { agent, ...options }: Options) {
   const root = scratch("lifecycle");
@@ -71,9 +75,9 @@ async function startLivePod(version: HaproxyVersion, { agent, ...options }: Opti
     const { result } = rendered;
     plans.put(result.plan);
     // After a deferred reload, the session's view of the pod is stale, so the agent may reject the first attempt.
-    let reply = await sessions.send("pod", result.plan.id, ++seq, "delta", AbortSignal.timeout(60_000));
+    let reply = await sessions.send("pod", result.plan.id, ++seq, "delta", timeout());
     if (reply.kind === "moved") {
-      reply = await sessions.send("pod", result.plan.id, seq, "delta", AbortSignal.timeout(60_000));
+      reply = await sessions.send("pod", result.plan.id, seq, "delta", timeout());
     }
     if (reply.kind !== "applied") throw new Error(JSON.stringify(reply));
     return reply.mode;
@@ -94,12 +98,12 @@ async function startLivePod(version: HaproxyVersion, { agent, ...options }: Opti
     deploy: async (...objects: object[]) => apply(await libraries.put(...objects).render()),
     apply,
     /** Whether a leader that reads the pod's state would send it the applied plan again. */
-    needsRepeat: async () => (await sessions.readState("pod", false, AbortSignal.timeout(60_000))).needsRepeat,
+    needsRepeat: async () => (await sessions.readState("pod", false, timeout())).needsRepeat,
     reasons: () => last.reasons.join("\n"),
     /** Marks the applied plan as the last good one. */
-    promote: () => sessions.promote("pod", rendered.result.plan.id, AbortSignal.timeout(60_000)),
-    revert: () => sessions.revert("pod", rendered.result.plan.id, AbortSignal.timeout(60_000)),
-    uploadPlan: () => sessions.storeBlob("pod", rendered.result.plan.id, AbortSignal.timeout(60_000)),
+    promote: () => sessions.promote("pod", rendered.result.plan.id, timeout()),
+    revert: () => sessions.revert("pod", rendered.result.plan.id, timeout()),
+    uploadPlan: () => sessions.storeBlob("pod", rendered.result.plan.id, timeout()),
     /** Another leader takes over. It knows only what the pod stores, unless it has rendered the plans itself. */
     async failOver({ hasPlans = false, release } = {}) {
       if (!hasPlans) plans = new PlanCache();
@@ -141,6 +145,10 @@ async function startLivePod(version: HaproxyVersion, { agent, ...options }: Opti
 
 type Define = (name: string, run: (pod: LivePod, version: HaproxyVersion) => Promise<void>) => void;
 
+const NEVER_DIVERGES = "the agent never logs that the running HAProxy differs from the deployed configuration";
+const assertNeverDiverged = (pod: LivePod | undefined): void =>
+  assert.equal(pod?.log().match(/.*agent\.(worker_diverged|invariant_violated).*/g), null);
+
 /** Runs a group of tests in order against one pod, for each HAProxy version of the test tier. */
 export function podSuite(
   name: string,
@@ -152,9 +160,22 @@ export function podSuite(
     let pod: LivePod | undefined;
     define((title, run) =>
       test(`${title} (${version})`, async () => run((pod ??= await startLivePod(version, options)), version)));
-    test(`the agent never logs that the running HAProxy differs from the deployed configuration (${version})`, () =>
-      assert.equal(pod?.log().match(/.*agent\.(worker_diverged|invariant_violated).*/g), null));
+    test(`${NEVER_DIVERGES} (${version})`, () => assertNeverDiverged(pod));
     test.after(() => pod?.close());
     test.run();
   }
 }
+
+/** A `podSuite` for tests that mostly wait. Each runs on all versions at once, so it must not change shared state. */
+export const concurrentPodSuite: typeof podSuite = (name, { missing, ...options }, define) => {
+  const test = needing(suite(name), missing ?? haproxyVersions.map(missingHaproxy).find(Boolean));
+  const pods = new Map<HaproxyVersion, LivePod>();
+  test(`${name}: the pods start`, async () => {
+    // One after another, because each takes its socket's path from the environment.
+    for (const version of haproxyVersions) pods.set(version, await startLivePod(version, options));
+  });
+  define((title, run) => test(title, () => onAllVersionsAtOnce((version) => run(pods.get(version)!, version))));
+  test(NEVER_DIVERGES, () => onAllVersionsAtOnce(async (version) => assertNeverDiverged(pods.get(version))));
+  test.after(() => Promise.all(pods.values().map((pod) => pod.close())));
+  test.run();
+};

@@ -10,7 +10,7 @@ import { isolated } from "../../e2e/harness/isolation.ts";
 import { until } from "../../support/poll.ts";
 import { ingress } from "../harness/index.ts";
 import { burst, down, served, untilDown } from "../lifecycle/ejections.ts";
-import { type LivePod, podSuite } from "../lifecycle/pod.ts";
+import { concurrentPodSuite, type LivePod } from "../lifecycle/pod.ts";
 import { serving, startApp } from "../lifecycle/services.ts";
 
 const { missing } = await isolated(import.meta.filename);
@@ -45,7 +45,7 @@ function keepAliveClients(pod: LivePod, host: string): (method: string) => Promi
   return (method) => Promise.all(Array.from({ length: 30 }, () => send(method).catch(() => "closed")));
 }
 
-podSuite("a dead node", { missing }, (test) => {
+concurrentPodSuite("a dead node", { missing }, (test) => {
   for (const [method, pods] of [
     ["GET", 3],
     ["POST", 3],
@@ -88,7 +88,12 @@ podSuite("a dead node", { missing }, (test) => {
     const disconnected = () => pod.log().match(/(?<=server_disconnected.*)pair-\d/g) ?? [];
     const newClients: Promise<unknown>[] = [];
     const arrive = () => newClients.push(pod.outcome("pair.test").catch(() => "reset"));
-    await until("both pods are disconnected", () => arrive() && new Set(disconnected()).size === 2, 40_000, 70);
+    await until(
+      "both pods are disconnected",
+      () => arrive() && new Set(disconnected()).size === 2,
+      { deadlineMs: 40_000 },
+      70,
+    );
     assert.not.ok((await held).includes("504"));
     // A request gets 503 if each of its attempts goes to a dead pod.
     const failures = (await Promise.all(newClients)).filter((outcome) => outcome !== "pair-2" && outcome !== 503);
@@ -107,7 +112,7 @@ podSuite("a dead node", { missing }, (test) => {
     await until(
       "the stream ends",
       async () => !(await pod.runtime("show sess")).includes("srv=streams-0"),
-      30_000,
+      { deadlineMs: 30_000 },
       200,
     );
     const open = await Promise.all(streams.map((stream) => stream.isOpen()));
