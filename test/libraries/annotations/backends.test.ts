@@ -3,6 +3,7 @@ import { createServer } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connect } from "node:tls";
 import * as assert from "uvu/assert";
+import { scaled } from "../../support/time-factor.ts";
 import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { endpointSlice, ingress, secret, service, startBackend, trafficSuite, workload } from "../harness/index.ts";
 import {
@@ -184,7 +185,7 @@ trafficSuite(
     });
 
     both("a pod that fails its health check gets no requests", async (get, { proxy }) => {
-      for (let i = 0; i < 1000 && !proxy.stderr().includes("/sick is DOWN"); i++) await sleep(20);
+      for (let i = 0; i < scaled(1000) && !proxy.stderr().includes("/sick is DOWN"); i++) await sleep(20);
       assert.equal(await distinct(4, () => get("checked")), ["web"]);
     });
 

@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { connect } from "node:http2";
 import { json } from "node:stream/consumers";
 import * as assert from "uvu/assert";
+import { scaled } from "../../support/time-factor.ts";
 import { ingress, reasons, service, startBackend, trafficSuite, workload } from "../harness/index.ts";
 import {
   allDialects,
@@ -277,7 +278,7 @@ trafficSuite(
     );
 
     both("a mirror target receives a copy of the request while the main backend answers the client", async (get) => {
-      const copied = once(shadow.server, "request", { signal: AbortSignal.timeout(20_000) });
+      const copied = once(shadow.server, "request", { signal: AbortSignal.timeout(scaled(20_000)) });
       assert.is((await get("mirror/a?b", { method: "POST", body: "x" })).outcome, "web");
       const [{ url, headers }] = await copied;
       assert.equal([url, headers.host, headers["content-length"]], ["/copy/a?b", "copy.test", "1"]);

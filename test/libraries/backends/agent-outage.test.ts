@@ -1,6 +1,7 @@
 /** spoa-hub while its SPOP agent is down. */
 import { setTimeout as sleep } from "node:timers/promises";
 import * as assert from "uvu/assert";
+import { scaled } from "../../support/time-factor.ts";
 import { native, site } from "../annotations/fixtures.ts";
 import { gateway, listener, podPort, route, rule, withGatewayClass } from "../gateway/objects.ts";
 import { issue, refusingBackend, secret, startBackend, trafficSuite, workload } from "../harness/index.ts";
@@ -28,7 +29,7 @@ trafficSuite(
       proxy,
       rendered,
     }) => {
-      for (let i = 0; i < 400 && !proxy.stderr().includes("spoa_hub/agent is DOWN"); i++) await sleep(25);
+      for (let i = 0; i < scaled(400) && !proxy.stderr().includes("spoa_hub/agent is DOWN"); i++) await sleep(25);
       assert.match(proxy.stderr(), "spoa_hub/agent is DOWN");
       const requests = [
         { host: "open.test" },

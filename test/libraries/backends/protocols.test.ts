@@ -7,6 +7,7 @@ import { connect as connectTcp, createServer as createTcpServer } from "node:net
 import { setTimeout as sleep } from "node:timers/promises";
 import { test as plain } from "uvu";
 import * as assert from "uvu/assert";
+import { scaled } from "../../support/time-factor.ts";
 import { closedFormOf } from "../../../src/engine/stores/index.ts";
 import { haproxyIngress, haproxytech, native, nginx, opaque, site } from "../annotations/fixtures.ts";
 import {
@@ -235,7 +236,7 @@ trafficSuite(
       const names = Object.keys(checked);
       const isDone = () => names.every((name) => checks.has(`/up/${name}`)) && proxy.stderr().includes(" is DOWN");
       checks.clear();
-      for (let i = 0; i < 400 && !isDone(); i++) await sleep(25);
+      for (let i = 0; i < scaled(400) && !isDone(); i++) await sleep(25);
       assert.equal(
         await byName(names, (name) => checks.get(`/up/${name}`)),
         await byName(names, (name) => checked[name][1]),

@@ -6,6 +6,7 @@ import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as assert from "uvu/assert";
 import { eventually } from "../../support/poll.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { startBackend, workload } from "../harness/index.ts";
 import { APIS, outcomes, site } from "../routes/site.ts";
 import { cached, cacheSuite, hooks, requestsFor, web } from "./fleet.ts";
@@ -251,7 +252,9 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
       socket.on("error", () => {}).pipe(socket);
     });
     const headers = { connection: "upgrade", upgrade: "websocket", "sec-websocket-key": "dGhlIHNhbXBsZSBub25jZQ==" };
-    const [, socket] = await once(open(fleet, "/socket", headers), "upgrade", { signal: AbortSignal.timeout(10_000) });
+    const [, socket] = await once(open(fleet, "/socket", headers), "upgrade", {
+      signal: AbortSignal.timeout(scaled(10_000)),
+    });
     socket.write("ping");
     assert.is(String(await once(socket, "data")), "ping");
     socket.destroy();

@@ -6,6 +6,7 @@ import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as assert from "uvu/assert";
 import { until } from "../../support/poll.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { ingress, issue, secret, service, startBackend, explainedSuite, workload } from "../harness/index.ts";
 import {
   backendRef,
@@ -233,7 +234,7 @@ explainedSuite(
       for (const body of ["x".repeat(100_000), "small"]) {
         assert.is((await get(site, "filter.test/mirror", { method: "PATCH", body })).echo.body, body);
       }
-      for (let i = 0; i < 1000 && shadow.requests.length === before; i++) await sleep(10);
+      for (let i = 0; i < scaled(1000) && shadow.requests.length === before; i++) await sleep(10);
       assert.equal(
         shadow.requests.slice(before).map(({ method, body }) => `${method} ${body}`),
         ["PATCH small"],
@@ -337,7 +338,7 @@ explainedSuite(
         "content-type": "application/grpc",
       };
       await text(session.request(head).end(message)).finally(() => session.destroy());
-      for (let i = 0; i < 1000 && grpc.requests.length < before + 2; i++) await sleep(10);
+      for (let i = 0; i < scaled(1000) && grpc.requests.length < before + 2; i++) await sleep(10);
       assert.equal(
         grpc.requests.slice(before).map(({ body }) => body),
         [message, message],

@@ -7,6 +7,7 @@ import { agentPaths } from "../../../src/agent/index.ts";
 import { masterProcesses } from "../../../src/adapters/haproxy/index.ts";
 import { until } from "../../support/poll.ts";
 import { isFullTier } from "../../support/tier.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { native } from "../annotations/fixtures.ts";
 import { backendRef, filter } from "../gateway/objects.ts";
 import { ingress, startBackend, startGrpcAuth, workload } from "../harness/index.ts";
@@ -105,7 +106,7 @@ async function frontendStat(pod: LivePod, column: string): Promise<number> {
 const untilOneWorker = (pod: LivePod) =>
   until(
     "only one worker is left",
-    async () => (await masterProcesses(agentPaths({ baseDir: pod.baseDir }).masterSocket, 5_000)).length === 2,
+    async () => (await masterProcesses(agentPaths({ baseDir: pod.baseDir }).masterSocket, scaled(5_000))).length === 2,
     60_000,
   );
 

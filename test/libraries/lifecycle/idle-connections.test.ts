@@ -8,6 +8,7 @@ import { agentPaths } from "../../../src/agent/index.ts";
 import { drain } from "../../../src/agent/lifecycle/drain.ts";
 import { masterProcesses } from "../../../src/adapters/haproxy/index.ts";
 import { until } from "../../support/poll.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { ingress, startGrpcAuth } from "../harness/index.ts";
 import { keepAlive, reload } from "./keep-alive.ts";
 import { httpRoute, podSuite } from "./pod.ts";
@@ -39,14 +40,16 @@ podSuite("idle connections", { extraContext: { timeouts: { httpKeepAlive: "10m" 
     const active = await keepAlive(pod, "login.test");
     await reload(pod);
     assert.equal(await active.get(), LAST_RESPONSE);
-    await until("the idle connections are closed", () => idle.every(({ isClosed }) => isClosed), 60_000);
+    await until("the idle connections are closed", () => idle.every(({ isClosed }) => isClosed), {
+      deadlineMs: 60_000,
+    });
     assert.ok(await stream.isOpen());
     assert.equal(await withStream.get(), LAST_RESPONSE);
     stream.close();
     const { masterSocket } = agentPaths({ baseDir: pod.baseDir });
     await until(
       "only one worker is left",
-      async () => (await masterProcesses(masterSocket, 5_000)).length === 2,
+      async () => (await masterProcesses(masterSocket, scaled(5_000))).length === 2,
       60_000,
     );
     assert.is(await pod.outcome("site.test"), "app-1");

@@ -8,6 +8,7 @@ import * as assert from "uvu/assert";
 import { takeAddresses } from "../../../src/toolkit/devcluster/host/addresses.ts";
 import { findNginx, missingNginx } from "../../parts/nginx.ts";
 import { needing } from "../../support/skip.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { issue, Libraries, secret, send, trafficSuite } from "../harness/index.ts";
 import { closerFor } from "./child.ts";
 import { nginxServers } from "./oracle-config.ts";
@@ -33,7 +34,7 @@ export async function startNginx(objects) {
   const close = closerFor(child, block, folder);
   let stderr = "";
   child.stderr.on("data", (chunk) => (stderr += chunk));
-  for (let attempt = 0; attempt < 3_000 && child.exitCode === null; attempt++) {
+  for (let attempt = 0; attempt < scaled(3_000) && child.exitCode === null; attempt++) {
     if (await send(address, {}).catch(() => false)) {
       return { address, request: (options) => send(address, options), close };
     }

@@ -10,6 +10,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import * as assert from "uvu/assert";
 import { missingXdsProtos, xdsProtosPython } from "../../parts/xds-protos.ts";
 import { needing } from "../../support/skip.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { native } from "../annotations/fixtures.ts";
 import { backendRef, caBundle, filter, podPort, resource, routeProblems, rule, statusOf } from "../gateway/objects.ts";
 import { ingress, issue, reasons, startBackend, trafficSuite, workload } from "../harness/index.ts";
@@ -135,7 +136,7 @@ async function upload({ proxy, rendered, api }, name, body, { isHttp2, hasLength
   sent.on("error", () => {});
   if (expects) sent.on("continue", write);
   else void write();
-  const [response] = await once(sent, "response", { signal: AbortSignal.timeout(20_000) });
+  const [response] = await once(sent, "response", { signal: AbortSignal.timeout(scaled(20_000)) });
   if (!staysOpen) await text(isHttp2 ? sent : response).catch(() => {});
   (session ?? sent).destroy();
   return { status: response.statusCode ?? response[":status"], wasSent };

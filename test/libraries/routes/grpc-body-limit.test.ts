@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { connect } from "node:http2";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as assert from "uvu/assert";
+import { scaled } from "../../support/time-factor.ts";
 import { native, nginx, site } from "../annotations/fixtures.ts";
 import { startBackend, trafficSuite, workload } from "../harness/index.ts";
 import { withEdge } from "./site.ts";
@@ -37,7 +38,7 @@ async function echo(proxy, name: string, pause: number, second = "b"): Promise<s
   let echoed = "";
   stream.on("data", (chunk) => (echoed += chunk));
   stream.once("data", () => void sleep(pause).then(() => stream.end(second))).write("a");
-  await once(stream, "close", { signal: AbortSignal.timeout(20_000) }).catch(() => {});
+  await once(stream, "close", { signal: AbortSignal.timeout(scaled(20_000)) }).catch(() => {});
   session.destroy();
   return echoed;
 }

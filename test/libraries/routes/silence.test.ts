@@ -10,6 +10,7 @@ import * as assert from "uvu/assert";
 import { WebSocket, WebSocketServer } from "ws";
 import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { until } from "../../support/poll.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { native, nginx, site } from "../annotations/fixtures.ts";
 import { caBundle, certificates, gateway, listener, podPort, resource, rule } from "../gateway/objects.ts";
 import { ingress, reasons, startBackend, trafficSuite, workload } from "../harness/index.ts";
@@ -130,7 +131,7 @@ async function cut(context, names, exchanges) {
   const results = names.flatMap((name) =>
     Object.entries(exchanges).flatMap(([kind, run]) =>
       [false, true].map(async (tls) =>
-        (await Promise.race([run(context, name, tls).catch(() => false), sleep(30_000, false, { ref: false })]))
+        (await Promise.race([run(context, name, tls).catch(() => false), sleep(scaled(30_000), false, { ref: false })]))
           ? []
           : `${name}: ${kind}${tls ? " with TLS" : ""}`,
       ),
@@ -176,7 +177,9 @@ trafficSuite(
         const established = new RegExp(`:${hex(port)} \\w+:${hex(socket.localPort)} 01 `);
         const isOpen = () => established.test(readFileSync("/proc/net/tcp", "utf8"));
         assert.ok(isOpen());
-        await until(`the connection to ${name} ends`, () => !isOpen(), 20_000).finally(() => socket.destroy());
+        await until(`the connection to ${name} ends`, () => !isOpen(), { deadlineMs: 20_000 }).finally(() =>
+          socket.destroy(),
+        );
       };
       await Promise.all(["unset", "unset-rule"].map(stall));
     });
