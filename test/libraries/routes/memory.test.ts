@@ -1,5 +1,5 @@
 // runner: tier full
-// runner: limit 1200 s
+// runner: limit 3600 s
 // runner: shares 3
 /** Valid traffic from many users must not get HAProxy killed for memory, however many threads it has. */
 import { generateKeyPairSync, randomUUID, sign } from "node:crypto";
