@@ -11,6 +11,7 @@ import { parse } from "yaml";
 import { loadFiles } from "../../../src/engine/config/index.ts";
 import { startEmbeddedApi } from "../../../src/toolkit/devcluster/api/index.ts";
 import { needing } from "../../support/skip.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { missingRealPlane, startRealPlane } from "../kube/real-plane.ts";
 import { isFullTier } from "../../support/tier.ts";
 
@@ -185,7 +186,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
     // A new CRD is served after a delay. The response then changes from 404 to 201, or to 422 for an invalid object.
     for (const kind of ["HAProxyTemplateConfig", "HAProxyTemplateLibrary", ...Object.keys(PUBLISHED)]) {
       for (let tries = 0; (await create(api, object(BASE, kind))).status === 404; tries++) {
-        if (tries === 600) throw new Error(`${kind} is not served`);
+        if (tries === scaled(600)) throw new Error(`${kind} is not served`);
         await new Promise((resolve) => setTimeout(resolve, 50));
       }
     }

@@ -10,6 +10,7 @@ import { startEmbeddedApi } from "../../../src/toolkit/devcluster/api/index.ts";
 import type { EmbeddedApi } from "../../../src/toolkit/devcluster/api/index.ts";
 import { kubernetesFolder } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { missingIsolatedPlane, type RealPlane, startIsolatedPlane } from "../kube/real-plane.ts";
 import type { Command, Place } from "./command.ts";
 import { commands } from "./commands.ts";
@@ -63,7 +64,7 @@ const edited = (target: Target, editor: string): Target => ({
 
 /** Repeats `until.line` until its output has the expected words. After 30 s it gives up, and later commands fail. */
 async function untilActing({ target }: Side, until: NonNullable<Command["until"]>): Promise<void> {
-  const end = Date.now() + 30_000;
+  const end = Date.now() + scaled(30_000);
   while (Date.now() < end) {
     const { stdout, stderr } = await kubectl(target, until.line, fixtures, until.stdin);
     if (until.words.every((word) => `${stdout}${stderr}`.includes(word))) return;
@@ -73,7 +74,7 @@ async function untilActing({ target }: Side, until: NonNullable<Command["until"]
 
 /** Waits until the response at `path` contains `word`. After 30 s it gives up, and the command shows the difference. */
 async function untilPublished(to: Target, { path, word }: NonNullable<Command["published"]>): Promise<void> {
-  const end = Date.now() + 30_000;
+  const end = Date.now() + scaled(30_000);
   while (Date.now() < end) {
     const answer = await kubectl(to, `get --raw ${path}`, fixtures);
     if (answer.code === 0 && answer.stdout.includes(word)) return;

@@ -1,6 +1,7 @@
 /** Runs kubectl against one API server and captures its output. */
 import { spawn } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
+import { scaled } from "../../support/time-factor.ts";
 
 export interface Target {
   /** An optional prefix that enters a network namespace, then kubectl and the flags that select the server. */
@@ -41,7 +42,7 @@ function start(target: Target, args: readonly string[], cwd: string, stdin: stri
 /** Runs one command to its end (at most two minutes). */
 export async function kubectl(target: Target, line: string, cwd: string, stdin?: string): Promise<Outcome> {
   const running = start(target, words(line), cwd, stdin);
-  const limit = setTimeout(() => running.kill(), 120_000);
+  const limit = setTimeout(() => running.kill(), scaled(120_000));
   const outcome = await running.outcome;
   clearTimeout(limit);
   return outcome;
@@ -55,9 +56,9 @@ export async function watchDuring(
   during: readonly string[],
 ): Promise<Outcome> {
   const running = start(target, words(line), cwd, undefined);
-  await sleep(700);
+  await sleep(scaled(700));
   for (const step of during) await kubectl(target, step, cwd);
-  await sleep(400);
+  await sleep(scaled(400));
   running.kill();
   const { stdout, stderr } = await running.outcome;
   return { code: null, stdout, stderr };

@@ -1,6 +1,7 @@
 /**
  * helm and kubectl commands whose output must be the same on the embedded API and a real one. They run in this order.
  */
+import { scaled } from "../../support/time-factor.ts";
 
 export interface HelmCommand {
   readonly program: "helm" | "kubectl";
@@ -12,6 +13,7 @@ export interface HelmCommand {
   readonly succeeds?: true;
 }
 
+const WAIT = `--wait --timeout ${scaled(30)}s`;
 const helm = (line: string): HelmCommand => ({ program: "helm", line: `${line} --namespace hns` });
 const must = (line: string): HelmCommand => ({ ...helm(line), succeeds: true });
 const kubectl = (line: string): HelmCommand => ({ program: "kubectl", line: `${line} --namespace hns` });
@@ -22,7 +24,7 @@ const content =
 export const commands: readonly HelmCommand[] = [
   // installing
   helm("install demo chart --create-namespace --dry-run=server"),
-  must("install demo chart --create-namespace --wait --timeout 30s"),
+  must(`install demo chart --create-namespace ${WAIT}`),
   helm("install demo chart"),
   helm("list"),
   { ...helm("status demo"), unordered: true },
@@ -43,7 +45,7 @@ export const commands: readonly HelmCommand[] = [
 
   // upgrading
   kubectl("create cm looked-up --from-literal=x=y"),
-  must("upgrade demo chart --set color=green --wait --timeout 30s"),
+  must(`upgrade demo chart --set color=green ${WAIT}`),
   kubectl("get cm demo-settings demo-before -o jsonpath={.items[*].data}"),
   kubectl("get panel demo -o jsonpath={.spec.color}/{.metadata.generation}"),
   helm("upgrade demo chart --set color=pink"),
@@ -54,7 +56,7 @@ export const commands: readonly HelmCommand[] = [
   helm("upgrade demo chart --set color=blue --set settings.b=null"),
   kubectl(content),
   kubectl("get cm demo-settings -o jsonpath={.data}"),
-  must("rollback demo 2 --wait --timeout 30s"),
+  must(`rollback demo 2 ${WAIT}`),
   kubectl("get panel demo -o jsonpath={.spec.color}/{.metadata.generation}"),
   helm("history demo"),
   helm("upgrade demo chart --set deployment=true --wait --timeout 2s"),
@@ -76,12 +78,12 @@ export const commands: readonly HelmCommand[] = [
   kubectl("get cm older-settings -o yaml --show-managed-fields"),
   kubectl("get panel older -o jsonpath={.spec}{.metadata.managedFields[*].operation}"),
   must("rollback older 1"),
-  must("uninstall older --wait --timeout 30s"),
+  must(`uninstall older ${WAIT}`),
 
   // uninstalling
   must("uninstall demo --keep-history"),
   helm("list --all"),
-  helm("uninstall demo --wait --timeout 30s"),
+  helm(`uninstall demo ${WAIT}`),
   helm("uninstall demo"),
   helm("status demo"),
   kubectl(content),
@@ -94,5 +96,5 @@ export const commands: readonly HelmCommand[] = [
   kubectl("get deploy -o yaml --show-managed-fields"),
   kubectl("get haproxytemplateconfigs,haproxytemplatelibraries"),
   must("upgrade haptic ../../../charts/haptic --no-hooks --reuse-values"),
-  must("uninstall haptic --wait --timeout 30s"),
+  must(`uninstall haptic ${WAIT}`),
 ];

@@ -25,6 +25,7 @@ import {
 import { createStoreSet, ObjectStore, type KubeObject } from "../../../src/engine/stores/index.ts";
 import { readSchemas } from "../../../src/engine/templating/index.ts";
 import { until } from "../../support/poll.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { definition, fieldsOf, GROUP_VERSION, PLURAL } from "./definition.ts";
 import type { Plane } from "./plane.ts";
 import { tcpRelay, type TcpRelay } from "./tcp-relay.ts";
@@ -548,7 +549,7 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
     await follower.until("the list", () => follower.content.includes("restart=1"));
     await plane.restart();
     let written = false;
-    for (let i = 0; i < 100 && !written; i++) {
+    for (let i = 0; i < scaled(100) && !written; i++) {
       written = await client.mergePatch(CONFIGMAPS, "restart", { data: { v: "2" } }).then(
         () => true,
         () => delay(100, false),

@@ -7,6 +7,7 @@ import * as assert from "uvu/assert";
 import { startEmbeddedApi } from "../../../src/toolkit/devcluster/api/index.ts";
 import { createKubeClient, directConnection } from "../../../src/adapters/kube/index.ts";
 import { ObjectStore } from "../../../src/engine/stores/index.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { kubeContract } from "./contract.ts";
 
 kubeContract(test, async () => {
@@ -118,7 +119,7 @@ test("after random API server faults, the watch cache holds the same objects as 
     .list("v1", "ConfigMap", "default")
     .map((object) => `${object.metadata.name} ${object.metadata.resourceVersion}`)
     .toSorted();
-  for (let i = 0; i < 300 && JSON.stringify(held().toSorted()) !== JSON.stringify(wanted); i++) await delay(10);
+  for (let i = 0; i < scaled(300) && JSON.stringify(held().toSorted()) !== JSON.stringify(wanted); i++) await delay(10);
   assert.equal(held().toSorted(), wanted);
   for (const what of ["FAULT", "RELIST expired", "MODIFIED", "DELETED"]) {
     assert.ok(told.has(what), `${what} was not met`);

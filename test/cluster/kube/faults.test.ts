@@ -8,6 +8,7 @@ import { KubeError } from "../../../src/common/errors.ts";
 import { createKubeClient, directConnection } from "../../../src/adapters/kube/index.ts";
 import type { KubeClient } from "../../../src/adapters/kube/index.ts";
 import { ObjectStore } from "../../../src/engine/stores/index.ts";
+import { scaled } from "../../support/time-factor.ts";
 
 type Rule = Parameters<EmbeddedApi["faults"]["add"]>[0];
 
@@ -65,7 +66,7 @@ const stored = (api: EmbeddedApi): string[] =>
 
 /** Waits for equality, then asserts it, so that a timeout shows the difference. */
 async function untilEqual(left: () => string[], right: () => string[]): Promise<void> {
-  for (let i = 0; i < 1_000 && JSON.stringify(left()) !== JSON.stringify(right()); i++) await delay(10);
+  for (let i = 0; i < scaled(1_000) && JSON.stringify(left()) !== JSON.stringify(right()); i++) await delay(10);
   assert.equal(left(), right());
 }
 

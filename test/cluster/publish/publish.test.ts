@@ -29,6 +29,7 @@ import { Publisher } from "../../../src/adapters/publish/index.ts";
 import type { KubeObject } from "../../../src/engine/stores/types.ts";
 import { kubernetesFolder } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { missingRealPlane, startRealPlane } from "../kube/real-plane.ts";
 import { isFullTier } from "../../support/tier.ts";
 
@@ -240,7 +241,7 @@ async function define(admin: KubeClient): Promise<void> {
         await admin.list({ apiVersion: GROUP, resource, namespace: NAMESPACE });
         break;
       } catch (error) {
-        if (tries === 600) throw error;
+        if (tries === scaled(600)) throw error;
         await new Promise((resolve) => setTimeout(resolve, 50));
       }
     }

@@ -9,6 +9,7 @@ import { CONFIG, emptyConfig, withLibraries } from "../../e2e/harness/configurat
 import { InProcessCluster, readObjects } from "../../e2e/harness/in-process.ts";
 import { gateway, listener } from "../../libraries/gateway/objects.ts";
 import { FakeAgent, makeWorld } from "../../simulation/world.ts";
+import { scaled } from "../../support/time-factor.ts";
 
 const GROUPS = {
   Gateway: "gateway.networking.k8s.io/v1",
@@ -113,7 +114,7 @@ export async function startStage(host: string, spec = {}) {
     /** Polls a condition. Each poll advances simulated time by `stepMs`, up to `limitMs` in total. */
     async until(what, condition, { stepMs = 20, limitMs = Infinity } = {}) {
       const began = clock.now();
-      for (let poll = 0; poll < 2_500; poll++) {
+      for (let poll = 0; poll < scaled(2_500); poll++) {
         const value = condition();
         if (value) return value;
         await stage.advance(clock.now() - began < limitMs ? stepMs : 0, 1);

@@ -12,6 +12,7 @@ import { podPort, type withGatewayClass as createLibraries } from "../../librari
 import { service } from "../../libraries/harness/index.ts";
 import { serve } from "../../libraries/harness/proxy.ts";
 import { programPath } from "../../parts/index.ts";
+import { scaled } from "../../support/time-factor.ts";
 import type * as format from "./recipe-page.ts";
 import type * as signIn from "./recipe-sign-in.ts";
 import type * as standIns from "./recipe-stand-ins.ts";
@@ -45,7 +46,7 @@ export const readPages = ({ folder, INSTALLING_RECIPES, parsePage, withLocalIssu
 async function run(command: string, variables: Record<string, string> = {}): Promise<string> {
   const PATH = `${dirname(programPath("kubectl"))}:${process.env["PATH"]}`;
   const env = { PATH, HOME: cwd, KUBECONFIG: join(cwd, "no-kubeconfig"), ...variables };
-  return (await promisify(exec)(command, { cwd, env, timeout: 30_000 })).stdout;
+  return (await promisify(exec)(command, { cwd, env, timeout: scaled(30_000) })).stdout;
 }
 
 /** Runs a page's setup commands and returns the objects that they would create in a cluster. */
