@@ -42,7 +42,7 @@ const missingGo = spawnSync("go", ["version"]).error && "Go, which downloads the
 // The network namespace cannot download them.
 const gatewayCRDs = missingGo ? [] : crdFiles().flatMap((file) => readObjects(file));
 const network = await isolated(import.meta.filename);
-const API = "127.41.9.4";
+const API = "127.41.9.6";
 const HAPROXY = "127.41.9.5";
 const PODS = `${network.prefix}.0.7`;
 const PUBLISHED = "192.0.2.10";

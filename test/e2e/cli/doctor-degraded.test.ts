@@ -1,5 +1,4 @@
 // runner: tier full
-// runner: alone
 // runner: needs haproxy, helm, kubernetes
 /** The agent's metrics and `haptic doctor` for a release whose store, cache and WAF do not run. */
 import assert from "node:assert/strict";
@@ -12,6 +11,7 @@ import { send } from "../../libraries/harness/proxy.ts";
 import { missingPrograms } from "../../parts/index.ts";
 import { eventually } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { isolated } from "../harness/isolation.ts";
 import { InstalledRelease } from "../harness/release.ts";
 
@@ -25,7 +25,7 @@ const PODS = target("v1", "pods");
 
 /** The findings of these checks, as `SEVERITY CODE OBJECT`. */
 async function findingsOf(checks, kube = installed.client) {
-  const report = await diagnose(new Release({ kube, namespace: "edge" }, {}, AbortSignal.timeout(60_000)));
+  const report = await diagnose(new Release({ kube, namespace: "edge" }, {}, AbortSignal.timeout(scaled(60_000))));
   const isSelected = ({ check }) => checks.includes(check);
   assert.deepEqual(report.incomplete.filter(isSelected), []);
   return report.findings

@@ -1,5 +1,4 @@
 // runner: tier full
-// runner: alone
 // runner: limit 480 s
 // runner: needs haproxy, helm, kubernetes
 /** `haptic doctor` on the path of traffic, and what the tools show of a rejected line that holds a credential. */
@@ -16,6 +15,7 @@ import { ingress, service } from "../../libraries/harness/objects.ts";
 import { missingPrograms } from "../../parts/index.ts";
 import { eventually } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { InstalledRelease } from "../harness/release.ts";
 import { Folder } from "./harness.ts";
 
@@ -38,7 +38,11 @@ const expectFindings = (check, pattern) =>
   eventually(
     `the check ${check} reports ${pattern}`,
     async () => {
-      const release = new Release({ kube: installed.client, namespace: "edge" }, {}, AbortSignal.timeout(60_000));
+      const release = new Release(
+        { kube: installed.client, namespace: "edge" },
+        {},
+        AbortSignal.timeout(scaled(60_000)),
+      );
       const { findings, incomplete } = await diagnose(release);
       assert.deepEqual(incomplete, []);
       const lines = findings
@@ -137,7 +141,7 @@ test("haptic doctor notes a missing issuer without a finding, until ca.crt has i
       "the notes match",
       async () => {
         const report = await diagnose(
-          new Release({ kube: installed.client, namespace: "edge" }, {}, AbortSignal.timeout(60_000)),
+          new Release({ kube: installed.client, namespace: "edge" }, {}, AbortSignal.timeout(scaled(60_000))),
         );
         assert.deepEqual(formatReport(report).match(/^note .*/gm), expected);
         assert.deepEqual(

@@ -1,5 +1,4 @@
 // runner: tier full
-// runner: alone
 // runner: needs haproxy, helm, kubernetes
 /** `haptic doctor` on an installed release: each fault is injected, found and repaired. */
 import assert from "node:assert/strict";
@@ -11,6 +10,7 @@ import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { missingPrograms } from "../../parts/index.ts";
 import { eventually } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { InstalledRelease } from "../harness/release.ts";
 import { Folder } from "./harness.ts";
 
@@ -30,7 +30,7 @@ const CRDS = target("apiextensions.k8s.io/v1", "customresourcedefinitions");
 const doctor = (...args) =>
   folder.haptic(["doctor", "-n", "edge", ...args], "", { KUBECONFIG: installed.plane.kubeconfig });
 const examine = () =>
-  diagnose(new Release({ kube: installed.client, namespace: "edge" }, {}, AbortSignal.timeout(60_000)));
+  diagnose(new Release({ kube: installed.client, namespace: "edge" }, {}, AbortSignal.timeout(scaled(60_000))));
 
 /** Waits until every check runs and exactly these codes are reported. Returns the findings as text. */
 async function expectCodes(codes, limitMs = 60_000) {

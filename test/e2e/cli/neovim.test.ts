@@ -9,6 +9,7 @@ import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { missingPrograms, programPath } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { Folder, root } from "./harness.ts";
 
 const test = needing(base, missingPrograms("nvim"));
@@ -35,7 +36,7 @@ test("Neovim gets an error at its line and column, colors, a completion, a signa
     const homes = ["CONFIG", "DATA", "STATE"].map((name) => [`XDG_${name}_HOME`, folder.path]);
     const env = { ...process.env, ...Object.fromEntries(homes), PATH: folder.path + delimiter + process.env["PATH"] };
     const args = ["--headless", "config.yaml", "-S", join(import.meta.dirname, "neovim.lua")];
-    const running = promisify(execFile)(programPath("nvim"), args, { cwd: folder.path, env, timeout: 150_000 });
+    const running = promisify(execFile)(programPath("nvim"), args, { cwd: folder.path, env, timeout: scaled(150_000) });
     running.child.stdin.end();
     const { stdout, stderr } = await running;
     const { failure, error, marked, color, completed, hover, definition } = JSON.parse(stdout);

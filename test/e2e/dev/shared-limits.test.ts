@@ -15,6 +15,7 @@ import { kubernetesFolder, missingPrograms } from "../../parts/programs.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
 import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
+import { scaled } from "../../support/time-factor.ts";
 
 const test = needing(base, missingHaproxy("3.4") ?? missingPrograms("valkey-server"));
 const MANIFESTS = `
@@ -65,7 +66,7 @@ test("two HAProxy pods share one rate limit counter, and `haptic doctor` links t
     const release = new Release(
       { kube: cluster.session.client, namespace: "default" },
       {},
-      AbortSignal.timeout(30_000),
+      AbortSignal.timeout(scaled(30_000)),
     );
     const { fix } = (await diagnose(release)).findings.find(({ code }) => code === "DegradationUnknown");
     assert.match(fix, "as under `haptic dev`");
