@@ -12,6 +12,11 @@ const FLAGS = ["--create-namespace", "--values=-", "--disable-openapi-validation
 
 export class HelmCluster {
   plane;
+  #chart;
+
+  constructor(folder = chart) {
+    this.#chart = folder;
+  }
 
   async start(address) {
     this.plane = await startRealPlane(address);
@@ -36,7 +41,7 @@ export class HelmCluster {
       helm,
       kubectl,
       get: (object) => JSON.parse(kubectl(`get ${object} -o json`)),
-      upgrade: (values = {}, args = [], from = chart, [verb, flag] = ["upgrade", "--install"]) =>
+      upgrade: (values = {}, args = [], from = this.#chart, [verb, flag] = ["upgrade", "--install"]) =>
         helm(verb, [from, flag, ...FLAGS, ...args], { ...base, ...values }),
       uninstall: () => helm("uninstall", ["--ignore-not-found"]),
     };

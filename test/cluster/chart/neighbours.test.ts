@@ -4,11 +4,12 @@
 /** A release beside other releases, and with objects in other namespaces. */
 import assert from "node:assert/strict";
 import { test as base } from "uvu";
+import { slimChart } from "../../support/shared/slim-chart.ts";
 import { needing } from "../../support/skip.ts";
 import { HelmCluster, HELMS, missingParts } from "./helm-cluster.ts";
 
 const test = needing(base, missingParts);
-const cluster = new HelmCluster();
+const cluster = new HelmCluster(slimChart());
 const { kubectl } = cluster;
 const apiVersion = "gateway.networking.k8s.io/v1";
 const gateway = (name) => ({ apiVersion, kind: "Gateway", metadata: { name, namespace: "shop" }, spec: {} });

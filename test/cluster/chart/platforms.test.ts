@@ -10,7 +10,7 @@ import { test as base } from "uvu";
 import { needing } from "../../support/skip.ts";
 import { documented } from "./gitops-guide.ts";
 import { HelmCluster, missingParts } from "./helm-cluster.ts";
-import { chart, renderChart } from "./render.ts";
+import { chart, renderSlimChart } from "./render.ts";
 
 const test = needing(base, missingParts);
 const cluster = new HelmCluster();
@@ -45,7 +45,7 @@ test("only on OpenShift, and while Gateways get Services, may the controller wri
     [false, ports, openShift, "--set=controller.config.templatingSettings.extraContext.gateway.service.enabled=false"],
     [false, undefined, openShift, "--set=controller.templateLibraries.gateway.enabled=false"],
   ]) {
-    const { all, get, pod } = await renderChart({}, "--no-hooks", ...args);
+    const { all, get, pod } = await renderSlimChart({}, "--no-hooks", ...args);
     apply([...all("ClusterRole"), ...all("ClusterRoleBinding")]);
     const allowed = cluster.kubectl("create -f - -o jsonpath={.status.allowed}", {
       apiVersion: "authorization.k8s.io/v1",

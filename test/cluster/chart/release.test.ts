@@ -8,6 +8,7 @@ import { X509Certificate } from "node:crypto";
 import { test as base } from "uvu";
 import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { missingPrograms, programPath } from "../../parts/index.ts";
+import { slimChart } from "../../support/shared/slim-chart.ts";
 import { needing } from "../../support/skip.ts";
 import { startRealPlane } from "../kube/real-plane.ts";
 import { chart, everything, helm, storeOf } from "./render.ts";
@@ -23,13 +24,13 @@ const run = (program, command, input) =>
     maxBuffer: 1 << 26,
   });
 const kubectl = (command, object) => run("kubectl", command, object && JSON.stringify(object));
-const upgrade = (values, ...args) =>
+const upgradeTo = (folder, values, ...args) =>
   helm(
     [
       "upgrade",
       "--install",
       "haptic",
-      chart,
+      folder,
       "--set=preRolloutValidation.enabled=false,crds.upgradeJob.enabled=false",
       `--kubeconfig=${plane.kubeconfig}`,
       "--set=controller.webhook.enabled=true",
@@ -37,6 +38,8 @@ const upgrade = (values, ...args) =>
     ],
     values,
   );
+/** For the tests that do not depend on the libraries' templates. */
+const upgrade = (...args) => upgradeTo(slimChart(), ...args);
 const secret = (name) => JSON.parse(kubectl(`get secret ${name} -o json`)).data;
 const certificates = () =>
   ["agent-tls", "controller-tls", "default-certificate", "webhook-tls"].map((name) =>
@@ -56,12 +59,12 @@ test.before(async () => {
 test.after(() => plane?.close());
 
 test("the Varnish cache installs, and its token survives an upgrade and appears only in its Secret", async () => {
-  await upgrade(everything);
+  await upgradeTo(chart, everything);
   const { token } = secret("haptic-cache");
   assert.match(atob(token), /^\w{40}$/);
   assert.equal(JSON.parse(kubectl("get statefulset haptic-cache -o json")).spec.replicas, 2);
   const varnish = { enabled: true, workload: "deployment", autoscaling: { enabled: true } };
-  await upgrade({ cache: { varnish }, networkPolicy: { enabled: true } });
+  await upgradeTo(chart, { cache: { varnish }, networkPolicy: { enabled: true } });
   assert.equal(secret("haptic-cache").token, token);
   const objects = kubectl("get deploy,svc,cm,hpa,pdb,netpol,haproxytemplateconfigs -o json");
   const kinds = JSON.parse(objects).items.filter(({ metadata }) => metadata.name === "haptic-cache");
@@ -130,7 +133,11 @@ test("while the admission webhook is down, creating a HAPTIC Ingress fails, but 
     },
   };
   for (const port of [80, 81]) {
-    await upgrade({ controller, commonLabels: { port: `${port}` }, extraObjects: [ingress({ name: "own" }, port)] });
+    await upgradeTo(chart, {
+      controller,
+      commonLabels: { port: `${port}` },
+      extraObjects: [ingress({ name: "own" }, port)],
+    });
   }
   assert.throws(() => kubectl("create -f -", ingress({ name: "new" })), /failed calling webhook/);
   const ofClass = (ingressClassName) => {
