@@ -19,7 +19,7 @@ import { configText, makeIdentities, removeScratch, scratch, startPod } from "./
 
 const test = needing(base, missingHaproxy("3.4"));
 const COUNT = isFullTier ? 10_000 : 4_200;
-const ADDRESS = "127.77.31.1";
+const ADDRESS = "127.77.38.1";
 const root = scratch("many-certificates");
 const authority = await createAuthority("sites", new Date());
 const pems = {};

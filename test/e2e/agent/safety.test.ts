@@ -29,7 +29,7 @@ import {
 
 const root = scratch("safety");
 const identities = await makeIdentities(root);
-const upstream = "127.94.0.1";
+const upstream = "127.94.9.1";
 const servers = await startServers(upstream, [9001, 9002]);
 const binary = testHaproxy("3.4");
 const check = needing(test, binary === undefined ? "HAProxy 3.4 is not there" : undefined);

@@ -19,7 +19,7 @@ import { removeScratch, scratch, SERVER_NAME } from "../agent/harness.ts";
 import { NAMESPACE, ROOT } from "../harness/configuration.ts";
 import { InProcessCluster, POD_LABELS } from "../harness/in-process.ts";
 
-const [API, PROXY, CONTROLLER] = [1, 2, 3].map((host) => `127.41.18.${host}`);
+const [API, PROXY, CONTROLLER] = [1, 2, 3].map((host) => `127.41.38.${host}`);
 const INGRESS = { apiVersion: "networking.k8s.io/v1", kind: "Ingress" };
 const WAIT_MS = 120_000;
 
