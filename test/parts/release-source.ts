@@ -1,6 +1,6 @@
 /** The files of a release, from Git history. */
 import { execFile } from "node:child_process";
-import { existsSync } from "node:fs";
+import { existsSync, globSync } from "node:fs";
 import { mkdir, mkdtemp, rename, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { promisify } from "node:util";
@@ -28,3 +28,9 @@ export async function releaseSource(version: Version): Promise<string> {
   }
   return source;
 }
+
+/** The pages in a release's folders. A pattern for the pages themselves would make the runner tie the caller to today's. */
+export const listPages = (source: string, folders: string): string[] =>
+  globSync(`${folders}/*`, { cwd: source })
+    .filter((path) => path.endsWith(".md"))
+    .sort();

@@ -7,7 +7,7 @@ import { join, relative, resolve } from "node:path";
 import { test as base } from "uvu";
 import { parse, stringify } from "yaml";
 import { missingPrograms } from "../../parts/index.ts";
-import { releaseSource } from "../../parts/release-source.ts";
+import { listPages, releaseSource } from "../../parts/release-source.ts";
 import { LAST_RELEASE } from "../../support/releases.ts";
 import { needing } from "../../support/skip.ts";
 import { ADDITIONS, CHANGES, EQUIVALENTS } from "./released-differences.ts";
@@ -41,14 +41,12 @@ const slimCharts = wholeCharts.map((from, index) => {
 /** The YAML blocks of the released documentation that hold Helm values. */
 function documentedValues() {
   const keys = Object.keys(parse(read(source, "charts/haptic/values.yaml")));
-  return globSync("docs/**/*.md", { cwd: source })
-    .sort()
-    .flatMap((page) =>
-      [...read(source, page).matchAll(/^```yaml\n([^]*?)^```/gm)]
-        .map(([, text], index) => ({ name: `block ${index + 1} of ${page}`, text }))
-        .filter(({ text }) => text.match(/^\w+(?=:)/gm)?.every((key) => keys.includes(key)))
-        .map(({ name, text }) => ({ name, values: parse(text) })),
-    );
+  return listPages(source, "docs/**").flatMap((page) =>
+    [...read(source, page).matchAll(/^```yaml\n([^]*?)^```/gm)]
+      .map(([, text], index) => ({ name: `block ${index + 1} of ${page}`, text }))
+      .filter(({ text }) => text.match(/^\w+(?=:)/gm)?.every((key) => keys.includes(key)))
+      .map(({ name, text }) => ({ name, values: parse(text) })),
+  );
 }
 
 const { variants } = await import(join(source, "test/e2e/install/variants.ts"));
@@ -153,8 +151,8 @@ test("this file's list of expected manifest differences between the released and
   ));
 
 test("the release notes mention every known change from the last released chart", () => {
-  const notes = globSync("*.md", { cwd: join(root, "docs/releases") })
-    .map((page) => read(root, "docs/releases", page))
+  const notes = globSync("docs/releases/*.md", { cwd: root })
+    .map((page) => read(root, page))
     .join("\n");
   assert.deepEqual(
     CHANGES.map(({ note }) => note).filter((note) => !notes.includes(note)),

@@ -1,6 +1,5 @@
 // runner: tier full
 // runner: needs haproxy
-// runner: beside
 // runner: open realm
 // runner: limit 200 s
 import { test } from "uvu";

@@ -1,5 +1,4 @@
 // runner: tier ci
-// runner: beside
 // runner: open realm
 // runner: limit 300 s
 /** What the bundled libraries write back: status, a Gateway's Service and EndpointSlices, and Events. */

@@ -1,5 +1,4 @@
 // runner: tier ci
-// runner: beside
 // runner: open realm
 // runner: limit 300 s
 /** Tests how the results and outages of an output validator are reported on the configuration object. */

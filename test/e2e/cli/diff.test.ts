@@ -1,5 +1,4 @@
 // runner: tier full
-// runner: beside
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { suite } from "uvu";

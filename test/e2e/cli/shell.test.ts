@@ -1,5 +1,4 @@
 // runner: tier ci
-// runner: beside
 /** The command in a shell: pipes, redirection and completion. */
 import { spawnSync } from "node:child_process";
 import { test } from "uvu";

@@ -1,4 +1,3 @@
-// runner: beside
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { join } from "node:path";

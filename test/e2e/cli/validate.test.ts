@@ -1,4 +1,3 @@
-// runner: beside
 import { spawn } from "node:child_process";
 import { on, once } from "node:events";
 import { readFileSync, renameSync } from "node:fs";

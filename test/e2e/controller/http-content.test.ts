@@ -1,5 +1,4 @@
 // runner: tier ci
-// runner: beside
 /** The block list example with a real controller and HAProxy, while its source misbehaves. */
 import { randomBytes } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";

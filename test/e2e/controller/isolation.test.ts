@@ -1,5 +1,4 @@
 // runner: tier ci
-// runner: beside
 /** Bad objects under traffic: other tenants keep deploying, and new pods and controllers still come up. */
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";

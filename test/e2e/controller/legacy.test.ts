@@ -1,4 +1,3 @@
-// runner: beside
 /** Tests the controller and agents when both are configured to use HTTP Basic authentication instead of TLS. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";

@@ -1,4 +1,3 @@
-// runner: beside
 /** If an agent reloads because HAProxy's runtime state differs from the files, operators can see that and why. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";

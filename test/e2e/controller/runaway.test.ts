@@ -1,5 +1,4 @@
 // runner: needs kubectl
-// runner: beside
 // runner: limit 300 s
 /**
  * Applies templates that never finish or use too much memory to a running controller. Each is rejected with its source

@@ -1,5 +1,4 @@
 // runner: tier fast
-// runner: beside
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { setTimeout as sleep } from "node:timers/promises";

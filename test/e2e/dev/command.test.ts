@@ -1,5 +1,4 @@
 // runner: tier ci
-// runner: beside
 // runner: limit 420 s
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";

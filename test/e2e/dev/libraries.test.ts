@@ -1,5 +1,4 @@
 // runner: tier ci
-// runner: beside
 /** The bundled libraries through the controller, the agent and HAProxy 3.4. */
 import { once } from "node:events";
 import { connect } from "node:net";

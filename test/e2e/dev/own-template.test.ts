@@ -1,5 +1,4 @@
 // runner: tier ci
-// runner: beside
 /** Tests custom templates under `haptic dev` that have no stats socket and do not use `planRegistry`. */
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

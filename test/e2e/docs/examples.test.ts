@@ -1,5 +1,4 @@
 // runner: tier ci
-// runner: beside
 // runner: needs haproxy, helm
 // runner: limit 480 s
 /** Runs the YAML examples of the docs: Helm values through the chart, and configuration fragments through HAProxy. */

@@ -1,5 +1,4 @@
 // runner: tier full
-// runner: beside
 // runner: needs haproxy, kubectl
 // runner: open realm
 // runner: limit 300 s

@@ -38,6 +38,7 @@ const extraContextOf = ({ controller, signIn, defaultCertificate }) => ({
   }),
 });
 
+/** Reads docs/recipes/*.md, from this checkout or from a release. */
 export const readPages = ({ folder, INSTALLING_RECIPES, parsePage, withLocalIssuer }: Recipes): Page[] =>
   readdirSync(folder, { recursive: true, encoding: "utf8" })
     .filter((name) => !INSTALLING_RECIPES.includes(name))

@@ -1,5 +1,4 @@
 // runner: tier ci
-// runner: beside
 // runner: needs haproxy, kubectl, xds-protos
 // runner: open realm
 /**

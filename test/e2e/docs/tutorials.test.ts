@@ -1,5 +1,4 @@
 // runner: tier full
-// runner: beside
 // runner: needs haproxy, kubectl
 // runner: limit 400 s
 /**

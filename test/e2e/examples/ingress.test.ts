@@ -1,5 +1,4 @@
 // runner: tier ci
-// runner: beside
 import { createServer, type IncomingHttpHeaders, request, type Server } from "node:http";
 import { connect as connectTls } from "node:tls";
 import { suite } from "uvu";

@@ -1,4 +1,3 @@
-// runner: beside
 /** A backend setting that a template declares can change in a running HAProxy without a reload, on every version. */
 import { once } from "node:events";
 import { createServer, request } from "node:http";

@@ -1,6 +1,5 @@
 // runner: tier ci
 // runner: needs haproxy, helm
-// runner: beside
 // runner: limit 600 s
 /** See "Heap budgets" in docs/development/testing.md. */
 import { test as base } from "uvu";

@@ -1,5 +1,4 @@
 // runner: tier full
-// runner: beside
 // Depends on the whole checkout, which it packs.
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";

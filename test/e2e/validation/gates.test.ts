@@ -1,5 +1,4 @@
 // runner: tier ci
-// runner: beside
 // runner: needs haproxy, kubectl, kubernetes
 /**
  * Tests configuration validation at startup and on live changes, and the CLI's cluster commands, with a real

@@ -5,6 +5,7 @@ import * as assert from "uvu/assert";
 import { LAST_RELEASE } from "../../support/releases.ts";
 import { CORRECTED_RESULTS } from "./corrected-results.ts";
 
+/** The test reads docs/releases/*.md. */
 const folder = new URL("../../../docs/releases/", import.meta.url);
 
 test("the next release's notes name each corrected result", () => {

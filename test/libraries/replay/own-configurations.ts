@@ -1,10 +1,10 @@
 /** What users of a release wrote, as named specs of a HAProxyTemplateConfig. */
-import { globSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseAllDocuments } from "yaml";
 import { readLibraries } from "../../../tools/release/names/collect.ts";
 import { readPublic } from "../../../tools/release/names/public.ts";
-import { releaseSource } from "../../parts/release-source.ts";
+import { listPages, releaseSource } from "../../parts/release-source.ts";
 import type { Version } from "../../support/releases.ts";
 
 type Configuration = [name: string, spec: object];
@@ -14,8 +14,7 @@ const today = readLibraries(resolve(import.meta.dirname, "../../.."));
 /** The examples of the manual that fill an extension point, as an object, a fragment or Helm values. */
 export async function listExamples(version: Version): Promise<Configuration[]> {
   const root = await releaseSource(version);
-  return globSync("docs/{.,concepts,guides,recipes,reference}/*.md", { cwd: root })
-    .toSorted()
+  return listPages(root, "docs/{.,concepts,guides,recipes,reference}")
     .flatMap((page) =>
       [...readFileSync(join(root, page), "utf8").matchAll(/^```yaml\n(.*?)^```$/gms)].map(([, text], index) => {
         const example = parseAllDocuments(text)[0].toJS();

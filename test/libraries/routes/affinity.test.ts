@@ -76,7 +76,7 @@ podSuite("cookie affinity", {}, (test) => {
     test(`${title} (HTTPRoute)`, (pod) => run(pod, (name) => `${name}.gateway.test`));
   };
 
-  test("affinity cookies issued by an earlier release (dc5e03d0) still select the same pod and are not replaced", async (pod) => {
+  test("affinity cookies issued by 0.2.0 still select the same pod and are not replaced", async (pod) => {
     await pod.deploy(...objects);
     const issued = [
       ["one.test", "d06a250108526736"],

@@ -16,6 +16,8 @@ const TYPE_IMPORT = /^(?:import|export) type [^;]*;/gm;
 const LITERALS = /(?<=["'`}])[\w./@-]+(?:", "[\w./@-]+)*(?=["'`]|\$\{)/g;
 /** A change to one of these affects every test. */
 const GLOBAL_INPUTS = ["package.json", "package-lock.json", "test/run.ts", "test/support/runner"];
+/** These name pages only in messages and comments. */
+const READ_NO_PAGES = ["src", "test/support/runner"];
 
 const isWithin = (path: string, folder: string): boolean => `${path}/`.startsWith(`${folder}/`);
 
@@ -93,8 +95,8 @@ export class Dependencies {
 
   #findReaders(pages: readonly string[]): string[] {
     if (pages.length === 0) return [];
-    // The product names pages in its messages, and reads none.
-    const candidates = [...this.#dependents.keys()].filter((file) => !isWithin(file, resolve(this.#root, "src")));
+    const mayRead = (file: string): boolean => !READ_NO_PAGES.some((path) => isWithin(file, resolve(this.#root, path)));
+    const candidates = [...this.#dependents.keys()].filter(mayRead);
     return candidates.filter((file) => {
       const source = readSource(file);
       return source.includes(".md") && pages.some((page) => readsPage(source, relative(this.#root, page)));

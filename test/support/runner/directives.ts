@@ -67,7 +67,7 @@ export function oneOf<T extends string>(allowed: readonly T[], value: string, wh
 
 function apply(test: TestFile, directive: string, source: string): void {
   const [keyword, ...values] = directive.split(/[ ,]+/);
-  if (directive === "alone" || directive === "beside") test.alone = directive === "alone";
+  if (directive === "alone") test.alone = true;
   else if (directive === "installation") test.isInstallation = true;
   else if (directive === "open realm") test.openRealm = true;
   else if (/^(shared|own) process$/.test(directive)) test.sharesProcess = keyword === "shared";
