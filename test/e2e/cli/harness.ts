@@ -14,7 +14,7 @@ export interface Ran {
 
 /** Collects what is written to the stream instead of printing it. */
 function capture(stream: NodeJS.WriteStream): { text(): string; stop(): void } {
-  const original = stream.write;
+  const original = stream.write.bind(stream);
   let text = "";
   stream.write = (chunk: string | Uint8Array) => {
     text += Buffer.from(chunk).toString();
