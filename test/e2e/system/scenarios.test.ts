@@ -14,15 +14,7 @@ import { generate, runScenario } from "./scenario.ts";
 import { shrink } from "./shrink.ts";
 
 const test = needing(base, missingHaproxy("3.4"));
-const { HAPTIC_SCENARIOS, HAPTIC_STEPS, HAPTIC_SHRINK } = process.env;
-
-/** Unless seeds are selected, as in the full tier, only the first step of each kind runs. */
-function stepsOf(seed: number): string[] {
-  const steps = generate(seed);
-  if (HAPTIC_SCENARIOS !== undefined) return steps;
-  const byKind = Map.groupBy(steps, (step) => step.split(":")[0]);
-  return Array.from(byKind.values(), ([first]) => first!);
-}
+const { HAPTIC_STEPS, HAPTIC_SHRINK } = process.env;
 
 if (HAPTIC_STEPS !== undefined) {
   test("replaying the cluster changes in the HAPTIC_STEPS environment variable exposes no protected route and breaks no valid one", async () =>
@@ -30,7 +22,7 @@ if (HAPTIC_STEPS !== undefined) {
 } else {
   for (const seed of scenarioSeeds()) {
     test(`random cluster changes (seed ${seed}) bypass no access rule and break no valid route`, async () => {
-      const violation = await runScenario(stepsOf(seed));
+      const violation = await runScenario(generate(seed));
       if (violation === undefined) return;
       const { steps, message } = HAPTIC_SHRINK === "0" ? violation : await shrink(violation, runScenario);
       const replay = `HAPTIC_STEPS='${steps.join(" ")}' npm test -- test/e2e/system/scenarios.test.ts`;

@@ -122,12 +122,3 @@ export const ROUNDS: readonly Round[] = [
   { choices: withEach("crash"), edits: 6 },
   { choices: ["lag", "failover"].flatMap(withEach), edits: 6 },
 ];
-
-/** For CI: every kind of edit while a reload is pending, and a few under each other condition. */
-export const SHORT_ROUNDS: readonly Round[] = [
-  { choices: [["pendingReload"]] },
-  { choices: [["search", "lag"]], edits: 2 },
-  { choices: [["lateError"]], edits: 1 },
-  { choices: [["crash"]], edits: 3 },
-  { choices: [["failover"]], edits: 4 },
-];

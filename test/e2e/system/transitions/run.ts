@@ -4,7 +4,7 @@ import type { HaproxyVersion } from "../../../support/parts.ts";
 import { generator, whole } from "../../../support/random.ts";
 import { clusterObjects, gateway, ingress, workload } from "../objects.ts";
 import { describeViolations } from "./check.ts";
-import { conditionObjects, CONDITIONS, type Edits, type Round } from "./conditions.ts";
+import { conditionObjects, CONDITIONS, type Edits, type Round, ROUNDS } from "./conditions.ts";
 import { type Pick, SITE_EDITS, type Steps, VAULT_EDITS } from "./edits.ts";
 import { Mover } from "./mover.ts";
 import { probe, type Probe, probesOf } from "./probes.ts";
@@ -87,7 +87,7 @@ export interface Result {
   readonly responses: number;
 }
 
-export async function runTransitions(seed: number, version: HaproxyVersion, rounds: readonly Round[]): Promise<Result> {
+export async function runTransitions(seed: number, version: HaproxyVersion): Promise<Result> {
   const random = generator(seed);
   const pick: Pick = (items) => items[whole(random, items.length)]!;
   const sites = [await Site.start("ann", "ingress"), await Site.start("bob", "gateway")];
@@ -118,7 +118,7 @@ export async function runTransitions(seed: number, version: HaproxyVersion, roun
     ];
     await recording.settle();
     recording.startClients(probes);
-    for (const round of shuffle(rounds, pick)) await runRound(recording, { sites, vault, mover }, round, pick);
+    for (const round of shuffle(ROUNDS, pick)) await runRound(recording, { sites, vault, mover }, round, pick);
     logs = system.pods.map(({ logFile }) => readFileSync(logFile, "utf8"));
   } finally {
     await recording.stopClients();
