@@ -62,7 +62,8 @@ export class ArgoCD {
   /** Commits the repository, and waits until the Application has synced that commit. */
   async sync(application) {
     this.#git("add", "--all");
-    this.#git("commit", "--quiet", "--message=Change");
+    // Right after a release, an upgrade changes only the Application's image tag.
+    this.#git("commit", "--quiet", "--allow-empty", "--message=Change");
     const targetRevision = this.#git("rev-parse", "HEAD");
     const source = { ...application.spec.source, repoURL: `file://${this.repository}`, targetRevision };
     this.cluster.apply({ ...application, spec: { ...application.spec, source } });
