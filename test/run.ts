@@ -177,7 +177,8 @@ async function runSelection(selectors: string[], options: Options, changed?: rea
     count > 0 ? `${count} of ${tests.length} files ${reason}` : [],
   );
   if (taken.length === 0 && changed === undefined) throw new Error(leftOut.join("\n") || "CI has run all these files");
-  if (!options.list) for (const line of leftOut) console.log(line);
+  // Scripts read the output of --list.
+  for (const line of leftOut) (options.list ? console.error : console.log)(line);
   if (taken.length === 0) return true;
 
   const run = startRun(options);

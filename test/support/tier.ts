@@ -9,13 +9,21 @@ export const testSeed = (fixed: number): number => Number(process.env["HAPTIC_SE
 
 /** The seeds of a long file: `HAPTIC_SCENARIOS=FIRST-LAST`, or else 1. The directive `seeds N` sets it in the full tier. */
 export function scenarioSeeds(): number[] {
-  const [first = 1, last = first] = (process.env["HAPTIC_SCENARIOS"] ?? "1").split("-").map(Number);
+  const setting = process.env["HAPTIC_SCENARIOS"] ?? "1";
+  const [first = 1, last = first] = setting.split("-").map(Number);
+  if (!/^\d+(-\d+)?$/.test(setting) || last < first) {
+    throw new Error(`HAPTIC_SCENARIOS is "${setting}". Set it to a seed or a range, such as 7 or 7-20.`);
+  }
   return Array.from({ length: last - first + 1 }, (_, index) => first + index);
 }
 
 /** Whether this job runs a file's case with this index. The directive `shares N` divides them among N jobs in the full tier. */
 export function isOwnShare(index: number): boolean {
-  const [share = 1, count = 1] = (process.env["HAPTIC_SHARE"] ?? "1/1").split("/").map(Number);
+  const setting = process.env["HAPTIC_SHARE"] ?? "1/1";
+  const [share = 1, count = 1] = setting.split("/").map(Number);
+  if (!/^[1-9]\d*\/\d+$/.test(setting) || share > count) {
+    throw new Error(`HAPTIC_SHARE is "${setting}". Set it to one of the file's shares, such as 2/4.`);
+  }
   return index % count === share - 1;
 }
 

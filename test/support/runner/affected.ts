@@ -99,7 +99,7 @@ export class Dependencies {
     const candidates = [...this.#dependents.keys()].filter(mayRead);
     return candidates.filter((file) => {
       const source = readSource(file);
-      return source.includes(".md") && pages.some((page) => readsPage(source, relative(this.#root, page)));
+      return source.includes(".md") && pages.some((page) => readsPage(source, relative(this.#root, page), this.#root));
     });
   }
 }

@@ -6,8 +6,16 @@ export const FAILED_SEEDS_FILE = resolve(import.meta.dirname, "../../failed-seed
 
 export type FailedSeeds = Readonly<Record<string, readonly number[]>>;
 
-export const readFailedSeeds = (path = FAILED_SEEDS_FILE): FailedSeeds =>
-  JSON.parse(readFileSync(path, "utf8")) as FailedSeeds;
+export function readFailedSeeds(path = FAILED_SEEDS_FILE): FailedSeeds {
+  try {
+    const seeds = JSON.parse(readFileSync(path, "utf8")) as FailedSeeds;
+    const isValid = Object.values(seeds).every((list) => Array.isArray(list) && list.every(Number.isInteger));
+    if (!isValid) throw new Error("an entry is no list of whole numbers");
+    return seeds;
+  } catch (cause) {
+    throw new Error(`${path}: ${(cause as Error).message}. Use the form {"TEST FILE": [7, 12]}.`, { cause });
+  }
+}
 
 export function addFailedSeed(file: string, seed: number, path = FAILED_SEEDS_FILE): void {
   const known = readFailedSeeds(path);

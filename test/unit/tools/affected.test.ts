@@ -83,6 +83,8 @@ test("an edited page selects only the tests that read it, by its name, a compute
   const sources = {
     named: `read("../docs/guides/jwt${extension}");`,
     computed: `["jwt", "cors"].map((name) => read(\`\${folder}/\${name}${extension}\`));`,
+    listed: `["jwt"].map((name) => read(\`../docs/guides/\${name}${extension}\`));`,
+    unlisted: `names.map((name) => read(\`../docs/guides/\${name}${extension}\`));`,
     pattern: `globSync("docs/guides/*${extension}");`,
     request: 'get("/docs/"); site("jwt");',
     packs: "// Depends on the whole checkout",
@@ -99,8 +101,8 @@ test("an edited page selects only the tests that read it, by its name, a compute
     assert.ok(dependencies.isTraced(page));
     return [...dependencies.findAffected([page])].map((file) => basename(file, ".ts")).sort();
   };
-  assert.deepEqual(readersOf("guides/jwt"), ["computed", "named", "pattern"]);
-  assert.deepEqual(readersOf("guides/new"), ["pattern"]);
+  assert.deepEqual(readersOf("guides/jwt"), ["computed", "listed", "named", "pattern", "unlisted"]);
+  assert.deepEqual(readersOf("guides/new"), ["pattern", "unlisted"]);
   assert.deepEqual(readersOf("concepts/other"), []);
   for (const folder of ["docs", "src", "pages"]) rmSync(join(root, folder), { recursive: true });
 });

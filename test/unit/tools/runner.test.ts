@@ -63,6 +63,14 @@ test("a failure prints a command that repeats only that job, with its seeds and 
   assert.match(second.stdout, /\n0 passed, 1 failed, 0 skipped\n$/);
 });
 
+test("a malformed choice of seeds is an error, and not an empty selection", () => {
+  for (const HAPTIC_SCENARIOS of ["1,2", "9-7", ""]) {
+    const { status, stderr } = runSample("// runner: seeds 2", [], { HAPTIC_SCENARIOS });
+    assert.is(status, 2);
+    assert.match(stderr, `HAPTIC_SCENARIOS is "${HAPTIC_SCENARIOS}"`);
+  }
+});
+
 test("the time factor scales a job's limit and a wait's timeout, but no deadline", () => {
   const source = `// runner: limit 1 s
     import { until } from "${tests}/support/poll.ts";

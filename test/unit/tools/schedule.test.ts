@@ -64,6 +64,16 @@ test("a failed seed is stored once, beside the earlier ones", () => {
   rmSync(folder, { recursive: true });
 });
 
+test("a damaged list of failed seeds is an error that names the file", () => {
+  const folder = mkdtempSync(join(tmpdir(), "haptic-seeds-"));
+  const path = join(folder, "seeds.json");
+  for (const text of ["{", "null", '{"a": 5}', '{"a": ["x"]}']) {
+    writeFileSync(path, text);
+    assert.throws(() => readFailedSeeds(path), /seeds\.json: .*Use the form/);
+  }
+  rmSync(folder, { recursive: true });
+});
+
 test("every failed seed has a job, so a renamed file cannot lose its seeds", () => {
   const expected = Object.entries(SEEDS.failed).flatMap(([file, seeds]) => seeds.map((seed) => `${file}#${seed}`));
   assert.deepEqual(new Set(expected).difference(new Set(names(files))), new Set());
