@@ -68,10 +68,10 @@ concurrentPodSuite("a dead node", { missing }, (test) => {
       console.log(`${name}: ${Math.round(performance.now() - start)} ms`, new Set(outcomes));
       await newClients;
       assert.not.ok(outcomes.includes("504"));
-      assert.equal(
-        [...new Set(pod.log().match(new RegExp(`(?<=server_disconnected.*)${name}-\\d`, "g")))],
-        [apps[0].name],
-      );
+      // The log file is written asynchronously, so the clients can notice first.
+      const disconnected = () => pod.log().match(new RegExp(`(?<=server_disconnected.*)${name}-\\d`, "g"));
+      await until("the agent logs the disconnection", () => disconnected() !== null);
+      assert.equal([...new Set(disconnected())], [apps[0].name]);
       if (pods > 1) assert.equal([...new Set(await send(method))], ["200"]);
     });
   }
