@@ -290,6 +290,8 @@ podSuite("auth connections", { extraContext: { maxconn: 512, threads: 2 }, snipp
     ).finally(() => (isOver = true));
     const reloads = repeat(isFullTier ? 4 : 1, async (index) => {
       await until("requests have been sent", () => isOver || sent > (index + 1) * 400, 60_000);
+      // A reload signals every old worker again. One that is just exiting has no handler left, and ends with code 138.
+      await untilOneWorker(pod);
       await reload(pod);
       const enough = sent + 200;
       await until("more have been sent", () => isOver || sent > enough, 60_000);
