@@ -1,7 +1,11 @@
 // runner: tier full
+// runner: alone
 // runner: open realm
 // runner: limit 300 s
-/** The Health view's recent changes, in a running cluster whose drift check runs every second. */
+/**
+ * The Health view's recent changes, in a running cluster whose drift check runs every second. On a busy machine, the
+ * next drift check could deploy a change before its own render does.
+ */
 import assert from "node:assert/strict";
 import { join, resolve } from "node:path";
 import { test as base } from "uvu";
