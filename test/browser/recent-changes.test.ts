@@ -1,11 +1,7 @@
 // runner: tier full
-// runner: alone
 // runner: open realm
 // runner: limit 300 s
-/**
- * The Health view's recent changes, in a running cluster whose drift check runs every second. On a busy machine, the
- * next drift check could deploy a change before its own render does.
- */
+/** The Health view's recent changes, in a running cluster whose drift check runs every second. */
 import assert from "node:assert/strict";
 import { join, resolve } from "node:path";
 import { test as base } from "uvu";
@@ -70,7 +66,8 @@ test.after(async () => {
 test("Health lists a change with its time and object, and drift checks do not displace it", async () => {
   await awaitDriftChecks();
   const before = Date.now();
-  patch("v1", "Service", "api", { selector: { app: "nothing" } });
+  // The controller does not watch Deployments, so only the EndpointSlice can start the render.
+  patch("apps/v1", "Deployment", "api", { replicas: 0 });
   const row = rows("EndpointSlice default/api").filter({ hasText: "deployed" }).first();
   await row.waitFor();
   const at = Date.parse(await row.locator("time").getAttribute("datetime"));
