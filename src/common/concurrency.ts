@@ -1,22 +1,5 @@
 /** Bounds the number of concurrent tasks. */
 
-export type Limiter = <T>(task: () => Promise<T>) => Promise<T>;
-
-/** Tasks start in the order of their arrival. A task's error goes only to its caller. */
-export function createLimiter(concurrency: number): Limiter {
-  const waiting: (() => void)[] = [];
-  let unfinished = 0;
-  return async (task) => {
-    if (++unfinished > concurrency) await new Promise<void>((resolve) => waiting.push(resolve));
-    try {
-      return await task();
-    } finally {
-      unfinished--;
-      waiting.shift()?.();
-    }
-  };
-}
-
 /** Keeps the order of `items`. After a failure, starts no more calls, awaits the others and throws that error. */
 export async function mapConcurrently<T, R>(
   items: readonly T[],

@@ -1,6 +1,6 @@
 /** Runs `haproxy -c` with bounded parallelism, once per distinct set of files. */
 import { hash } from "node:crypto";
-import { createLimiter, type Limiter } from "../../common/concurrency.ts";
+import pLimit, { type LimitFunction } from "p-limit";
 import { type Checker, type CheckVerdict, createChecker, createSpawner } from "../haproxy/index.ts";
 import type { PlanFile } from "../../engine/plan/types.ts";
 
@@ -9,7 +9,7 @@ const CHECK_TIMEOUT_MS = 60_000;
 export class CheckPool {
   readonly #spawner = createSpawner();
   readonly #idle: Checker[];
-  readonly #limit: Limiter;
+  readonly #limit: LimitFunction;
   readonly #verdicts = new Map<string, Promise<CheckVerdict>>();
   readonly #signal: AbortSignal;
   readonly #masksInput: boolean;
@@ -18,7 +18,7 @@ export class CheckPool {
     this.#masksInput = masksInput;
     const options = { binary, spawner: this.#spawner, limitMs: CHECK_TIMEOUT_MS };
     this.#idle = Array.from({ length: size }, () => createChecker(options));
-    this.#limit = createLimiter(size);
+    this.#limit = pLimit(size);
     this.#signal = signal;
   }
 

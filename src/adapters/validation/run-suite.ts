@@ -1,6 +1,7 @@
 /** Runs the validation tests of a configuration. The command line and the controller share this runner. */
 import { availableParallelism } from "node:os";
-import { createLimiter, mapConcurrently } from "../../common/concurrency.ts";
+import pLimit from "p-limit";
+import { mapConcurrently } from "../../common/concurrency.ts";
 import { GLOBAL_TEST, type HAProxyTemplateConfigSpec } from "../../engine/config/index.ts";
 import { capabilitiesOf } from "../haproxy/index.ts";
 import type { Schemas } from "../../engine/templating/index.ts";
@@ -52,7 +53,7 @@ export async function runSuite(options: SuiteOptions): Promise<SuiteResult> {
   const workers = options.workers || availableParallelism();
   const { masksInput = false, evaluateRequests } = options;
   const checks = new CheckPool(haproxy.path, workers, signal, masksInput);
-  const limit = createLimiter(workers);
+  const limit = pLimit(workers);
   const shared = { aliases: Object.keys(spec.watchedResources ?? {}), haproxy: haproxy.path, masksInput, signal };
   const environment: TestEnvironment = {
     ...options,

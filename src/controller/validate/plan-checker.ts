@@ -1,7 +1,8 @@
 /** Runs HAProxy's check at most once for each plan. A verdict depends only on the plan, so it outlives a term. */
 import { LRUCache } from "lru-cache";
+import pLimit from "p-limit";
 import type { CheckVerdict } from "../../../machines/controller/leader/renderGate.ts";
-import { createLimiter, unlessAborted } from "../../common/concurrency.ts";
+import { unlessAborted } from "../../common/concurrency.ts";
 import type { CheckPriority } from "../../adapters/haproxy/index.ts";
 import type { RenderPlan } from "../../engine/plan/types.ts";
 import { ChangeChecker, type CheckFiles } from "./change-checker.ts";
@@ -20,7 +21,7 @@ export class PlanChecker {
   readonly #check: CheckFiles;
   readonly #checkChange: CheckFiles;
   readonly #onCheck: (planId: string, verdict: CheckVerdict) => void;
-  readonly #inTurn = createLimiter(1);
+  readonly #inTurn = pLimit(1);
   /** Interrupts the background check. Only the render gate runs one. */
   #preemption: AbortController | undefined;
 

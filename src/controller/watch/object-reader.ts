@@ -5,9 +5,10 @@
 import { setMaxListeners } from "node:events";
 import { firstValueFrom, fromEvent, merge, Observable, startWith, Subject, switchMap } from "rxjs";
 import { type ActorRefFrom, createActor, fromPromise } from "xstate";
+import pLimit from "p-limit";
 import { NO_RESPONSE, objectReadMachine, type ReadReply } from "../../../machines/controller/objectRead.ts";
 import { exponentialBackoff } from "../../common/backoff.ts";
-import { createLimiter, unlessAborted } from "../../common/concurrency.ts";
+import { unlessAborted } from "../../common/concurrency.ts";
 import { KubeError, messageOf } from "../../common/errors.ts";
 import { type Clock, type Collection, listIfCheaper, sleep } from "../../adapters/kube/index.ts";
 import type { KubeClient } from "../../adapters/kube/types.ts";
@@ -71,7 +72,7 @@ export class ObjectReader {
   readonly #machine: typeof objectReadMachine;
   readonly #stopped = new AbortController();
   /** Retries have their own slots, so that they never delay the read of a healthy object. */
-  readonly #slots = { first: createLimiter(16), retry: createLimiter(4) };
+  readonly #slots = { first: pLimit(16), retry: pLimit(4) };
   /** The unfinished first attempts, by the store's revision of the object. */
   readonly #firstAttempts = new Map<object, Promise<Content>>();
   /** By ID. */

@@ -1,8 +1,8 @@
 /** Runs a `confirmation` actor for each namespace in which changed objects wait for the policies of one watch. */
 import { BehaviorSubject, filter, firstValueFrom, fromEvent, Subject, takeUntil } from "rxjs";
 import { type AnyActorRef, createActor, fromPromise } from "xstate";
+import pLimit from "p-limit";
 import { confirmationMachine, type Listing, type ReadFailure } from "../../../machines/controller/confirmation.ts";
-import { createLimiter } from "../../common/concurrency.ts";
 import { KubeError } from "../../common/errors.ts";
 import type { Clock, KubeClient, ResourceTarget, StreamStatus, WatchOptions } from "../../adapters/kube/index.ts";
 import { isOlderVersion } from "../../engine/stores/index.ts";
@@ -48,7 +48,7 @@ export class WatchReads {
   /** Names the streams that are behind. */
   readonly reopens = new Subject<string>();
   readonly #deps: WatchReadsDeps;
-  readonly #limit = createLimiter(MAX_LISTS);
+  readonly #limit = pLimit(MAX_LISTS);
   readonly #scopes = new Map<string, Scope>();
   readonly #streams = new Map<string, StreamStatus>();
   readonly #progress = new BehaviorSubject<void>(undefined);

@@ -1,7 +1,7 @@
 import { setImmediate as tick } from "node:timers/promises";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { createLimiter, mapConcurrently } from "../../../src/common/concurrency.ts";
+import { mapConcurrently } from "../../../src/common/concurrency.ts";
 
 /** Tasks that end when the test settles them. */
 function manualTasks() {
@@ -9,19 +9,6 @@ function manualTasks() {
   const run = (name) => started.set(name, Promise.withResolvers()).get(name).promise;
   return { started, run, names: () => tick().then(() => [...started.keys()].join("")) };
 }
-
-test("the concurrency limiter starts tasks in order of arrival, and starts the next when a task fails", async () => {
-  const { started, run, names } = manualTasks();
-  const limit = createLimiter(2);
-  const [a] = [..."abc"].map((name) => limit(() => run(name)).catch(String));
-  assert.is(await names(), "ab");
-  started.get("a").reject("failed");
-  assert.is(await a, "failed");
-  void limit(() => run("d"));
-  assert.is(await names(), "abc");
-  started.get("c").resolve();
-  assert.is(await names(), "abcd");
-});
 
 test("mapConcurrently returns results in the order of its input", async () => {
   const { started, run, names } = manualTasks();

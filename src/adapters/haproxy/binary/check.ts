@@ -2,7 +2,8 @@
  * Validates a configuration with `haproxy -c` in a mirror, a temporary directory with the pod's file layout. Any
  * [ALERT] is a rejection, even with exit status 0, which 3.4 returns for an invalid character in a section name.
  */
-import { createLimiter, unlessAborted } from "../../../common/concurrency.ts";
+import pLimit from "p-limit";
+import { unlessAborted } from "../../../common/concurrency.ts";
 import { HaproxyBinaryError } from "../../../common/errors.ts";
 import type { PlanFile } from "../../../engine/plan/types.ts";
 import { type HaproxyMessage, summarizeRejection, summarizeWarnings } from "../messages/summary.ts";
@@ -55,7 +56,7 @@ export function createChecker(options: CheckerOptions): Checker {
   const baseDir = (options.baseDir ?? "/etc/haproxy").replace(/\/+$/, "");
   let mirror: Promise<Mirror> | undefined;
   let loop: CheckLoop | undefined;
-  const serialize = createLimiter(1);
+  const serialize = pLimit(1);
   const command = [options.binary, "-c", ...(options.ignoreResolution === false ? [] : ["-dr"])];
 
   const run = (held: Mirror, signal: AbortSignal, priority: CheckPriority): Promise<SpawnResult> => {

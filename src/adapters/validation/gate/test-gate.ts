@@ -1,7 +1,7 @@
 /** Runs validation tests for the controller in a child process, which shares neither its event loop nor its heap. */
 import { fork } from "node:child_process";
 import { addAbortListener } from "node:events";
-import { createLimiter } from "../../../common/concurrency.ts";
+import pLimit from "p-limit";
 import { ControllerError } from "../../../common/errors.ts";
 import { packagePath } from "../../../common/package-path.ts";
 import { type Assembled, fieldPath, GLOBAL_TEST } from "../../../engine/config/index.ts";
@@ -95,7 +95,7 @@ export class TestGate {
    * them.
    */
   #last: { readonly key: string; readonly failure: string | undefined } | undefined;
-  readonly #serialize = createLimiter(1);
+  readonly #serialize = pLimit(1);
 
   constructor(onResult: (result: SuiteResult) => void) {
     this.#onResult = onResult;

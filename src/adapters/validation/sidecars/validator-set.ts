@@ -2,7 +2,7 @@
  * Sends rendered files to the sidecars in `spec.validators`. Results are never cached: a sidecar's rules can change.
  */
 import { from, lastValueFrom, mergeMap, toArray } from "rxjs";
-import { createLimiter, type Limiter } from "../../../common/concurrency.ts";
+import pLimit, { type LimitFunction } from "p-limit";
 import { compileFileGlob, type Validator } from "../../../engine/config/index.ts";
 import { messageOf, ValidatorError } from "../../../common/errors.ts";
 import type { PlanFile, RenderPlan } from "../../../engine/plan/types.ts";
@@ -20,7 +20,7 @@ export class ValidatorSet {
   wasInterrupted = false;
 
   constructor(validators: readonly Validator[]) {
-    const inFlight = createLimiter(MAX_IN_FLIGHT);
+    const inFlight = pLimit(MAX_IN_FLIGHT);
     this.#sidecars = validators.map((validator) => new Sidecar(validator, inFlight));
   }
 
@@ -83,19 +83,19 @@ class Sidecar {
   readonly connections: Connections;
   readonly #timeoutMs: number;
   readonly #maxConnections: number;
-  readonly #limit: Limiter;
+  readonly #limit: (task: () => Promise<Findings>) => Promise<Findings>;
   readonly #isConfig: (file: PlanFile) => boolean;
   readonly #isData: (file: PlanFile) => boolean;
 
   constructor(
     { name, socketPath, files, dataFiles = [], timeoutMs = 5_000, maxConnections = 4 }: Validator,
-    inFlight: Limiter,
+    inFlight: LimitFunction,
   ) {
     this.name = name;
     this.connections = new Connections(socketPath);
     this.#timeoutMs = timeoutMs;
     this.#maxConnections = maxConnections;
-    const own = createLimiter(maxConnections);
+    const own = pLimit(maxConnections);
     this.#limit = (task) => own(() => inFlight(task));
     this.#isConfig = matchAny(files);
     this.#isData = matchAny(dataFiles);

@@ -4,7 +4,7 @@ import { hash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, isAbsolute, join } from "node:path";
 import { promisify } from "node:util";
-import { createLimiter } from "../../../common/concurrency.ts";
+import pLimit from "p-limit";
 import { resolvePath } from "../git/tree.ts";
 import { withScratch } from "./scratch.ts";
 
@@ -51,7 +51,7 @@ function describeFailure(error: unknown): string {
 export class Tools {
   readonly #isUntrusted: boolean;
   readonly #results = new Map<string, Promise<Buffer>>();
-  readonly #limit = createLimiter(CONCURRENCY);
+  readonly #limit = pLimit(CONCURRENCY);
 
   constructor(isUntrusted: boolean) {
     this.#isUntrusted = isUntrusted;

@@ -27,6 +27,7 @@ test("concurrent and repeated requests to validate the same configuration run ha
   const { ends, told, verdicts } = rig();
   const plan = planOf("global\n");
   const both = [verdicts.checkPlan(plan, signal), verdicts.checkPlan(plan, signal)];
+  await settled();
   ends[0]!();
   await Promise.all([...both, verdicts.checkPlan(plan, signal)]);
   assert.equal([ends.length, told, verdicts.of(plan.id)?.passed], [1, [plan.id], true]);
@@ -39,6 +40,7 @@ test("configuration checks run one at a time, and a cancelled check is removed f
   void verdicts.checkPlan(first, signal);
   const outcome = verdicts.checkPlan(cancelled, abort.signal).catch((error) => error);
   const verdict = verdicts.checkPlan(last, signal);
+  await settled();
   abort.abort("superseded");
   assert.equal([await outcome, ends.length], ["superseded", 1]);
   ends[0]!();
@@ -56,6 +58,7 @@ test("an awaited check interrupts a background check, which runs again afterward
   };
   const checker = new PlanChecker({ check }, () => {});
   const background = checker.checkInBackground(planOf("deployed\n"), signal);
+  await settled();
   assert.ok((await checker.checkPlan(planOf("awaited\n"), signal)).passed);
   assert.ok((await background).passed);
   assert.equal(priorities, ["idle", "normal", "idle"]);
