@@ -1,7 +1,7 @@
 /** An HTTP/1.1 client on a raw socket, so that no library retries a request and hides its failure. */
 import { connect as connectTcp, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
-import { ResponseParser } from "./http1-response.ts";
+import { createResponseParser } from "./http1-response.ts";
 import type { Attempt, Client, LanePlan } from "./types.ts";
 
 function open(plan: LanePlan): Socket {
@@ -37,37 +37,30 @@ function requestBytes(plan: LanePlan): Buffer {
 /** Sends one request. `reusable` tells whether the connection can be kept alive. */
 function exchange(socket: Socket, bytes: Buffer, timeoutMs: number): Promise<{ attempt: Attempt; reusable: boolean }> {
   return new Promise((done) => {
-    const parser = new ResponseParser();
     const finish = (attempt: Attempt, reusable: boolean): void => {
       clearTimeout(timer);
       socket.off("data", onData).off("close", onClose).off("error", onError);
       done({ attempt, reusable });
     };
-    const complete = (): boolean => {
-      const { response } = parser;
-      if (response === undefined) return false;
-      finish({ kind: "answer", ...response }, response.keepAlive);
-      return true;
-    };
+    const parser = createResponseParser((response) => finish({ kind: "answer", ...response }, response.keepAlive));
+    let hasStarted = false;
     let error: Error | undefined;
     const onError = (problem: Error): void => {
       error = problem;
     };
     const onData = (chunk: Buffer): void => {
-      try {
-        parser.feed(chunk);
-      } catch (problem) {
-        socket.destroy();
-        return finish({ kind: "failure", reason: (problem as Error).message }, false);
-      }
-      complete();
+      hasStarted = true;
+      const result = parser.execute(chunk);
+      if (!(result instanceof Error)) return;
+      socket.destroy();
+      finish({ kind: "failure", reason: `not an HTTP answer: ${result.message}` }, false);
     };
     const onClose = (): void => {
-      parser.end();
-      if (complete()) return;
+      // This completes a body without a declared length. The first result counts.
+      parser.finish();
       const cause = error === undefined ? "closed" : ((error as NodeJS.ErrnoException).code ?? error.message);
       finish(
-        { kind: "failure", reason: `connection ${cause} ${parser.started ? "during" : "before"} the response` },
+        { kind: "failure", reason: `connection ${cause} ${hasStarted ? "during" : "before"} the response` },
         false,
       );
     };
