@@ -1,20 +1,9 @@
 /** Decides which destinations templates may fetch from. No I/O. */
-import { BlockList, isIP } from "node:net";
 import { UsageError } from "../../common/errors.ts";
+import { type Network, parseNetwork } from "../../common/networks.ts";
 
 /** The default on a developer's machine, where sources often listen on loopback. */
 export const LOCAL_ALLOW_LIST = "*,127.0.0.0/8,::1";
-
-const family = (address: string): "ipv4" | "ipv6" => (isIP(address) === 6 ? "ipv6" : "ipv4");
-
-function parseNetwork(text: string): BlockList | undefined {
-  const [, address = "", prefix] = /^([^/%]+)(?:\/(\d+))?$/.exec(text) ?? [];
-  const bits = isIP(address) === 6 ? 128 : 32;
-  if (isIP(address) === 0 || Number(prefix ?? bits) > bits) return undefined;
-  const network = new BlockList();
-  network.addSubnet(address, Number(prefix ?? bits), family(address));
-  return network;
-}
 
 /** The controller's own debug port and cloud metadata services trust whoever can reach them. */
 const RESTRICTED = [
@@ -29,7 +18,7 @@ const RESTRICTED = [
 
 interface Rule {
   /** A name pattern or a network. */
-  readonly host: string | BlockList;
+  readonly host: string | Network;
   readonly port: number | undefined;
 }
 
@@ -70,8 +59,7 @@ export class AllowList {
   #matching(url: URL, address?: string): Rule[] {
     const name = url.hostname.replace(/\.$/, "");
     const urlPort = Number(url.port || (url.protocol === "https:" ? 443 : 80));
-    const containsAddress = (network: BlockList): boolean =>
-      address !== undefined && network.check(address, family(address));
+    const containsAddress = (contains: Network): boolean => address !== undefined && contains(address);
     return this.#rules.filter(({ host, port = urlPort }) => {
       if (port !== urlPort) return false;
       if (typeof host !== "string") return address === undefined || containsAddress(host);

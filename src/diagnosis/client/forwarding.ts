@@ -1,5 +1,6 @@
 /** Explains which address and scheme HAProxy took for the client's, and the forwarding headers that it ignored. */
-import { BlockList, isIP } from "node:net";
+import { isIP } from "node:net";
+import { parseNetwork } from "../../common/networks.ts";
 import type { Cause, Explanation, Probe } from "../explain/index.ts";
 import { type Finding, warning } from "../findings/index.ts";
 import type { ClientSettings } from "./settings.ts";
@@ -10,11 +11,9 @@ const MAX_PROXIES = 4;
 const TRUSTED_HEADERS = ["X-Forwarded-For", "X-Forwarded-Proto"];
 const UNREAD_HEADERS = ["X-Real-IP", "Forwarded", "CF-Connecting-IP", "True-Client-IP"];
 
-const PRIVATE = new BlockList();
-for (const network of ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "fc00::/7"]) {
-  const [address, length] = network.split("/") as [string, string];
-  PRIVATE.addSubnet(address, Number(length), isIP(address) === 6 ? "ipv6" : "ipv4");
-}
+const PRIVATE = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "fc00::/7"].map((range) =>
+  parseNetwork(range)!,
+);
 
 const valuesOf = ({ headers }: Probe, name: string): string[] =>
   [headers[name.toLowerCase()] ?? []].flat().flatMap((line) => line.split(",").map((value) => value.trim()));
@@ -99,7 +98,7 @@ export async function explainDenial(
       fix: `Let the load balancer send X-Forwarded-For${isProxyTrusted ? "" : `, and add it to ${TRUSTED_PROXIES}`}.`,
     };
   }
-  const mayBeProxy = !isProxyTrusted && PRIVATE.check(address, isIP(address) === 6 ? "ipv6" : "ipv4");
+  const mayBeProxy = !isProxyTrusted && PRIVATE.some((contains) => contains(address));
   const hint =
     " If this is a load balancer or a node, keep the client's address with externalTrafficPolicy: Local, " +
     `extraContext.proxyProtocol or ${TRUSTED_PROXIES}.`;

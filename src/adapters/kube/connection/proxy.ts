@@ -2,8 +2,9 @@
  * Chooses the proxy for the API server by the rules of Go's `http.ProxyFromEnvironment`, which kubectl and client-go
  * follow.
  */
-import { BlockList, isIP } from "node:net";
+import { isIP } from "node:net";
 import { KubeConfigError } from "../../../common/errors.ts";
+import { parseNetwork } from "../../../common/networks.ts";
 import type { KubeConnection } from "./connection.ts";
 
 /** Undefined = connect directly. The URL may hold a password: log only its `host`. */
@@ -34,8 +35,7 @@ function parseProxy(text: string, source: string): URL {
 
 function excludes(entry: string, host: string, port: string): boolean {
   if (entry === "*") return true;
-  const range = /^(.+)\/(\d+)$/.exec(entry);
-  if (range !== null) return isInRange(host, range[1]!, Number(range[2]));
+  if (entry.includes("/")) return isInRange(host, entry);
   const [, name = entry, entryPort = port] = /^(\[.*\]|[^:]*):(\d+)$/.exec(entry) ?? [];
   if (name === "" || entryPort !== port) return false;
   if (isIP(host) !== 0) return isInRange(host, withoutBrackets(name));
@@ -44,11 +44,7 @@ function excludes(entry: string, host: string, port: string): boolean {
   return domain.startsWith(".") ? host.endsWith(domain) : host === domain || host.endsWith(`.${domain}`);
 }
 
-function isInRange(address: string, network: string, prefixLength?: number): boolean {
-  const version = isIP(network);
-  const [family, bits] = version === 4 ? (["ipv4", 32] as const) : (["ipv6", 128] as const);
-  if (version === 0 || isIP(address) !== version || (prefixLength ?? 0) > bits) return false;
-  const range = new BlockList();
-  range.addSubnet(network, prefixLength ?? bits, family);
-  return range.check(address, family);
+/** As in Go, an IPv6 range contains no IPv4 address. */
+function isInRange(address: string, range: string): boolean {
+  return address.includes(":") === range.includes(":") && (parseNetwork(range)?.(address) ?? false);
 }
