@@ -1,6 +1,6 @@
 /** `haptic validate`: runs the validation tests of a configuration, without a cluster. */
 import { ConfigError, UsageError } from "../common/errors.ts";
-import { formatYaml, readDocuments } from "../engine/manifest/index.ts";
+import { formatYaml } from "../engine/manifest/index.ts";
 import { Profile } from "../engine/templating/index.ts";
 import { load, type Loaded } from "../toolkit/input/loading.ts";
 import { listing } from "../common/input-error.ts";
@@ -128,8 +128,6 @@ export const command = defineCommand({
   epilog:
     "Exit codes: 0 no test failed; 1 a test failed, the input is invalid, it has no tests, or --strict found a warning; 2 usage error.",
   async run(flags) {
-    // Reading standard input blocks, so do it before the signal handlers are installed, while Ctrl-C still exits.
-    if (flags.file.includes("-") && !flags.watch) readDocuments(["-"]);
     // From here on, a signal first removes the temporary files.
     const stop = new AbortController();
     void stopSignal().then(() => stop.abort());

@@ -5,6 +5,7 @@ import { isIP, type LookupFunction } from "node:net";
 import { pipeline, type Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
 import { Client, type Dispatcher, ProxyAgent } from "undici";
+import { readAtMost } from "../../common/streams.ts";
 import { type HttpBody, type HttpRequest, redactUrl } from "../../engine/render/index.ts";
 import type { AllowList } from "./allow-list.ts";
 import { toKeySet } from "./key-set.ts";
@@ -164,17 +165,9 @@ async function readBody({ headers, body }: Dispatcher.ResponseData, { call }: Ht
   const encoding = String(headers["content-encoding"] ?? "identity").toLowerCase();
   if (encoding !== "gzip" && encoding !== "identity") throw new Error("unsupported Content-Encoding");
   const stream: Readable = encoding === "gzip" ? pipeline(body, createGunzip(), () => {}) : body;
-  const hash = createHash("sha256");
-  const chunks: Buffer[] = [];
   const maxBytes = call === "http.KeySet" ? MAX_KEY_SET_BYTES : MAX_BYTES;
-  let size = 0;
-  for await (const chunk of stream as AsyncIterable<Buffer>) {
-    size += chunk.length;
-    if (size > maxBytes) throw new Error(`response body exceeds maximum size of ${maxBytes} bytes`);
-    hash.update(chunk);
-    chunks.push(chunk);
-  }
-  const bytes = Buffer.concat(chunks);
+  const bytes = await readAtMost(stream, maxBytes);
+  if (bytes === undefined) throw new Error(`response body exceeds maximum size of ${maxBytes} bytes`);
   const data = call === "blob.Fetch" ? bytes.toString("latin1") : new TextDecoder().decode(bytes);
-  return call === "http.KeySet" ? toKeySet(data) : { digest: hash.digest("hex"), data };
+  return call === "http.KeySet" ? toKeySet(data) : { digest: createHash("sha256").update(bytes).digest("hex"), data };
 }

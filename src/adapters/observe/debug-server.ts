@@ -5,6 +5,7 @@
 import { createServer } from "node:http";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
+import { readAtMost } from "../../common/streams.ts";
 import type { PastEvent } from "./tracing/event-history.ts";
 import type { LiveServer } from "./live/server.ts";
 import { serveRoutes, type RouteSource } from "./live/routes-api.ts";
@@ -59,15 +60,6 @@ export function isLocalConnection({
 const MAX_BODY = 1_024;
 const MAX_EVENTS = 1_000;
 
-async function bodyOf(request: IncomingMessage): Promise<string> {
-  let text = "";
-  for await (const chunk of request.setEncoding("utf8")) {
-    text += String(chunk);
-    if (text.length > MAX_BODY) break;
-  }
-  return text;
-}
-
 /** Resolves when it listens; rejects when the port is taken. */
 export async function startDebugServer(options: DebugServerOptions): Promise<DebugServer> {
   const { variables, live, logLevel } = options;
@@ -102,7 +94,8 @@ export async function startDebugServer(options: DebugServerOptions): Promise<Deb
   };
 
   const setLevel = async (request: IncomingMessage, level: LogLevel): Promise<Reply> => {
-    const wanted = readLogLevel(await bodyOf(request));
+    const body = await readAtMost(request, MAX_BODY);
+    const wanted = readLogLevel(body?.toString() ?? "");
     if (wanted === undefined) return [400, { error: `the level must be one of ${LOG_LEVELS.join(", ")}` }];
     level.set(wanted);
     return [200, { level: level.get() }];

@@ -9,6 +9,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { extname, resolve } from "node:path";
+import { readAtMost } from "../../common/streams.ts";
 import { complete, createCursor, type Cursor, highlight, hover } from "../../toolkit/authoring/index.ts";
 import { isRecord } from "../../common/json.ts";
 import { packagePath } from "../../common/package-path.ts";
@@ -62,15 +63,12 @@ function checkOrigin({ headers: { host = "", origin } }: IncomingMessage): void 
 
 async function readJson(request: IncomingMessage): Promise<Record<string, unknown>> {
   if (request.headers["content-type"] !== "application/json") throw new HttpError(415, "Send application/json.");
-  const chunks: Buffer[] = [];
-  let size = 0;
-  for await (const chunk of request as AsyncIterable<Buffer>) {
-    size += chunk.length;
-    if (size <= MAX_BODY_BYTES) chunks.push(chunk);
-  }
-  if (size > MAX_BODY_BYTES) throw new HttpError(413, "The files are too large for the playground. Use haptic render.");
+  // Node discards a body that is left unread. A browser reads no response before it has sent all of it.
+  const isTooLarge = Number(request.headers["content-length"]) > MAX_BODY_BYTES;
+  const bytes = isTooLarge ? undefined : await readAtMost(request, MAX_BODY_BYTES);
+  if (bytes === undefined) throw new HttpError(413, "The files are too large for the playground. Use haptic render.");
   try {
-    const body: unknown = JSON.parse(Buffer.concat(chunks).toString("utf8"));
+    const body: unknown = JSON.parse(bytes.toString());
     return isRecord(body) ? body : {};
   } catch {
     throw new HttpError(400, "The body is not JSON.");

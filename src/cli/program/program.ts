@@ -85,8 +85,10 @@ function configure(program: Program, command: Command, table: CommandTable, onPa
   });
 }
 
-async function runCommand({ command, flags, args, table }: CommandLine): Promise<number> {
+async function runCommand({ command, flags, given, args, table }: CommandLine): Promise<number> {
   try {
+    const readsStdin = command.passThrough !== true && [...given.values(), args].flat().includes("-");
+    if (readsStdin) await (await import("../../engine/manifest/index.ts")).loadStdin();
     return await command.run(flags as FlagValues<Flags>, args, table);
   } catch (error) {
     if (error instanceof UsageError || error instanceof UnknownCommandError || error instanceof CommanderError) {

@@ -1,4 +1,5 @@
 /** Reads the manifests of a repository, whose directories also hold other YAML and JSON files. */
+import { hash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { isRecord } from "../../common/json.ts";
@@ -67,27 +68,22 @@ function describe(subject: string, paths: readonly string[]): string[] {
   return paths.length === 0 ? [] : [`${subject}: ${paths.slice(0, MAX_NAMED).join(", ")}${rest}`];
 }
 
-function readOrEmpty(path: string): string {
-  if (!statSync(path, { throwIfNoEntry: false })?.isFile()) return "";
-  try {
-    return readText(path);
-  } catch {
-    // A packed subchart is not text.
-    return readFileSync(path, "latin1");
-  }
-}
+/** Shows a change of a file that need not be text, such as a packed subchart. */
+const digestOf = (path: string): string =>
+  statSync(path, { throwIfNoEntry: false })?.isFile() ? hash("sha256", readFileSync(path)) : "";
 
 /** A chart's templates, values and subcharts. */
 function readChart(directory: string): string {
   const names = readdirSync(directory, { recursive: true, encoding: "utf8" })
     .filter((name) => /^(templates\/|charts\/|[^/]*\.ya?ml$)/.test(name))
     .sort();
-  return JSON.stringify(names.map((name) => [name, readOrEmpty(join(directory, name))]));
+  return JSON.stringify(names.map((name) => [name, digestOf(join(directory, name))]));
 }
 
 export interface Skipped {
   /** The path below the root. A chart's starts with `chart `. */
   readonly name: string;
+  /** For a chart or a subdirectory, only digests. */
   readonly text: string;
   readonly reason: "subdirectory" | "chart" | "no objects";
 }
@@ -106,7 +102,7 @@ export function readSkipped(root: string, recursive: boolean, read: ReadonlySet<
     if (!isOutOfReach && listing.charts.some((chart) => relative(chart, dirname(file)) === "")) return [];
     return {
       name: relative(root, file),
-      text: readOrEmpty(file),
+      text: isOutOfReach ? digestOf(file) : readText(file),
       reason: isOutOfReach ? "subdirectory" : "no objects",
     };
   });

@@ -2,6 +2,7 @@
 import { createHash } from "node:crypto";
 import { getCACertificates } from "node:tls";
 import { type Dispatcher, EnvHttpProxyAgent, request } from "undici";
+import { readAtMost } from "../../../common/streams.ts";
 
 export interface ImageReference {
   /** `https://HOST[:PORT]`, or `http://…` if `reference` is a digest. */
@@ -86,15 +87,10 @@ async function readBody(
     const reasons: Record<number, string> = { 401: " (needs a login)", 404: " (not found)", 429: " (rate limit)" };
     throw new Error(`the registry responded with ${statusCode}${reasons[statusCode] ?? ""} for ${subject}`);
   }
-  const chunks: Buffer[] = [];
-  let size = 0;
-  for await (const chunk of body as AsyncIterable<Buffer>) {
-    size += chunk.length;
-    if (size > maxBytes) throw new Error(`${subject} is damaged: it is larger than ${maxBytes} bytes`);
-    chunks.push(chunk);
-    onData?.(chunk.length);
-  }
-  return Buffer.concat(chunks);
+  body.on("data", (chunk: Buffer) => onData?.(chunk.length));
+  const data = await readAtMost(body, maxBytes);
+  if (data === undefined) throw new Error(`${subject} is damaged: it is larger than ${maxBytes} bytes`);
+  return data;
 }
 
 function parseJson(data: Buffer, subject: string): object {

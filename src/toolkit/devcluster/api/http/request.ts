@@ -1,5 +1,6 @@
 /** The request context that handlers receive. */
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { readAtMost } from "../../../../common/streams.ts";
 import type { RequestFaults } from "../faults/index.ts";
 import { StatusError } from "../../../../engine/schema/index.ts";
 
@@ -19,14 +20,9 @@ const LIMIT = 3 * 1024 * 1024;
 
 /** Reads the body. More than 3 MiB is rejected with 413. */
 export async function readBody(request: ApiRequest): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  let size = 0;
-  for await (const chunk of request.raw as AsyncIterable<Buffer>) {
-    size += chunk.length;
-    if (size > LIMIT) {
-      throw new StatusError(413, "RequestEntityTooLarge", `Request entity too large: limit is ${LIMIT}`);
-    }
-    chunks.push(chunk);
+  const body = await readAtMost(request.raw, LIMIT);
+  if (body === undefined) {
+    throw new StatusError(413, "RequestEntityTooLarge", `Request entity too large: limit is ${LIMIT}`);
   }
-  return Buffer.concat(chunks);
+  return body;
 }
