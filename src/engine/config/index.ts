@@ -56,6 +56,7 @@ export type * from "./types.ts";
 export { compileFileGlob } from "./file-glob.ts";
 export { debounceMs, watchedNamespaces, type WatchSpec, qualifiedResource, watchSpecs } from "./watches.ts";
 export { assembleAndCheck } from "./check.ts";
+export { readRemovedSnippets } from "./removed-snippets.ts";
 export { readRenamedSettings, settingAt, withAliases } from "./renamed-settings.ts";
 export { DECLARATIONS, findSettingRule, withRenamedSettings } from "./setting-rules.ts";
 export type { Json, JsonMap } from "./merge.ts";

@@ -5,8 +5,9 @@
 import { nearestName } from "../../common/spelling.ts";
 import { sameJson } from "../stores/index.ts";
 import { hasIsolatedTests } from "./assemble.ts";
-import { deepMerge, isMap, type JsonMap } from "./merge.ts";
+import { deepMerge, type JsonMap } from "./merge.ts";
 import { type ConfigProblem, fieldPath, objectName } from "./problems.ts";
+import { readRemovedSnippets, type RemovedSnippet } from "./removed-snippets.ts";
 import { readRenamedSettings, settingAt } from "./renamed-settings.ts";
 import { checkSettings, type Finding } from "./setting-checks.ts";
 import type { HAProxyTemplateConfig, HAProxyTemplateLibrary } from "./types.ts";
@@ -76,15 +77,18 @@ function checkSnippets(names: readonly string[], text: string): Finding[] {
     });
 }
 
-/** Warns about replacements of the snippets in `extraContext.removedSnippets`, which maps each to its successor. */
-function checkRemovedSnippets({ spec }: Member, successors: JsonMap): Finding[] {
-  return Object.keys(spec.templateSnippets ?? {}).flatMap((name) => {
-    const successor = successors[name];
-    if (typeof successor !== "string") return [];
-    return {
-      field: fieldPath("spec", "templateSnippets", name),
-      message: `the libraries no longer have this snippet, so it replaces nothing; move your change to its successor ${successor}`,
-    };
+/** Warns about a replacement of a removed snippet, or rejects it if the user's change to a guard would be lost. */
+function checkRemovedSnippets({ spec }: Member, removed: ReadonlyMap<string, RemovedSnippet>): KindedFinding[] {
+  return Object.keys(spec.templateSnippets ?? {}).flatMap((name): KindedFinding | [] => {
+    const entry = removed.get(name);
+    if (entry === undefined) return [];
+    const field = fieldPath("spec", "templateSnippets", name);
+    const fix = `move your change to its successor ${entry.to}`;
+    if (!entry.protects) {
+      return { field, message: `the libraries no longer have this snippet, so it replaces nothing; ${fix}` };
+    }
+    const problem = "the libraries no longer have this snippet, so your change to its guard would be lost";
+    return { kind: "structure", field, message: `${problem}; ${fix}, and delete this snippet` };
   });
 }
 
@@ -103,7 +107,7 @@ export function checkOverrides(
   const bundledDefaults = mergeSettings(libraries.filter(hasIsolatedTests));
   const own = [config, ...libraries.filter((library) => !hasIsolatedTests(library))];
   const ownText = own.map(templateText).join("\n");
-  const successors = isMap(defaults["removedSnippets"]) ? defaults["removedSnippets"] : {};
+  const removed = readRemovedSnippets(defaults);
   const toProblems = (member: Member, findings: readonly KindedFinding[]): ConfigProblem[] =>
     findings.map((finding) => ({ kind: "ignored", object: objectName(member), ...finding }));
   return [
@@ -115,11 +119,11 @@ export function checkOverrides(
       const context = { defaults: member === config ? defaults : bundledDefaults, bundledDefaults, ownText };
       return toProblems(member, checkSettings(settingsOf(member), context));
     }),
-    ...own.flatMap((member) => toProblems(member, checkRemovedSnippets(member, successors))),
+    ...own.flatMap((member) => toProblems(member, checkRemovedSnippets(member, removed))),
     ...toProblems(
       config,
       checkSnippets(
-        Object.keys(config.spec.templateSnippets ?? {}).filter((name) => !Object.hasOwn(successors, name)),
+        Object.keys(config.spec.templateSnippets ?? {}).filter((name) => !removed.has(name)),
         [config, ...libraries].map(templateText).join("\n"),
       ),
     ),
