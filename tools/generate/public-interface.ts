@@ -46,8 +46,7 @@ const page = `<!-- Generated from the libraries' public.yaml by \`npm run genera
 # Public snippets and functions
 
 Your templates can replace or import parts of the bundled libraries. The names on this page keep working after an upgrade, as do the [extension points](libraries.md#extension-points)
-and [settings](operator-settings.md). Every other snippet and export that 0.5.0 has also keeps working. The rest
-is [internal](libraries.md#internal-names).
+and [settings](operator-settings.md). Every other snippet and export is [internal](libraries.md#internal-names).
 
 ## Snippets
 

@@ -31,7 +31,7 @@ function updateVersion(version: string): void {
   // A later build with the number of a released version releases nothing.
   if (new Set(readReleased(root).values()).has(version)) return;
   const libraries = readLibraries(root);
-  const count = recordNames(root, version, omitInternal(collectNames(root, libraries), libraries));
+  const count = recordNames(root, version, omitInternal(root, collectNames(root, libraries), libraries));
   if (count === 0) return;
   writeFileSync(join(root, STABLE_FILE), formatStableNames(root, libraries));
   process.stderr.write(`Added ${count} names to ${LIST} and ${STABLE_FILE}\n`);

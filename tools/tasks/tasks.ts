@@ -33,7 +33,7 @@ export const GENERATORS: readonly Task[] = [
   },
   {
     name: "interface",
-    summary: "the reference of the libraries' public names, and the list of stable ones",
+    summary: "the reference of the libraries' public names, and the list of them for the product",
     commands: ["node tools/generate/public-interface.ts"],
   },
   {

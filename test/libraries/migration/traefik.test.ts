@@ -19,7 +19,7 @@ const using = (name, reference = { name }) => routeTo(name, { middlewares: [refe
 test("supported objects stay the same under the suggested values, which also copy the Service", async () => {
   const report = await check(site);
   assert.equal(report.summary.same, 6, formatReport(report));
-  assert.doesNotMatch(report.notes.join(), /not checked|not in the input|--class/);
+  assert.doesNotMatch(report.notes.join(), /not checked|not in the input|--class|is internal/);
   assert.deepEqual(report.helmValues.haproxy.service, { externalTrafficPolicy: "Local" });
   assert.deepEqual(verdictsOf(await check(site, { settings: settingsOf(report.helmValues) })), verdictsOf(report));
 });

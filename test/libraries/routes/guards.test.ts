@@ -308,7 +308,6 @@ trafficSuite(
       version,
       snippets: {
         "map-path-prefix-900": "/unknown/ BACKEND:default_web_80:custom/default/a/0:,,:alow,x!",
-        "uses-route-filters-own": "{# Released configurations declare this. #}",
         "frontend-filters-300-own":
           "http-request set-var(txn.filters) 'str(\"set_response_header,X-Own,a%20b!split,1,1,set_path%2C%2Fnew%21!\")' if { path /own }",
       },

@@ -109,7 +109,9 @@ function check(snippets, templatingSettings = {}, names: string[] = []) {
   const libraries = bundled.libraries.map(({ object }) => object);
   const { assembled, warnings } = assembleAndCheck(bundled.config, libraries);
   const closed = Object.keys(assembled.spec.templatingSettings.extraContext.unenforcedSettings ?? {});
-  return { closed, warnings: warnings.map(({ message }) => message).join("\n") };
+  // snippet-warnings.test.ts covers the warning that most of these copies get for their internal names.
+  const messages = warnings.map(({ message }) => message).filter((message) => !message.includes(" is internal "));
+  return { closed, warnings: messages.join("\n") };
 }
 
 test("the warning names the copy, the settings that it lacks and those that close routes", () => {

@@ -22,9 +22,9 @@ function checkWith(replacements: Record<string, string>, removedSnippets = {}): 
   return checkReleasedNames(root, spec).join("\n");
 }
 
-test("renaming a snippet, export, extension point, setting, annotation or ACL fails the check", () => {
+test("renaming a public snippet or export, an extension point, a setting or an annotation fails the check", () => {
   const problems = checkWith({
-    "route-guard-request-500-checks": "route-guard-request-510-checks",
+    "backend-profile-100-retries": "backend-profile-110-retries",
     AgeRank: "RankByAge",
     "var Quote = func(": "var Quote = func(extra int, ",
     "status-extra-*": "status-rules-*",
@@ -33,24 +33,34 @@ test("renaming a snippet, export, extension point, setting, annotation or ACL fa
     "acl waf_failed ": "acl waf_broken ",
   });
   const gone = [
-    "snippet route-guard-request-500-checks",
+    "snippet backend-profile-100-retries",
     "export util-names AgeRank/1",
     "export util-escape Quote/1",
     "extension-point status-extra-*",
     "setting hardStopAfter",
     "annotation nginx.ingress.kubernetes.io/proxy-body-size",
-    "acl waf_failed",
   ];
   for (const name of gone) assert.ok(problems.includes(`${name} was released in`), name);
   assert.match(problems, /acl waf_broken is new.*haptic_/);
 });
 
-test("a successor excuses only an undocumented snippet, and must exist", () => {
-  const renamed = { "annotation-unused-option": "annotation-idle-option", "util-refuse": "util-reject" };
-  const problems = checkWith(renamed, { ...renamed, older: "nothing" });
-  assert.doesNotMatch(problems, /annotation-unused-option/);
+test("a released name that the manual does not show may go", () => {
+  const renamed = {
+    "annotation-unused-option": "annotation-idle-option",
+    RestrictedSignInStep: "LimitedSignInStep",
+    "resolver-users-*": "resolver-clients-*",
+    "acl waf_failed ": "acl haptic_waf_failed ",
+  };
+  for (const text of Object.keys(renamed)) assert.ok(libraries.includes(text), text);
+  assert.equal(checkWith(renamed), "");
+});
+
+test("a successor does not excuse a public snippet, and must exist", () => {
+  const renamed = { "util-refuse": "util-reject" };
+  const problems = checkWith(renamed, { ...renamed, older: "nothing", guard: { to: "absent", protects: true } });
   assert.match(problems, /snippet util-refuse was released/);
   assert.match(problems, /removedSnippets.older names nothing/);
+  assert.match(problems, /removedSnippets.guard names absent/);
 });
 
 test("renaming a new snippet or export passes the check, unless it is declared public", () => {
@@ -83,7 +93,7 @@ test("the release command records new public names, and the check then fails wit
     writeFileSync(added, JSON.stringify({ templateSnippets, _public: { exports: { added: { Shown: "Shows" } } } }));
     assert.match(run("tools/release/release.ts", "98.7.6", "--version-only").stderr, /Added \d+ names/);
     assert.ok(readFileSync(join(copy, LIST), "utf8").startsWith(readFileSync(join(root, LIST), "utf8")));
-    assert.match(readFileSync(join(copy, STABLE_FILE), "utf8"), /release: "98.7.6",[^}]*added\.Shown/);
+    assert.match(readFileSync(join(copy, STABLE_FILE), "utf8"), /added\.Shown[^]*release: "98.7.6",[^}]*\badded\b/);
 
     rmSync(added);
     edit("docs/reference/cli-flags.md", "--crd-name", "--config-name");

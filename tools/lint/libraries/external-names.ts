@@ -27,8 +27,6 @@ export const EXTERNAL_FIELDS: readonly string[] = [
   // Fields of a route's native form, which rules read through NativeField and NativeACLs.
   ...words("access_edits after_host before_host filter_edits keeps_host keeps_uri offset origin_edits padding"),
   ...words("clears_cors ignores_client request_edits set_uri users"),
-  // For snippets that were written for 0.2.0.
-  ...words("JWT limitScope metadataPath"),
   // files/migrate-convert.yaml reads it.
   "hasSlashRedirect",
   // Keys of Secrets, and NGINX's units of time.

@@ -4,6 +4,12 @@ import { join } from "node:path";
 
 export const LIST = "tools/release/names/released.txt";
 
+/**
+ * Starts a line whose name may go. The release of such a snippet dates users' copies of it, and such an ACL is older
+ * than the reserved prefix.
+ */
+export const INTERNAL = "internal ";
+
 /** The first version of each name. */
 export function readReleased(root: string): Map<string, string> {
   const released = new Map<string, string>();

@@ -1,4 +1,6 @@
-/** The public interface that the libraries declare under the key `_public`. All other new names are internal. */
+/** The public interface that the libraries declare under the key `_public`. All other names are internal. */
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import type { HAProxyTemplateConfigSpec } from "../../../src/engine/config/index.ts";
 
 interface PublicInterface {
@@ -24,8 +26,22 @@ export function listPublicNames(libraries: HAProxyTemplateConfigSpec): string[] 
 
 export const withoutArity = (name: string): string => name.replace(/^(export .*)\/.*/, "$1");
 
-/** The names that a release promises to keep. */
-export function omitInternal(names: ReadonlySet<string>, libraries: HAProxyTemplateConfigSpec): Set<string> {
+/** The names that a release promises to keep. `root` has its manual, which must show an extension point. */
+export function omitInternal(
+  root: string,
+  names: ReadonlySet<string>,
+  libraries: HAProxyTemplateConfigSpec,
+): Set<string> {
   const declared = new Set(listPublicNames(libraries));
-  return new Set(names.values().filter((name) => !/^(snippet|export) /.test(name) || declared.has(withoutArity(name))));
+  const manual = globSync("docs/{concepts,guides,recipes,reference}/*.md", { cwd: root })
+    .map((page) => readFileSync(join(root, page), "utf8"))
+    .join("\n");
+
+  function isPromised(name: string): boolean {
+    const [kind, pattern] = name.split(" ");
+    if (kind === "snippet" || kind === "export") return declared.has(withoutArity(name));
+    if (kind === "extension-point") return manual.includes(`\`${pattern}\``);
+    return kind !== "acl";
+  }
+  return new Set(names.values().filter(isPromised));
 }

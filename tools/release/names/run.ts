@@ -12,7 +12,7 @@ const root = resolve(import.meta.dirname, "../../..");
 const [version, folder] = process.argv.slice(2);
 
 if (version !== undefined && folder !== undefined) {
-  recordNames(root, version, omitInternal(collectNames(folder), readLibraries(folder)));
+  recordNames(root, version, omitInternal(folder, collectNames(folder), readLibraries(folder)));
 } else {
   const problems = checkReleasedNames(root);
   for (const problem of problems) console.error(problem);

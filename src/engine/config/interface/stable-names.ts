@@ -1,10 +1,11 @@
-/** The names of the bundled libraries that later versions keep: those of any release, and those declared public. */
-import { STABLE_NAMES } from "./stable-names.generated.ts";
+/** Which names of the bundled libraries are public, and which release introduced a name. */
+import { NAMES_BY_RELEASE, PUBLIC_NAMES } from "./stable-names.generated.ts";
 
-type StableKind = "snippet" | "export" | "route-setting";
+const hasWord = (words: string | undefined, word: string): boolean => ` ${words} `.includes(` ${word} `);
 
-/** The position of the first release with this name, or -1 for an internal name or an unreleased setting. */
-export const findRelease = (kind: StableKind, name: string): number =>
-  STABLE_NAMES.findIndex((names) => ` ${names[kind]} `.includes(` ${name} `));
+/** The position of the first release that recorded this name, or -1. */
+export const findRelease = (kind: "snippet" | "route-setting", name: string): number =>
+  NAMES_BY_RELEASE.findIndex((names) => hasWord(names[kind], name));
 
-export const isStable = (kind: StableKind, name: string): boolean => findRelease(kind, name) >= 0;
+/** An export is named SNIPPET.NAME. */
+export const isPublic = (kind: "snippet" | "export", name: string): boolean => hasWord(PUBLIC_NAMES[kind], name);

@@ -5,7 +5,7 @@ import { type ConfigTemplate, toTemplateSources } from "../sources.ts";
 import type { HAProxyTemplateLibrary } from "../types.ts";
 import type { Link } from "./outline.ts";
 import { linkKey, SnippetGraph } from "./snippet-graph.ts";
-import { isStable } from "./stable-names.ts";
+import { isPublic } from "./stable-names.ts";
 
 const RISK = "is internal to the bundled libraries, so any release may change or remove it";
 
@@ -22,14 +22,14 @@ export function checkInternalNames(
   function isInternal({ snippet, member }: Link): boolean {
     const original = bundled.get(snippet)?.template;
     if (original === undefined) return false;
-    if (member === undefined) return !isStable("snippet", snippet);
-    return !isStable("export", `${snippet}.${member}`) && graph.outline(original).declarations.has(member);
+    if (member === undefined) return !isPublic("snippet", snippet);
+    return !isPublic("export", `${snippet}.${member}`) && graph.outline(original).declarations.has(member);
   }
 
   function findInternalLinks({ name, text }: ConfigTemplate): Link[] {
     const links = graph.code(name, undefined, text).links.filter(isInternal);
     if (links.length === 0) return [];
-    // Later versions work with copies of a released snippet, so a copy may use whatever its original uses.
+    // The next release works with a copy of a snippet, so a copy may use whatever its original uses.
     // That includes the original's internal helpers, into which the copied code may have moved since.
     const original = graph.code(name, undefined, bundled.get(name)?.template ?? "");
     const helpers = graph.reach(original.links.filter(isInternal), () => true);

@@ -92,7 +92,9 @@ export async function render(
       describeObject({ kind, namespace: metadata.namespace ?? "", name: metadata.name }),
       problem.message,
     ]);
-    return { result, warnings: warnings.map(({ text }) => text), failures: new Map(failures) };
+    // The templates are the check's own, which may use the libraries' internal names.
+    const aboutInput = warnings.filter(({ field }) => field?.endsWith(".template") !== true);
+    return { result, warnings: aboutInput.map(({ text }) => text), failures: new Map(failures) };
   }
   throw new InputError([
     ...(problems.some(({ code }) => code === "HAPTIC_E_TEMPLATE_LIMIT") ? blameLargest(input, subject.kind) : []),

@@ -48,7 +48,7 @@ test("a snippet that no template includes gets a warning, with a hint if its nam
 
 test("user-defined settings, helper snippets and snippets with a documented name prefix get no lint warning", () => {
   const page = readFileSync(new URL("../../../../docs/reference/libraries.md", import.meta.url), "utf8");
-  const prefixes = [...page.match(/(?<=`)[a-z-]+-(?=\*`)/g), "uses-route-filters-"];
+  const prefixes = page.match(/(?<=`)[a-z-]+-(?=\*`)/g);
   const snippets = Object.fromEntries(
     prefixes.map((prefix) => [`${prefix}900-a`, { template: '{{ render "mine" }}' }]),
   );

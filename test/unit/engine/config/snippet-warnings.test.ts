@@ -9,13 +9,17 @@ const specOf = (snippets: Record<string, string>) => ({
   templateSnippets: Object.fromEntries(Object.entries(snippets).map(([name, template]) => [name, { template }])),
 });
 
-/** The warnings for the snippets of a configuration, and for those of a library of the user. */
-function warningsFor(snippets: Record<string, string>, inLibrary: Record<string, string> = {}): string[] {
+/** Checks the snippets of a configuration, and those of a library of the user. */
+function check(snippets: Record<string, string>, inLibrary: Record<string, string> = {}) {
   const spec = { ...specOf(snippets), libraryRefs: [{ name: "own", revision: "1" }] };
   const { config, libraries } = withBundledLibraries(["nginx-ingress"], { ...EMPTY_CONFIG, spec });
   const metadata = { name: "own", namespace: "default" };
   const own = { kind: "HAProxyTemplateLibrary", metadata, spec: { revision: "1", ...specOf(inLibrary) } };
-  const { warnings } = assembleAndCheck(config, [...libraries.map(({ object }) => object), own]);
+  return assembleAndCheck(config, [...libraries.map(({ object }) => object), own]);
+}
+
+function warningsFor(snippets: Record<string, string>, inLibrary: Record<string, string> = {}): string[] {
+  const { warnings } = check(snippets, inLibrary);
   return warnings.map(({ field, templateLine = 0, message }) => `${field}:${templateLine} ${message}`);
 }
 
@@ -29,8 +33,29 @@ function assertOneWarning(snippets: Record<string, string>, expected: RegExp): v
 const SECURE = "acl secure path_beg /secure\n";
 
 test("a replacement of a removed snippet gets one warning with the successor", () => {
-  assertOneWarning({ "route-policy-rule": "x" }, /replaces nothing.*successor route-policy-rule-500-apply/);
+  assertOneWarning({ "annotation-traffic.lua": "x" }, /replaces nothing.*successor route-backends.lua/);
   assertOneWarning({ "annotation-backend-zzz-passthrough": "x" }, /successor passthrough-check-300-backend/);
+});
+
+test("a replacement of a removed snippet that held a guard is an error with the successor", () => {
+  const successors = {
+    "annotation-auth-100-basic": "route-guard-auth-100-basic",
+    "annotation-auth-200-api-key": "route-guard-auth-200-api-key",
+    "annotation-auth-300-jwt": "route-guard-auth-300-jwt",
+    "annotation-policy-580-common-name": "annotation-policy-211-common-name",
+    "annotation-rate-limits": "route-guard-limit-500-rates",
+    "ingress-route-zzz-passthrough": "ingress-finish-500-passthrough",
+    "route-guard-request-900-allow-list": "util-route-authorization",
+    "route-policy-guards": "util-route-policy-guards",
+  };
+  const snippets = Object.fromEntries(Object.keys(successors).map((name) => [name, "x"]));
+  const expected = Object.entries(successors).map(([name, to]) => [`spec.templateSnippets.${name}`, to]);
+  for (const { problems } of [check(snippets), check({}, snippets)]) {
+    assert.deepEqual(
+      problems.map(({ field, message }) => [field, /would be lost; .* successor (\S+),/.exec(message)?.[1]]),
+      expected,
+    );
+  }
 });
 
 /** The same with a bundled library that has gained these snippets since the last release. */
@@ -55,11 +80,18 @@ test("replacing, rendering or importing an internal name gets one warning with i
   assert.deepEqual(inHook(`{% import "util-names" %}{{ IsIP("") }}{{ Later() }}`), ["1 Later from util-names"]);
 });
 
-test("a released name gets no such warning, nor does a copy that uses what its original uses", () => {
-  const released = `{% import "util-annotations" for Once %}{{ Once }}{{ render "annotation-leftover" }}`;
+test("a released name that is not public is internal too", () => {
+  const hook = `{% import "util-annotations" for Once %}{{ Once }}`;
+  assert.deepEqual(warningsWithNewSnippets({ "global-top-500-own": hook, "annotation-leftover": "x" }).toSorted(), [
+    "0 this replaces annotation-leftover, which",
+    "1 Once from util-annotations",
+  ]);
+});
+
+test("a public name gets no such warning, nor does a copy that uses what its original uses", () => {
+  const hook = `{% import "util-names" for IsIP %}{{ IsIP("") }}{{ render "hop-defaults" }}`;
   const copy = `{% import "util-new" for Fresh %}{{ Fresh() }} mine`;
-  const snippets = { "global-top-500-own": released, "annotation-leftover": "x", "access-log-target": copy };
-  assert.deepEqual(warningsWithNewSnippets(snippets), []);
+  assert.deepEqual(warningsWithNewSnippets({ "global-top-500-own": hook, "access-log-target": copy }), []);
 });
 
 test("an ACL with a bundled name gets one warning that names both snippets", () =>
@@ -102,7 +134,9 @@ test("an ACL in another section, in a comment or from a replaced original gets n
     "frontend-filters-250-own": `# ${SECURE}acl native_app src ::1\nacl draining src ::1\nacl listed src ::1\n`,
     "frontend-filters-100-https-redirect": SECURE,
   };
-  assert.deepEqual(warningsFor(snippets), []);
+  const [warning, ...others] = warningsFor(snippets);
+  assert.match(warning, /this replaces frontend-filters-100-https-redirect, which is internal/);
+  assert.deepEqual(others, []);
 });
 
 test.run();

@@ -143,13 +143,7 @@ templateSnippets:
       {% import "util-reason" for Reason %}
       {% if share := toint(extraContext.budgets.backendShare); share < 100 %}
       {% exceeded := sprintf("{ be_conn gt %d }", toint(extraContext.maxconn) * share / 100) %}
-      {# A released copy of that snippet takes a rule with any further condition for the operator's guard. #}
-      {% if replacedSnippets contains "util-backend-guards" %}
-      http-request set-var(txn.reason) str(backend_share) if {{ exceeded }}
-      http-request deny deny_status 503 if {{ exceeded }}
-      {% else %}
       http-request deny deny_status 503 if {{ exceeded }} {{ Reason("backend_share") }}
-      {% end %}
       {% end %}
 
   tcp-backend-profile-200-share:

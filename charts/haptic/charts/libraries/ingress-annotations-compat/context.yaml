@@ -147,14 +147,7 @@ templateSnippets:
       {%- import "util-annotations" for Unresolved -%}
       {%- import "util-route-filters" for IsHeaderValue, IsModifiableHeader -%}
       {%- import "util-readable" for CurrentObject, ReadProblem -%}
-      {%- import "util-route-credentials" for CredentialList -%}
-      {%- import "util-route-owner" for OwnerID -%}
       {%%
-        // The first argument of PasswordList and APIKeyList, for the Secret that a setting names.
-        var CredentialsOf = func(a map[string]any, setting string, rank string) CredentialList {
-          return CredentialList{Source: "Secret " + a.settings[setting], Owner: OwnerID(a.kind, a.object), Rank: rank}
-        }
-
         var readData = func(kind string, reference any) any {
           return shared.Call("route-data-020-object-data", map[string]any{"kind": kind, "reference": reference})
         }

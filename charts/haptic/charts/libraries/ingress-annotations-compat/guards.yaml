@@ -24,18 +24,7 @@ templateSnippets:
 
         var RequestGuards = func(guard Guard) string {
           s := guard.Settings
-          steps := join_tokens(render_glob "route-guard-request-*" inherit_context, StepsPattern, StepsAdvice)
-          if not s["allowlist-source-range"] or replacedSnippets not contains "route-guard-request-900-allow-list" {
-            return steps
-          }
-          // The replacement's steps move to Authorize, where they take the place of the route's allow list.
-          own := join_tokens(render "route-guard-request-900-allow-list" inherit_context, StepsPattern, StepsAdvice)
-          start := lastIndex("!" + steps, "!" + own)
-          if start < 0 {
-            return steps
-          }
-          guard.Context["allowListSteps"] = own
-          return steps[:start] + steps[start + len(own):]
+          return join_tokens(render_glob "route-guard-request-*" inherit_context, StepsPattern, StepsAdvice)
         }
 
         var LimitGuards = func(guard Guard) string {
@@ -45,6 +34,7 @@ templateSnippets:
 
         var AuthenticationChecks = func(guard Guard) string {
           s := guard.Settings
+          // For annotation-auth-000-guards.
           if replacedSnippets {
             guard.Context["hasAuthenticationChecks"] = true
           }
@@ -80,9 +70,7 @@ templateSnippets:
       {%%
         // Combines the checks with the allow list. The steps are contiguous, so no hook's check joins them.
         var Authorize = func(context map[string]any, s map[string]any, checks string) string {
-          if s["allowlist-source-range"] and context contains "allowListSteps" {
-            checks = tostring(context.allowListSteps) + checks
-          } else if s["allowlist-source-range"] {
+          if s["allowlist-source-range"] {
             checks = AllowStep(Networks(context, "allowlist-source-range")) + checks
           }
           if checks == "" {

@@ -13,11 +13,7 @@ templatingSettings:
 templateSnippets:
   util-nginx-scope:
     template: |
-      {%- import "util-annotation-class" for ClassName -%}
       {%%
-        // The name in 0.3.0.
-        var NginxClass = ClassName
-
         const NginxPrefix = "nginx.ingress.kubernetes.io/"
 
         // The key with the standard prefix, or "" if the settings turn the annotation off. Other keys are unchanged.

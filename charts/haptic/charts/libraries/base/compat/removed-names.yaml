@@ -1,17 +1,17 @@
-# Undocumented snippets and functions of earlier releases, with their successors.
+# Snippets and functions of earlier releases, with their successors.
 # docs/reference/configuration.md has the format.
 templatingSettings:
   extraContext:
     removedSnippets:
-      annotation-access.lua: route-access.lua
+      annotation-access.lua: {to: route-access.lua, protects: true}
       annotation-backend-zzz-passthrough: passthrough-check-300-backend
-      annotation-credentials.lua: route-passwords.lua
+      annotation-credentials.lua: {to: route-passwords.lua, protects: true}
       annotation-hosts-300-nginx-server-snippet: ingress-host-610-nginx-server-snippet
       annotation-policy-005-nginx-regex: annotation-path-100-nginx
       annotation-policy-010-path-type: annotation-path-500-path-type
       annotation-policy-155-nginx-snippet: annotation-policy-215-nginx-snippets
-      annotation-policy.lua: route-policy.lua
-      annotation-subrequests.lua: route-subrequests.lua
+      annotation-policy.lua: {to: route-policy.lua, protects: true}
+      annotation-subrequests.lua: {to: route-subrequests.lua, protects: true}
       annotation-traffic.lua: route-backends.lua
       annotation-variables.lua: route-variables.lua
       backends-200-annotations: backends-200-routes
@@ -31,19 +31,21 @@ templatingSettings:
       global-settings-600-annotations: global-settings-600-routes
       log-fields-500-annotations: log-fields-500-routes
       map-hostaliasregex-500-annotations: annotation-hosts-100-aliases
-      route-filters.lua: route-core.lua
-      route-policy-guards: util-route-policy-guards
-      route-policy-rule: route-policy-rule-500-apply
+      route-filters.lua: {to: route-core.lua, protects: true}
+      route-policy-guards: {to: util-route-policy-guards, protects: true}
+      route-policy-rule: {to: route-policy-rule-500-apply, protects: true}
       uses-route-filters-annotations: global-settings-400-route-filters
       uses-route-filters-gateway: global-settings-400-route-filters
-      util-annotation-networks: util-address-lists
+      util-annotation-networks: {to: util-address-lists, protects: true}
 
     replacedFunctions:
+      AwaitsRoutePolicies: use ConfirmRoutePolicies from util-gateway-waits
       ClassProblem: use GatewayProblem from util-gateway-acceptance
       ExistingService: use GatewayServices from util-gateway-service-names
       KeySetting: use KeySettings from util-jwt-keys
       MarkOverlaps: use Overlaps from util-gateway-served
       MaxChainLength: the snippet route-encode-steps handles long chains
+      NginxClass: use ClassName from util-annotation-class
       NumberMatches: the snippet features-501-gateway-http-lists orders the matches
       OwnSettings: read the setting's entry in extraContext.annotationSettings
       PublishClaim: use PublishListenerEntries from util-gateway-sockets
@@ -52,6 +54,8 @@ templatingSettings:
       RequestedAddresses: use GatewayServices from util-gateway-service-names
       SchemeRules: use SchemeRule from util-backend-protocols
       ServiceObjects: use ServiceObject and EndpointSlices from util-gateway-services
+      SignInStep: use RestrictedSignInStep from util-route-sign-in
       StepTable: render the snippet route-step-table
       StepTraits: use StepDefinition from util-route-filters
       TranslateSnippet: use ParseSnippet and CompileSnippet from util-nginx-snippet
+      VerificationKeys: use the function jwt_keys

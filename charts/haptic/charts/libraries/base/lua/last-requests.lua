@@ -45,8 +45,6 @@ end)
 
 local function leads_to_known_pods(txn, name)
   local has_answer, response = pcall(R.internal_check, "/pods", "x-backend: " .. name .. "\r\n")
-  -- The frontend is that of release 0.4.0, in a user's copy or after a rollback, and behaves as it did there.
-  if has_answer and response.status == 403 then return true end
   local theirs = has_answer and (response.fields["x-pods"] or ""):match("^%[(.*)%]$")
   if not theirs or theirs == "missing" then return false end
   local ours = list_pods(txn, name)

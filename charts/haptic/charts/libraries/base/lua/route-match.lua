@@ -5,8 +5,7 @@ local hosts = Map.new(R.maps.hosts, Map._str)
 local exact, prefixes = Map.new(R.maps.exact, Map._str), Map.new(R.maps.prefixes, Map._beg)
 local custom_expressions = Map.new(R.maps.expressions, Map._reg)
 local custom_exact = R.maps.prefix_exact and Map.new(R.maps.prefix_exact, Map._str)
--- A user's copy of an earlier route-candidates.lua lacks this function.
-local look_up = R.look_up or function(_, map, key) return map:lookup(key) end
+local look_up = assert(R.look_up, "your copy of route-candidates.lua is outdated; copy it again")
 
 local function start_length(candidate) return #candidate.named.if_path.start:gsub("/$", "") end
 

@@ -8,15 +8,7 @@ templateSnippets:
     template: |
       {%- import "util-route-filters" for Filter -%}
       {%- import "util-route-owner" for RequestLists -%}
-      {%- import tokens "util-route-token-keys" -%}
       {%%
-        // Templates for 0.2.0 import these three from here.
-        type JWT = tokens.JWT
-        var JWTStep = tokens.JWTStep
-        var VerificationKeys = func(pem string, algorithm string) []map[string]string {
-          return jwt_keys(pem, algorithm)
-        }
-
         // Credentials from one source, and the object that uses them.
         type CredentialList struct {
           // Names the source, such as "Secret NAMESPACE/NAME", with anything else that decides its content.

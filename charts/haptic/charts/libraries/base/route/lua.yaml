@@ -98,8 +98,6 @@ templateSnippets:
       {%- import "util-internal-socket" for InternalSocket -%}
       {%- import "util-lua" for LoadLua -%}
       {%%-
-        // The steps are always loaded. A snippet with such a name has no effect, and is not reported as unused.
-        _ = render_glob "uses-route-filters-*"
         sockets := []string{InternalSocket("subrequest"), InternalSocket("check"), InternalSocket("mirror")}
         show LoadLua("route-settings.lua", render "route-settings.lua", sockets...)
         script := func(name string, text string) string {

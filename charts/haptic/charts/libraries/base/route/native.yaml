@@ -71,8 +71,7 @@ templateSnippets:
                 checks++
               }
             case definition.label == "headers" or definition.label == "CORS":
-              // A user's copy of util-native-headers from 0.4.0 reads a second value even for a removal.
-              isAdded = AddHeaderEdit(edits, step.Name, append(step.Values | map(value => DecodeField(value)), ""))
+              isAdded = AddHeaderEdit(edits, step.Name, step.Values | map(value => DecodeField(value)))
             case phase == "access":
             case definition.splitsTraffic:
               // A canary must see its header as the steps before it have left it.

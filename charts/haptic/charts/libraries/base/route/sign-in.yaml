@@ -105,10 +105,6 @@ templateSnippets:
           }
           return Filter("sign_in", fields...)
         }
-
-        var SignInStep = func(client OIDCClient, groups []string) string {
-          return RestrictedSignInStep(client, AllowedUsers{Groups: groups})
-        }
       %%}
 
   # Tells sign-out which clients a host's routes use.

@@ -105,10 +105,6 @@ templateSnippets:
         // Encodes one step from its fields in the catalog's order. A chain is the concatenation of its steps.
         // The neighboring files have typed constructors for the steps with several fields.
         var Filter = func(name string, fields ...any) string {
-          if name == "filter" {
-            // Snippets may still wrap a step this way.
-            name, fields = tostring(fields[0]), fields[1:]
-          }
           definition := tostring(StepDefinition(name).fields)
           declared := split(definition, " ") | filter(field => field != "")
           if len(fields) > len(declared) and not hasSuffix(definition, ":rest") {

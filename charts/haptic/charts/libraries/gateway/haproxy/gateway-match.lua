@@ -5,8 +5,7 @@ local R = Routes
 local hosts_file, wildcards_file, paths_file = ...
 local hosts, wildcards = Map.new(hosts_file, Map._str), Map.new(wildcards_file, Map._str)
 local paths = Map.new(paths_file, Map._str)
--- A user's copy of an earlier route-candidates.lua lacks this function.
-local look_up = R.look_up or function(_, map, key) return map:lookup(key) end
+local look_up = R.look_up
 
 local MAX_HOSTNAME, MAX_PREFIX = 253, 1025
 

@@ -249,12 +249,6 @@ templateSnippets:
       {%- import "util-gateway-records" -%}
       {%- import "util-gateway-waits" -%}
       {%%
-        // Whether the route, the rule or the attachment is newer than the known HAProxyRoutePolicies.
-        var AwaitsRoutePolicies = func(attachment Attachment, rule RouteRule) bool {
-          causes := append(AttachmentCauses(attachment), RuleCauses(attachment, rule)...)
-          return ConfirmRoutePolicies(attachment, causes) != "confirmed"
-        }
-
         // Whether the Service, or the route's reference to it, is newer than the known BackendTLSPolicies.
         var AwaitsTLSPolicies = func(attachment Attachment, target Reference, port any) bool {
           return ConfirmTLSPolicies(attachment, target, BackendCauses(attachment, target, port)) != "confirmed"

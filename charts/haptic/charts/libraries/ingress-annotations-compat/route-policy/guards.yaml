@@ -29,7 +29,7 @@ templateSnippets:
         }
 
         var hasOtherGuards = func() bool {
-          if glob_match(replacedSnippets, "route-guard-*") or replacedSnippets contains "annotation-rate-limits" {
+          if glob_match(replacedSnippets, "route-guard-*") {
             return true
           }
           bundled := toStringSlice(extraContext.bundledGuards)

@@ -1,13 +1,8 @@
 -- Gives annotations the variables of the snippets, in the forms that snippets/variables.yaml writes.
 
 local R = Routes
-local N, kinds = R.nginx, R.variable_kinds or {}
-
--- With a user's copy of route-variables.lua from 0.5.0, they would be empty.
-if not R.variable_kinds then
-  local expand = R.expand
-  function R.expand(context, text) return text:find("%${snippet") and R.fail("step_failed") or expand(context, text) end
-end
+local N = R.nginx
+local kinds = assert(R.variable_kinds, "your copy of route-variables.lua is outdated; copy it again")
 
 function kinds.snippet(context, name)
   local state = context.txn:get_priv()

@@ -1,6 +1,6 @@
-# Keeps users' copies of the snippets of 0.4.0 working.
 templateSnippets:
-  # A user's copy of util-shared-ownership from 0.4.0 reads the hand-overs from this cell.
+  # A user's copy of util-shared-ownership from 0.4.0 reads the hand-overs from this cell. It still compiles, and
+  # without them a later fault would return a host to Ingresses of which the guarded one may be deleted already.
   # Inherits: attachments
   gateway-published-520-shared-hand-overs:
     template: |
@@ -12,9 +12,3 @@ templateSnippets:
           }
         }
       -%%}
-
-  # A user's copy from 0.4.0 compiles only as an incremental snippet. The hook above does its job.
-  routes-512-shared-hand-overs:
-    requires: [gatewayClasses, gateways, referenceGrants]
-    incremental: {bindingsTemplate: "{}", group: routes, effects: [publishValue]}
-    template: "{#- It runs for no object. -#}"

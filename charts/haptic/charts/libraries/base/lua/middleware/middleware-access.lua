@@ -2,16 +2,7 @@
 
 local R = Routes
 local address_lists = Map.new(R.maps.addresses, Map._beg)
-local kinds = R.variable_kinds or {}
-
--- With a user's copy of route-variables.lua from 0.5.0, the variables below would be empty and limits would be shared.
-if not R.variable_kinds then
-  local expand = R.expand
-  function R.expand(context, text)
-    if text:find("$route_id", 1, true) then R.fail("step_failed") end
-    return expand(context, text)
-  end
-end
+local kinds = assert(R.variable_kinds, "your copy of route-variables.lua is outdated; copy it again")
 
 -- $route_id gives each rule of an object its own rate limit.
 function kinds.route(context, key) return key == "id" and context.txn:get_var("txn.route_id") end

@@ -107,7 +107,7 @@ templateSnippets:
       {%- import "util-annotations" for Once -%}
       {%- import "util-route-credentials" for APIKey, APIKeyStep -%}
       {%%-
-        if not s["api-key-secret"] or replacedSnippets contains "annotation-auth-200-api-key" {
+        if not s["api-key-secret"] {
           return
         }
         a := guard.Context

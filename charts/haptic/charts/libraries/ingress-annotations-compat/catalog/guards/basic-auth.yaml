@@ -105,7 +105,7 @@ templateSnippets:
       {%- import "util-route-credentials" for BasicAuthStep, CredentialList, RequestUserlist -%}
       {%- import "util-route-owner" for OwnerID -%}
       {%%-
-        if not s["auth-secret"] or replacedSnippets contains "annotation-auth-100-basic" {
+        if not s["auth-secret"] {
           return
         }
         a := guard.Context

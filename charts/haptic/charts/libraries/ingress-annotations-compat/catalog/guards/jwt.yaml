@@ -230,9 +230,8 @@ templateSnippets:
   # Inherits: guard, s
   route-guard-auth-300-jwt:
     template: |
-      {%- import "util-former-names" for LeavesJWTToReplacement -%}
       {%%-
-        if (s["jwt-secret"] or s["jwt-jwks-url"] or s["jwt-providers"]) and not LeavesJWTToReplacement(s) {
+        if s["jwt-secret"] or s["jwt-jwks-url"] or s["jwt-providers"] {
           show render "route-jwt-check" inherit_context
         }
       -%%}

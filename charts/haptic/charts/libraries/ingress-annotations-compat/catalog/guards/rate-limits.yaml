@@ -108,9 +108,6 @@ templateSnippets:
       {%- import "util-annotations" for Invalid, Networks -%}
       {%- import "util-route-limits" for Limit, LimitStep -%}
       {%%-
-        if replacedSnippets contains "annotation-rate-limits" {
-          return
-        }
         a, key := guard.Context, tostring(s["rate-limit-key"])
         if key == "consumer" and (not guard.HasConsumer or s["rate-limit-connections"]) {
           problem := "consumer needs basic authentication, API keys or JWT, and cannot limit concurrent requests"

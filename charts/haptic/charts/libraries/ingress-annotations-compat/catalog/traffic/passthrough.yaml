@@ -90,9 +90,7 @@ templateSnippets:
           return
         }
         isWithheld := (route.skip or route.backend != route.serviceBackend) and not options.annotations.closed
-        // A replacement decides which hosts pass through. They are checked again, because later hooks may add guards.
-        isChosen := replacedSnippets not contains "ingress-route-zzz-passthrough" or options.checkedHost == route.host
-        if (route.passthrough or options.passesThrough) and isChosen or isWithheld {
+        if route.passthrough or options.passesThrough or isWithheld {
           _ = render "annotation-passthrough-host" inherit_context
         }
       -%%}
@@ -165,7 +163,6 @@ templateSnippets:
       {%%-
         var a map[string]any = options.annotations
         inherited := merge(options, map[string]any{"passthrough": true})
-        options["checkedHost"] = route.host
         if not route.closed {
           if lost := strip(render_glob "passthrough-check-*" inherit_context); lost != "" {
             problem := split(lost, "\n")[0] + " cannot be enforced on encrypted traffic. " +
