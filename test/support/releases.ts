@@ -12,9 +12,4 @@ export const RELEASES = {
 
 export type Version = keyof typeof RELEASES;
 
-const versions = Object.keys(RELEASES) as Version[];
-
-export const LAST_RELEASE: Version = versions[0]!;
-
-/** The releases whose configurations need no edit for an upgrade, oldest first. */
-export const COMPATIBLE_RELEASES: readonly Version[] = versions.slice(0, versions.indexOf("0.4.0") + 1).toReversed();
+export const LAST_RELEASE = Object.keys(RELEASES)[0] as Version;

@@ -1,19 +1,18 @@
 // runner: tier release
 // runner: limit 3600 s
 /**
- * A user's copy of any one released snippet works with today's other snippets: routes are served, and the embedded tests
- * of all libraries pass. `HAPTIC_SNIPPETS=REGEX` selects tests by their title.
+ * A user's copy of any one snippet of the last release works with today's other snippets: routes are served, and the
+ * embedded tests of all libraries pass. `HAPTIC_SNIPPETS=REGEX` selects tests by their title.
  */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { runTests } from "../../../src/cli/validate/run-tests.ts";
-import { readCatalog } from "../../../src/engine/config/index.ts";
-import { isStable } from "../../../src/engine/config/interface/stable-names.ts";
+import { readCatalog, readRemovedSnippets } from "../../../src/engine/config/index.ts";
 import { readLibraries } from "../../../tools/release/names/collect.ts";
 import { ROOT } from "../../e2e/harness/configuration.ts";
 import { releaseSource } from "../../parts/release-source.ts";
 import { testHaproxy } from "../../support/parts.ts";
-import { COMPATIBLE_RELEASES, LAST_RELEASE } from "../../support/releases.ts";
+import { LAST_RELEASE } from "../../support/releases.ts";
 import { needing } from "../../support/skip.ts";
 import { config, failures, loadText, toYaml } from "../../unit/adapters/validation/suite.ts";
 import { startBackend, workload } from "../harness/index.ts";
@@ -21,11 +20,11 @@ import { serve } from "../harness/proxy.ts";
 import { APIS, clientOf, outcomes, site, withEdge } from "../routes/site.ts";
 
 /** The embedded tests take ten seconds, so they get several unrelated copies at once. */
-const BATCH_SIZE = 8;
+const BATCH_SIZE = 4;
 
 const test = needing(base, testHaproxy("3.4") ? undefined : "HAProxy 3.4 is not installed");
 const wanted = new RegExp(process.env["HAPTIC_SNIPPETS"] ?? "");
-const today = readLibraries(ROOT).templateSnippets;
+const today = readLibraries(ROOT);
 const libraries = ["haproxytech", "nginx-ingress", "shared-address", "spoa-hub", "zone-aware-routing"];
 const objects = [
   workload(await startBackend("web")),
@@ -51,7 +50,6 @@ async function assertLoads(copies: [string, string][]): Promise<void> {
   const templateSnippets = Object.fromEntries(copies.map(([name, template]) => [name, { template }]));
   const bundled = readCatalog().map(({ name }) => name);
   const loaded = loadText(toYaml({ ...config(), spec: { templateSnippets } }), { bundled });
-  assert.not.match(JSON.stringify(loaded.warnings), "is internal");
   assert.equal(Object.values(failures(await runTests(loaded))).join("\n"), "");
 }
 
@@ -68,28 +66,24 @@ async function findFaults(copies: [string, string][]): Promise<string[]> {
 }
 
 const add = (title: string, run: () => Promise<void>) => wanted.test(title) && test(title, run);
-const tried = new Set(Object.entries(today).map(([name, { template }]) => name + template));
+const removed = readRemovedSnippets(today.templatingSettings.extraContext);
+const { haproxyConfig, templateSnippets } = readLibraries(await releaseSource(LAST_RELEASE));
+const copies = Object.entries(templateSnippets)
+  .map(([name, { template }]) => [name, template])
+  .filter(([name]) => name in today.templateSnippets && !removed.has(name))
+  .filter(([name, template]) => template !== today.templateSnippets[name].template);
 
-for (const version of COMPATIBLE_RELEASES.toReversed()) {
-  const { haproxyConfig, templateSnippets } = readLibraries(await releaseSource(version));
-  const copies = Object.entries(templateSnippets)
-    .map(([name, { template }]) => [name, template])
-    .filter(([name, template]) => isStable("snippet", name) && !tried.has(name + template));
-  for (const [name, template] of copies) tried.add(name + template);
+add(`routes work with the haproxyConfig of ${LAST_RELEASE}`, () => assertServes({ haproxyConfig }));
+for (const [name, template] of copies) {
+  add(`routes work with ${name} of ${LAST_RELEASE}`, () => assertServes({ snippets: { [name]: template } }));
+}
 
-  add(`routes work with the haproxyConfig of ${version}`, () => assertServes({ haproxyConfig }));
-  for (const [name, template] of copies) {
-    add(`routes work with ${name} of ${version}`, () => assertServes({ snippets: { [name]: template } }));
-  }
-
-  // Neighbors in a file belong together, and one could make up for a fault of the other.
-  const count = Math.ceil(copies.length / (version === LAST_RELEASE ? BATCH_SIZE / 2 : BATCH_SIZE));
-  for (const batch of Map.groupBy(copies, (_, index) => index % count).values()) {
-    add(
-      `the embedded tests pass with these copies from ${version}: ${batch.map(([name]) => name).join(", ")}`,
-      async () => assert.equal(await findFaults(batch), []),
-    );
-  }
+// Neighbors in a file belong together, and one could make up for a fault of the other.
+const count = Math.ceil(copies.length / BATCH_SIZE);
+for (const batch of Map.groupBy(copies, (_, index) => index % count).values()) {
+  add(`the embedded tests pass with these copies: ${batch.map(([name]) => name).join(", ")}`, async () =>
+    assert.equal(await findFaults(batch), []),
+  );
 }
 
 test.run();

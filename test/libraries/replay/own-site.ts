@@ -8,14 +8,14 @@ import { bearer, immutable, issuer } from "../policies/fixtures.ts";
 import { annotated, APIS, basic, BCRYPT, defaultCertificate, edge, site } from "../routes/site.ts";
 import { mask, type Recording } from "./compare.ts";
 
-/** Each file's path today, and its path up to 0.6.0. */
-export const PRODUCT_FILES = {
-  "test/unit/adapters/validation/suite.ts": "test/unit/validation/suite.ts",
-  "src/cli/validate/run-tests.ts": "src/cli/validate/run-tests.ts",
-  "src/toolkit/authoring/rendering.ts": "src/authoring/rendering.ts",
-  "src/engine/templating/index.ts": "src/templating/index.ts",
-  "src/engine/plan/index.ts": "src/plan/index.ts",
-};
+/** The modules that a test takes from today's code and from the release's. */
+export const PRODUCT_FILES = [
+  "test/unit/adapters/validation/suite.ts",
+  "src/cli/validate/run-tests.ts",
+  "src/toolkit/authoring/rendering.ts",
+  "src/engine/templating/index.ts",
+  "src/engine/plan/index.ts",
+];
 
 const own = (name, annotations) => site(name).map((route) => annotated(route, annotations));
 const controllerName = "haproxy-haptic.org/controller";
