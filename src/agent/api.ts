@@ -22,7 +22,7 @@ export const LIMITS = {
   pathBytes: 255,
   opsPerBatch: 1000,
   opBatches: 8,
-  /** Replaces `opBatches` with the feature `many_batches`, except for `in_place_ops`. */
+  /** The batches of `ops` and `op_batches` together. `opBatches` limits `in_place_ops`. */
   manyOpBatches: 40,
   commandLineBytes: 12 * 1024,
   payloadBytes: 12 * 1024,
@@ -30,9 +30,6 @@ export const LIMITS = {
   reloadMs: 60_000,
   mapDelRepeat: 64,
 } as const;
-
-/** Limits of one request to an agent without the feature `large_sets`. */
-export const SMALL_SET_LIMITS = { applyBodyBytes: 64 * 1024 * 1024, files: 4096 } as const;
 
 /**
  * Orders applies, so that an agent can reject a former leader's requests. The epoch increases with each change of
@@ -132,7 +129,7 @@ export interface Manifest {
   ops: Op[];
   /** The in-place operations: those that also run while a reload is pending, because they do not depend on it. */
   in_place_ops: Op[];
-  /** Up to seven more batches, run in order after `ops`. Requires the feature `runtime_batches`. */
+  /** More batches, run in order after `ops`. */
   op_batches?: Op[][];
   /**
    * Opaque digests of the backends and servers (`backend/server`) that the operations add or delete. A deleted one that
@@ -188,8 +185,6 @@ export interface ApplyResult {
   error?: { stage: string; message: string };
   /** Why a reload was needed although no operation was rejected, such as a lost connection or a failed file write. */
   failure?: string;
-  /** Only from older agents, which reload when too many servers or backends are draining. */
-  limit?: string;
   /** The set needs a reload because it redefines this backend or server while the old one still has streams. */
   name_in_use?: string;
   /** Set if the reload that this apply waits for was already pending: the agent's reason for it. */
@@ -227,8 +222,8 @@ export interface OwnReload {
 export interface RuntimeInventory {
   generation: number;
   maps: string[];
-  /** Pattern files of ACLs that are not also maps. Absent from agents without `acl_add`. */
-  acls?: string[];
+  /** Pattern files of ACLs that are not also maps. */
+  acls: string[];
   certs: string[];
   ca_files: string[];
   crl_files: string[];
@@ -297,7 +292,7 @@ export interface Outcome {
   client_errors?: number;
   /** 5xx responses: HAProxy's for lack of a connection or of a usable response, and those of servers and rules. */
   errors?: { connection: number; response: number; other: number };
-  /** Absent for TCP, and before 0.6.0. */
+  /** Absent for TCP. */
   http?: {
     /** The 3xx responses among `successes`. */
     redirects: number;
@@ -340,7 +335,7 @@ export interface OutcomeReport {
   /** False if the configuration does not note `endings`. */
   has_endings: boolean;
   /** True if the agent and the configuration count by route. */
-  has_routes?: boolean;
+  has_routes: boolean;
   readings: readonly { age_ms: number; backends: readonly Outcome[]; routes?: readonly RouteOutcome[] }[];
 }
 

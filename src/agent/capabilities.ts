@@ -51,7 +51,7 @@ export function agentOpsForVersion(version: string): readonly OpKind[] {
 }
 
 /**
- * Optional API features:
+ * The API features. Controllers up to 0.7.0 test for each of them, and later ones only for the last.
  * - `file_patch`: a file can be sent as edits to its previous version.
  * - `worker_fence`: operations run only if the worker's runtime state is the expected one.
  * - `runtime_batches`: a request can have more than one batch of operations.

@@ -8,6 +8,7 @@ import { CONFIG_KIND, loadFiles } from "../engine/config/index.ts";
 import { agentReload, diffOptionsOf, MAX_OPS } from "../controller/index.ts";
 import { UsageError } from "../common/errors.ts";
 import {
+  agentVersion,
   diffInPlace,
   diffPlans,
   workerView,
@@ -225,11 +226,10 @@ function versionsOf(flags: Flags, before: Side | PodSide): readonly string[] {
 function diffOf(before: Side | PodSide, now: RenderPlan, old: RenderPlan | undefined, haproxy: string): PlanDiff {
   const options = optionsOf(before, haproxy, old ?? now);
   let diff = diffPlans(now, old, options);
-  if (
-    diff.verdict === "reload" &&
-    old?.schemaVersion === now.schemaVersion &&
-    options.features?.has("in_place_files") !== false
-  ) {
+  if ("state" in before && before.state.skew !== undefined && diff.verdict !== "noop") {
+    return { ...diff, verdict: "reload", reloads: [agentVersion(before.state.skew)], ops: [], inPlaceOps: [] };
+  }
+  if (diff.verdict === "reload" && old?.schemaVersion === now.schemaVersion) {
     diff = { ...diff, inPlaceOps: diffInPlace(now, workerView(old), options).ops };
   }
   if (!("state" in before) || diff.verdict === "noop" || before.state.workerOps === before.state.applied) return diff;

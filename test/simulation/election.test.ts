@@ -115,7 +115,7 @@ test("a controller failover causes no HAProxy reload, even if the old leader die
   replicas.world.setObject("a", 2);
   await replicas.advance(200);
   assert.is(replicas.agent().applied, replicas.world.wanted().id);
-  assert.is.not(replicas.agent().blobOf, replicas.agent().applied, "the pod cannot say");
+  assert.is(replicas.agent().snapshot, undefined, "the pod has the plan only as a delta");
   leader.kill();
   replicas.world.setObject("a", 3);
   await replicas.advance(40_000);

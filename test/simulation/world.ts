@@ -5,7 +5,8 @@
 import { Subject } from "rxjs";
 import { Observable } from "rxjs";
 import { SimulatedClock } from "xstate";
-import type { AgentState, ApplyResult, Manifest } from "../../src/agent/api.ts";
+import type { AgentState, ApplyResult, Manifest, WorkerRecord } from "../../src/agent/api.ts";
+import { FEATURES } from "../../src/agent/capabilities.ts";
 import { createController } from "../../src/controller/index.ts";
 import type { AgentPort, ApplyAnswer, ControllerCore, ControllerPorts } from "../../src/controller/index.ts";
 import { KubeError } from "../../src/common/errors.ts";
@@ -263,7 +264,7 @@ export class FakeApi implements KubeClient {
 }
 
 /**
- * A fake agent. It checks leader epochs and tracks plan IDs like the real one, but stores only the digests of files.
+ * A fake agent. It checks leader epochs and records plans like the real one, but stores only the digests of files.
  */
 export class FakeAgent {
   applied = "";
@@ -271,8 +272,9 @@ export class FakeAgent {
   lastGood = "";
   maxEpoch = 0;
   token = { leader_epoch: 0, render_seq: 0 };
-  blob: Buffer | undefined;
-  blobOf = "";
+  /** For each plan, a snapshot and the deltas that lead from it to that plan. */
+  readonly plans = new Map<string, Buffer[]>();
+  #workerRecord: WorkerRecord | undefined;
   files: Record<string, { digest: string; size: number }> = {};
   /** Applies that changed or reloaded something. */
   changes = 0;
@@ -291,14 +293,14 @@ export class FakeAgent {
 
   port(): AgentPort {
     return {
-      state: async ({ plan }) => {
+      state: async ({ plan, worker = false }) => {
         this.#answer();
-        return this.#state(plan);
+        return this.#state(plan, worker);
       },
-      apply: async (manifest) => {
+      apply: async (manifest, _parts, _signal, blob) => {
         this.#answer();
         this.posts += 1;
-        const answer = this.#apply(manifest);
+        const answer = this.#apply(manifest, blob);
         if (this.loseAnswer) {
           this.loseAnswer = false;
           throw new Error("connection reset");
@@ -307,14 +309,17 @@ export class FakeAgent {
       },
       takeRefreshRequests: async () => [],
       dropConnections: () => {},
-      outcomes: async () => ({ cursor: "", has_endings: true, readings: [] }),
+      outcomes: async () => ({ cursor: "", has_endings: true, has_routes: true, readings: [] }),
       failingServers: async () => [],
       storePlan: async (planId, blob) => {
         this.#answer();
         if (planId !== this.applied) return false;
-        this.blob = Buffer.from(blob);
-        this.blobOf = planId;
+        this.plans.set(planId, [Buffer.from(blob)]);
         return true;
+      },
+      readPlan: async (planId) => {
+        this.#answer();
+        return this.plans.get(planId) ?? [];
       },
       close: () => Promise.resolve(),
     };
@@ -326,14 +331,27 @@ export class FakeAgent {
     throw new Error("connection refused");
   }
 
-  #state(withPlan: boolean): AgentState {
-    const stored = this.blobOf === this.applied && this.blob !== undefined;
+  /** The snapshot of exactly the applied plan, if there is one. */
+  get snapshot(): Buffer | undefined {
+    const chain = this.plans.get(this.applied);
+    return chain?.length === 1 ? chain[0] : undefined;
+  }
+
+  #recordPlan(manifest: Manifest, blob: Uint8Array): void {
+    const base = manifest.plan_is_delta ? this.plans.get(manifest.expected_prev_plan_id) : [];
+    const isNeedless = manifest.plan_is_delta && this.plans.has(manifest.plan_id);
+    if (base !== undefined && !isNeedless) this.plans.set(manifest.plan_id, [...base, Buffer.from(blob)]);
+  }
+
+  #state(withPlan: boolean, withWorker: boolean): AgentState {
+    const { snapshot } = this;
+    const isReloadPending = this.running !== this.applied;
     return {
       api_version: 1,
       agent_version: "test",
       plan_schema_version: 1,
       agent_ops: [],
-      features: ["file_patch", "worker_fence"],
+      features: [...FEATURES],
       haproxy: { version: "3.4.7", full_version: "3.4.7", worker_pid: 1, worker_start_time_unix_micros: 1 },
       generation: this.changes,
       applied_plan_id: this.applied,
@@ -341,14 +359,16 @@ export class FakeAgent {
       worker_ops_plan_id: this.defersReloads ? this.running : this.applied,
       lkg_plan_id: this.lastGood,
       applied_token: this.token,
-      ...(withPlan && stored && { applied_plan: (this.blob as Buffer).toString("base64") }),
-      applied_plan_stored: stored,
+      ...(withPlan && snapshot && { applied_plan: snapshot.toString("base64") }),
+      applied_plan_stored: snapshot !== undefined,
+      applied_plan_recorded: this.plans.has(this.applied),
+      ...(withWorker && isReloadPending && { worker_record: this.#workerRecord }),
       files: this.files,
       pending_deletes: { servers: [], backends: [] },
     };
   }
 
-  #apply(manifest: Manifest): ApplyAnswer {
+  #apply(manifest: Manifest, blob: Uint8Array | undefined): ApplyAnswer {
     const conflict = (reason: "prev_mismatch" | "stale_epoch" | "unknown_baseline"): ApplyAnswer => ({
       kind: "conflict",
       conflict: {
@@ -387,6 +407,9 @@ export class FakeAgent {
     for (const { path, digest, size } of manifest.files ?? manifest.changed ?? []) files[path] = { digest, size };
     for (const path of manifest.removed ?? []) delete files[path];
     this.files = files;
+    if (blob !== undefined) this.#recordPlan(manifest, blob);
+    const { worker_update: update, plan_id: planId } = manifest;
+    this.#workerRecord = update && { ...update, plan_id: planId, missed_ops: [] };
     this.applied = manifest.plan_id;
     this.token = manifest.token;
     this.changes += 1;
@@ -412,6 +435,7 @@ export class FakeAgent {
         worker_ops_plan_id: this.defersReloads ? this.running : this.applied,
         lkg_plan_id: this.lastGood,
         applied_token: this.token,
+        applied_plan_recorded: this.plans.has(this.applied),
         op_results: this.refusedOp === undefined ? [] : [this.refusedOp],
         ...(error !== undefined && {
           error: { stage: "reload", message: error },

@@ -116,7 +116,7 @@ export class PlanStore {
     }
   }
 
-  /** Makes this plan's snapshot, if it has one, the state's `applied_plan`. Older agents know only that file. */
+  /** Makes this plan's snapshot, if it has one, the state's `applied_plan`. `haptic diff` reads that. */
   publish(planId: string): void {
     const blob = this.#blobs.get(planId);
     if (blob === undefined || blob.baseId !== undefined) return;

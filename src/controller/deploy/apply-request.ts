@@ -8,7 +8,7 @@ import {
   LIMITS,
   NO_TOKEN,
   PLAN_SCHEMA_VERSION,
-  SMALL_SET_LIMITS,
+  RECORD_FEATURE,
 } from "../../agent/api.ts";
 import type { AgentState, ApplyResult, Manifest, ManifestFile, Token, WorkerRecord } from "../../agent/api.ts";
 import { ControllerError } from "../../common/errors.ts";
@@ -57,7 +57,6 @@ export interface PodState {
   /** The agent had not reached HAProxy at the last state read, so it listed only the operations of every version. */
   readonly isProvisional: boolean;
   readonly agentOps: AgentState["agent_ops"];
-  readonly features: readonly string[];
   /** Set if the agent's version needs the full file set each time, with the reason. */
   readonly skew: string | undefined;
   /** File digests by path, from the last state read. Undefined once an apply has changed the files. */
@@ -79,7 +78,8 @@ export interface Delivery {
 
 function skewOf({ api_version: version, features }: AgentState): string | undefined {
   if (version !== API_VERSION) return `the agent speaks version ${version} of its API, not ${API_VERSION}`;
-  return features.includes("worker_fence") ? undefined : "the agent does not report the worker's runtime state";
+  // This is the newest feature that a delta relies on. An agent that has it has all the others.
+  return features.includes(RECORD_FEATURE) ? undefined : "the agent is too old for changes without a reload";
 }
 
 export const checksumsOf = (response: AgentState | ApplyResult): PodState["checksums"] => ({
@@ -105,7 +105,6 @@ export function podStateOf(state: AgentState): PodState {
     haproxyVersion: state.haproxy?.version ?? "",
     isProvisional: state.haproxy === null,
     agentOps: state.agent_ops,
-    features: state.features,
     skew: skewOf(state),
     files: state.files,
     loaded: inventory === undefined ? undefined : loadedFiles(inventory),
@@ -170,9 +169,7 @@ export function fullDelivery(
   };
 }
 
-function maxOpsFor({ features }: PodState, plan: RenderPlan): number {
-  if (!features.includes("runtime_batches")) return LIMITS.opsPerBatch;
-  if (!features.includes("many_batches")) return MAX_OPS;
+function maxOpsFor(plan: RenderPlan): number {
   const reloadCost = OPS_PER_LOADED_ITEM * (plan.backends.size + plan.files.size);
   return Math.min(Math.max(MAX_OPS, reloadCost), LIMITS.opsPerBatch * LIMITS.manyOpBatches);
 }
@@ -181,8 +178,7 @@ function maxOpsFor({ features }: PodState, plan: RenderPlan): number {
 export const diffOptionsOf = (pod: PodState, plan: RenderPlan): DiffOptions => ({
   haproxyVersion: pod.haproxyVersion,
   agentOps: new Set(pod.agentOps),
-  features: new Set(pod.features),
-  maxOps: maxOpsFor(pod, plan),
+  maxOps: maxOpsFor(plan),
   ...(pod.loaded !== undefined && { loaded: pod.loaded }),
 });
 
@@ -205,7 +201,7 @@ function differenceOf(plan: RenderPlan, baseline: RenderPlan, options: DiffOptio
   const parts: ApplyPart[] = [];
   for (const file of diff.changed) {
     const before = baseline.files.get(file.path);
-    if (before === undefined || before.blocks.length === 0 || options.features?.has("file_patch") !== true) {
+    if (before === undefined || before.blocks.length === 0) {
       changed.push({ ...toManifestFile(file), blocks: blockRefs(file.blocks) });
       parts.push({ path: file.path, bytes: bytesOf(file.blocks) });
       continue;
@@ -291,15 +287,13 @@ export function deltaDelivery(
 /**
  * @throws ControllerError if the pod's agent would reject the request for its size. The pod keeps its current files.
  */
-export function assertWithinLimits({ manifest, parts }: Delivery, pod: PodState): void {
-  const supportsLargeSets = pod.features.includes("large_sets");
-  const limits = supportsLargeSets ? LIMITS : SMALL_SET_LIMITS;
+export function assertWithinLimits({ manifest, parts }: Delivery): void {
   const files = (manifest.files ?? manifest.changed ?? []).length;
   const bytes = parts.flatMap((part) => part.bytes).reduce((sum, block) => sum + block.length, 0);
-  if (files <= limits.files && bytes <= limits.applyBodyBytes) return;
+  if (files <= LIMITS.files && bytes <= LIMITS.applyBodyBytes) return;
   throw new ControllerError(
-    `${files} files with ${Math.ceil(bytes / 2 ** 20)} MiB exceed the agent's limit of ${limits.files} files and ` +
-      `${limits.applyBodyBytes / 2 ** 20} MiB. ${supportsLargeSets ? "Split the routes between several releases." : "Upgrade the HAProxy pods."}`,
+    `${files} files with ${Math.ceil(bytes / 2 ** 20)} MiB exceed the agent's limit of ${LIMITS.files} files and ` +
+      `${LIMITS.applyBodyBytes / 2 ** 20} MiB. Split the routes between several releases.`,
   );
 }
 

@@ -88,15 +88,8 @@ function diffWithinLimits({ plan, diff, options }: InPlaceRequest, view: WorkerV
 
 /** Returns the operations and the worker states that can result. */
 export function inPlaceChange(request: InPlaceRequest): InPlaceChange {
-  const { plan, baseline, diff, options, workerOps, known } = request;
-  const hasFailedOp = workerOps === "";
-  const serverOps = !hasFailedOp && diff.inPlaceOps.length <= LIMITS.opsPerBatch ? diff.inPlaceOps : [];
+  const { plan, baseline, diff, workerOps, known } = request;
   const idAfter = (ops: readonly Op[]): string => (ops.length > 0 ? partialId(plan) : workerOps);
-
-  // An older agent changes only servers in place.
-  if (options.features?.has("in_place_files") !== true) {
-    return { ops: serverOps, definitions: definitionsBetween(serverOps, baseline, plan), workers: [] };
-  }
 
   // The usual case: one update takes the worker from its current state as close to the plan as it can get.
   const currentView = findCurrentView(request);
@@ -113,6 +106,8 @@ export function inPlaceChange(request: InPlaceRequest): InPlaceChange {
   // A worker that is too far behind to catch up still gets the change since the baseline, or else that of the servers.
   const isBehindBaseline = currentView.base.id !== baseline.id;
   const partial = catchUp ?? (isBehindBaseline ? diffWithinLimits(request, workerView(baseline, true)) : undefined);
+  const hasFailedOp = workerOps === "";
+  const serverOps = !hasFailedOp && diff.inPlaceOps.length <= LIMITS.opsPerBatch ? diff.inPlaceOps : [];
   // The missed change may have added a guard, such as a password check, so no new server may get requests.
   const ops = (partial?.ops ?? serverOps).filter((op) => !startsServer(op));
   return {

@@ -2,7 +2,7 @@
  * Reads and writes the record that an agent keeps for any leader: the pod's plans, and the last update of a worker that
  * waits for a reload. See docs/adr/0050-the-agent-records-its-plan-and-worker.md.
  */
-import { type Manifest, RECORD_FEATURE, type WorkerRecord } from "../../agent/api.ts";
+import type { Manifest, WorkerRecord } from "../../agent/api.ts";
 import { PlanBlobError } from "../../common/errors.ts";
 import {
   compress,
@@ -21,7 +21,6 @@ import type { PlanCache } from "../plans/plan-cache.ts";
 import type { Delivery, PodState } from "./apply-request.ts";
 import type { KnownWorker } from "./in-place.ts";
 import { viewAfterRuntimeUpdate, viewWithout, type WorkerChange } from "./partial-update.ts";
-import { blobForApply, restoredWorkers } from "./older-releases.ts";
 import type { SharedSnapshot } from "./shared-changes.ts";
 
 /** A quarter of the agent's limit for a manifest. */
@@ -57,9 +56,6 @@ export class PodRecord {
     state: PodState,
     snapshot: SharedSnapshot,
   ): Promise<{ manifest: Manifest; blob: Buffer | undefined }> {
-    if (!state.features.includes(RECORD_FEATURE)) {
-      return { manifest: baseManifest, blob: await blobForApply(plan, workers, this.#pause) };
-    }
     const manifest = { ...baseManifest, ...this.#describeWorker(workers) };
     // Send as little as possible: nothing if the agent has this plan, else a delta, else a whole snapshot.
     if (baseline?.id === plan.id && state.isRecorded) return { manifest, blob: undefined };
@@ -83,23 +79,18 @@ export class PodRecord {
   /** The state of a worker that waits for a reload. `remembered` counts only if the agent has no record of it. */
   async readWorkers(
     state: PodState,
-    baseline: RenderPlan,
     remembered: readonly KnownWorker[],
     signal: AbortSignal,
   ): Promise<readonly KnownWorker[]> {
     const view = state.worker && (await this.#readView(state.worker, state, signal));
-    if (view !== undefined) return [{ id: state.workerOps, view, isReported: true }];
-    if (state.workerOps === state.applied || remembered.length > 0) return remembered;
-    const [snapshot] = await this.#readPublished(state.applied, state, signal);
-    return snapshot === undefined ? [] : restoredWorkers(snapshot, state.workerOps, baseline);
+    return view === undefined ? remembered : [{ id: state.workerOps, view, isReported: true }];
   }
 
   /** Encodes the worker's state before and after the update, as two base64 words that `#readView` decodes. */
   #describeWorker([after, before]: readonly KnownWorker[]): Pick<Manifest, "worker_update"> {
     this.#lastSent = undefined;
     if (after === undefined || before === undefined) return {};
-    const encode = ({ view }: KnownWorker): string =>
-      compress(encodeView("", view, { sharesBlocks: true })).toString("base64");
+    const encode = ({ view }: KnownWorker): string => compress(encodeView(view)).toString("base64");
     const views = `${encode(before)} ${encode(after)}`;
     if (views.length > MAX_VIEWS_BYTES) return {};
     this.#lastSent = { views, change: { before: before.view, after: after.view } };
@@ -124,7 +115,7 @@ export class PodRecord {
   async #readPlan(planId: string, state: PodState, signal: AbortSignal): Promise<RenderPlan | undefined> {
     const cached = this.#plans.get(planId);
     if (cached !== undefined) return cached;
-    let blobs = state.features.includes(RECORD_FEATURE) ? await this.#port.readPlan(planId, signal) : [];
+    let blobs = await this.#port.readPlan(planId, signal);
     if (blobs.length === 0) blobs = await this.#readPublished(planId, state, signal);
     if (blobs.length === 0) return undefined;
     return decodeChain(planId, blobs, this.#pause).catch((error: unknown) => {
@@ -134,7 +125,7 @@ export class PodRecord {
     });
   }
 
-  /** The snapshot in the agent's state, if it is of this plan. Older agents store nothing else. */
+  /** The snapshot in the agent's state, if it is of this plan. A folder from an agent before 0.4.0 has no other. */
   async #readPublished(planId: string, state: PodState, signal: AbortSignal): Promise<Buffer[]> {
     if (!state.blobStored || planId !== state.applied) return [];
     const { applied_plan: blob, applied_plan_id: id } = await this.#port.state({ verify: false, plan: true }, signal);
@@ -144,7 +135,7 @@ export class PodRecord {
 
 function readEncodedView(text: string, base: RenderPlan): WorkerView | undefined {
   try {
-    return decodeView(decompress(Buffer.from(text, "base64")), "", base);
+    return decodeView(decompress(Buffer.from(text, "base64")), base);
   } catch {
     // The worker's state is then assumed, which keeps new routes closed until the reload.
     return undefined;

@@ -23,7 +23,6 @@ import {
 import type { Delivery, PodState } from "./apply-request.ts";
 import type { PlanCache } from "../plans/plan-cache.ts";
 import type { KnownWorker } from "./in-place.ts";
-import { storedWorker } from "./older-releases.ts";
 import { viewAfterRuntimeUpdate } from "./partial-update.ts";
 import { PodRecord } from "./pod-record.ts";
 import { applyInventoryDelta, loadedFiles } from "./inventory.ts";
@@ -168,7 +167,7 @@ export class PodSessions {
     const token = this.#token(seq);
     let delivery = await this.#buildDelivery(session, plan, token, form, signal);
     for (let attempt = 0; ; attempt += 1) {
-      assertWithinLimits(delivery, state);
+      assertWithinLimits(delivery);
       const { parts, reasons } = delivery;
       const { manifest, blob } = await session.record.attachTo(delivery, plan, state, this.#snapshot);
       const reply = await this.#post(session, manifest, parts, reasons, signal, blob).catch(replyIfUnavailable);
@@ -250,7 +249,7 @@ export class PodSessions {
     const session = this.#session(podId);
     const plan = this.#deps.plans.get(planId);
     if (plan === undefined) return;
-    const snapshot = this.#snapshot.acquire(plan, storedWorker(session.workers, session.state?.workerOps ?? "", plan));
+    const snapshot = this.#snapshot.acquire(plan);
     const blob = await snapshot.blob;
     session.record.isPlanTooLarge = blob === undefined;
     const stored = blob !== undefined && !signal.aborted && (await session.port.storePlan(planId, blob, signal));
@@ -337,7 +336,7 @@ export class PodSessions {
     if (state.skew !== undefined) return fullDelivery(plan, state, token, describeReasons([agentVersion(state.skew)]));
     const baseline = await session.record.readBaseline(state, signal);
     if (baseline === undefined) return fullDelivery(plan, state, token, describeReasons([UNKNOWN_BASELINE]));
-    const workers = await session.record.readWorkers(state, baseline, session.workers, signal);
+    const workers = await session.record.readWorkers(state, session.workers, signal);
     // A cancelled apply must not overwrite the workers of the one that has replaced it.
     signal.throwIfAborted();
     // The worker may lack any guard of the baseline, so a new server or a deleted route could open a path.
@@ -479,14 +478,11 @@ function afterApply(before: PodState | undefined, result: ApplyResult): PodState
   };
 }
 
-/**
- * Returns the worker's loaded files after an apply. An agent reports changes in its response; an older agent,
- * recognized by its lack of the `cert_del` operation, does not, so its list becomes unknown.
- */
+/** Returns the worker's loaded files after an apply. The response lists either all of them or the changes. */
 function loadedAfter(before: PodState, result: ApplyResult): PodState["loaded"] {
   if (result.runtime_inventory !== undefined) return loadedFiles(result.runtime_inventory);
   if (before.loaded !== undefined) applyInventoryDelta(before.loaded, result.runtime_inventory_delta);
-  return before.agentOps.includes("cert_del") || result.applied_plan_id === before.applied ? before.loaded : undefined;
+  return before.loaded;
 }
 
 const operationsOf = ({ ops, op_batches: batches = [] }: Manifest): Manifest["ops"] => [...ops, ...batches.flat()];

@@ -84,9 +84,10 @@ export class Preloader {
   async #send(plan: RenderPlan, connect: AgentConnect, address: string, checkEnded: AbortSignal): Promise<boolean> {
     const agent = connect(address);
     try {
-      const pod = podStateOf(await agent.state({ verify: false, plan: false }, checkEnded));
+      const state = await agent.state({ verify: false, plan: false }, checkEnded);
+      const pod = podStateOf(state);
       const isEmpty = pod.applied === "" && pod.token.leader_epoch === NO_TOKEN.leader_epoch;
-      if (!isEmpty || !pod.features.includes(PRELOAD_FEATURE) || !this.#rendersFor(pod.haproxyVersion)) return false;
+      if (!isEmpty || !state.features.includes(PRELOAD_FEATURE) || !this.#rendersFor(pod.haproxyVersion)) return false;
       checkEnded.throwIfAborted();
       const { manifest, parts } = fullDelivery(plan, pod, NO_TOKEN, []);
       const apply = agent.apply(manifest, parts, this.#closing.signal);

@@ -27,7 +27,7 @@ export class RefreshRequests {
       this.#ports.delete(address);
       port.close().catch(() => {});
     }
-    // Ignore failures: deployments already report an unreachable agent, and an older agent has no such endpoint.
+    // Ignore failures: deployments already report an unreachable agent.
     for (const address of addresses) this.#read(address, keySets).catch(() => {});
   }
 

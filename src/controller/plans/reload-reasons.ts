@@ -13,7 +13,7 @@ export const agentReload = (reason: string): ReloadReason =>
 
 /** Explains why the agent reloaded for an update that was meant to need no reload. */
 export function agentReasons(
-  { op_results: results, failure, limit, name_in_use: name, reload_owed: pendingReload }: ApplyResult,
+  { op_results: results, failure, name_in_use: name, reload_owed: pendingReload }: ApplyResult,
   ops: readonly Op[],
   plan: RenderPlan | undefined,
 ): readonly ReloadReason[] {
@@ -33,7 +33,6 @@ export function agentReasons(
   if (name !== undefined) {
     return [reloadReason("name-in-use", `${name} is added again while the removed one is draining`)];
   }
-  if (limit !== undefined) return [reloadReason("many-removals", limit)];
   if (failure !== undefined) {
     return [reloadReason("operation-failed", `the agent could not finish without a reload: ${failure}`)];
   }

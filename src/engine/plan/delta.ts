@@ -62,16 +62,9 @@ function changesOf<V>(base: KeyedTree<V>, next: KeyedTree<V>, digestOf: ValueDig
 const reusableBlocks = (before: PlanFile | undefined, { kind }: Pick<PlanFile, "kind">): readonly Block[] =>
   before?.kind === kind ? before.blocks : [];
 
-/** Like `encodePlan`. The attachment is `view`, a JSON object, with the plan's configuration added. */
-export function encodeSnapshot(
-  plan: RenderPlan,
-  pause: Pause,
-  spareBuffer?: Buffer,
-  view?: Buffer,
-): Promise<Buffer | undefined> {
-  const attachment = { ...(JSON.parse(view?.toString() ?? "{}") as object), ...sourceOf(plan) };
-  return encodePlan(plan, pause, spareBuffer, Buffer.from(JSON.stringify(attachment)));
-}
+/** Like `encodePlan`. The attachment names the configuration that rendered the plan. */
+export const encodeSnapshot = (plan: RenderPlan, pause: Pause, spareBuffer?: Buffer): Promise<Buffer | undefined> =>
+  encodePlan(plan, pause, spareBuffer, Buffer.from(JSON.stringify(sourceOf(plan))));
 
 /** Undefined if the change is too large for a delta. */
 export function encodeDelta(plan: RenderPlan, base: RenderPlan): Buffer | undefined {

@@ -172,9 +172,10 @@ test("`haptic diff --state` predicts whether a change reloads a pod, given its a
   const { outcome } = await new Example("ingress/config.yaml").put(...web).render();
   const plan = outcome.result!.plan;
   const state = {
+    api_version: 1,
     applied_plan_id: plan.id,
     agent_ops: ["map_add"],
-    features: [],
+    features: ["worker_record"],
     haproxy: { version: "3.0.11" },
     applied_plan_stored: true,
     files: {},
@@ -187,6 +188,9 @@ test("`haptic diff --state` predicts whether a change reloads a pod, given its a
   assert.equal(verdicts(same), ["3.0.11 noop"]);
   const timed = told(await diff({ ...state, applied_plan: blob }, "timed"));
   assert.equal(verdicts(timed), ["3.0.11 file_only"], "its worker has not loaded the map");
+  const tooOld = told(await diff({ ...state, features: [], applied_plan: blob }, "timed"));
+  assert.equal(verdicts(tooOld), ["3.0.11 reload"]);
+  assert.match(JSON.stringify(tooOld), "the agent is too old");
   const unknown = told(await diff(state, "old"));
   assert.equal(verdicts(unknown), ["3.0.11 reload"]);
   assert.match(unknown.notes.join(), "print it with `haptic agent state --plan`");

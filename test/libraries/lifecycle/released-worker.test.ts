@@ -1,29 +1,14 @@
 // runner: tier full
-/** A worker that runs the rules and Lua of an earlier release enforces the guards in today's maps. */
-import { execFileSync } from "node:child_process";
-import { symlinkSync } from "node:fs";
-import { join } from "node:path";
+/** A worker that runs the rules and Lua of the last release enforces the guards in today's maps. */
 import * as assert from "uvu/assert";
-import { removeScratch, scratch } from "../../e2e/agent/harness.ts";
-import { ROOT } from "../../e2e/harness/configuration.ts";
-import { LAST_RELEASE, RELEASES, type Version } from "../../support/releases.ts";
+import { importReleased } from "../../support/last-release.ts";
+import { LAST_RELEASE } from "../../support/releases.ts";
 import { client, native, opaque, site } from "../annotations/fixtures.ts";
 import { issue, Libraries, secret, startBackend, trafficSuite, workload } from "../harness/index.ts";
 import { serve } from "../harness/proxy.ts";
 import { basic } from "../routes/site.ts";
 
-function loadHarness(version: Version) {
-  const folder = scratch("release");
-  process.once("exit", () => removeScratch(folder));
-  execFileSync("git", ["-C", ROOT, "archive", `--output=${folder}/all.tar`, RELEASES[version]]);
-  execFileSync("tar", ["-xf", "all.tar"], { cwd: folder });
-  symlinkSync(join(ROOT, "node_modules"), join(folder, "node_modules"));
-  return import(`${folder}/test/libraries/harness/render.ts`);
-}
-const releases = {
-  "0.3.0": await loadHarness("0.3.0"),
-  [LAST_RELEASE]: await loadHarness(LAST_RELEASE),
-};
+const released = await importReleased("test/libraries/harness/render.ts");
 
 const objects = [
   workload(await startBackend("web")),
@@ -34,26 +19,24 @@ const objects = [
   site("body", native({ "max-request-body-size": "1" })),
 ];
 
-async function serveWithReleasedRules(released, { version, files }) {
+async function serveWithReleasedRules({ version, files }) {
   const old = await new released.Libraries({ version }).put(...objects).render();
   const maps = [...files].filter(([path]) => path.startsWith("maps/"));
   return serve({ version, files: new Map([...old.files, ...maps]) });
 }
 
-for (const [name, released] of Object.entries(releases)) {
-  trafficSuite(
-    `a worker of ${name} with today's maps`,
-    (version) => new Libraries({ version }).put(...objects),
-    (test) =>
-      test("routes with a native form keep their guards and filters", async ({ proxy }) => {
-        const get = client(proxy);
-        assert.is((await get("office")).outcome, 403);
-        assert.is((await get("office", { from: "127.0.1.1" })).outcome, "web");
-        assert.is((await get("basic")).outcome, 401);
-        assert.is((await get("basic/a", basic("ann", "one"))).echo.url, "/v1/a");
-        assert.is((await get("body", { method: "POST", body: "ab" })).outcome, 413);
-      }),
-    {},
-    (rendered) => serveWithReleasedRules(released, rendered),
-  );
-}
+trafficSuite(
+  `a worker of ${LAST_RELEASE} with today's maps`,
+  (version) => new Libraries({ version }).put(...objects),
+  (test) =>
+    test("routes with a native form keep their guards and filters", async ({ proxy }) => {
+      const get = client(proxy);
+      assert.is((await get("office")).outcome, 403);
+      assert.is((await get("office", { from: "127.0.1.1" })).outcome, "web");
+      assert.is((await get("basic")).outcome, 401);
+      assert.is((await get("basic/a", basic("ann", "one"))).echo.url, "/v1/a");
+      assert.is((await get("body", { method: "POST", body: "ab" })).outcome, 413);
+    }),
+  {},
+  serveWithReleasedRules,
+);

@@ -8,7 +8,6 @@ import * as assert from "uvu/assert";
 import { agentOpsForVersion } from "../../../src/agent/capabilities.ts";
 import { diffPlans } from "../../../src/engine/plan/index.ts";
 import { native, opaque, repeat } from "../annotations/fixtures.ts";
-import { gateway, listener, withGatewayClass } from "../gateway/objects.ts";
 import { ingress, Libraries, service, startBackend, workload } from "../harness/index.ts";
 import { httpRoute, podSuite } from "./pod.ts";
 
@@ -136,18 +135,6 @@ podSuite("settings without a reload", { agent: { reloadIntervalMs: 3_600_000 } }
     }
   });
 });
-
-plain(
-  "giving an HTTPRoute retries and a request timeout needs a reload if the HAProxy pod cannot add Unix socket servers live",
-  async () => {
-    const live = withGatewayClass({}).put(gateway("edge", [listener("http", "HTTP", 80)]), service("web"));
-    const planOf = async (rule) => (await live.put(httpRoute("app", "web", rule)).render()).result.plan;
-    const before = await planOf({});
-    const after = await planOf({ retry: {}, timeouts: { request: "1s" } });
-    const options = { haproxyVersion: "3.4", agentOps: new Set(agentOpsForVersion("3.4")), features: new Set() };
-    assert.is(diffPlans(after, before, options).verdict, "reload");
-  },
-);
 
 plain(
   "if the HAProxy pod cannot update JWT keys at runtime, adding a key needs a reload but removing a key does not",

@@ -66,7 +66,7 @@ export class RequestOutcomes {
         this.#histories.get(name)!.add(own, now - polls * POLL_MS);
       }
     }
-    if (reports.length > 0) this.#hasRoutes = reports.every((report) => report.has_routes === true);
+    if (reports.length > 0) this.#hasRoutes = reports.every((report) => report.has_routes);
     const readings = Map.groupBy(
       reports.flatMap((report) => report.readings),
       (each) => Math.floor(each.age_ms / POLL_MS),

@@ -87,7 +87,7 @@ export class ServerStates {
       [agent.cursor, agent.missedOutcomes] = [report.cursor, 0];
       return report;
     } catch {
-      // An older agent has no such endpoint.
+      // Deployments report an unreachable agent.
       agent.missedOutcomes += 1;
       return undefined;
     }
@@ -98,7 +98,7 @@ export class ServerStates {
       agent.report = await agent.port.failingServers(AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]));
       agent.missed = 0;
     } catch {
-      // Deployments report an unreachable agent, and an older one has no such endpoint.
+      // Deployments report an unreachable agent.
       if (++agent.missed >= MAX_MISSED_POLLS) agent.report = undefined;
     }
     return agent.report;

@@ -145,7 +145,7 @@ function planServerAddition(
   if (owner !== undefined) {
     return { what: `its guid ${server.guid} is still that of ${owner}`, rule: "server-guid", key: "guid" };
   }
-  const ops = addServerOps(record, server, profileText, builder);
+  const ops = addServerOps(record, server, profileText, builder.version);
   if (!Array.isArray(ops)) return ops;
   return loadServerFiles(ops, next, builder) ?? ops;
 }

@@ -65,8 +65,6 @@ const SERVER_STAGES: ReadonlySet<Stage> = new Set(["servers", "stop", "serverDel
 
 export interface DiffBuilderOptions {
   readonly version: number;
-  /** Whether the agent can add a server on an internal socket. */
-  readonly takesSockets: boolean;
   readonly supported: ReadonlySet<OpKind>;
   readonly loaded: LoadedFiles | undefined;
   readonly waitMs: number;
@@ -74,7 +72,6 @@ export interface DiffBuilderOptions {
 
 export class DiffBuilder {
   readonly version: number;
-  readonly takesSockets: boolean;
   readonly waitMs: number;
   /** The number of added and removed backends. Each is slow when HAProxy has many backends. */
   backendChanges = 0;
@@ -92,9 +89,8 @@ export class DiffBuilder {
   #count = 0;
   #reloadCount = 0;
 
-  constructor({ version, takesSockets, supported, loaded, waitMs }: DiffBuilderOptions) {
+  constructor({ version, supported, loaded, waitMs }: DiffBuilderOptions) {
     this.version = version;
-    this.takesSockets = takesSockets;
     this.#supported = supported;
     this.#loaded = loaded;
     this.waitMs = waitMs;
@@ -139,9 +135,8 @@ export class DiffBuilder {
     return this.#supported.has(kind);
   }
 
-  /** Whether the worker has loaded the file; undefined if unknown, as for CA files if the agent lacks CA operations. */
+  /** Whether the worker has loaded the file; undefined if unknown. */
   holds(kind: keyof LoadedFiles, path: string): boolean | undefined {
-    if (kind === "caFiles" && !this.supports("ca_set")) return undefined;
     return this.#loaded?.[kind]?.has(path);
   }
 

@@ -18,8 +18,6 @@ export interface DiffOptions {
   readonly haproxyVersion: string;
   /** `agent_ops` of the pod's agent. */
   readonly agentOps: ReadonlySet<OpKind>;
-  /** `features` of the pod's agent. */
-  readonly features?: ReadonlySet<string>;
   /** The files that the worker has loaded. If absent, the baseline's files are assumed to be loaded. */
   readonly loaded?: LoadedFiles;
   /** Operations one deployment may carry; default 8 batches of 1,000. */
@@ -63,7 +61,6 @@ export function diffPlans(next: RenderPlan, baseline: RenderPlan | undefined, op
 export function createDiffBuilder(options: DiffOptions): DiffBuilder {
   return new DiffBuilder({
     version: versionNumber(options.haproxyVersion),
-    takesSockets: options.features?.has("socket_servers") !== false,
     supported: options.agentOps,
     loaded: options.loaded,
     waitMs: options.waitMs ?? 10_000,

@@ -70,14 +70,14 @@ function removedFile(file: PlanFile, sources: ChangeSources, builder: DiffBuilde
 }
 
 /**
- * Unloads removed certificates and CA files, if the worker has them and the agent supports it. HAProxy would unload a
- * CA file that a server still uses, so a file that any server refers to stays until the next reload.
+ * Unloads removed certificates and CA files, if the worker has them. HAProxy would unload a CA file that a server still
+ * uses, so a file that any server refers to stays until the next reload.
  */
 function unload(files: readonly PlanFile[], next: RenderPlan, baseline: RenderPlan, builder: DiffBuilder): void {
   let named: ReadonlySet<string> | undefined;
   for (const { kind, path } of files) {
     const [op, list] = kind === "cert" ? (["cert_del", "certs"] as const) : (["ca_del", "caFiles"] as const);
-    if (!builder.supports(op) || builder.holds(list, path) !== true) continue;
+    if (builder.holds(list, path) !== true) continue;
     if (isJwtKey(path)) {
       if (!builder.supports("jwt_del")) continue;
       builder.add("certDel", [{ kind: "jwt_del", path }]);

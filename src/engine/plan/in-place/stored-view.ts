@@ -1,6 +1,6 @@
 /**
- * Serializes the view of a waiting worker as its differences from the applied plan. It is stored on the pod with that
- * plan, so that a new leader knows what is loaded and which backends stand in.
+ * Serializes the view of a waiting worker as its differences from the applied plan. The pod's agent records it,
+ * so that a new leader knows what is loaded and which backends stand in.
  */
 import { keepsContent } from "../blob.ts";
 import { assemblePlan, fileDigest, type PlanTrees, profileDigest, structureDigest } from "../plan.ts";
@@ -16,8 +16,6 @@ type Entries<V> = readonly (readonly [key: string, value: V | null])[];
 type StoredFile = Omit<PlanFile, "blocks"> & { readonly blocks: readonly (string | number)[] };
 
 interface StoredView {
-  /** The agent's `worker_ops_plan_id` that this view describes. */
-  readonly worker: string;
   readonly base: Digest;
   readonly configuration: Digest | undefined;
   readonly isAssumed: boolean;
@@ -63,11 +61,10 @@ function restoreFile(file: StoredFile, base: RenderPlan): PlanFile {
   return { ...file, blocks: blocks.length === 0 && file.size > 0 ? [unknown] : blocks };
 }
 
-/** `sharesBlocks` leaves out the content that the base has too. Older controllers cannot read that form. */
-export function encodeView(worker: string, view: WorkerView, { sharesBlocks = false } = {}): Buffer {
+/** Leaves out the content that the base has too. */
+export function encodeView(view: WorkerView): Buffer {
   const { base, running, configuration, isAssumed } = view;
   const stored: StoredView = {
-    worker,
     base: base.id,
     configuration,
     isAssumed,
@@ -77,19 +74,16 @@ export function encodeView(worker: string, view: WorkerView, { sharesBlocks = fa
       files: pack(differences(base.files, running.files, fileDigest), withoutContent),
     },
     backends: pack(view.backends, same),
-    files: pack(view.files, (file) => storeFile(file, sharesBlocks ? base.files.get(file.path) : undefined)),
+    files: pack(view.files, (file) => storeFile(file, base.files.get(file.path))),
     entries: Array.from(view.entries, ([path, entries]) => [path, [...entries]]),
   };
   return Buffer.from(JSON.stringify(stored));
 }
 
-/**
- * The stored view, or undefined if it describes another state of the worker or another plan. `worker` is "" after a
- * failed operation, when the view is still the best that is known.
- */
-export function decodeView(bytes: Buffer, worker: string, base: RenderPlan): WorkerView | undefined {
+/** The stored view, or undefined if it describes another plan. */
+export function decodeView(bytes: Buffer, base: RenderPlan): WorkerView | undefined {
   const stored = JSON.parse(bytes.toString("utf8")) as StoredView;
-  if ((worker !== "" && stored.worker !== worker) || stored.base !== base.id) return undefined;
+  if (stored.base !== base.id) return undefined;
   const trees = base as RenderPlan & PlanTrees;
   return {
     running: assemblePlan({

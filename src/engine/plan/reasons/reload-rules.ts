@@ -23,7 +23,7 @@ export const RELOAD_RULES = {
     hint: "no action needed: later changes are compared with this plan",
   },
   "agent-version": {
-    when: "the pod's agent speaks another version of the API than the controller",
+    when: "the pod's agent is of 0.3.0 or older, or speaks another version of the API than the controller",
     hint: "run an agent of the controller's version",
   },
   "whole-set": {
@@ -197,10 +197,6 @@ export const RELOAD_RULES = {
   "worker-other": {
     when: "the worker's runtime state is unknown or differs from the expected state, as after a rejected operation",
     hint: "fix the object that is quarantined, if any; otherwise make sure that only the agent uses HAProxy's sockets",
-  },
-  "many-removals": {
-    when: "an older agent has more than 1,000 servers or 100 backends draining",
-    hint: "run an agent of the controller's version",
   },
   "name-in-use": {
     when: "a backend or server returns with another definition while the removed one still has streams",

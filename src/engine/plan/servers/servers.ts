@@ -161,7 +161,7 @@ export function addServerOps(
   record: BackendRecord,
   server: ServerRecord,
   profileText: string,
-  { version, takesSockets }: { readonly version: VersionNumber; readonly takesSockets: boolean },
+  version: VersionNumber,
 ): ServerOps {
   if (!isPlainName(server.name)) {
     return {
@@ -170,7 +170,7 @@ export function addServerOps(
       key: "name",
     };
   }
-  const socket = takesSockets ? INTERNAL_SOCKET.exec(server.address)?.[1] : undefined;
+  const socket = INTERNAL_SOCKET.exec(server.address)?.[1];
   const cause =
     balanceReloadCause(record, profileText) ?? (socket === undefined ? addressReloadCause(server) : undefined);
   if (cause !== undefined) return cause;

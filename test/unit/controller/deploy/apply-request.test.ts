@@ -1,6 +1,7 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import type { AgentState } from "../../../../src/agent/api.ts";
+import { type AgentState, LIMITS } from "../../../../src/agent/api.ts";
+import { FEATURES } from "../../../../src/agent/capabilities.ts";
 import {
   deltaDelivery,
   fullDelivery,
@@ -44,7 +45,6 @@ const podAt = (plan: RenderPlan, more: Partial<PodState> = {}): PodState => ({
   blobStored: true,
   haproxyVersion: "3.4.7",
   agentOps: [],
-  features: ["file_patch", "worker_fence"],
   skew: undefined,
   checksums: { applied: "", workerOps: "", lastGood: "" },
   files: Object.fromEntries([...plan.files.entries()].map(([path, { digest }]) => [path, { digest }])),
@@ -112,7 +112,7 @@ test("a pod whose reload is still pending after its cause was undone gets a revo
   const before = worldPlan({ maps: { "maps/keys.map": "kept 1\nrevoked 1\n" } });
   const after = worldPlan({ maps: { "maps/keys.map": "kept 1\n" } });
   const worker = { base_plan_id: before.id, plan_id: before.id, missed_ops: [] };
-  const pod = podAt(before, { worker, agentOps: ["map_del"], features: ["in_place_files"] });
+  const pod = podAt(before, { worker, agentOps: ["map_del"] });
   const { manifest } = deltaDelivery(after, before, pod, token);
   assert.equal(
     [manifest.ops, manifest.in_place_ops],
@@ -162,7 +162,7 @@ test("2,500 certificate updates through the Runtime API are sent to an HAProxy p
     });
   const before = certs("old");
   const after = certs("new");
-  const many = podAt(before, { agentOps, features: ["file_patch", "worker_fence", "runtime_batches"] });
+  const many = podAt(before, { agentOps });
   const { manifest, verdict } = deltaDelivery(after, before, many, token);
   assert.is(verdict, "runtime");
   assert.equal(
@@ -170,11 +170,9 @@ test("2,500 certificate updates through the Runtime API are sent to an HAProxy p
     [1_000, 1_000, 500],
   );
   assert.is(new Set([manifest.ops, ...(manifest.op_batches ?? [])].flat().map(({ path }) => path)).size, 2_500);
-  const single = deltaDelivery(after, before, podAt(before, { agentOps }), token);
-  assert.equal([single.verdict, single.manifest.ops.length, single.manifest.op_batches], ["reload", 0, undefined]);
 });
 
-test("updating 9,000 certificates needs no HAProxy reload if the pod's agent advertises the many_batches feature", () => {
+test("updating 9,000 certificates needs no HAProxy reload, unless the operations do not fit into one request", () => {
   const certs = (content, padding) =>
     assemblePlan({
       ...emptyTrees(),
@@ -186,16 +184,12 @@ test("updating 9,000 certificates needs no HAProxy reload if the pod's agent adv
         fileDigest,
       ),
     });
-  const verdictOf = (more, padding = "") => {
+  const verdictOf = (padding) => {
     const before = certs("old", padding);
-    const features = ["file_patch", "worker_fence", "runtime_batches", ...more];
-    const pod = podAt(before, { agentOps: ["cert_set", "cert_new"], features });
+    const pod = podAt(before, { agentOps: ["cert_set", "cert_new"] });
     return deltaDelivery(certs("new", padding), before, pod, token).verdict;
   };
-  assert.equal(
-    [verdictOf(["many_batches"]), verdictOf([]), verdictOf(["many_batches"], "x".repeat(1_000))],
-    ["runtime", "reload", "reload"],
-  );
+  assert.equal([verdictOf(""), verdictOf("x".repeat(1_000))], ["runtime", "reload"]);
 });
 
 test("an update sent to a pod carries the checksums of both the new and the previous configuration", () => {
@@ -209,18 +203,10 @@ test("an update sent to a pod carries the checksums of both the new and the prev
   assert.is(manifest.expected_worker_ops_plan_proof, planChecksum(before));
 });
 
-test("an agent that does not support file patches is sent whole files", () => {
-  const before = planWith({ "general/a": long() });
-  const after = planWith({ "general/a": long(1_500) });
-  const { manifest } = deltaDelivery(after, before, podAt(before, { features: ["worker_fence"] }), token);
-  assert.is(manifest.changed?.[0]?.patch, undefined);
-  assert.is(manifest.changed?.[0]?.blocks?.length, after.files.get("general/a")?.blocks.length);
-});
-
 test("version skew is reported for an agent with another API version or without a required feature", () => {
   const state = {
     api_version: 1,
-    features: ["worker_fence"],
+    features: [...FEATURES],
     agent_ops: [],
     haproxy: null,
     applied_token: token,
@@ -228,7 +214,7 @@ test("version skew is reported for an agent with another API version or without 
   } as unknown as AgentState;
   assert.is(podStateOf(state).skew, undefined);
   assert.match(podStateOf({ ...state, api_version: 2 }).skew!, "version 2");
-  assert.match(podStateOf({ ...state, features: [] }).skew!, "the worker's runtime state");
+  assert.match(podStateOf({ ...state, features: ["file_patch", "worker_fence"] }).skew!, "too old");
 });
 
 test("a rollback request to an HAProxy pod carries the ID of that pod's last good configuration", () => {
@@ -239,15 +225,13 @@ test("a rollback request to an HAProxy pod carries the ID of that pod's last goo
   assert.equal([revert.mode, revert.plan_id, revert.expected_prev_plan_id], ["revert_lkg", "good", plan.id]);
 });
 
-test("sending 5,001 files to an older agent that accepts only 4,096 fails with advice to upgrade the HAProxy pods", () => {
-  const texts = Object.fromEntries(Array.from({ length: 5_000 }, (_, i) => [`general/${i}`, "x\n"]));
+test("sending more files than an agent accepts fails with advice, but a change to such a set can be sent", () => {
+  const texts = Object.fromEntries(Array.from({ length: LIMITS.files }, (_, i) => [`general/${i}`, "x\n"]));
   const before = planWith(texts);
   const after = planWith({ ...texts, "general/new": "y\n" });
-  const old = podAt(before);
-  const full = fullDelivery(after, old, token, []);
-  assert.not.throws(() => assertWithinLimits(deltaDelivery(after, before, old, token), old));
-  assert.throws(() => assertWithinLimits(full, old), /5001 files .* 4096 files .* Upgrade the HAProxy pods/);
-  assert.not.throws(() => assertWithinLimits(full, { ...old, features: ["large_sets"] }));
+  const pod = podAt(before);
+  assert.not.throws(() => assertWithinLimits(deltaDelivery(after, before, pod, token)));
+  assert.throws(() => assertWithinLimits(fullDelivery(after, pod, token, [])), /32769 files .* 32768 files .* Split/);
 });
 
 test.run();

@@ -98,8 +98,7 @@ test("if a pod reloads because HAProxy refused a Runtime API command, the report
       .join();
   assert.is(reasons({}), "");
   const refused = { kind: "map_add", ok: false, output: "no" } as const;
-  assert.match(reasons({ op_results: [refused], limit: "too many" }), /^operation-refused: .*map_add.*no$/);
-  assert.is(reasons({ limit: "101 backends would wait" }), "many-removals: 101 backends would wait");
+  assert.match(reasons({ op_results: [refused] }), /^operation-refused: .*map_add.*no$/);
   assert.match(reasons({ failure: "ENOSPC" }), /^operation-failed: .*ENOSPC$/);
   assert.match(reasons({ reload_owed: "the worker was read back" }), /^worker-other: .*the worker was read back$/);
 });

@@ -53,7 +53,6 @@ test("a plan is serialized once for all pods, and its buffer is reused only afte
   const last = await snapshot.acquire(third).blob;
   assert.is(last.buffer, blob.buffer);
   assert.is((await decodeChain(third.id, [last], pause)).id, third.id);
-  assert.is.not(await snapshot.acquire(third, Buffer.from("{}")).blob, last);
 });
 
 test.run();

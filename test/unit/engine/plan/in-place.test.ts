@@ -116,7 +116,7 @@ test("while a backend's new crl-file awaits a reload, a server added through the
   );
 });
 
-test("the saved list of Runtime API changes made to an HAProxy worker is discarded if the worker or its configuration changed", () => {
+test("the saved list of Runtime API changes made to an HAProxy worker is discarded if its configuration changed", () => {
   const world = (name: string, address: string): World => ({
     backends: { [name]: app({ servers: [server("s", address)] }) },
     maps: { [ROUTES]: `new ${name}\n` },
@@ -126,11 +126,11 @@ test("the saved list of Runtime API changes made to an HAProxy worker is discard
   const second = plan(world("b", "10.0.0.1"));
   const third = plan(world("c", "10.0.0.2"));
   const { view } = diffInPlace(second, workerView(first), options);
-  const stored = encodeView("worker", view);
-  const { ops } = diffInPlace(third, decodeView(stored, "worker", second)!, options);
+  const stored = encodeView(view);
+  const { ops } = diffInPlace(third, decodeView(stored, second)!, options);
   assert.equal(ops, [{ kind: "server_set_addr", backend: "a", server: "s", address: "10.0.0.2", port: 80 }]);
   assert.equal(ops, diffInPlace(third, view, options).ops);
-  assert.equal([decodeView(stored, "other", second), decodeView(stored, "worker", third)], [undefined, undefined]);
+  assert.is(decodeView(stored, third), undefined);
 });
 
 test.run();

@@ -294,16 +294,6 @@ test("a CA file that is no longer rendered stays loaded in HAProxy while a serve
   const loaded = loadedWith({ caFiles: ["ssl/ca.pem"] });
   const gone = diff(withCa, { ...withCa, caFiles: { "ssl/ca.pem": "1" } }, { loaded });
   assert.is(gone.verdict, "file_only");
-  const old = new Set([...ALL_OPS].filter((kind) => !kind.startsWith("ca_") && !kind.endsWith("_del")));
-  const changed = diff(
-    { caFiles: { "ssl/ca.pem": "2" } },
-    { caFiles: { "ssl/ca.pem": "1" } },
-    {
-      agentOps: old,
-      loaded: loadedWith({}),
-    },
-  );
-  assert.equal(changed.reasons, ["the agent does not know the operation ca_set"]);
 });
 
 const list = (crtList: string, strict = false): World => ({ crtList, strict });
