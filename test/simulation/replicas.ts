@@ -244,10 +244,11 @@ export class Replica {
           outcomes: (cursor, signal) => gate.pass(() => port.outcomes(cursor, signal)),
           failingServers: (signal) => gate.pass(() => port.failingServers(signal)),
           storePlan: (plan, blob, signal) => gate.pass(() => port.storePlan(plan, blob, signal)),
-          apply: (manifest, parts, signal) =>
+          readPlan: (plan, signal) => gate.pass(() => port.readPlan(plan, signal)),
+          apply: (manifest, parts, signal, blob) =>
             gate.pass(async () => {
               signal.throwIfAborted();
-              const answer = await port.apply(manifest, parts, signal);
+              const answer = await port.apply(manifest, parts, signal, blob);
               const { leader_epoch: epoch } = manifest.token;
               if (answer.kind === "result" && answer.result.ok) {
                 this.#accepted.push({ replica: this.name, address, epoch, plan: manifest.plan_id });
