@@ -154,8 +154,6 @@ config:
   create: true
   # Name of the HAProxyTemplateConfig. Defaults to NAME.
   name: ""
-  # Deprecated: use controller.config. If set, it is merged over the single-file Ingress example and no libraries are installed.
-  spec: {}
 
 defaultCertificate:
   # Generate a self-signed certificate for hosts without their own. Set false to provide the Secret yourself.

@@ -2,8 +2,6 @@
 #
 # It serves networking.k8s.io/v1 Ingresses: hosts, wildcard hosts, exact and prefix paths, TLS from Secrets, endpoints
 # from EndpointSlices. See docs/guides/writing-templates.md.
-#
-# Generated from charts/haptic/charts/libraries/legacy-ingress.yaml by `npm run generate examples`. Edit a copy.
 apiVersion: haproxy-haptic.org/v1alpha1
 kind: HAProxyTemplateConfig
 metadata:

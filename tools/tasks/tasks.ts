@@ -41,7 +41,6 @@ export const GENERATORS: readonly Task[] = [
     summary: "preflight's copy of the upgrade steps",
     commands: ["node tools/generate/upgrade-steps.ts"],
   },
-  { name: "examples", summary: "examples/ingress/config.yaml", commands: ["node tools/generate/ingress-example.ts"] },
   {
     name: "rendered",
     summary: "what the bundled libraries render for two examples",

@@ -57,7 +57,7 @@ test("preflight exits 1 if a configuration replaces or renders a removed guard, 
 
 test("preflight exits 1 on a failing validation test, template error, unknown value or wrong chart version", () => {
   const validationTests = { mine: { fixtures: {}, assertions: [contains("absent text")] } };
-  expectPreflight({ config: { spec: { validationTests } } }, 1, /mine[^]*absent text/);
+  expectPreflight({ controller: { config: { validationTests } } }, 1, /mine[^]*absent text/);
   expectPreflight(
     { controller: { config: { templateSnippets: { "global-settings-900": { template: "{{ typo }}" } } } } },
     1,
@@ -67,21 +67,8 @@ test("preflight exits 1 on a failing validation test, template error, unknown va
   expectPreflight({}, 1, /not version 99\.0\.0/, "--expect-chart-version=99.0.0");
 });
 
-test("with the legacy config.spec Helm value, an Ingress without a class is routed unless another controller has the default class", () => {
-  const backend = { service: { name: "web", port: { number: 80 } } };
-  const rules = [{ host: "classless.example", http: { paths: [{ path: "/", pathType: "Prefix", backend }] } }];
-  const ingresses = [{ metadata: { name: "web", namespace: "default" }, spec: { rules } }];
-  const annotations = { "ingressclass.kubernetes.io/is-default-class": "true" };
-  const ingressClasses = [{ metadata: { name: "other", annotations }, spec: { controller: "example.com/other" } }];
-  const routed = contains("classless", "map:path-prefix.map");
-  const validationTests = {
-    alone: {
-      fixtures: { ingresses },
-      assertions: [routed, contains(':8000"'), contains("maxconn 8192"), { type: "haproxy_valid" }],
-    },
-    shared: { fixtures: { ingresses, ingressClasses }, assertions: [{ ...routed, type: "not_contains" }] },
-  };
-  expectPreflight({ haproxy: { ports: { http: 8000 } }, config: { spec: { validationTests } } }, 0, /2 passed/);
+test("preflight exits 1 for the removed value config.spec, and names the step of the upgrade guide", () => {
+  expectPreflight({ config: { spec: { dataplane: { port: 5555 } } } }, 1, /config\.spec is no longer[^]*upgrade\.md/);
 });
 
 test.run();

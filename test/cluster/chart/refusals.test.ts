@@ -34,7 +34,15 @@ const cases: readonly { readonly sets: readonly string[]; readonly says: readonl
   },
   { sets: ["haproxy.service.https.targetPort=http"], says: ["would loop", "`offload`", "trustedProxies"] },
   { sets: ["haproxy.service.https.targetPort=offload", "haproxy.ports.http=8480"], says: ["haproxy.ports.offload"] },
-  { sets: ["haproxy.ports.offload=8480", "config.spec.dataplane.port=1"], says: ["needs the bundled library ssl"] },
+  {
+    sets: [
+      "haproxy.ports.offload=8480",
+      ...["ssl", "ingress", "gateway", "hapticAnnotations"].map(
+        (name) => `controller.templateLibraries.${name}.enabled=false`,
+      ),
+    ],
+    says: ["needs the bundled library ssl"],
+  },
   { sets: ["haproxy.service.internal.enabled=true"], says: ["would get a public load balancer"] },
   {
     sets: [
@@ -75,7 +83,7 @@ const cases: readonly { readonly sets: readonly string[]; readonly says: readonl
     sets: ["controller.templateLibraries.kubernetesBackends.podReadinessGate.enabled=true"],
     says: ["not supported", "minReadySeconds"],
   },
-  { sets: ["config.spec.dataplane.port=1", "controller.config.dataplane.port=1"], says: ["config.spec cannot"] },
+  { sets: ["config.spec.dataplane.port=1"], says: ["config.spec is no longer", "controller.config", "upgrade.md"] },
   { sets: ["controller.config.watchedResources.pods.store=full"], says: ["watchedResources.pods needs"] },
   { sets: ["sizeLimits.object=1000"], says: ["HAProxyTemplateLibrary haptic-base", "sizeLimits.object (1000)"] },
   { sets: ["sizeLimits.release=1000"], says: ["sizeLimits.release (1000)"] },

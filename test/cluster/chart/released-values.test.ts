@@ -53,7 +53,6 @@ const { variants } = await import(join(source, "test/e2e/install/variants.ts"));
 const CASES = [
   ...variants.map(({ name, sets }) => ({ name, args: sets.map((set) => `--set=${set}`) })),
   { name: "every feature", values: parse(read(root, "test/e2e/install/lifecycle/values.yaml")), charts: wholeCharts },
-  { name: "config.spec", values: { config: { spec: { dataplane: { minDeploymentInterval: "3s" } } } } },
   { name: "watched namespaces", values: { controller: { watchNamespaces: ["shop"] } } },
   ...documentedValues(),
 ];

@@ -9,17 +9,16 @@ import { test as base } from "uvu";
 import { createAuthority } from "../../../src/adapters/pki/authority.ts";
 import { loadFiles, parseObjects } from "../../../src/engine/config/index.ts";
 import { releaseSource } from "../../parts/release-source.ts";
+import { slimChart } from "../../support/shared/slim-chart.ts";
 import { needing } from "../../support/skip.ts";
 import { HelmCluster, HELMS, missingParts } from "./helm-cluster.ts";
 import { chart } from "./render.ts";
 
 const test = needing(base, missingParts);
-const cluster = new HelmCluster();
+const cluster = new HelmCluster(slimChart());
 /** The last release whose manifest always holds the default certificate. */
 const released = join(await releaseSource("0.2.0"), "charts/haptic");
 const SECRET = "haptic-default-certificate";
-/** The libraries play no part here, and the single-file configuration renders several times faster. */
-const small = { config: { spec: { dataplane: { port: 5555 } } } };
 let issued;
 
 test.before(async () => {
@@ -42,8 +41,7 @@ for (const [title, program] of HELMS) {
       try {
         steps({
           ...release,
-          upgrade: (values, args = [], from) =>
-            release.upgrade({ ...small, ...values }, [...args, "--skip-crds"], from),
+          upgrade: (values, args = [], from) => release.upgrade(values, [...args, "--skip-crds"], from),
           certificate: () => release.get(`secret/${SECRET}`).data,
           putCertificate: () => release.kubectl(`patch secret ${SECRET} -p ${JSON.stringify({ data: issued })}`),
         });

@@ -27,6 +27,11 @@ const withLibraries = (templateLibraries) => ({
   ...withPreflight,
   controller: { ...everything.controller, templateLibraries },
 });
+/** Preflight is much faster without the other libraries and without tests. */
+const onlyBase = {
+  ...Object.fromEntries(Object.keys(allLibraries).map((name) => [name, { enabled: false }])),
+  base: { tests: false },
+};
 const all = withLibraries(allLibraries);
 const allButTraefik = withLibraries({ ...allLibraries, traefik: { enabled: false } });
 /** Traefik's library has its own budget, so that it takes no room from releases that do not use it. */
@@ -120,7 +125,7 @@ for (const [title, program] of HELMS) {
     const release = cluster.release(program, "stored");
     const valuesWith = (template) => ({
       ...withPreflight,
-      config: { spec: { libraryRefs: [{ name: "mine", revision: "1" }] } },
+      controller: { templateLibraries: onlyBase, config: { libraryRefs: [{ name: "mine", revision: "1" }] } },
       extraObjects: [library("mine", { maps: { "mine.map": { template } } })],
     });
     release.upgrade(valuesWith("a b"), ["--no-hooks"]);
@@ -140,7 +145,7 @@ for (const [title, program] of HELMS) {
 
 test("with HELM_DRIVER=configmap, the chart's preflight Job skips validating the configuration on the first install", () => {
   const release = cluster.release("helm", "elsewhere");
-  const values = { ...withPreflight, config: { spec: { dataplane: { port: 5555 } } } };
+  const values = { ...withPreflight, controller: { templateLibraries: onlyBase } };
   process.env.HELM_DRIVER = "configmap";
   try {
     release.upgrade(values, ["--no-hooks"]);

@@ -124,17 +124,6 @@ test("a custom resource added to controller.config.watchedResources gets matchin
   assert.partialDeepStrictEqual(traffic.ports, [{ port: 8000 }, { port: 8443, protocol: "UDP" }]);
 });
 
-test("the legacy config.spec Helm value is merged into the chart's default HAProxyTemplateConfig", async () => {
-  const overlay = { files: { "404.http": { template: "mine" } }, watchedResources: { secrets: null } };
-  const { all, get } = await renderSlimChart({ config: { spec: overlay } });
-  const { spec } = get("HAProxyTemplateConfig", "haptic");
-  assert.deepEqual([all("HAProxyTemplateLibrary"), all("ValidatingWebhookConfiguration")], [[], []]);
-  assert.equal(spec.files["404.http"].template, "mine");
-  assert.ok(
-    spec.templateSnippets.routing && spec.watchedResources.tlsIngresses && !("secrets" in spec.watchedResources),
-  );
-});
-
 test("controller.httpFetch.allow is passed to the controller as HTTP_FETCH_ALLOW", async () => {
   const { pod } = await renderSlimChart({ controller: { httpFetch: { allow: ["*.a.example", "10.0.0.0/8"] } } });
   const variable = pod("controller").containers[0].env.find(({ name }) => name === "HTTP_FETCH_ALLOW");

@@ -13,7 +13,6 @@ const release = new Release();
 const { kubectl, get, helm, upgrade, curl, withoutLoss, untilAllPodsRun } = release;
 let previous;
 
-const installPrevious = (values) => upgrade(values, previous.chart, `--set-string=image.tag=${previous.tag}`);
 const identity = async () => [
   await get("service/haptic", "{.metadata.uid} {.spec.clusterIP} {.spec.ports} {.status}"),
   await get("secret/haptic-agent-tls", "{.data}"),
@@ -23,7 +22,7 @@ const identity = async () => [
 test.before(async () => {
   previous = await buildRelease(PREVIOUS);
   await release.start([previous.archive]);
-  await installPrevious();
+  await upgrade({}, previous.chart, `--set-string=image.tag=${previous.tag}`);
   await until("the Ingress is served", async () => (await curl()).includes("hello"));
 });
 test.after(() => release.stop());
@@ -77,14 +76,10 @@ test("helm rollback to 0.1.0 loses no request", () =>
     await untilAllPodsRun(previous.name);
   }));
 
-test("helm upgrade --reuse-values keeps a custom error page set through the legacy config.spec value", async () => {
-  const template = "HTTP/1.1 404 Not Found\nContent-Type: text/plain\n\nmy own page\n";
-  await installPrevious({ "config.spec.files": { "404.http": { template } } });
-  await withoutLoss(async () => {
-    assert.match(await upgrade({}, chart, "--reuse-values"), /move your settings to controller\.config/);
+test("helm upgrade --reuse-values from 0.1.0 loses no request", () =>
+  withoutLoss(async () => {
+    await upgrade({}, chart, "--reuse-values");
     await untilAllPodsRun("localhost/haptic:test");
-  });
-  assert.match(await curl("unknown"), /my own page/);
-});
+  }));
 
 test.run();

@@ -377,6 +377,18 @@ test("extraContext.ingressController selects only Ingresses whose IngressClass n
   );
 });
 
+test("with classlessIngresses: auto, an Ingress without a class is left to another controller's default class", async () => {
+  const otherDefault = {
+    apiVersion: "networking.k8s.io/v1",
+    kind: "IngressClass",
+    metadata: { name: "other", annotations: { "ingressclass.kubernetes.io/is-default-class": "true" } },
+    spec: { controller: "example.com/other" },
+  };
+  const example = new Example(CONFIG, { classlessIngresses: "auto" }).put(ingress("web", "web.example", [{}]));
+  assert.is((await example.render()).map("path-prefix.map").length, 1);
+  assert.equal((await example.put(otherDefault).render()).map("path-prefix.map"), []);
+});
+
 /** Strings that must never break out of their HAProxy token, in any field that a user controls. */
 const HOSTILE = [
   "a b",

@@ -46,7 +46,7 @@ export function parseLibraryFile(path: string, text: string): LibraryFile {
 
 /** Without the validation tests, whose fixtures declare nothing and hold certificates that cannot be wrapped. */
 export const readLibraryFiles = (): LibraryFile[] =>
-  globSync("charts/haptic/charts/libraries/**/*.{yaml,lua}", { cwd: ROOT, exclude: ["**/legacy-ingress.yaml"] })
+  globSync("charts/haptic/charts/libraries/**/*.{yaml,lua}", { cwd: ROOT })
     .filter((path) => !path.includes("/tests/"))
     .toSorted()
     .map((path) => parseLibraryFile(path, readFileSync(join(ROOT, path), "utf8")));

@@ -11,12 +11,12 @@
 {{/* Rejects combinations of values, which the schema cannot express. */}}
 {{- define "haptic.checks" -}}
 {{- $controller := .Values.controller -}}
-{{- if or $controller.config $controller.templateLibraries -}}
-{{- if not .Values.config.create -}}
-{{- fail "controller.config and controller.templateLibraries have no effect with config.create=false. Remove one or the other." -}}
-{{- else if .Values.config.spec -}}
-{{- fail "config.spec cannot be combined with controller.config or controller.templateLibraries. Move its content to controller.config." -}}
+{{- /* The schema still allows the key, because `helm upgrade --reuse-values` keeps the empty default of 0.7.0. */ -}}
+{{- if .Values.config.spec -}}
+{{- fail "config.spec is no longer supported. Move its content to controller.config, where snippets have other names: see \"Move from config.spec to controller.config\" in docs/guides/upgrade.md. Do that upgrade without --reuse-values, which keeps the key." -}}
 {{- end -}}
+{{- if and (or $controller.config $controller.templateLibraries) (not .Values.config.create) -}}
+{{- fail "controller.config and controller.templateLibraries have no effect with config.create=false. Remove one or the other." -}}
 {{- end -}}
 {{- range $name, $switch := $controller.templateLibraries -}}
 {{- if dig "podReadinessGate" "enabled" false (default dict $switch) -}}

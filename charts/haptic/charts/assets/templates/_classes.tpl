@@ -3,7 +3,7 @@
 {{- /* An installer that creates no roles may lack the permission to list classes. */ -}}
 {{- if and .Values.config.create .Values.rbac.create -}}
 {{- $context := .haptic.context -}}
-{{- if or .Values.config.spec (has "ingress" .haptic.libraries) -}}
+{{- if has "ingress" .haptic.libraries -}}
   {{- range (lookup "networking.k8s.io/v1" "IngressClass" "" "").items -}}
     {{- $labels := default dict .metadata.labels -}}
     {{- $annotations := default dict .metadata.annotations -}}

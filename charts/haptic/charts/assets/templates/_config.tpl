@@ -108,7 +108,6 @@ Set resources.limits.memory beside that value to twice the size, or lower the si
 {{- end -}}
 {{- /* A busy TLS connection needs two buffers and 32 KiB. The other half is for old workers and internal hops. */ -}}
 {{- $buffer := dig "templatingSettings" "extraContext" "buffers" "size" 32768 (.Values.controller.config | default dict) -}}
-{{- if .Values.config.spec }}{{ $buffer = 16384 }}{{ end -}}
 {{- $each := mul 2 (add (mul 2 (int $buffer)) 32768) -}}
 {{- /* The upper bound keeps HAProxy below the usual open-file limit of 524,288, with one internal hop. */ -}}
 {{- .Values.haproxy.maxconn | int | default (divf $bytes $each | int | max 256 | min 100000) -}}
@@ -244,12 +243,8 @@ https-proxy: {{ $settings.httpsPort | default 8444 | int }}
 
 {{- define "haptic.buildConfig" -}}
 {{- $spec := .haptic.spec -}}
-{{- $own := .Values.config.spec | default .Values.controller.config | default dict -}}
-{{- if .Values.config.spec -}}
-  {{- $_ := mustMergeOverwrite $spec (.Subcharts.libraries.Files.Get "legacy-ingress.yaml" | fromYaml) -}}
-{{- else -}}
-  {{- include "haptic.addLibraries" . -}}
-{{- end -}}
+{{- $own := .Values.controller.config | default dict -}}
+{{- include "haptic.addLibraries" . -}}
 {{- $references := concat (default list $spec.libraryRefs) (default list $own.libraryRefs) -}}
 {{- $_ := mustMergeOverwrite $spec (include "haptic.releaseSpec" . | fromYaml) (deepCopy $own) -}}
 {{- include "haptic.removeNulls" (list $spec $own) -}}

@@ -81,11 +81,5 @@ To prevent that, set haproxy.service.type=ClusterIP or controller.config.templat
 
 Provide the HAProxyTemplateConfig {{ $config }} with this podSelector.matchLabels:
   {{ include "haptic.selector" (list . "loadbalancer") | fromYaml | toJson }}
-{{- else if .Values.config.spec }}
-
-DEPRECATED: config.spec is set, so this release runs the single-file Ingress example with your changes.
-It has no Ingress status addresses, access log, annotations or Gateway API. To get the bundled libraries,
-move your settings to controller.config, remove config.spec and run `haptic preflight -f values.yaml`.
-Snippet names differ: see docs/guides/upgrade.md.
 {{- end }}
 {{ end -}}

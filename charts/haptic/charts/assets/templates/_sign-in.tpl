@@ -4,9 +4,6 @@
 {{- if (.Values.signIn).enabled -}}
   {{- $values = deepCopy .Values.signIn -}}
   {{- if not $values.metricsPort }}{{ $values = merge $values (.Subcharts.assets.Files.Get "defaults.yaml" | fromYaml).signIn }}{{ end -}}
-  {{- if .Values.config.spec -}}
-    {{- fail "signIn needs the bundled libraries, which config.spec replaces. Move its content to controller.config." -}}
-  {{- end -}}
 {{- end -}}
 {{- $_ := set .haptic "signIn" $values -}}
 {{- end -}}

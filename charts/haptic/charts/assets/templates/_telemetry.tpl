@@ -4,9 +4,6 @@
 {{- if (.Values.haproxy.telemetry).enabled -}}
   {{- $values = deepCopy .Values.haproxy.telemetry -}}
   {{- if not $values.port }}{{ $values = merge $values (.Subcharts.assets.Files.Get "defaults.yaml" | fromYaml).haproxy.telemetry }}{{ end -}}
-  {{- if .Values.config.spec -}}
-    {{- fail "haproxy.telemetry needs the bundled libraries, which config.spec replaces. Move its content to controller.config." -}}
-  {{- end -}}
 {{- end -}}
 {{- $_ := set .haptic "telemetry" $values -}}
 {{- end -}}
