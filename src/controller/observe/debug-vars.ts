@@ -69,8 +69,6 @@ export function debugVariables(deps: DebugVarsDeps): Readonly<Record<string, () 
       warnings: iterations.serving?.config.warnings ?? [],
     }),
     types: () => configWarnings.typings,
-    // Deprecated.
-    notCarriedOut: () => [],
     resources: () => {
       const snapshot = iterations.serving?.snapshot();
       return Object.fromEntries((snapshot?.aliases() ?? []).map((alias) => [alias, snapshot?.alias(alias)?.size ?? 0]));

@@ -58,7 +58,7 @@ function findStep(name: string): StepEntry | undefined {
   return Object.hasOwn(routeSteps, name) ? routeSteps[name] : undefined;
 }
 
-/** For libraries that predate `extraContext.routeMaps`. */
+/** For a configuration without `extraContext.routeMaps`, such as one without the bundled libraries. */
 export const bundledRouteMaps = (): string => readCatalog().routeMaps;
 
 export const hasStepTrait = (name: string, trait: StepTrait | "credential"): boolean =>

@@ -102,8 +102,6 @@ export function readRouteCatalog(extraContext: JsonMap): RouteCatalog {
     return resolve(name, { status: "supported" as const, ...inherited, ...own, setting, defaults });
   }
 
-  // The libraries in a cluster may be older than this command.
-  const dialectsKey = Object.hasOwn(extraContext, "annotationDialects") ? "annotationDialects" : "migrationCoverage";
   const allSettings = [...entries].map(([name, entry]) => resolve(name, entry));
   const features = [...declared].map(([name, feature]) => {
     const settings = allSettings.filter((each) => each.feature === name);
@@ -111,7 +109,7 @@ export function readRouteCatalog(extraContext: JsonMap): RouteCatalog {
   });
   return {
     features: features.toSorted((a, b) => a.title.localeCompare(b.title, "en")),
-    dialects: readDeclaration<DeclaredDialect>(extraContext, dialectsKey).map(([library, dialect]) => ({
+    dialects: readDeclaration<DeclaredDialect>(extraContext, "annotationDialects").map(([library, dialect]) => ({
       ...dialect,
       library,
       annotations: Object.entries(dialect.annotations ?? {}).map(resolveAnnotation),

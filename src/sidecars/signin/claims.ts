@@ -103,7 +103,7 @@ export function headersOf(claims: Claims, tokens: TokenEndpointResponse, setting
     ),
   ];
   if (settings.passToken) {
-    headers.push(tokenHeader(settings.tokenHeader ?? "x-auth-request-access-token", tokens.access_token));
+    headers.push(tokenHeader(settings.tokenHeader, tokens.access_token));
   }
   if (settings.idTokenHeader) headers.push(tokenHeader(settings.idTokenHeader, tokens.id_token));
   return new Map(headers.filter(([, value]) => value !== undefined).map(([name, value]) => [name, formatClaim(value)]));

@@ -40,7 +40,7 @@ export class Renewals {
 
   constructor(store: Store, settings: Settings, state: RefreshState, now: number) {
     this.#store = store;
-    this.#keys = settings.sharedKeys ?? settings.keys;
+    this.#keys = settings.sharedKeys;
     this.#id = hash("sha256", sessionIdOf(state), "base64url");
     this.#presented = { token: state.token, generation: state.generation ?? 0 };
     this.#ttlSeconds = Math.max(1, Math.min(MAX_TOKEN_SECONDS, state.signedInAt + settings.lifetimeSeconds - now));

@@ -29,16 +29,16 @@ export interface Settings {
   readonly passToken: boolean;
   readonly callbackPath: string;
   readonly lifetimeSeconds: number;
-  /** Like `keys`, for the session that equal clients share. Templates of version 0.3 lack this and the fields below. */
-  readonly sharedKeys?: readonly string[];
-  readonly cookieDomain?: string;
+  /** Like `keys`, for the session that equal clients share. */
+  readonly sharedKeys: readonly string[];
+  readonly cookieDomain: string;
   /** Header names in lower case. */
-  readonly tokenHeader?: string;
-  readonly idTokenHeader?: string;
-  readonly authMethod?: "" | "client_secret_basic" | "client_secret_post";
-  readonly provider?: NamedProvider | null;
+  readonly tokenHeader: string;
+  readonly idTokenHeader: string;
+  readonly authMethod: "" | "client_secret_basic" | "client_secret_post";
+  readonly provider: NamedProvider | null;
   /** The lists among `claims` keep their items that contain a comma. */
-  readonly keepsCommaItems?: boolean;
+  readonly keepsCommaItems: boolean;
 }
 
 export interface ClientRequest {

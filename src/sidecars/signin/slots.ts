@@ -17,7 +17,7 @@ export const cookieDomainOf = ({ host, origin }: ClientRequest, { cookieDomain }
 /** New sessions go into the first slot. The others are of the previous cookie secret, and of version 0.3. */
 export function slotsOf(request: ClientRequest, settings: Settings): [Slot, ...Slot[]] {
   const { host } = request;
-  const { id, keys, sharedKeys = [] } = settings;
+  const { id, keys, sharedKeys } = settings;
   const domain = cookieDomainOf(request, settings);
   const slots: [Slot, ...Slot[]] = [{ cookies: new CookieGroup(request, id), keys, scope: host }];
   const shared = sharedKeys.map((key) => ({

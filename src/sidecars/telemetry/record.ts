@@ -37,7 +37,6 @@ export function parseRecord(datagram: string): RequestRecord | undefined {
   const [prefix, routeField = "", backendField = "", reason = "", ...numbers] = fields;
   const [statusField, durationField, requestBytes, responseBytes] = numbers;
   const route = ROUTE.exec(routeField)?.[0] ?? "";
-  // The configuration of an older release sends only the backend.
   const [backend = "", state = "--", bodyMs = "-1", body = "-", behindRelay = "-"] = backendField.split("|");
   const status = Number(statusField);
   const durationMs = Math.max(0, Number(durationField));

@@ -28,18 +28,14 @@ export interface TracedRequest {
   readonly pod: PodRequest | undefined;
 }
 
-/**
- * Matches only if the W3C trace flags have the lowest bit set. The last three fields are missing while HAProxy runs
- * the configuration of an older release.
- */
+/** Matches only if the W3C trace flags have the lowest bit set. */
 const SAMPLED = new RegExp(
   String.raw`^[\da-f][13579bdf] (?<traceId>[\da-f]{32}) (?<parentId>[\da-f]{16}|-) (?<serverId>[\da-f]{16}) ` +
     String.raw`(?<clientId>[\da-f]{16}) (?<startMs>\d+) (?<headersMs>-?\d+) (?<address>\S+) (?<port>\S+) ` +
-    String.raw`(?<scheme>\S+) (?<method>\S+) (?<host>\S+)(?: end=\S\S (?<status>\S+) (?<report>\S+))?`,
+    String.raw`(?<scheme>\S+) (?<method>\S+) (?<host>\S+) end=\S\S (?<status>\S+) (?<report>\S+)`,
 );
 type Field = "traceId" | "parentId" | "serverId" | "clientId" | "startMs" | "headersMs";
-type Fields = Record<Field | "address" | "port" | "scheme" | "method" | "host", string> &
-  Partial<Record<"status" | "report", string>>;
+type Fields = Record<Field | "address" | "port" | "scheme" | "method" | "host" | "status" | "report", string>;
 
 /** HAProxy's `%si` for the socket of an internal hop. */
 const HOP = "unix";
@@ -52,10 +48,10 @@ function toOutcome(status: number, state: string, delivery: Delivery, firstError
 }
 
 function readPodRequest(fields: Fields, record: RequestRecord): PodRequest | undefined {
-  const { report = "-" } = fields;
+  const { report } = fields;
   let address = fields.address;
   let port = fields.port;
-  let status = fields.status ?? record.status;
+  let status = fields.status;
   let state = record.state;
   if (address === HOP) {
     [address = "", port = "", status = "", state = record.state] = report === "-" ? [HOP] : report.split("|");

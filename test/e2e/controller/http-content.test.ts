@@ -98,7 +98,6 @@ test("an IP block list that a template downloads stays enforced after a controll
   );
   assert.equal([...seen], [403]);
   assert.not.match(JSON.stringify([events(), variable("httpSources"), variable("faults")]), "s3cret");
-  assert.equal(variable("notCarriedOut"), []);
 });
 
 test.run();

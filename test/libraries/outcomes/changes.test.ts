@@ -4,7 +4,6 @@
 import { once } from "node:events";
 import { get } from "node:http";
 import * as assert from "uvu/assert";
-import { importFrom } from "../../support/last-release.ts";
 import { eventually } from "../../support/poll.ts";
 import { annotated } from "../../support/routes-server.ts";
 import { backendRef } from "../gateway/objects.ts";
@@ -153,16 +152,6 @@ podSuite("routes whose responses change", {}, (test) => {
     );
     assert.match(await tools.verdict("looping.test"), /^warning OnlyRedirects: All 5 .* the redirect to HTTPS/);
     assert.is(await tools.verdict("found.test"), "healthy");
-  });
-
-  test("a controller of 0.5.0 takes a pod's 404 for a success", async (pod) => {
-    const { RequestOutcomes } = await importFrom("0.5.0", "src/controller/servers/request-outcomes.ts");
-    const requests = new RequestOutcomes(() => 0);
-    const report = await pod.client.outcomes("");
-    requests.add([report]);
-    requests.judge((await pod.libraries.render()).result.plan, new Map(), [true]);
-    const { routeId } = await tools.route("lost.test");
-    assert.equal([requests.findings.get(routeId), requests.traffic.routes.get(routeId)], [undefined, true]);
   });
 
   test("a long poll whose clients leave fails only once no poll completes", async (pod, version) => {

@@ -85,7 +85,7 @@ function listTemplateNames(name: string, text: string): string[] {
 
 function listLibraryNames(spec: HAProxyTemplateConfigSpec): string[] {
   const settings = spec.templatingSettings?.extraContext ?? {};
-  const dialects = (settings["annotationDialects"] ?? settings["migrationCoverage"] ?? {}) as Record<string, Dialect>;
+  const dialects = (settings["annotationDialects"] ?? {}) as Record<string, Dialect>;
   const templates = [{ main: spec.haproxyConfig }, spec.templateSnippets, spec.maps, spec.files, spec.k8sResources];
   return [
     ...label("snippet", keysOf(spec.templateSnippets)),

@@ -21,16 +21,6 @@ export interface Slot {
   readonly event: { readonly type: string };
 }
 
-/** Event types and fields that `/debug/events` shows under the name that they were released with. */
-const RELEASED_NAMES: Readonly<Record<string, string>> = {
-  "CHECK.ERRORED": "PLAN.UNPROVEN",
-  "ITERATION.REJECTED": "ITERATION.REFUSED",
-  "PLAN.REJECTED": "PLAN.REFUSED",
-  "PUBLICATION.REJECTED": "PUBLICATION.REFUSED",
-  isConfigChecked: "judged",
-  isRejected: "refused",
-};
-
 export class EventHistory {
   readonly #slots: (Slot | undefined)[];
   #count = 0;
@@ -57,12 +47,12 @@ export class EventHistory {
       if (past.length >= limit) break;
       if (!wanted(slot)) continue;
       const fields = Object.entries(slot.event).map(([key, value]): [string, unknown] => [
-        RELEASED_NAMES[key] ?? key,
+        key,
         Array.isArray(value) && value.some((item) => typeof item === "object") ? value.length : value,
       ]);
       past.push({
         ...Object.fromEntries(fields),
-        type: RELEASED_NAMES[slot.event.type] ?? slot.event.type,
+        type: slot.event.type,
         at: new Date(slot.at).toISOString(),
         source: slot.source,
         correlation_id: slot.correlation,

@@ -26,19 +26,6 @@ test("the controller's list of current errors keeps the time of first occurrence
   assert.equal(changes, ["Thing a Bad began", "Thing a Bad began", "Thing b Refused began", "Thing a Bad ended"]);
 });
 
-test("the debug server's event history lists the internal event PLAN.REJECTED under its public name PLAN.REFUSED", () => {
-  const history = new EventHistory();
-  history.add(1, { type: "PLAN.REJECTED" });
-  history.add(2, { type: "WATCH.FAULTED", isRejected: true });
-  assert.equal(
-    history.last(2).map(({ type, refused }) => [type, refused]),
-    [
-      ["WATCH.FAULTED", true],
-      ["PLAN.REFUSED", undefined],
-    ],
-  );
-});
-
 test("the event history lists the newest events first and drops the oldest when full", () => {
   const history = new EventHistory(3);
   for (let number = 1; number <= 5; number += 1) {

@@ -264,9 +264,9 @@ test("a failing guard and failing pods are two findings", () => {
   );
 });
 
-test("a backend's minute has the status classes and times of all HAProxy pods, and none from an older agent", () => {
+test("a backend's minute has the status classes and times of all HAProxy pods, and none for TCP", () => {
   const run = start();
-  const old = start();
+  const tcp = start();
   const timed = (outcome: object, ms: number) => ({
     ...outcome,
     http: { redirects: 1, average_ms: ms, longest_ms: ms },
@@ -279,8 +279,8 @@ test("a backend's minute has the status classes and times of all HAProxy pods, a
     averageMs: 200,
     longestMs: 500,
   });
-  old.poll(served(30));
-  assert.equal(old.requests.traffic.minutes("web").at(-1), { requests: 30, errors: 0 });
+  tcp.poll(served(30));
+  assert.equal(tcp.requests.traffic.minutes("web").at(-1), { requests: 30, errors: 0 });
 });
 
 test("a busy route whose responses all break off fails, although some are running at each reading", () => {
