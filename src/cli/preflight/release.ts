@@ -8,6 +8,7 @@ import {
   type LoadedFiles,
   parseObjects,
 } from "../../engine/config/index.ts";
+import { readText } from "../../engine/manifest/index.ts";
 import { ConfigError, UsageError } from "../../common/errors.ts";
 import { packagePath } from "../../common/package-path.ts";
 import { type Cluster, listLibraries } from "../../toolkit/input/cluster.ts";
@@ -33,10 +34,12 @@ export function renderRelease(
   const flags = (["values", "set", "api-versions"] as const).flatMap((name) =>
     options[name].map((value) => `--${name}=${value}`),
   );
+  // The command has already read standard input if an option names it.
+  const input = options.values.includes("-") ? readText("-") : undefined;
   const { error, status, stdout, stderr } = spawnSync(
     "helm",
     ["template", "--no-hooks", `--namespace=${namespace}`, ...flags, "--", release, chart],
-    { encoding: "utf8", maxBuffer: 1 << 28, stdio: ["inherit", "pipe", "pipe"] },
+    { encoding: "utf8", maxBuffer: 1 << 28, input, stdio: [input === undefined ? "inherit" : "pipe", "pipe", "pipe"] },
   );
   if (error !== undefined) throw new UsageError(`cannot run helm: ${error.message}`, withoutHelm);
   if (status !== 0) throw new ConfigError(`helm template failed: ${stderr.trim()}`, []);
