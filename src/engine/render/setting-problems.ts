@@ -13,7 +13,7 @@ import type { CompileOptions } from "./compile/spec.ts";
 export function withReplacementHint(problem: TemplateProblem, { spec }: CompileOptions): TemplateProblem {
   const settings = spec.templatingSettings?.extraContext as JsonMap | undefined;
   const functions = settings?.["replacedFunctions"];
-  const advice = new Map(Object.entries(isRecord(functions) ? functions : {}));
+  const advice = new Map<string, unknown>(Object.entries(isRecord(functions) ? functions : {}));
   for (const [name, { to }] of readRemovedSnippets(settings)) advice.set(name, `its successor is ${to}`);
   // Quoted names of snippets, and identifiers.
   const words = new Set(problem.sourceLine?.match(/(?<=")[\w.-]+(?=")|\w+/g));
