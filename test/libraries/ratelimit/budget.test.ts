@@ -64,6 +64,13 @@ for (const version of haproxyVersions) {
     assert.equal(await fleet.count("burst", 8), { web: 5, 403: 3 });
   });
 
+  test("a client's counter keeps its key in Valkey, so that releases share it during a rollout", async () => {
+    const listKeys = async () => new Set((await fleet.cli(fleet.hosts[0], 16379, "keys haptic:limit:*")).split("\n"));
+    const before = await listKeys();
+    await fleet.count("burst", 1, { client: "known" });
+    assert.equal([...(await listKeys()).difference(before)], ["haptic:limit:8a7601fda7e1732e0b41fc17ade20749"]);
+  });
+
   test("a client that got 429 from a shared rate limit is admitted again after waiting", async () => {
     const send = () => fleet.count("refills", 1, { client: "patient" });
     await until("the budget is used up", async () => (await fleet.count("refills", 4, { client: "patient" }))[429]);

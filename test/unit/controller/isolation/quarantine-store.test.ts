@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { setImmediate } from "node:timers/promises";
+import { gzipSync } from "node:zlib";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { parse } from "yaml";
@@ -49,6 +50,22 @@ test("user input in a rejection message stored by an earlier release is masked w
   const records = [{ ...record("old"), reason: "HAProxyValidationFailed", message: alert("hunter2") }];
   await open("config").write({ validated: "", records }, uid, signal);
   assert.equal((await open("config").read(signal)).records, [{ ...records[0], message: alert("***") }]);
+});
+
+test("a Secret in the format of any release is read whole", async () => {
+  const since020 = { validated: "mark", records: [record("one")] };
+  const since030 = {
+    ...since020,
+    keySets: [{ source: "s", url: "https://a.test/", body: { digest: "d", data: "{}" } }],
+  };
+  const since050 = { ...since030, watches: { versions: { services: "v1" }, stale: { services: "digest" } } };
+  const since060 = { ...since050, unreadable: ["secrets/shop/users"] };
+  for (const stored of [since020, since030, since050, since060]) {
+    const content = { format: 1, ...stored };
+    const data = { "quarantine.json.gz": gzipSync(JSON.stringify(content)).toString("base64") };
+    api.objects.apply({ apiVersion: "v1", kind: "Secret", metadata: { name: "released-quarantine" }, data });
+    assert.equal(await open("released").read(signal), content);
+  }
 });
 
 test("a 1.1 MB object is left out of the Secret that stores quarantined objects, while a small object is saved", async () => {
