@@ -73,7 +73,7 @@ export class Providers {
 
   /** Runs `call` once the provider is discovered. Throws ProviderUnavailableError if it is down or the client is busy. */
   async use<T>(settings: Settings, call: (client: ProviderClient) => T | Promise<T>): Promise<T> {
-    const { issuer, provider = null } = settings;
+    const { issuer, provider } = settings;
     const connectionKey = JSON.stringify([issuer, provider?.discoveryURL, provider?.ca, provider?.proxy]);
     const { actor, dispatcher, verifier } = this.#connections.memo(connectionKey, { context: { issuer, provider } });
     const clientKey = `${issuer} ${settings.clientId}`;
