@@ -28,9 +28,10 @@ const withLibraries = (templateLibraries) => ({
   controller: { ...everything.controller, templateLibraries },
 });
 /** Preflight is much faster without the other libraries and without tests. */
-const onlyBase = {
+const fewLibraries = {
   ...Object.fromEntries(Object.keys(allLibraries).map((name) => [name, { enabled: false }])),
   base: { tests: false },
+  kubernetesBackends: { tests: false },
 };
 const all = withLibraries(allLibraries);
 const allButTraefik = withLibraries({ ...allLibraries, traefik: { enabled: false } });
@@ -125,7 +126,7 @@ for (const [title, program] of HELMS) {
     const release = cluster.release(program, "stored");
     const valuesWith = (template) => ({
       ...withPreflight,
-      controller: { templateLibraries: onlyBase, config: { libraryRefs: [{ name: "mine", revision: "1" }] } },
+      controller: { templateLibraries: fewLibraries, config: { libraryRefs: [{ name: "mine", revision: "1" }] } },
       extraObjects: [library("mine", { maps: { "mine.map": { template } } })],
     });
     release.upgrade(valuesWith("a b"), ["--no-hooks"]);
@@ -145,7 +146,7 @@ for (const [title, program] of HELMS) {
 
 test("with HELM_DRIVER=configmap, the chart's preflight Job skips validating the configuration on the first install", () => {
   const release = cluster.release("helm", "elsewhere");
-  const values = { ...withPreflight, controller: { templateLibraries: onlyBase } };
+  const values = { ...withPreflight, controller: { templateLibraries: fewLibraries } };
   process.env.HELM_DRIVER = "configmap";
   try {
     release.upgrade(values, ["--no-hooks"]);

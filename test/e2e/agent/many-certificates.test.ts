@@ -1,6 +1,6 @@
 // runner: tier ci
 // runner: limit 600 s
-/** Deploys more than 4,096 certificates (the file limit of older agents), and checks them with real TLS handshakes. */
+/** Deploys more than 4,096 certificates, and checks them with real TLS handshakes. */
 import "reflect-metadata";
 import { once } from "node:events";
 import { readdirSync } from "node:fs";
