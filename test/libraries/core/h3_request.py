@@ -1,6 +1,10 @@
-"""Sends one HTTP/3 request, described by a JSON argument, and prints the response as JSON."""
+"""Sends one HTTP/3 request, described by a JSON argument, and prints the response as JSON.
+
+With "sessionFrom", it first sends that request, and then offers its TLS session.
+"""
 
 import asyncio
+import dataclasses
 import json
 import ssl
 import sys
@@ -32,7 +36,7 @@ class Client(QuicConnectionProtocol):
                 self.ended.set()
 
 
-async def send(request):
+async def send(request, on_ticket=None):
     configuration = QuicConfiguration(
         alpn_protocols=["h3"],
         server_name=request.get("servername", request["host"]),
@@ -41,12 +45,18 @@ async def send(request):
     )
     if "identity" in request:
         configuration.load_cert_chain(request["identity"])
-    async with connect(request["address"], request["port"], configuration=configuration, create_protocol=Client) as client:
+    if "sessionFrom" in request:
+        tickets = []
+        await send(request["sessionFrom"], tickets.append)
+        if tickets:
+            configuration.session_ticket = dataclasses.replace(tickets[-1], server_name=configuration.server_name)
+    options = {"configuration": configuration, "create_protocol": Client, "session_ticket_handler": on_ticket}
+    async with connect(request["address"], request["port"], **options) as client:
         headers = {":method": "GET", ":scheme": "https", ":authority": request["host"], ":path": "/"}
         client.http.send_headers(0, [(name.encode(), value.encode()) for name, value in headers.items()], end_stream=True)
         client.transmit()
         await client.ended.wait()
-        return client.response
+        return {**client.response, "isResumed": client._quic.tls.session_resumed}
 
 
 try:

@@ -25,6 +25,7 @@ import { annotate, DEFAULT_CERTIFICATE, validating } from "../gateway/port-objec
 import { ingress, secret, startBackend, trafficSuite, workload } from "../harness/index.ts";
 
 const authority = await createAuthority("ca", new Date());
+const otherCa = (await createAuthority("other", new Date())).certificate;
 const client = await authority.issue(["client"], "client");
 const folder = mkdtempSync(join(tmpdir(), "haptic-http3-"));
 process.on("exit", () => rmSync(folder, { recursive: true }));
@@ -40,7 +41,8 @@ const shop = (name: string, settings = {}) =>
 const objects = [
   secret("wildcard", await authority.issue(["*.shop.test"], "server")),
   opaque("own-ca", { "ca.crt": authority.certificate }),
-  opaque("other-ca", { "ca.crt": (await createAuthority("other", new Date())).certificate }),
+  opaque("other-ca", { "ca.crt": otherCa }),
+  caBundle("other-ca", otherCa),
   shop("a", { "auth-tls-secret": "other-ca" }),
   shop("b", { "auth-tls-secret": "own-ca" }),
   shop("strict", { "ssl-ciphersuites": "TLS_AES_128_GCM_SHA256" }),
@@ -66,7 +68,8 @@ const objects = [
   route("web", [rule("/", "web")]),
   route("pass", [rule("/", "other")], { hostnames: ["pass.test"] }, "TLSRoute"),
   gateway("other", [https("site", 443)]),
-  route("other", [rule("/", "other")], { parentRefs: [{ name: "other" }, { name: "default" }] }),
+  gateway("foreign", [https("mutual", 9443)], validating("other-ca", 9443)),
+  route("other", [rule("/", "other")], { parentRefs: [{ name: "other" }, { name: "default" }, { name: "foreign" }] }),
   annotate(
     gateway("default", [https("open", 443, "site.test"), https("mutual", 9443, "site.test")], validating("ca", 9443)),
     {
@@ -81,9 +84,9 @@ const preamble = "PROXY TCP4 192.0.2.7 192.0.2.1 1234 443\r\n";
 async function sendH3({ address }, port, more = {}) {
   const request = JSON.stringify({ address, port, host: "site.test", ...more });
   const { stdout } = await promisify(execFile)(aioquicPython(), [join(import.meta.dirname, "h3_request.py"), request]);
-  const { headers, body } = JSON.parse(stdout);
+  const { headers, body, isResumed } = JSON.parse(stdout);
   const echo = body.startsWith('{"service"') ? JSON.parse(body) : undefined;
-  return { echo, outcome: echo?.service ?? headers[":status"] ?? "closed" };
+  return { echo, isResumed, outcome: echo?.service ?? headers[":status"] ?? "closed" };
 }
 
 trafficSuite(
@@ -115,6 +118,29 @@ trafficSuite(
       for (const name of ["a", "strict"]) {
         assert.is(await ask(name, { identity, servername: "b.shop.test" }), "421", name);
       }
+    });
+
+    const resume = (proxy, from: object, to: object) => {
+      const sessionFrom = { address: proxy.address, host: "site.test", identity, ...from };
+      return sendH3(proxy, sessionFrom.port, { sessionFrom, idleSeconds: 2, ...to });
+    };
+
+    test("a QUIC session with a client certificate resumes on its own host", async ({ proxy }) => {
+      const own = { port: 8443, host: "b.shop.test" };
+      const { isResumed, outcome } = await resume(proxy, own, own);
+      assert.equal([isResumed, outcome], [true, "web"]);
+    });
+
+    test("a QUIC session does not pass for a certificate of another host's CA", async ({ proxy }) => {
+      const { isResumed, outcome } = await resume(proxy, { port: 8443, host: "b.shop.test" }, { host: "a.shop.test" });
+      // HAProxy 3.0.11 resumes the session.
+      assert.is(outcome, isResumed ? "421" : "403");
+    });
+
+    test("a QUIC session does not pass for a certificate of another Gateway's CA", async ({ proxy, rendered }) => {
+      const from = { port: podPort(rendered, 9443) };
+      assert.is((await resume(proxy, from, {})).outcome, "web");
+      assert.is((await resume(proxy, from, { port: podPort(rendered, 9443, "foreign") })).outcome, "closed");
     });
 
     test("HTTPS listeners advertise HTTP/3 on their public port", async ({ proxy, rendered }) => {

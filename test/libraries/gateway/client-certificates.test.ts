@@ -86,7 +86,10 @@ async function headersAt(pod, name, tls, listenerPort = 443, more = {}) {
   return lastHeaders();
 }
 
-podSuite("client certificates on Gateways", { agent, libraries: ["cluster-trust-bundles"] }, (test) => {
+// With a client CA on a Gateway, sessions resume only by tickets.
+const installation = { agent, libraries: ["cluster-trust-bundles"], extraContext: { tlsSessionTickets: true } };
+
+podSuite("client certificates on Gateways", installation, (test) => {
   test("a ClusterTrustBundle verifies pods and clients", async (pod) => {
     await pod.deploy(...objects);
     assert.is(await pod.outcome("secure.gateway.test"), "secure");

@@ -64,7 +64,10 @@ const strict = site("strict", {
   ...own("tls-alpn", "http/1.1"),
 });
 
-podSuite("TLS settings of a host", { libraries: ["nginx-ingress", "haproxy-ingress"] }, (test) => {
+// With a client CA on a Gateway, sessions resume only by tickets.
+const installation = { libraries: ["nginx-ingress", "haproxy-ingress"], extraContext: { tlsSessionTickets: true } };
+
+podSuite("TLS settings of a host", installation, (test) => {
   test("a resumed session is refused after its certificate's end date, on both APIs", async (pod) => {
     const validation = { caCertificateRefs: [{ group: "", kind: "ConfigMap", name: "red" }] };
     const https = listener("https", "HTTPS", 443, { tls: certificates("wildcard") });

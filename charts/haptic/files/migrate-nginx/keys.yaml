@@ -39,6 +39,7 @@ templatingSettings:
             hsts-include-subdomains: {context: hsts.includeSubdomains, type: bool}
             hsts-preload: {context: hsts.preload, type: bool}
             ssl-ciphers: {context: tlsCiphers, type: ciphers, security: true}
+            ssl-session-tickets: {context: tlsSessionTickets, type: bool, accepts: ["false"], note: The key changes only with a reload.}
             proxy-connect-timeout: {context: timeouts.connect, type: seconds, as: seconds, default: "5"}
             client-header-timeout: {context: timeouts.httpRequest, type: seconds, as: seconds, default: "60"}
             client-body-timeout: {context: timeouts.client, type: seconds, as: seconds}

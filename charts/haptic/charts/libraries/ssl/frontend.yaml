@@ -55,8 +55,9 @@ templateSnippets:
       {% import "util-internal-socket" for InternalSocket %}
       {% import "util-quic-bind" for QuicBind %}
       {% import "util-reason" for Reason %}
+      {% import "util-session-tickets" for WithTicketOption %}
       {% port := toint(extraContext.ports.https) %}
-      {% ssl := strip(render "ssl-bind-options") %}
+      {% ssl := WithTicketOption(strip(render "ssl-bind-options")) %}
       {% acceptsUntrusted := extraContext.verifyClientsAfterHandshake %}
       {% if acceptsUntrusted %}
           {% ssl += " ca-ignore-err all crt-ignore-err all" %}
@@ -80,6 +81,7 @@ templateSnippets:
       {{ render "frontend-connection" }}
       {% if incremental_value_count("routes", "client-cas") > 0 %}
       {{ render "ssl-remember-client-cas" }}
+      {{- on_own_lines(render "ssl-check-quic-sessions") }}
       {% end %}
           http-request set-var(txn.listener_port) int({{ extraContext.publicPorts.https }})
       {{ render "frontend-request" }}

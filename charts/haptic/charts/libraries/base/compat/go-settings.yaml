@@ -69,7 +69,7 @@ templatingSettings:
         hint: name each Secret in spec.tls of an Ingress in its namespace, or in a Gateway's listener
       tls.sessionTickets.enabled:
         accepts: [false]
-        hint: add tls-ticket-keys to a bind in an https-bind-extra-* snippet
+        hint: set tlsSessionTickets, or add tls-ticket-keys to a bind in an https-bind-extra-* snippet
       tune.bufsize: {to: buffers.size}
       tune.cliMaxPayloadSize: {hint: add tune.cli.max-payload-size in a global-settings-* snippet}
       waf:

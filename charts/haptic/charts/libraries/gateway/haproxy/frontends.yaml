@@ -13,6 +13,7 @@ templateSnippets:
       {% import "util-quic-bind" for QuicBind %}
       {% import "util-reason" for Reason %}
       {% import "util-route-phases" for ClientKey %}
+      {% import "util-session-tickets" for WithTicketOption %}
       {%%
         // The listener has changed to TLS, and its bind waits for the reload.
         const AwaitsTLS = "!{ ssl_fc } { var(txn.gateway_listener) -m sub :tls }"
@@ -21,7 +22,8 @@ templateSnippets:
           if not bind.crtList {
             return ""
           }
-          return " " + TLSOptions(bind, incremental_ranked_text_fragment("routes", bind.crtList)) + " " + alpn
+          options := TLSOptions(bind, incremental_ranked_text_fragment("routes", bind.crtList))
+          return " " + WithTicketOption(options) + " " + alpn
         }
       %%}
 

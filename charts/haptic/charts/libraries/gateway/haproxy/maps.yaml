@@ -36,7 +36,7 @@ templateSnippets:
         show LoadLua("gateway-verify-san.lua", render "gateway-verify-san.lua")
 
         // All binds share the session cache, so a client could resume a session from a bind with another CA.
-        // Session tickets still work; their keys are per bind.
+        // Session tickets work if they are on, because their keys are per bind.
         if incremental_values("routes", "gateway-binds/http") | filter(bind => not isNil(bind.clientCA)) {
           show "    tune.ssl.cachesize 0\n"
         }

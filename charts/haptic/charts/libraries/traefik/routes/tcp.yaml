@@ -271,6 +271,7 @@ templateSnippets:
       {% import "util-internal-socket" for InternalSocket %}
       {% import "util-register-map" for RegisterMap %}
       {% import "util-route-fields" for RouteFields %}
+      {% import "util-session-tickets" for WithTicketOption %}
       {% const name = "ssl-streams.map" -%}
       {% routes := RegisterMap(name, incremental_ranked_text_fragment("routes", name), false) %}
       {% planRegistry.MapFields(name, RouteFields()) %}
@@ -283,7 +284,7 @@ templateSnippets:
 
       # Ends TLS for IngressRouteTCPs.
       frontend haptic-decrypt from haptic-tcp
-          bind {{ InternalSocket("decrypt") }} name internal accept-proxy {{ ssl }}
+          bind {{ InternalSocket("decrypt") }} name internal accept-proxy {{ WithTicketOption(ssl) }}
           tcp-request content set-var(txn.host) ssl_fc_sni,lower
           tcp-request content set-var(txn.backend_name) var(txn.host),{{ lookup }}
           tcp-request content set-var(txn.backend_name,ifnotset) var(txn.host),regsub(^[^.]+,*),{{ lookup }}
