@@ -52,8 +52,8 @@ USER root
 RUN rm -f /usr/local/bin/dataplaneapi && if [ -L /etc/haproxy ]; then rm /etc/haproxy; fi
 # Copies that can bind ports below 1024 without root. The originals get no file capability, because a container that
 # drops it could not start them. The shell and the launcher's perl need it too: without privilege escalation, a program
-# keeps a capability only if the one before it had it.
-RUN apt-get update -q && apt-get install -qy --no-install-recommends libcap2-bin libjemalloc2 perl-base \
+# keeps a capability only if the one before it had it. HAProxy verifies auth and mirror URLs with ca-certificates.
+RUN apt-get update -q && apt-get install -qy --no-install-recommends ca-certificates libcap2-bin libjemalloc2 perl-base \
  && rm -rf /var/lib/apt/lists/* \
  && for name in sh perl sbin/haproxy; do \
       install -D "$(command -v ${name#*/})" /usr/local/libexec/net-bind/$name \

@@ -78,7 +78,7 @@ export async function offlineBases(folder: string): Promise<Image[]> {
     const container = await buildah("from", "--pull-never", base);
     try {
       const install =
-        "apt-get update -q && apt-get install -qy --no-install-recommends libcap2-bin libjemalloc2 perl-base";
+        "apt-get update -q && apt-get install -qy --no-install-recommends ca-certificates libcap2-bin libjemalloc2 perl-base";
       if (program === "node") await buildah("config", "--env=npm_config_offline=true", container);
       else await buildah("run", "--isolation=chroot", container, "--", "sh", "-c", install);
       await buildah("commit", "--quiet", container, `docker-archive:${image.archive}:${image.name}`);

@@ -53,6 +53,7 @@ templateSnippets:
             "value": value,
             "key": tostring(origin.key),
             "isClusterDefault": origin.layer == "extraContext.routeDefaults",
+            "skipsVerification": origin.skipsVerification == true and not extraContext.annotations.caFile,
           }
           if origin.setting == name {
             settings[name]["text"] = origin.text

@@ -43,6 +43,7 @@ function findRouteSetting(
   pattern: string,
   text: RegExp | undefined,
   { spec, objects, hasAllObjects }: Installation,
+  skipsOtherControllers = false,
 ): Evidence {
   const context = contextOf(spec);
   const { features, dialects } = readRouteCatalog(context as JsonMap);
@@ -51,8 +52,11 @@ function findRouteSetting(
   const settings = features.flatMap((each) => each.settings).filter(({ name }) => isWanted(name));
   const names = new Set(annotations.map(({ name }) => name));
   const fields = settings.flatMap(({ field }) => (field === undefined ? [] : [["spec", ...field.split(".")]]));
+  const skipped = skipsOtherControllers ? dialects.filter(({ controllerDefaults }) => controllerDefaults) : [];
+  const isRead = (key: string): boolean =>
+    !skipped.some(({ detect }) => detect.annotationPrefixes.some((prefix) => key.startsWith(prefix)));
   const isMatch = ([key, value]: [string, string]): boolean =>
-    names.has(key.slice(key.indexOf("/") + 1)) && (text?.test(value) ?? true);
+    names.has(key.slice(key.indexOf("/") + 1)) && isRead(key) && (text?.test(value) ?? true);
   const users = objects.filter(
     (object) =>
       Object.entries(object.metadata.annotations ?? {}).some(isMatch) ||
@@ -88,7 +92,10 @@ function findTerm(term: string, installation: Installation): Evidence {
       return orUnknown(found.map(nameOf), hasAllObjects);
     }
     case "route":
-      return findRouteSetting(argument, text === undefined ? undefined : new RegExp(text), installation);
+    case "own-route": {
+      const pattern = text === undefined ? undefined : new RegExp(text);
+      return findRouteSetting(argument, pattern, installation, type === "own-route");
+    }
     default:
       throw new Error(`unknown condition "${term}" in the release notes`);
   }

@@ -193,9 +193,17 @@ const CONDITIONS: readonly (readonly [appliesTo: (step: string) => boolean, text
 ];
 
 /** Lists the assumptions on which the result depends, such as a WAF that was not called. */
-export function listConditions({ steps, log, status }: Observation): string[] {
-  const names = [...steps.keys()].map((text) => decodeStep(text).name);
+export function listConditions(
+  { steps, log, status }: Observation,
+  backends: ReadonlyMap<string, BackendSection>,
+): string[] {
+  const decoded = [...steps.keys()].map((text) => decodeStep(text));
+  const names = decoded.map(({ name }) => name);
   const conditions = CONDITIONS.filter(([appliesTo]) => names.some(appliesTo)).map(([, text]) => text);
+  const authCalls = decoded.filter(({ name }) => hasStepTrait(name, "callsService"));
+  if (authCalls.some(({ values: [backend = ""] }) => backends.get(backend)?.verifiesServers)) {
+    conditions.push("The auth service's certificate was not checked. If HAProxy cannot verify it, clients get 500.");
+  }
   if (log.reason === "sign_in" && status === 302) {
     conditions.push("The sign-in sidecar was not asked. The result holds if it can reach the identity provider.");
   }

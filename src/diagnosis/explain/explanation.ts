@@ -242,7 +242,10 @@ export async function explain(
     outcome: outcomeOf(observed, cause),
     status: observed.forwarded === undefined ? observed.status : undefined,
     cause,
-    conditions: [...listConditions(observed), ...(bind.isOffloaded === true ? [OFFLOADED] : [])],
+    conditions: [
+      ...listConditions(observed, sandbox.config.backends),
+      ...(bind.isOffloaded === true ? [OFFLOADED] : []),
+    ],
     listener: { frontend: log.frontend ?? bind.frontend, podPort: bind.port, owner: best.owner },
     alsoServedBy: trials
       .slice(1)

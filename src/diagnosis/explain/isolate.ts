@@ -33,6 +33,8 @@ export interface BackendSection {
   readonly endpoints: Endpoint[];
   /** Undefined without servers. */
   protocol?: Protocol;
+  /** HAProxy verifies the servers' certificates, which the sandbox does not. */
+  verifiesServers?: boolean;
 }
 
 export interface IsolatedConfig {
@@ -277,7 +279,11 @@ class Rewriter {
     const slowStart = time?.replace(/^\d+$/, (ms) => `${Number(ms) / 1000}s`);
     const section = this.backends.get(this.#name);
     section?.endpoints.push({ name, address: unquote(address), state, ...(slowStart !== undefined && { slowStart }) });
-    if (section !== undefined) section.protocol ??= protocolOf([...this.#defaultServer, ...options]);
+    if (section !== undefined) {
+      const allOptions = [...this.#defaultServer, ...options];
+      section.protocol ??= protocolOf(allOptions);
+      section.verifiesServers ??= allOptions.join(" ").includes("verify required");
+    }
     return `server ${name} unix@${STUB_SOCKET} ${kept.join(" ")}`;
   }
 }

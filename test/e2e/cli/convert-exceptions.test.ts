@@ -31,6 +31,7 @@ const INGRESSES = [
   at("moved", "moved.test/", nginx({ "proxy-redirect-from": "~^http://(.*)", "proxy-redirect-to": "https://$1" })),
   at("gzip", "gzip.test/", nginx({ "configuration-snippet": "gzip on; gzip_types text/css;" })),
   at("length", "length.test/", nginx({ "configuration-snippet": "gzip on; gzip_min_length 1k;" })),
+  at("outside", "outside.test/", nginx({ "auth-url": "https://sso.example.com/check" })),
 ];
 
 const folder = new Folder();
@@ -65,6 +66,10 @@ test("a guard that would answer before the redirect is a difference that can be 
   const { reasons, differences } = reportOn("guarded");
   assert.match(reasons.join(), /--allow-differences/);
   assert.ok(differences.some((each) => each.ingress === "301" && each.gateway === "403"));
+});
+
+test("the report says that a route verifies the auth host that ingress-nginx's annotation did not", () => {
+  assert.match(reportOn("outside").notes.join(), /verifies the certificate of sso\.example\.com.*urlHosts/);
 });
 
 test("the report names what a route cannot have", () => {

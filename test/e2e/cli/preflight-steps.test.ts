@@ -66,6 +66,23 @@ test("a route setting is found as an annotation of any dialect, a policy field o
   assert.equal(find("route jwt-audience"), []);
 });
 
+test("the condition for verified URLs finds HAPTIC's own annotations and routeDefaults, outside the cluster", () => {
+  const own = (name, url) => ingress(name, { "haproxy-haptic.org/auth-url": url });
+  const objects = [
+    own("name", "https://sso.example.com/check"),
+    own("address", "grpcs://192.0.2.1:9000"),
+    own("plain", "http://sso.example.com/check"),
+    own("service", "https://auth.shop.svc:443"),
+    own("domain", "https://auth.shop.svc.cluster.local"),
+    own("host", "https://$host/oauth2/auth"),
+    ingress("nginx", { "nginx.ingress.kubernetes.io/auth-url": "https://sso.example.com/check" }),
+  ];
+  const spec = withContext({ routeDefaults: { "auth-url": "https://sso.example.com/check" } });
+  const condition = String.raw`own-route auth-url ^\s*\w+s://(?![^/]*\.svc(?![-.\w]))(?![^/]*\.cluster\.local\b)[-\w]+\.`;
+  const found = findEvidence(condition, installation({ spec, objects }));
+  assert.equal(found, ["routeDefaults.auth-url", "Ingress shop/name", "Ingress shop/address"]);
+});
+
 test("the step for Lua handlers is shown for Lua, and not for a setting with a similar name", () => {
   const isShown = (own) =>
     formatUpgradeSteps(RELEASES, "0.3.0", installation({ ownSpecs: [own] })).includes("Lua that");

@@ -57,6 +57,14 @@ test("the image runs without root, and keeps the file capability for ports below
   assert.match(output, /^65532\n\S+ cap_net_bind_service=ep\n$/);
 });
 
+test("the image's HAProxy loads the system's CAs", async () => {
+  const config = String.raw`backend auth\n server auth 127.0.0.1:443 ssl verify required ca-file @system-ca\n`;
+  const script = `printf '${config}' >/dev/shm/cfg; /usr/local/libexec/haproxy -c -f /dev/shm/cfg 2>&1; ls /etc/ssl/certs`;
+  const output = await start("--rm", "--entrypoint=sh", "haptic", "-c", script);
+  assert.match(output, /ISRG_Root_X1\.pem/);
+  assert.ok(!output.includes("@system-ca"), output);
+});
+
 test("the image's controller, agent and HAProxy serve an Ingress on a read-only root file system", async () => {
   const mounts = ["--tmpfs=/tmp:exec", `--volume=${root}/examples/demo:/demo:ro`];
   await start("--detach", "--name=dev", ...mounts, "haptic", "dev", "--manifests=/demo", "--pods=1");

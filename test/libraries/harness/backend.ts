@@ -2,7 +2,7 @@
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { createServer, type IncomingHttpHeaders, type IncomingMessage, type ServerResponse } from "node:http";
-import { createServer as createH2cServer } from "node:http2";
+import { createServer as createH2cServer, createSecureServer as createH2Server } from "node:http2";
 import { createServer as createHttpsServer, type ServerOptions } from "node:https";
 import type { AddressInfo, Server } from "node:net";
 
@@ -26,6 +26,7 @@ export interface Backend {
 
 interface Options {
   readonly address?: string;
+  /** With `tls`, HTTP/2 over TLS. */
   readonly h2c?: boolean;
   readonly tls?: ServerOptions;
   /** Runs before the response is sent. It may set the status and headers, or wait. */
@@ -36,7 +37,7 @@ interface Options {
 export const backendNames = new Map<string, string>();
 
 function createBackendServer(h2c: Options["h2c"], tls: Options["tls"]): Server {
-  if (h2c) return createH2cServer();
+  if (h2c) return tls ? createH2Server(tls) : createH2cServer();
   if (tls) return createHttpsServer(tls);
   return createServer({ maxHeaderSize: 1 << 17 });
 }

@@ -11,9 +11,11 @@ function field(number: number, ...parts: (string | Buffer)[]): Buffer {
 export const startGrpcAuth = (
   name: string,
   decide: (request: string) => Record<string, string> | undefined,
+  tls?: { cert: string; key: string },
 ): Promise<Backend> =>
   startBackend(name, {
     h2c: true,
+    tls,
     handle({ body }, response) {
       const headers = decide(body);
       const options = Object.entries(headers ?? {}).map(([key, value]) => field(1, field(1, key), field(2, value)));

@@ -6,7 +6,7 @@ import { get } from "node:http";
 import * as assert from "uvu/assert";
 import { eventually } from "../../support/poll.ts";
 import { startDnsServer } from "../backends/dns-server.ts";
-import { refusingBackend, service, startBackend, workload } from "../harness/index.ts";
+import { issue, refusingBackend, service, startBackend, workload } from "../harness/index.ts";
 import { httpRoute, type LivePod, podSuite } from "../lifecycle/pod.ts";
 import { serving, startApps } from "../lifecycle/services.ts";
 import { site } from "../routes/site.ts";
@@ -30,12 +30,15 @@ const web = await startBackend("web", {
 });
 const apps = await startApps("app", 3);
 const dns = await startDnsServer({});
+const { certificate: cert, key } = await issue(["untrusted.default.svc"]);
+const urlHosts = { "untrusted.default.svc": { ca: (await issue(["other"])).ca } };
 apps[1].status = 500;
 const ingress = (name: string, annotations = {}, backend = "web") => site(name, annotations, undefined, backend)[0];
 const objects = [
   [
     workload(web),
     workload(refusingBackend("auth")),
+    workload(await startBackend("untrusted", { tls: { cert, key } })),
     serving("app", apps),
     serving("shared", [{ ...web, address: "127.0.0.1" }]),
   ],
@@ -48,6 +51,7 @@ const objects = [
     ingress("external", {}, "external"),
   ],
   ingress("guarded", { "auth-url": "http://auth.default.svc/" }),
+  ingress("untrusted", { "auth-url": "https://untrusted.default.svc:80/" }),
   ingress("limited", { "rate-limit-requests": 4, "rate-limit-period": "1d" }),
   ingress("private", { "allowlist-source-range": "127.0.1.1" }),
   ingress("moved", { "redirect-host": "new.test" }, "external"),
@@ -74,6 +78,10 @@ const EXPECTED = {
   "a route with a success": ["works", /^healthy$/],
   "an unused route to a working Service": ["unused", /^idle$/],
   "a dead auth service": ["guarded", /^failing RouteErrors: 4 of 4 .* 500 \(auth_service_unavailable\)/],
+  "an auth service's untrusted certificate": [
+    "untrusted",
+    /^failing RouteErrors: 4 of 4 .* 500 \(auth_service_untrusted_certificate\)/,
+  ],
   "a limit that most requests exceed": ["limited", /^warning MostlyRejections: 16 of 20 .* 429 \(rate_limit\)/],
   "a list that rejects everyone": ["private", /^warning OnlyRejections: 4 of 4 .* 403 \(address_denied\)/],
   "a pod that hangs until the clients leave": ["hangs", /^failing RequestsUnanswered: 4 of 4 /],
@@ -105,7 +113,9 @@ function afterTimeout(name: string, log: string): RegExp | undefined {
   return finding && new RegExp(`^${finding}: ${Math.max(left, 4 - left)} of 4 `);
 }
 
-podSuite("outages with ready pods", { extraContext: { nameservers: [dns.address] } }, (test) => {
+const extraContext = { nameservers: [dns.address], annotations: { urlHosts } };
+
+podSuite("outages with ready pods", { extraContext }, (test) => {
   let tools: Tools;
 
   test("the agent reports the requests without their content", async (pod, version) => {
@@ -124,6 +134,7 @@ podSuite("outages with ready pods", { extraContext: { nameservers: [dns.address]
       }
       for (let count = 0; count < 5; count++) await pod.get("limited.test");
     }
+    await Promise.all(CLIENTS.map((from) => pod.get("untrusted.test", { from })));
     await pod.get("moved.test");
     await eventually("the requests have ended", () => pod.log().match(/"(hangs|stalls)\.test"/g)?.length === 8);
     tools = await startTools(pod);

@@ -62,6 +62,7 @@ export const REASONS: Readonly<Record<string, ReasonCase>> = {
 
   auth_service_unavailable: fails(500, auth("refusing")),
   auth_service_status_418: fails(500, auth("teapot")),
+  auth_service_untrusted_certificate: fails(500),
   auth_service_invalid_header: fails(500),
   malformed_message: fails(500),
   sign_in_unavailable: fails(503, { "sso-auth": "client" }, { request: { headers: { accept: "text/html" } } }),

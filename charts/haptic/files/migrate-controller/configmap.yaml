@@ -24,6 +24,10 @@ templateSnippets:
           for path, value := range settings {
             sets[Context + path] = value
           }
+          if url := tostring(settings["routeDefaults.auth-url"]); regex_search(url, `^https://[-\w]+\.`) {
+            note = strip(note + " HAPTIC verifies the certificate of this URL, unless it names a Service. " +
+              "Add a private CA to extraContext.annotations.urlHosts.")
+          }
           handled[key] = true
           translated("ConfigMap", origins[key], key, sets, note, security)
         }

@@ -8,7 +8,7 @@ import { randomUUID } from "node:crypto";
 import { symlinkSync } from "node:fs";
 import type { Readable, Writable } from "node:stream";
 import { HaproxyBinaryError } from "../../../common/errors.ts";
-import { haproxyEnvironment } from "./environment.ts";
+import { checkEnvironment } from "./environment.ts";
 import type { Mirror } from "./mirror.ts";
 import type { SpawnResult } from "./spawner.ts";
 
@@ -90,7 +90,7 @@ export class CheckLoop {
     const shell = spawn("/bin/sh", ["-c", SCRIPT, "haptic-check", this.#marker, config, ...this.#command], {
       cwd: directory,
       detached: true,
-      env: haproxyEnvironment(process.env),
+      env: checkEnvironment(process.env),
       stdio: ["pipe", "pipe", "ignore"],
     });
     const onLost = (): void => {

@@ -2,6 +2,7 @@
  * The environment of `haproxy -c`. HAProxy expands variables while it parses, so the check needs the ones that the pods
  * have.
  */
+import { existsSync } from "node:fs";
 
 const PREFIX = "HAPTIC_HAPROXY_ENV_";
 
@@ -23,4 +24,14 @@ export function haproxyEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
     ...forwardedEnvironment(env),
     ...(env["PATH"] !== undefined && { PATH: env["PATH"] }),
   };
+}
+
+/**
+ * HAProxy rejects a configuration that uses the system's CAs if their folder is missing. The pods have one, so a check
+ * on a machine without it takes the root folder, which only causes a warning.
+ */
+export function checkEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  const inherited = haproxyEnvironment(env);
+  const folders = [inherited["SSL_CERT_DIR"] ?? "", "/etc/ssl/certs"];
+  return { ...inherited, SSL_CERT_DIR: folders.find((folder) => existsSync(folder)) ?? "/" };
 }

@@ -12,7 +12,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { HaproxyBinaryError } from "../../../common/errors.ts";
-import { haproxyEnvironment } from "./environment.ts";
+import { checkEnvironment } from "./environment.ts";
 import { claimScratch, type Scratch } from "./scratch.ts";
 
 const SEPARATOR = "\x1f";
@@ -87,7 +87,7 @@ function parseCpuTime(text = "0m0s"): number {
 
 /** Creates a spawner whose shell starts on the first request or on `warm`. Children get only `environment`. */
 export function createSpawner(
-  environment: NodeJS.ProcessEnv = haproxyEnvironment(process.env),
+  environment: NodeJS.ProcessEnv = checkEnvironment(process.env),
 ): Spawner & { warm(): Promise<void> } {
   const running = new Map<number, Running>();
   let shell: ChildProcess | undefined;

@@ -1,6 +1,6 @@
 /** Reads the settings of a route's connections: TLS towards the client, and the backend. */
 import { unescape } from "node:querystring";
-import { baseName, joinBlocks, type RenderPlan } from "../../../engine/plan/index.ts";
+import { type BackendRecord, baseName, joinBlocks, type RenderPlan } from "../../../engine/plan/index.ts";
 import { type CertificateSettings, secretOfCertificateFile } from "../../../diagnosis/certificates/index.ts";
 import type { RouteData } from "../../../diagnosis/route-maps/route-data.ts";
 import { filtersFor } from "../../../diagnosis/routes/index.ts";
@@ -16,6 +16,8 @@ const MAY_HOLD_CREDENTIAL = /-header |\bhdr |agent-send|-key (?!addr)/;
 const SERVER_TLS = /(?<!\S)(ssl(?!\S)|verify required|(verifyhost|ca-file|crl-file|ssl-min-ver) \S+)/g;
 const CLIENT_CHECK = /(?<!\S)(verify|ca-file|ca-verify-file|crl-file|(ca|crt)-ignore-err) \S+/g;
 const CLIENT_TLS = /(?<!\S)(ssl-m(in|ax)-ver|ciphers|ciphersuites|curves|sigalgs) \S+/g;
+/** The backend of an auth or mirror URL outside the cluster, which the plan has only as text. */
+const URL_BACKEND = /^backend (annotation_url-\w+) .*\n((?: .*\n)*)/gm;
 
 const linesOf = (text = ""): string[] => (text.match(/^\s*[^#\s].*/gm) ?? []).map((line) => line.trim());
 
@@ -27,6 +29,7 @@ export class ConnectionSettings {
   readonly #data: RouteData;
   readonly #context: CertificateSettings;
   readonly #settingMaps: string[];
+  readonly #urlBackends = new Map<string, BackendRecord>();
   /** The lines of the crt-lists, by `POD_PORT|SNI_FILTER`. The port is empty on the shared address. */
   readonly #offers = new Map<string, { readonly file: string; readonly options: string }[]>();
 
@@ -36,7 +39,11 @@ export class ConnectionSettings {
     this.#context = context;
     const files = [...plan.files.values()];
     this.#settingMaps = files.flatMap(({ path }) => SETTING_MAP.exec(path) ?? []);
-    const binds = readFile(plan, "haproxy.cfg").match(/^\s*bind .*/gm) ?? [];
+    const config = readFile(plan, "haproxy.cfg");
+    for (const [, name = "", body = ""] of config.matchAll(URL_BACKEND)) {
+      this.#urlBackends.set(name, { name, body, servers: [], shape: "structural" });
+    }
+    const binds = config.match(/^\s*bind .*/gm) ?? [];
     for (const { path } of files.filter(({ kind }) => kind === "crtlist")) {
       const port = /^gateway-\w+-(\d+)\.list$/.exec(baseName(path))?.[1] ?? "";
       const inherited =
@@ -92,15 +99,19 @@ export class ConnectionSettings {
     ];
   }
 
+  #recordOf(backend: string): BackendRecord | undefined {
+    return this.#plan.backends.get(backend)?.record ?? this.#urlBackends.get(backend);
+  }
+
   /** `namespace/name:port`, or the address of a server outside the cluster. */
   serviceOf(backend: string): string {
-    const record = this.#plan.backends.get(this.#data.podBackend(backend))?.record;
+    const record = this.#recordOf(this.#data.podBackend(backend));
     return record?.upstream ?? /^\s*server \S+ (\S+)/m.exec(record?.body ?? "")?.[1] ?? backend;
   }
 
   ofBackend(name: string, label: string): Setting[] {
     const names = [...new Set([this.#data.podBackend(name), name])];
-    const records = names.flatMap((each) => this.#plan.backends.get(each)?.record ?? []);
+    const records = names.flatMap((each) => this.#recordOf(each) ?? []);
     if (records[0] === undefined) return [];
     const { servers, defaultServer = "", balance, hashType, profile = "" } = records[0];
     const own = records.flatMap(({ body }) => linesOf(body));

@@ -4,6 +4,7 @@ import { listWarnings, nameOf } from "../../../diagnosis/explain/index.ts";
 import { classOf } from "../check/input.ts";
 import type { Draft } from "./draft.ts";
 import { gatewaySpecOf, isRoute } from "./existing.ts";
+import { noteOnAuthCertificate } from "./external-auth.ts";
 import { covers, GatewayBuilder, intersects, MAX_PARENT_REFS } from "./gateway.ts";
 import type { Installation, Rendered } from "./installation.ts";
 import { locationsOf } from "./locations.ts";
@@ -116,6 +117,7 @@ export class Converter {
           ...events,
           ...new Set(own.flatMap(noteOnCanary)),
           ...new Set(own.flatMap(noteOnGzip)),
+          ...new Set(own.flatMap(noteOnAuthCertificate)),
           ...keys.filter((key) => !isCarriedOver(key, own)).map(noteOnUnread),
         ],
       };

@@ -8,6 +8,19 @@ import type { Settings } from "./placement.ts";
 import { hasAccessCheck } from "./steps.ts";
 import { type IngressRoute, Unconvertible } from "./types.ts";
 
+/** A TLS URL whose host is neither one label nor plainly a name in the cluster. */
+const OUTSIDE_URL = /^\w+s:\/\/(?![^/]*\.svc(?![-.\w])|[^/]*\.cluster\.local\b)([-\w]+\.[-.\w]+)/;
+
+export function noteOnAuthCertificate({ settings }: IngressRoute): string[] {
+  const url = settings["auth-url"];
+  const host = url?.skipsVerification ? OUTSIDE_URL.exec(url.value as string)?.[1] : undefined;
+  if (host === undefined) return [];
+  return [
+    `The route verifies the certificate of ${host}, unless that is a Service. ` +
+      "If a private CA has issued it, add the CA to extraContext.annotations.urlHosts first.",
+  ];
+}
+
 /** Returns the entries of a new ConfigMap for `auth-headers-configmap`, if one is needed. `ofHost` has the host's routes. */
 export function takeAuthHeaders(
   installation: Installation,

@@ -35,6 +35,8 @@ export interface SettingValue {
   /** The annotation's text, unless the value was derived from another setting. */
   readonly text?: string;
   readonly isClusterDefault: boolean;
+  /** Its dialect does not verify the certificate behind a URL. */
+  readonly skipsVerification?: boolean;
 }
 
 /** One path of an Ingress, as the libraries serve it. charts/haptic/files/migrate-convert.yaml reports it. */

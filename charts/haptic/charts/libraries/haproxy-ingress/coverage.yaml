@@ -201,7 +201,7 @@ templatingSettings:
           auth-method: {}
           auth-headers-request: {}
           auth-headers-fail: {}
-          auth-url: {defaults: {auth-headers-succeed: ["*"], auth-headers-fail: ["*"]}}
+          auth-url: {defaults: {auth-headers-succeed: ["*"], auth-headers-fail: ["*"]}, skipsVerification: true}
           auth-signin:
             status: different
             replace:

@@ -14,8 +14,11 @@ templatingSettings:
       allowCrossNamespaceSecrets: false
       # Full annotation keys that are treated as absent.
       ignore: []
-      # Verifies https:// auth and mirror URLs: a file in the HAProxy pod, or @system-ca. "" verifies nothing.
+      # Verifies all https:// and grpcs:// auth and mirror URLs: a file in the HAProxy pod, or @system-ca. With "", the
+      # system's CAs verify the hosts outside the cluster that HAPTIC's own annotations name.
       caFile: ""
+      # Exceptions for the hosts of those URLs, as HOST: {ca: PEM, serverName: NAME} or HOST: {verify: false}.
+      urlHosts: {}
       # NAMESPACE/NAME[:PORT] of the Service that provides error pages for Ingresses without a default-backend.
       defaultBackendService: ""
       # An unknown annotation with such a name is probably a misspelled access rule, so it fails closed.

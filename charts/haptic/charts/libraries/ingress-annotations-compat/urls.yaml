@@ -4,11 +4,11 @@ templateSnippets:
       {%- import "util-annotations" for Invalid, Rule, Unresolved -%}
       {%- import "util-backend-protocols" for SchemeRule -%}
       {%- import "util-dns" for AwaitAddress, CompanionBackend, CompanionServer, NoAddress, Resolve -%}
-      {%- import "util-escape" for Quote -%}
       {%- import "util-names" for IsIPv4 -%}
       {%- import "util-service-backend" for UseService -%}
       {%- import "util-service-summaries" for PortSummary, SummarizePort -%}
       {%- import "util-services" for IsExternalHost -%}
+      {%- import "util-url-certificates" for IsClusterName, URLTLSFlags -%}
       {%%
         // Host is "$host" for the request's own host, and "" if the URL is malformed.
         type URL struct { Authority, Host, Port, Path string; TLS, GRPC bool }
@@ -35,25 +35,21 @@ templateSnippets:
           return parsed
         }
 
-        var serverFlags = func(url URL) string {
+        var serverFlags = func(a map[string]any, setting string, url URL, isInCluster bool) string {
           if not url.TLS and url.GRPC {
             return "proto h2"
           } else if not url.TLS {
             return ""
           }
-          flags := "ssl verify none"
-          if ca := extraContext.annotations.caFile; ca {
-            flags = "ssl verify required ca-file " + Quote(ca)
-          }
-          flags += " sni str(" + url.Host + ")"
+          flags := URLTLSFlags(a, setting, url.Host, isInCluster)
           if url.GRPC {
             flags += " alpn h2"
           }
           return flags
         }
 
-        var externalBackend = func(url URL, lines []string) string {
-          server := strip("server external " + url.Host + ":" + url.Port + " " + serverFlags(url))
+        var externalBackend = func(url URL, flags string, lines []string) string {
+          server := strip("server external " + url.Host + ":" + url.Port + " " + flags)
           if url.GRPC {
             lines = append(lines, SchemeRule(url.TLS) + " # haptic:no-guard")
           }
@@ -88,7 +84,7 @@ templateSnippets:
           if inCluster or len(labels) == 2 and SummarizePort(labels[1], labels[0], url.Port).Service {
             // Each subrequest is a new client connection, which would otherwise open a new one to the pod.
             opts := map[string]any{"profile": append(lines, "http-reuse always")}
-            if flags := serverFlags(url); flags != "" {
+            if flags := serverFlags(a, setting, url, true); flags != "" {
               opts["protocol"], opts["flags"] = "http", []string{flags}
             }
             backend := UseService(labels[1], labels[0], url.Port, opts)
@@ -101,7 +97,8 @@ templateSnippets:
           } else if toint(url.Port) < 1 or toint(url.Port) > 65535 {
             Invalid(a, setting, "the URL needs a port from 1 to 65535")
           } else {
-            return externalBackend(url, lines)
+            isClusterName := url.TLS and IsClusterName(url.Host, url.Port)
+            return externalBackend(url, serverFlags(a, setting, url, isClusterName), lines)
           }
           return ""
         }

@@ -268,6 +268,7 @@ templatingSettings:
           auth-url:
             status: different
             expands: nginx
+            skipsVerification: true
             note: "The host must be fixed or `$host`. The auth service has 10 seconds to respond."
           auth-signin: {expands: nginx, defaults: {auth-signin-redirect-param: rd}}
           auth-signin-redirect-param: {}
@@ -298,6 +299,7 @@ templatingSettings:
           canary-weight-total: {doc: "The weight that stands for all requests, at least 100."}
           mirror-target:
             status: different
+            skipsVerification: true
             doc: Sends a copy of each request to this URL.
             note: "Copies the request after rewrites, and only if it fits in 24 KiB with its headers."
           mirror-host: {}

@@ -13,6 +13,9 @@ end
 -- The reply when the auth service gave no verdict. A replaced worker can no longer accept its own subrequests, and its
 -- successor may not have the backend. The client's next connection reaches that successor.
 function R.auth_failure(txn, response)
+  if response and response.status == 503 and response.fields["x-haptic-untrusted-certificate"] then
+    return { status = 500, reason = "auth_service_untrusted_certificate" }
+  end
   if not R.lacks_backend(response) then return { status = 500, reason = "auth_service_unavailable" } end
   if not R.is_true(txn.f:stopping()) then return R.reload_pending() end
   return { status = 503, reason = "worker_replaced", headers = { { "retry-after", "0" } } }

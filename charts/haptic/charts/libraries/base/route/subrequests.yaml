@@ -128,6 +128,9 @@ templateSnippets:
           # During a reload, the sender can be another worker, whose backend this one does not have.
           acl has_no_backend be_name -m str annotation-subrequests
           http-after-response set-header x-haptic-no-backend 1 if has_no_backend { var(txn.backend_name) -m found }
+          {# OpenSSL writes these words with spaces, and AWS-LC in capitals with underscores. #}
+          {% isUntrusted := "{ status 503 } { ssl_bc_err_str -i -m reg certificate.verify.failed }" %}
+          http-after-response set-header x-haptic-untrusted-certificate 1 if {{ isUntrusted }} # haptic:no-guard
           use_backend annotation_response if { var(txn.route_state) -m found }
           use_backend %[var(txn.backend_name)]
 

@@ -7,6 +7,8 @@ templatingSettings:
       add: {prefix: annotation-backend-, call: add, values: [body, profile, flags]}
     settingRules:
       annotations.libraries: {open: true}
+      annotations.urlHosts: {open: true}
+      annotations.urlHosts.*: {fields: {ca: "", serverName: "", verify: true}}
       annotationTypes: {open: true}
       annotationTypes.*: {fields: {pattern: "", expected: "", separator: "", max: 0, members: "*"}}
       routeFeatures: {open: true}
@@ -25,7 +27,7 @@ templatingSettings:
         fields:
           {status: "", note: "", doc: "", setting: "", type: "", values: "*", replace: {}, reject: "", defaults: {},
            needs: "", security: false, optional: false, lenient: false, yields: false, accepts: [], service: false,
-           defaultDoc: "", restricts: true,
+           defaultDoc: "", restricts: true, skipsVerification: false,
            feature: "", guard: false, kinds: [], native: true, field: "", fieldValue: "*", fieldPrefix: "", section: "",
            narrows: false, coversFilters: false, enabledBy: [], alternative: "", expands: "", expressions: ""}
       annotationDialects.*.annotations.*.status: {values: [supported, different, unsupported]}
