@@ -71,7 +71,9 @@ test("the benchmark reports full and resumed TLS handshakes per second", async (
           for (const [proxy, own] of rates) own.push(await measureRate(proxy, version, kind === "resumed"));
         }
         const [today, before] = [...rates.values()].map((own) => own.toSorted((a, b) => a - b));
-        const [p50, floor, max] = [today[ROUNDS >> 1], before[ROUNDS >> 1], today.at(-1)];
+        const p50 = today[Math.floor(ROUNDS / 2)];
+        const floor = before[Math.floor(ROUNDS / 2)];
+        const max = today.at(-1);
         const name = `${kind} ${version} handshakes per second / ${LAST_RELEASE}`;
         recordRow({ name, objects: 1, p50, p95: max, p99: max, max, floor, ratio: p50 / floor });
       }
