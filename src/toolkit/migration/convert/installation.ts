@@ -18,7 +18,7 @@ import { joinBlocks } from "../../../engine/plan/index.ts";
 import type { RenderProgram } from "../../../engine/render/index.ts";
 import type { KubeObject } from "../../../engine/stores/index.ts";
 import { compile } from "../../input/compile.ts";
-import { type Loaded, loadObjects } from "../../input/loading.ts";
+import { type Loaded, loadObjects, withObject } from "../../input/loading.ts";
 import { createClass } from "../../input/model/classes.ts";
 import { describeAssumed } from "../../input/model/notes.ts";
 import { describeObject, keyOf, listBackends, listCertificates } from "../../input/model/references.ts";
@@ -88,7 +88,7 @@ function loadConfiguration({ members, settings, namespace }: InstallationOptions
     // Only the selected Ingresses are rendered, so one without a class is always among them.
     { templatingSettings: { extraContext: { classlessIngresses: "serve" } } },
   ]);
-  const config = { ...own, object: { ...own.object, spec }, locate: (field: string) => own.locate(field) };
+  const config = withObject(own, { ...own.object, spec });
   const objects = [...members.filter((member) => member !== own), config];
   const loaded = loadObjects({ objects, problems: [], notes: [] }, "the input", {
     bundled: [...new Set([...settings.libraries, ...classes.libraries])],
@@ -150,7 +150,7 @@ export class Installation {
     this.isFromFiles = options.isFromFiles;
     const objects = options.input.objects.map((each): LoadedObject => {
       const metadata = { namespace: options.namespace, ...each.object.metadata };
-      return { ...each, object: { ...each.object, metadata }, locate: (field) => each.locate(field) };
+      return withObject(each, { ...each.object, metadata });
     });
     const ofKind = (...kinds: string[]): LoadedObject[] => objects.filter(({ object }) => kinds.includes(object.kind));
     const ingresses = ofKind("Ingress").filter(({ object }) => !isSolver(object));
