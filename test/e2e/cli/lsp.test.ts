@@ -82,7 +82,7 @@ test("a misspelled field of a hook's variable is marked, although no object runs
 });
 
 test("a function or type without its import gets a fix that adds the import", async () => {
-  for (const code of ["{% _ = DenyStep %}", "{% _ = RouteDraft{} %}"]) {
+  for (const code of ["{% _ = DenyStep %}", "{% _ = RequestShape{} %}"]) {
     const text = CONFIG + snippet("annotation-policy-490-a", code);
     const diagnostics = await server.diagnose(file, text);
     assert.match(diagnostics[0].message, /add \{% import "util-route-\w+" for \w+ %\}\)$/);
