@@ -125,8 +125,6 @@ const objects = [
 
 const dns = { nameservers: [await startDns()], externalName: { allowLoopback: true } };
 const libraries = ["nginx-ingress", "haproxy-ingress"];
-// Each retry of a failed handshake waits a second. The other suites keep the default.
-const snippets = { "defaults-settings-900-no-retries": "    retries 0\n" };
 const environment = { SSL_CERT_DIR: folder };
 
 const untilResolved = (proxy) =>
@@ -137,8 +135,7 @@ const untilResolved = (proxy) =>
 
 trafficSuite(
   "certificates of auth and mirror URLs",
-  (version) =>
-    withEdge({ version, libraries, snippets, extraContext: { ...dns, annotations: { urlHosts } } }).put(...objects),
+  (version) => withEdge({ version, libraries, extraContext: { ...dns, annotations: { urlHosts } } }).put(...objects),
   (test) => {
     test("the hosts' names resolve", ({ proxy }) => untilResolved(proxy));
 
