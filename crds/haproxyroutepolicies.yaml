@@ -906,7 +906,7 @@ spec:
                         maxLength: 256
                     maxBodySize:
                       type: string
-                      description: Such as 10m. A larger Content-Length gets 413.
+                      description: Such as 10m. A larger request body gets 413.
                       pattern: ^[1-9][0-9]{0,7}[kmg]?$
                     requiredHeaders:
                       type: array

@@ -80,10 +80,10 @@ export interface Explanation extends Partial<Pick<Facts, "basis" | "notChecked">
   readonly events: readonly Warning[];
 }
 
-/** The route's own backend. Skips the internal backends that only send fixed responses or error pages. */
+/** The route's own backend. Skips the internal backends that send fixed responses or lead into a hop. */
 function routeBackendOf({ backend, backend_name: chosen, path_match: route }: Observation["log"]): string | undefined {
   if (backend === "annotation_response" || backend === "error_page_reply") return route && decodeRoute(route).backend;
-  return backend === "error_pages" ? (chosen ?? backend) : backend;
+  return backend === "error_pages" || backend === "body_limit" ? (chosen ?? backend) : backend;
 }
 
 function withHints(data: RouteData, backend: string, endpoint: Endpoint): ExplainedEndpoint {

@@ -119,7 +119,7 @@ const KEPT_GLOBALS = /^(tune\.|ssl-default-|h[12]-|expose-|set-var|(crt|ca|key)-
 /** Directives that reach other hosts, run programs or change what is logged. */
 const DROPPED = new RegExp(
   "^(no )?(log|log-[a-z-]+|error-log-format|default-server|dispatch|transparent|source|email-alert|external-check" +
-    "|load-server-state-from-file|filter (?!comp|decomp|cache|bwlim|fcgi-app)\\S+" +
+    "|load-server-state-from-file|filter (?!comp|decomp|cache|bwlim|fcgi-app|lua.body_limit$)\\S+" +
     "|option (\\S*log\\S*|transparent|external-check)|tcp-request \\S+ (expect-\\S+|attach-srv)" +
     "|http-\\S+ (set-log-level|do-log)|(http-request|tcp-request content) do-resolve\\S*" +
     // Also drop the shared cache's lookup, so that a request goes directly to its backend.

@@ -172,8 +172,15 @@ function readLog(lines: readonly string[], clientPort: number): Observation["log
   // A request that passes through an internal relay frontend is logged there too, with the same client port but without
   // its route. Skip that record.
   const record = new RegExp(`^\\{"port": ?"?${clientPort}\\b(?!"?, ?"frontend": ?"${RELAY_PREFIX})`);
-  const line = lines.find((each) => record.test(each));
-  if (line === undefined) return undefined;
+  const records = lines.filter((each) => record.test(each)).map(parseRecord);
+  const outer = records.find(({ frontend }) => frontend !== "body-limit");
+  if (outer?.backend !== "body_limit" || outer.reason !== undefined) return outer;
+  // The hop that counts a body has passed it on. Its inner end knows what the route's backend did.
+  const inner = records.find(({ frontend }) => frontend === "body-limit");
+  return inner && { ...outer, ...inner, frontend: outer.frontend! };
+}
+
+function parseRecord(line: string): Observation["log"] {
   const fields = Object.entries(JSON.parse(line) as Record<string, string | number | null>);
   return Object.fromEntries(fields.flatMap(([name, value]) => (value ? [[name, String(value)]] : [])));
 }

@@ -102,6 +102,7 @@ folder.write({
       [`${NGINX}default-backend`]: "pages",
       [`${NGINX}whitelist-source-range`]: "10.0.0.0/8",
     }),
+    annotated("upload", { "haproxy-haptic.org/max-request-body-size": "1k" }),
     annotated("cached", { "haproxy-haptic.org/cache-enable": "true" }),
     workload({ ...web, name: "verified" }),
     {
@@ -355,6 +356,14 @@ test("`haptic explain` reports the HTTP status that an ingress-nginx configurati
   assert.match(sourcesOf(denied).error_pages, "custom-http-errors of Ingress default/pages");
   const { outcome, backend } = await ask("https://shop.test/pages", { client: "10.1.2.3" });
   assert.equal([outcome, backend.source], ["forwarded", "Service default/web"]);
+});
+
+test("haptic explain traces an upload of unknown length on a limited route to its Service", async () => {
+  const upload = { request: "POST", header: [["transfer-encoding", "chunked"]] };
+  const explanation = await ask("https://shop.test/upload", upload);
+  const { outcome, backend, listener } = explanation;
+  assert.equal([outcome, backend.source, listener.frontend], ["forwarded", "Service default/web", "https"]);
+  assert.match(sourcesOf(explanation).body_size, "max-request-body-size of Ingress default/upload");
 });
 
 test("haptic explain traces routes with caching or session persistence to their Service", async () => {

@@ -364,6 +364,11 @@ const cases = {
     "unverified",
   ],
   "proxy-body-size rises": [(isNew) => site("a", "HOST/", nginx({ "proxy-body-size": isNew ? "8m" : "1m" })), "lost"],
+  "proxy-body-size becomes HAPTIC's annotation, which counts the same bodies": [
+    (isNew) =>
+      site("a", "HOST/", isNew ? native({ "max-request-body-size": "1m" }) : nginx({ "proxy-body-size": "1m" })),
+    "",
+  ],
   "a listener conflict is repaired": [
     (isNew) => [
       gateway("edge", isNew ? listeners("HOST") : [...listeners("HOST"), listener("tcp", "TCP", 80)]),

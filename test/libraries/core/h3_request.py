@@ -53,7 +53,11 @@ async def send(request, on_ticket=None):
     options = {"configuration": configuration, "create_protocol": Client, "session_ticket_handler": on_ticket}
     async with connect(request["address"], request["port"], **options) as client:
         headers = {":method": "GET", ":scheme": "https", ":authority": request["host"], ":path": "/"}
-        client.http.send_headers(0, [(name.encode(), value.encode()) for name, value in headers.items()], end_stream=True)
+        headers.update(request.get("headers", {}))
+        body = request.get("body", "").encode()
+        client.http.send_headers(0, [(name.encode(), value.encode()) for name, value in headers.items()], end_stream=not body)
+        if body:
+            client.http.send_data(0, body, end_stream=True)
         client.transmit()
         await client.ended.wait()
         return {**client.response, "isResumed": client._quic.tls.session_resumed}

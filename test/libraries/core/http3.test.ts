@@ -38,6 +38,7 @@ const validation = { caCertificateRefs: [{ group: "", kind: "ConfigMap", name: "
 const wildcard = { tls: [{ hosts: ["*.shop.test"], secretName: "wildcard" }] };
 const shop = (name: string, settings = {}) =>
   ingress(name, { [`${name}.shop.test/`]: "web" }, wildcard, native(settings));
+const limit = native({ "max-request-body-size": "64k" });
 const objects = [
   secret("wildcard", await authority.issue(["*.shop.test"], "server")),
   opaque("own-ca", { "ca.crt": authority.certificate }),
@@ -52,6 +53,8 @@ const objects = [
   secret("tls", await authority.issue(["site.test"], "server")),
   caBundle("ca", authority.certificate),
   ingress("site", { "site.test/": "web" }, tls),
+  ingress("limited", { "limited.test/": "web" }, tls, limit),
+  annotate(route("limited", [rule("/limited", "web")]), limit),
   ingress("alpn", { "alpn.test/": "web" }, tls, native({ "tls-alpn": "h2,http/1.1" })),
   gateway(
     "edge",
@@ -97,6 +100,24 @@ trafficSuite(
 
     test("HTTP/3 requests are served even when TCP connections must use the PROXY protocol", async ({ proxy }) => {
       assert.is((await sendH3(proxy, 8443)).outcome, "web");
+    });
+
+    test("a size limit counts an HTTP/3 body, whatever its method and headers", async ({ proxy, rendered }) => {
+      const routes = [
+        [8443, "limited.test"],
+        [podPort(rendered, 443), "site.test"],
+      ];
+      for (const [port, host] of routes) {
+        for (const more of [{}, { ":method": "DELETE" }, { upgrade: "websocket" }]) {
+          const headers = { ":method": "POST", ":path": "/limited", ...more };
+          const send = (size: number) => sendH3(proxy, port, { host, headers, body: "b".repeat(size), idleSeconds: 5 });
+          const { outcome } = await send(65_537);
+          // Newer versions of HAProxy reject that header.
+          assert.ok(outcome === "413" || (more.upgrade && outcome === "closed"), `${JSON.stringify(more)}: ${outcome}`);
+          if (!more.upgrade) assert.is((await send(65_536)).echo.body.length, 65_536);
+        }
+        assert.is((await sendH3(proxy, port, { host, headers: { ":path": "/limited" } })).outcome, "web");
+      }
     });
 
     test("a host with its own ALPN list serves QUIC and TCP clients", async ({ proxy }) => {

@@ -113,3 +113,32 @@ function defineTests(test) {
 }
 
 featureSuite("forms of route features", sites, defineTests, oneThread);
+
+/** One form for each feature and kind of route. */
+const firstForms = features.flatMap((row) =>
+  ["Ingress", "HTTPRoute"].flatMap((kind) => placementsOf([row], kind).slice(0, 1)),
+);
+const limited = sitesOf(firstForms);
+
+function defineUploadTests(test) {
+  test("an upload that a size limit counts gets the same response as one with a Content-Length", async (context) => {
+    const upload = async (site, isChunked: boolean) => {
+      const response = await sendTo(context, site, { body: "{}", isChunked });
+      delete response.echo?.headers["content-length"];
+      delete response.echo?.headers["transfer-encoding"];
+      const headers = Object.fromEntries(Object.entries(response.headers).sort());
+      return comparable({ ...response, headers }).replace(/(?<=session=)[^;]+/, "*");
+    };
+    const differences = await collectFaults(limited, async (site) => {
+      const expected = await upload(site, false);
+      const actual = await upload(site, true);
+      return actual === expected ? [] : [`${actual}, not ${expected}`];
+    });
+    assert.is(differences, "");
+    await context.proxy.logLine('"body_limit"');
+  });
+}
+
+featureSuite("route features under a default size limit", limited, defineUploadTests, {
+  extraContext: { routeDefaults: { "max-request-body-size": "1m" } },
+});

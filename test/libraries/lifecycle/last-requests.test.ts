@@ -256,3 +256,25 @@ podSuite("last requests", { libraries: ["nginx-ingress"], extraContext }, (test)
     assert.is(describe(await pod.get("plain.test")), "503");
   });
 });
+
+const limited = (service: string) => [
+  ingress("default", { "default.test/": service }),
+  ingress("own", { "own.test/": service }, {}, native({ "max-request-body-size": "100k" })),
+  ingress("lua", { "lua.test/": service }, {}, native({ "max-request-body-size": "100k", "allowed-methods": "POST" })),
+  ingress("nginx", { "nginx.test/": service }, {}, nginx({ "proxy-request-buffering": "off" })),
+  httpRoute("default", service),
+];
+const withDefault = { ...extraContext, sharedCache: {}, routeDefaults: { "max-request-body-size": "100k" } };
+
+podSuite("last uploads", { libraries: ["nginx-ingress"], extraContext: withDefault }, (test) => {
+  test("without the hop, only an upload that nothing but routeDefaults limits is served uncounted", async (pod) => {
+    const apps = [serving("app", [app]), serving("blue", [blue]), serving("green", [green])].flat();
+    await pod.deploy(apps, ingress("other", { "other.test/": "app" }), httpRoute("other", "app"), limited("blue"));
+    const upload = (name: string) => ({ host: `${name}.test`, body: "x".repeat(110_000) });
+    const passing = { Ingress: upload("default"), HTTPRoute: upload("default.gateway") };
+    const refused = { own: upload("own"), "own, in Lua": upload("lua"), "ingress-nginx": upload("nginx") };
+    const { last, next } = await across(pod, { ...passing, ...refused }, () => reload(pod, limited("green")));
+    assert.equal(last, { ...each(passing, "200 app-2"), ...each(refused, RETRY) });
+    assert.equal(next, each({ ...passing, ...refused }, "413"));
+  });
+});

@@ -32,6 +32,7 @@ const fixtures = {
     site("tls", {}, "web", { tls: [{ hosts: ["tls.test"], secretName: "tls" }] }),
     site("empty", {}, "empty"),
     site("office", { "allowlist-source-range": "10.0.0.0/8" }),
+    site("upload", { "max-request-body-size": "100k" }),
     site("token", { "jwt-secret": "key", "jwt-algorithm": "ES256", "jwt-leeway": "0s" }),
     site("http", { "auth-url": "http://auth.default.svc/check", "auth-headers-succeed": "x-user" }),
     site("self", { "auth-url": "http://web.default.svc/check" }),
@@ -67,7 +68,15 @@ const bearer = { headers: { authorization: `Bearer ${token}` } };
 const ann = { headers: { "x-user": "ann" } };
 const asAnn = { backend: "web", requestHeaders: { "x-user": "ann" } };
 
+const chunked = (size: number) => ({
+  method: "POST",
+  headers: { "transfer-encoding": "chunked" },
+  body: "b".repeat(size),
+});
+
 const passing = [
+  get("upload.test", { backend: "web" }, [], chunked(102_400)),
+  get("upload.test", { status: 413, reason: "body_size" }, [], chunked(102_401)),
   get("https://tls.test/a?b", { status: 200, backend: "default/web", path: "/a?b" }),
   get("empty.test", { status: 503, reason: "no_endpoints" }),
   get("office.test", { status: 403, reason: "address_denied" }),

@@ -36,10 +36,12 @@ export class RouteSettings {
   }
 
   ofRoute(route: RouteValue, listenerChain: string): Setting[] {
+    // For any other backend, body_size counts all that count_body does.
+    const hasHttp2Pods = this.#data.readMap("haptic-setting-http2").has(route.backend);
     return [
       ...this.#ofChain(listenerChain),
       ...this.#ofFlags(route),
-      ...this.#ofChain(route.chain),
+      ...this.#ofChain(route.chain).filter(({ kind }) => hasHttp2Pods || kind !== "count_body"),
       ...this.#connections.ofBackend(route.backend, "backend"),
     ];
   }
@@ -117,7 +119,7 @@ export class RouteSettings {
   }
 
   #readField({ name, type }: StepField, value: string, isPublic: boolean): Field {
-    if (name === "table") return hidden();
+    if (name === "table" || name === "is_default") return hidden();
     if (type === "backend") return shown(this.#connections.serviceOf(value));
     if (type === "credentials") {
       const entries = this.#credentials.get(value) ?? [];

@@ -112,7 +112,7 @@ export class Placer {
     return !(entry?.type === "size" && value === 0 && !this.#hasClusterDefault(name));
   }
 
-  /** Only the annotation counts bodies without a length, and it does not depend on the other guards. */
+  /** Only the annotation counts gRPC calls as NGINX does, and it does not depend on the other guards. */
   #staysAnnotation(name: string, settings: Settings): boolean {
     return name === "max-request-body-size" && (settings.has("nginx-compatible") || this.#hasClusterDefault(name));
   }

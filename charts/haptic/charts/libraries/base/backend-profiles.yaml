@@ -24,6 +24,7 @@ templateSnippets:
 
   util-backend-profiles:
     template: |
+      {%- import "util-connection-facts" for WithConnectionFacts -%}
       {%%
         var runtimeTimeouts = []string{"timeout connect", "timeout queue", "timeout tunnel"}
 
@@ -72,7 +73,7 @@ templateSnippets:
           mode, common := options | dig_string("http", "mode"), ""
           lines, settings := toStringSlice(options.profile), map[string]any{"timeout server": ""}
           if mode == "http" {
-            common = render_glob "backend-profile-*"
+            common, _ = WithConnectionFacts(render_glob "backend-profile-*")
           } else {
             common = render_glob "tcp-backend-profile-*"
           }

@@ -7,8 +7,19 @@ templateSnippets:
       http-request disable-l7-retry unless { method GET HEAD OPTIONS } || { var(txn.repeatable) -m found }
       http-reuse safe
 
+  util-http2-backends:
+    template: |
+      {%%
+        // Returns the options of a backend that reaches its pods over HTTP/2. Size limits do not count its gRPC calls.
+        var MarkHTTP2 = func(options map[string]any) map[string]any {
+          entry := map[string]any{"http2": map[string]any{"value": "on", "mapOnly": true}}
+          return merge(options, map[string]any{"settings": merge(options.settings, entry)})
+        }
+      %%}
+
   util-backend:
     template: |
+      {%- import "util-http2-backends" for MarkHTTP2 -%}
       {%- import "util-backend-profiles" for DeclareProfile -%}
       {%- import "util-backend-records" for RecordOptions, RecordServers -%}
       {%%
@@ -66,16 +77,23 @@ templateSnippets:
           return section
         }
 
+        var declareWithProfile = func(name string, servers []any, options map[string]any) string {
+          if servers and options.mode != "tcp" and regex_search(tostring(servers[0].extra), `\b(proto|alpn) h2( |$)`) {
+            options = MarkHTTP2(options)
+          }
+          return DeclareBackend(name, Profile(name, options), servers, options)
+        }
+
         // Declares a backend and returns its section. It takes a name, servers and options, or one record with all.
         // A server has name, address and port, and optionally weight, guid, disabled and extra.
         var Backend = func(first any, rest ...any) string {
           if len(rest) == 0 {
             options := RecordOptions(first)
-            return DeclareBackend(options.name, Profile(options.name, options), RecordServers(options), options)
+            return declareWithProfile(options.name, RecordServers(options), options)
           }
           if len(rest) != 2 {
             fail("Backend takes a name, servers and options, or one record.")
           }
-          return DeclareBackend(first, Profile(first, rest[1]), rest[0], rest[1])
+          return declareWithProfile(first, rest[0], rest[1])
         }
       %%}

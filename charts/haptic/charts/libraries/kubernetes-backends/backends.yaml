@@ -132,6 +132,7 @@ templateSnippets:
       {%- import "util-backend-protocols" for HasKeyword, IsHTTP2, HTTP2Rules -%}
       {%- import "util-backend-servers" for BackendServers, ResolveDirectly, ServerFlags -%}
       {%- import "util-dns-backend" for DNSBackend -%}
+      {%- import "util-http2-backends" for MarkHTTP2 -%}
       {%- import "util-names" for IsDuration -%}
       {%- import "util-services" for ResolveService -%}
       {%%-
@@ -166,6 +167,7 @@ templateSnippets:
             _ = render_glob "service-backend-*" inherit_context
             if options.body or options.profile {
               _ = render "enforce-backend-guards" inherit_context
+              _ = render "publish-hop-values" inherit_context
             }
             sliced := map[string]any{}
             if len(resources.endpointSlices.Fetch(namespace, name)) > 1 {
@@ -179,6 +181,7 @@ templateSnippets:
             options["upstream"] = sprintf("%s/%s:%d", namespace, name, port.Number)
             if flags := ServerFlags(port, options); options.mode != "tcp" and IsHTTP2(flags) {
               options["profile"] = append(toStringSlice(options.profile), HTTP2Rules(HasKeyword(flags, "ssl"))...)
+              options = MarkHTTP2(options)
             }
           }
           // One address family provides all servers, so either all or none have DNS names.
@@ -190,3 +193,7 @@ templateSnippets:
           }
         }
       -%%}
+
+  hop-values-500-services:
+    requires: [services, endpointSlices]
+    template: '{{ join(toStringSlice(incremental_values("backends-500-services", "hop-values")), "\n") }}'

@@ -44,7 +44,7 @@ templatingSettings:
             status: different
             setting: max-request-body-size
             doc: Limits the size of a request body. A larger one gets 413.
-            note: Only routeDefaults sets a default limit. With the protocol GRPC, only Content-Length is checked.
+            note: Only routeDefaults sets a default limit. With the protocol GRPC, gRPC streams are not counted.
           proxy-request-buffering:
             status: different
             setting: request-buffering

@@ -1,5 +1,5 @@
 # NGINX sends a buffered body with its length. In HAProxy only a filter can change the framing, so a body of unknown
-# length takes the hop of body-limit.yaml, whose filter does. The limit 2^52 stands for none.
+# length takes the hop of base/route/body-hop.yaml, whose filter does. The limit 2^52 stands for none.
 templateSnippets:
   # Inherits: route, s
   annotation-policy-206-nginx-buffering:

@@ -15,6 +15,12 @@ templatingSettings:
       annotation-traffic.lua: route-backends.lua
       annotation-variables.lua: route-variables.lua
       backends-200-annotations: backends-200-routes
+      body-hop-error-backend: {to: error-hop-backend-500-body-limit, protects: true}
+      body-hop-error-frontend: {to: error-hop-frontend-500-body-limit, protects: true}
+      body-hop-native-rules: {to: route-native-access, protects: true}
+      body-hop-proxies: {to: frontends-510-routes-body-limit, protects: true}
+      body-hop-switch: {to: frontend-switching-zzz-body-limit, protects: true}
+      body-hop-wait: {to: frontend-filters-900-body-limit, protects: true}
       defaults-settings-800-annotations: defaults-settings-800-routes
       features-500-gateway-matches: features-000-route-lists
       features-501-gateway-http-matches: features-501-gateway-http-lists
@@ -26,6 +32,7 @@ templatingSettings:
       frontend-switching-000-annotations: frontend-switching-000-routes
       frontends-400-route-mirror: frontends-502-route-mirror
       frontends-500-annotation-subrequests: frontends-500-route-subrequests
+      frontends-510-nginx-body-limit: {to: frontends-510-routes-body-limit, protects: true}
       gateway-route-400-policies: route-policy-rule-500-apply
       gateway-route-600-policy-error-pages: annotation-policy-560-default-backend
       global-settings-600-annotations: global-settings-600-routes

@@ -1,17 +1,14 @@
--- Limits request bodies of unknown length. body-limit.yaml sends them through the filter below.
+-- Limits request bodies of unknown length. route/body-hop.yaml sends them through the filter below.
 
 local R = Routes
 local REJECTION = { status = 413, headers = { ["x-haptic-limit"] = { "exceeded" } } }
 
 function R.request.count_body(context, step)
   local txn = context.txn
-  if R.is_subrequest(txn) or txn.f:req_fhdr("content-length") then return end
-  local is_chunked = txn.f:req_fhdr("transfer-encoding")
-  -- HTTP/2 and HTTP/3 can send a body without any header that announces it. An upgrade has none.
-  if not is_chunked and (txn.f:fc_http_major() < 2 or txn.f:req_fhdr("upgrade")) then return end
-  -- A path with several readings must keep the limits of all their routes.
-  R.set_var(txn, "txn.body_limit", math.min(step.limit, txn:get_var("txn.body_limit") or step.limit))
-  if is_chunked or R.has_word("POST PUT PATCH", txn.sf:method()) then R.set_var(txn, "txn.body_expected", 1) end
+  if txn.f:req_fhdr("content-length") then return end
+  for _, name in ipairs({ "txn.haptic_size_limit", "txn.haptic_strict_limit" }) do
+    R.set_var(txn, name, math.min(step.limit, txn:get_var(name) or step.limit))
+  end
 end
 
 local Counter = { id = "body limit", flags = filter.FLT_CFG_FL_HTX }
@@ -19,9 +16,8 @@ Counter.__index = Counter
 
 function Counter.new() return setmetatable({ bytes = 0 }, Counter) end
 
-function Counter:start_analyze(_, channel)
-  if not channel:is_resp() then filter.register_data_filter(self, channel) end
-end
+-- For the response too. Otherwise HAProxy holds each of its parts back until the request's next part arrives.
+function Counter:start_analyze(_, channel) filter.register_data_filter(self, channel) end
 
 function Counter:http_headers(txn, message)
   -- For request-buffering.yaml. Early releases of HAProxy 3.0 may lack the function.
@@ -32,6 +28,7 @@ function Counter:http_headers(txn, message)
 end
 
 function Counter:http_payload(txn, message)
+  if message:is_resp() then return end
   -- The message's own length includes trailers and the mark that ends them.
   self.bytes = self.bytes + #(message:body() or "")
   if self.bytes <= txn:get_var("txn.body_limit") then return end

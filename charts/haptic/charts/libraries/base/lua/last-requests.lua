@@ -55,15 +55,25 @@ local function leads_to_known_pods(txn, name)
   return theirs ~= ""
 end
 
--- Whether nginx-ingress/body-limit.yaml sends the request through its hop.
+-- Whether route/body-hop.yaml sends the request through its hop.
 local function counts_body(txn)
   return txn:get_var("txn.body_limit") and (txn:get_var("txn.body_expected") or txn.f:req_body_len() > 0)
 end
 
+-- Whether more than routeDefaults limits the body. Rules may have run the steps, and only Lua notes that.
+local function has_own_limit(txn)
+  if txn:get_var("txn.haptic_own_limit") or txn:get_var("txn.haptic_strict_limit") then return true end
+  for _, step in ipairs(R.decode_chain(txn:get_var("txn.policy") or "")) do
+    if step.step == "body_size" and not step.is_default then return true end
+  end
+  return false
+end
+
 -- Only the hop can add a Content-Length, or count a body that does not arrive whole in the buffer.
 local function has_permitted_body(txn)
-  if txn:get_var("txn.measures_body") or txn:get_var("txn.expects_continue") then return false end
-  return R.request_body(txn, txn:get_var("txn.body_limit")) ~= nil
+  if txn:get_var("txn.measures_body") then return false end
+  if not has_own_limit(txn) then return true end
+  return not txn:get_var("txn.expects_continue") and R.request_body(txn, txn:get_var("txn.body_limit")) ~= nil
 end
 
 local function skip_hops(txn, name)

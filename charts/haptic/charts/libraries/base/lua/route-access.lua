@@ -28,7 +28,13 @@ end
 
 local function content_length(txn) return tonumber(txn.sf:req_fhdr("content-length")) or 0 end
 
-function request.body_size(context, step) return content_length(context.txn) > step.limit and { status = 413 } end
+-- route/body-hop.yaml counts a body of unknown length. A request may have several limits.
+function request.body_size(context, step)
+  local txn = context.txn
+  if txn.f:req_fhdr("content-length") then return content_length(txn) > step.limit and { status = 413 } end
+  R.set_var(txn, "txn.haptic_size_limit", math.min(step.limit, txn:get_var("txn.haptic_size_limit") or step.limit))
+  if not step.is_default then R.set_var(txn, "txn.haptic_own_limit", 1) end
+end
 
 function request.allowed_methods(context, step)
   if R.has_word(step.methods, context.txn.sf:method()) then return end

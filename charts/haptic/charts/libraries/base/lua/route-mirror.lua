@@ -64,6 +64,8 @@ end
 core.register_action("route_mirror", { "http-req" }, function(txn)
   local body = complete_body(txn)
   if not body then return end
+  -- The body of unknown length is counted only after this.
+  if #body > (txn:get_var("txn.haptic_size_limit") or #body) and not txn:get_var("txn.grpc") then return end
   local lines = { txn.sf:method() .. " " .. txn.sf:pathq() .. " HTTP/1.1", "content-length: " .. #body }
   for name, value in txn.sf:req_hdrs():gmatch("([^:\r\n]+): ([^\r\n]*)") do
     if not NOT_COPIED[name] then lines[#lines + 1] = name .. ": " .. value end

@@ -1,72 +1,126 @@
 # Only a filter can count the bytes of a body that has no Content-Length, and it would slow down every request of its
-# proxy. So these requests alone take an internal hop, whose frontend has the filter. A library that uses the step
-# count_body renders these snippets and loads body-limit.lua.
+# proxy. So these requests alone take an internal hop, whose frontend has the filter of body-limit.lua.
+#   txn.haptic_size_limit    the lowest limit of the steps body_size and count_body. Unset with a Content-Length
+#   txn.haptic_strict_limit  the lowest limit of the steps count_body, which exempt no gRPC call
+#   txn.body_limit           the limit for the hop. The request takes it if it has a body
+#   txn.body_expected        the request counts as having a body, although none of it may have arrived
 templateSnippets:
-  # Does what body-limit.lua does for a request with a Content-Length or without a body. HTTP/2 and HTTP/3 can send a
-  # body without announcing it.
-  body-hop-native-rules:
+  global-settings-410-body-limit:
     template: |
-      {% import "util-native-form" for NativeField %}
-      {% import "util-native-rules" for AnyCase %}
-          # proxy-body-size: a body of unknown length goes to Lua, which has it counted.
-          acl native_is_http1 fc_http_major 1
-          acl native_has_length req.fhdr_cnt(content-length) gt 0
-          acl native_is_chunked req.fhdr_cnt(transfer-encoding) gt 0
-          acl native_is_exceptional method POST PUT PATCH
-          acl native_is_exceptional req.fhdr_cnt(upgrade) gt 0
-          acl native_limits_body {{ NativeField("count_body") }},add(0),set-var(txn.body_limit) -m found
-          {% needsLua := AnyCase("!count_body", "is_chunked", "!is_http1 !has_length is_exceptional") %}
-          {% setsLimit := AnyCase("!is_http1 !has_length !limits_body") %}
-          http-request set-var(txn.native_counts_body) int(1) unless {{ needsLua }} || {{ setsLimit }}
+      {%- import "util-lua" for LoadLua -%}
+      {{- LoadLua("body-limit.lua", render "body-limit.lua") -}}
 
-  body-hop-wait:
+  internal-hops-400-body-limit:
+    template: "1"
+
+  # After the steps and snippets that choose the backend. HTTP/2 and HTTP/3 can send a body without announcing it.
+  # HAProxy adds Upgrade to an HTTP/2 WebSocket and rejects a client's own, but it accepts that header over HTTP/3.
+  frontend-filters-900-body-limit:
     template: |
-      {# A body that nothing announces shows with its first byte. #}
-          acl body_limited var(txn.body_limit) -m found
-          acl body_expected var(txn.body_expected) -m found
-          http-request wait-for-body time {{ extraContext.timeouts.client }} at-least 1 if body_limited !body_expected
+      {% import "util-backend" for Profile %}
+      {%%
+        // Creates the map before any backend has an entry. See MarkHTTP2.
+        Profile("", map[string]any{"settings": map[string]any{"http2": map[string]any{"value": "", "mapOnly": true}}})
+        http2Backends := pathResolver.GetPath("haptic-setting-http2.map", "map")
+        uncounted := []string{
+          "!haptic_limits_body",
+          "haptic_is_http1 !haptic_is_chunked",
+          "haptic_has_ended haptic_is_empty",
+          "pending",
+          "haptic_has_upgrade haptic_is_http2",
+          "haptic_is_grpc_route !haptic_has_strict_limit",
+          "grpc haptic_has_http2_pods !haptic_is_grpc_web !haptic_has_strict_limit",
+          // Never true.
+          "haptic_announces_body !haptic_expects_body",
+        }
+      %%}
+          # Body size limit: backend body_limit counts a body of unknown length, unless it is a gRPC stream.
+          acl haptic_limits_body var(txn.haptic_size_limit) -m found
+          acl haptic_is_http1 fc_http_major 1
+          acl haptic_is_http2 fc_http_major 2
+          acl haptic_is_chunked req.fhdr_cnt(transfer-encoding) gt 0
+          acl haptic_has_ended internal.htx.has_eom
+          acl haptic_is_empty req.body_len eq 0
+          acl haptic_has_upgrade req.fhdr_cnt(upgrade) gt 0
+          acl haptic_is_grpc_route var(txn.route_id) -m beg grpcroute/
+          acl haptic_is_grpc_web req.fhdr(content-type) -m beg application/grpc-web
+          acl haptic_has_http2_pods var(txn.backend_name),map_str({{ http2Backends }}) -m found
+          acl haptic_has_strict_limit var(txn.haptic_strict_limit),set-var(txn.haptic_size_limit) -m found
+          acl haptic_announces_body fc_http_major 1
+          acl haptic_announces_body method POST PUT PATCH
+          acl haptic_expects_body int(1),set-var(txn.body_expected) -m found
+          http-request set-var(txn.body_limit) var(txn.haptic_size_limit) unless {{ join(uncounted, " || ") }}
+          {# A body that nothing announces shows with its first byte. #}
+          {% wait := "wait-for-body time " + extraContext.timeouts.client + " at-least 1" %}
+          http-request {{ wait }} if { var(txn.body_limit) -m found } !{ var(txn.body_expected) -m found }
 
-  body-hop-switch:
+  # Last, because the hop's frontend lacks users' use_backend rules.
+  frontend-switching-zzz-body-limit:
     template: |
       {# A route that has rejected the request was handled before. #}
-          use_backend body_limit if body_limited body_expected || body_limited { req.body_len gt 0 }
+          acl haptic_has_body var(txn.body_expected) -m found
+          acl haptic_has_body req.body_len gt 0
+          use_backend body_limit if { var(txn.body_limit) -m found } haptic_has_body
+
+  # The variables that the filter and the backend body_limit read, by the header that carries each over a hop.
+  util-body-hop:
+    template: |
+      {%%
+        var carried = map[string]string{
+          "x-haptic-limit": "txn.body_limit",
+          "x-haptic-measure": "txn.measures_body",
+          "x-haptic-strict": "txn.haptic_strict_limit",
+        }
+
+        // A header is empty if its variable is unset.
+        var SendBodyLimit = func() string {
+          const send = "http-request set-header %s %%[var(%s)]"
+          return join(keys(carried) | map(header => sprintf(send, header, carried[header])), "\n    ")
+        }
+
+        var RestoreBodyLimit = func() string {
+          const restore = "http-request set-var(%s) req.fhdr(%s),add(0)\n    http-request del-header %s"
+          return join(keys(carried) | map(header => sprintf(restore, carried[header], header, header)), "\n    ")
+        }
+      %%}
 
   # A route with error pages takes that hop first, so that its page can replace the 413.
-  body-hop-error-backend:
+  error-hop-backend-500-body-limit:
     template: |
-      {# The header is empty if there is nothing to count. #}
-          acl has_body var(txn.body_expected) -m found
-          acl has_body req.body_len gt 0
-          http-request unset-var(txn.body_limit) unless has_body
-          http-request set-header x-haptic-measure %[var(txn.measures_body)]
-          http-request set-header x-haptic-limit %[var(txn.body_limit)]
+      {% import "util-body-hop" for SendBodyLimit %}
+          acl haptic_has_body var(txn.body_expected) -m found
+          acl haptic_has_body req.body_len gt 0
+          http-request unset-var(txn.body_limit) unless haptic_has_body
+          {{ SendBodyLimit() }}
 
-  body-hop-error-frontend:
+  error-hop-frontend-500-body-limit:
     template: |
-      {# The backend body_limit sets the header again. #}
-          http-request set-var(txn.body_limit,ifnotempty) req.fhdr(x-haptic-limit)
-          http-request del-header x-haptic-limit
-          http-request set-var(txn.measures_body,ifnotempty) req.fhdr(x-haptic-measure)
-          http-request del-header x-haptic-measure
+      {% import "util-body-hop" for RestoreBodyLimit %}
+          {{ RestoreBodyLimit() }}
           use_backend body_limit if { var(txn.body_limit) -m found }
 
-  body-hop-proxies:
+  frontends-510-routes-body-limit:
     template: |
+      {% import "util-body-hop" for RestoreBodyLimit, SendBodyLimit %}
       {% import "util-hop" for HopBackendLines, HopFrontendLines %}
       {% import "util-hop-defaults" for HopDefaults %}
+      {% import "util-hop-values" for HopValues, RestoreValues, SendValues %}
       {% import "util-internal-socket" for InternalSocket %}
       {% room := toint(extraContext.buffers.size) - toint(extraContext.buffers.reserve) %}
+      {% values := HopValues() %}
 
+      # Internal: a hop that counts request bodies of unknown length.
       backend body_limit from {{ HopDefaults() }}
-          # A body that exceeds a small limit does not reach the pod at all. A gRPC stream cannot wait for its end.
-          acl small var(txn.body_limit) -m int lt {{ room }}
+          # As in NGINX and Traefik, a body that exceeds a small limit of theirs does not reach the pod at all.
+          # A gRPC stream cannot wait for its end.
+          acl small var(txn.haptic_strict_limit) -m int lt {{ room }}
           acl exceeded req.body_len,sub(txn.body_limit) gt 0
           http-request wait-for-body time {{ extraContext.timeouts.client }} if small !{ var(txn.grpc) -m found }
           http-request set-var(txn.reason) str(body_size) if exceeded
           http-request return status 413 default-errorfiles if exceeded
           {{ HopBackendLines() }}
-          http-request set-header x-haptic-measure %[var(txn.measures_body)]
-          http-request set-header x-haptic-limit %[var(txn.body_limit)]
+          {{ SendValues(values) }}
+          {{ SendBodyLimit() }}
           acl rejected res.fhdr(x-haptic-limit) -m found
           http-response set-var(txn.reason) str(body_size) if rejected
           http-response return status 413 default-errorfiles if rejected
@@ -75,11 +129,9 @@ templateSnippets:
       frontend body-limit from haptic-base
           bind {{ InternalSocket("body") }} accept-proxy
           filter lua.body_limit
-          http-request set-var(txn.body_limit) req.fhdr(x-haptic-limit),add(0)
-          http-request del-header x-haptic-limit
-          http-request set-var(txn.measures_body,ifnotempty) req.fhdr(x-haptic-measure)
-          http-request del-header x-haptic-measure
+          {{ RestoreBodyLimit() }}
           {{ HopFrontendLines() }}
+          {{ RestoreValues(values) }}
           http-request wait-for-body time {{ extraContext.timeouts.client }} if { var(txn.measures_body) -m found }
           use_backend %[var(txn.backend_name)]
           default_backend haptic-worker-replaced

@@ -17,9 +17,7 @@ templateSnippets:
           http-request set-var(txn.hop_timeout) var(txn.backend_name),map_str_int({{ path }},0)
           http-request set-timeout client var(txn.hop_timeout) if { cur_client_timeout,sub(txn.hop_timeout) lt 0 }
       {% end %}
-      {% if glob_match(templateSnippets, "frontends-510-*-body-limit") %}
       {{ render "hop-grpc-timeout" }}
-      {% end %}
 
   # Gives a gRPC client the time that grpcStreamRules gives it without a hop. Of these hops, gRPC takes only body_limit.
   hop-grpc-timeout:

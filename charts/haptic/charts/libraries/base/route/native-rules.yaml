@@ -37,6 +37,7 @@ templateSnippets:
           "count_body !counts_body", "access_edits !has_chosen_edits", "check !sets_consumer",
           "access_edits !queues_edits",
         )
+        const dropsLimit = "unset-var(txn.haptic_size_limit)"
         const withoutAccess = "var(txn.route_state),unset-var(txn.route_state),ltrim(a)"
       %%}
           # Guards without Lua. The route's map entry has a letter for each feature in use (txn.native_head) and
@@ -63,12 +64,12 @@ templateSnippets:
           # Deny list and allow list: look up the route's list and the client's address.
           acl native_is_not_denied {{ NativeField("deny") }}{{ isListed }} -m str 0
           acl native_is_allowed {{ NativeField("allow") }}{{ isListed }} -m str 1
-          # Body size limit: compare Content-Length with the route's limit.
-          acl native_body_size {{ NativeField("body_size") }},set-var(txn.native_limit) -m len gt 0
+          # Body size limit: compare Content-Length with the route's limit. Without one, keep the limit for the body.
+          acl native_body_size {{ NativeField("body_size") }},add(0),set-var(txn.haptic_size_limit,ifgt) -m found
           acl native_body_fits req.fhdr_cnt(content-length) eq 0
           {# req.hdr_val would wrap at 32 bits. #}
-          acl native_body_fits req.fhdr(content-length),sub(txn.native_limit) -m int le 0
-          acl native_counts_body var(txn.native_counts_body) -m found
+          acl native_body_fits req.fhdr(content-length),sub(txn.haptic_size_limit),{{ dropsLimit }} -m int le 0
+          acl native_counts_body {{ NativeField("count_body") }},add(0),set-var(txn.haptic_strict_limit,ifgt) -m found
           # If all guards pass, drop "a" (access) from the pending phases. Otherwise lua.route_access decides.
           http-request set-var(txn.route_state,ifnotempty) {{ withoutAccess }} unless {{ needsLua }}
 

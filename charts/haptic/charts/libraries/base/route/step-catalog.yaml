@@ -284,23 +284,22 @@ templatingSettings:
         native: true
         nativeFields: list
       body_size:
-        doc: Rejects a Content-Length above the limit
+        doc: Rejects a body above the limit
         label: body size limit
-        fields: limit:int
+        fields: limit:int is_default:bool
         guard: true
-        looser: limit:higher
+        looser: limit:higher is_default:never
         skipsStreams: true
         forPods: true
         native: true
-        nativeFields: limit
+        nativeFields: limit is_default
       count_body:
-        doc: Ends a request whose body grows beyond the limit
+        doc: Applies the body size limit to gRPC streams too
         label: ""
         fields: limit:int
         guard: true
         looser: limit:higher
         skipsStreams: true
-        feature: nginx
         forPods: true
         native: true
         nativeFields: limit

@@ -275,6 +275,7 @@ templateSnippets:
   backends-600-gateway-relays:
     template: |
       {% import "util-backend" for Backend %}
+      {% import "util-http2-backends" for MarkHTTP2 %}
       {% import "util-internal-socket" for InternalSocket %}
       {% httpBinds := incremental_values("routes", "gateway-binds/http") %}
       {% for bind in append(httpBinds, incremental_values("routes", "gateway-binds/tcp")...) %}
@@ -289,8 +290,9 @@ templateSnippets:
       {% end %}
       {% for relay in incremental_values("routes", "gateway-relays") %}
           {% server := "server relay " + InternalSocket(relay.name) %}
+          {% options := merge(relay.options, map[string]any{"forwardsTo": relay.next}) %}
           {% if relay.http2 %}
-          {% server += " proto h2" %}
+          {% server, options = server + " proto h2", MarkHTTP2(options) %}
           {% end %}
           {% client := relay.options.client %}
           {% if client %}
@@ -312,5 +314,5 @@ templateSnippets:
           use_backend %[str({{ relay.next }})]
 
       {% body := append(toStringSlice(relay.options.body), server) %}
-      {{ Backend(relay.name, []any{}, merge(relay.options, map[string]any{"body": body, "forwardsTo": relay.next})) }}
+      {{ Backend(relay.name, []any{}, merge(options, map[string]any{"body": body})) }}
       {% end %}

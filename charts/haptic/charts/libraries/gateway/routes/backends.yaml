@@ -236,6 +236,8 @@ templateSnippets:
               pods["settings"] = merge(pods.settings, map[string]any{"timeout tunnel": longestSilence(used.settings)})
             }
             _ = render "publish-guard-variables" inherit_context
+            options = used
+            _ = render "publish-hop-values" inherit_context
             name = relay(use(pods), "tcp", http2, used)
           }
           if deadline := DeadlineOptions(rule); deadline {

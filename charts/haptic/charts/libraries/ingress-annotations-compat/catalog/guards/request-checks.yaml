@@ -32,21 +32,24 @@ templatingSettings:
         feature: request-checks
         type: size
         field: request.maxBodySize
-        doc: Answers 413 to a larger Content-Length. A body without one is limited only on ingress-nginx Ingresses, or
-          with `nginx-compatible`.
+        doc: Answers 413 to a larger request body, also if it has no Content-Length. gRPC streams to HTTP/2 pods are
+          not counted.
         defaultDoc: no limit
 
 _policySchema:
   request: {description: What a request must look like., minProperties: 1}
-  request.maxBodySize: {description: Such as 10m. A larger Content-Length gets 413.}
+  request.maxBodySize: {description: Such as 10m. A larger request body gets 413.}
 
 templateSnippets:
-  # Inherits: s
+  # Inherits: guard, s
   route-guard-request-500-checks:
     template: |
       {%- import "util-route-filters" for Filter -%}
       {%%-
-        if size := s["max-request-body-size"]; size {
+        size := s["max-request-body-size"]
+        if size and guard.Context.sources["max-request-body-size"].layer == "extraContext.routeDefaults" {
+          show Filter("body_size", size, true)
+        } else if size {
           show Filter("body_size", size)
         }
         if methods := s["allowed-methods"]; methods {

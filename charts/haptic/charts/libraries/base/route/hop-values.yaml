@@ -1,0 +1,166 @@
+# A backend's rules run at the inner end of a hop, which has neither the client's connection nor the request's
+# variables. So the hop of body-hop.yaml carries the variables that these rules read. A fetch of the client's connection
+# cannot be carried, so the rules read a variable in its place, which is set from the fetch unless the hop has set it.
+templateSnippets:
+  util-connection-facts:
+    template: |
+      {%%
+        // Name is a variable. For a fact about the connection, Source is the sample that sets it.
+        type HopValue struct { Name, Source string }
+
+        const rule = `^\s*(acl|redirect|use-server|tcp-request|http-(request|response|after-response))\s`
+        const beforeFetch = `(\{\s+|(?:^|[^%])%(?:\{[^}]*\})?\[|^\s*acl\s+\S+\s+|set-var\([^)]*\)\s+|track-sc\d+\s+)`
+        const fetchNames = `(ssl_fc|ssl_(?:fc|c|f)_\w+|fc_http_major|fe_name|req\.ver|unique-id)`
+        const fetchArguments = `(\([-\w,."']*\))?([\s,\]]|$)`
+        const factPrefix = "txn.haptic_fact_"
+
+        // This runs for each backend, where a regular expression would take much of the object's work budget.
+        var containsAny = func(text string, parts ...string) bool {
+          return len(parts | filter(part => text contains part)) > 0
+        }
+
+        // A hop carries text. Returns the converters that store a fetch's value, and those that restore its type.
+        var convertersOf = func(fetch string) (string, string) {
+          switch {
+          case regex_search(fetch, `^ssl_fc$|_used$|_has_|_is_`):
+            return "", ",bool"
+          case regex_search(fetch, `_(err|depth|verify|version|keysize|hello_id|xxh|major)$`):
+            return "", ",add(0)"
+          case regex_search(fetch, `_(der|serial|sha1|bin|id|random|key)$`):
+            return ",base64", ",b64dec"
+          }
+          return "", ",concat()"
+        }
+
+        // Returns the rule with variables in place of its fetches of the connection, and those variables.
+        var replaceFetches = func(line string) (string, []HopValue) {
+          facts := []HopValue{}
+          pattern := regexp(beforeFetch + fetchNames + fetchArguments)
+          for found := pattern.FindSubmatch(line); found; found = pattern.FindSubmatch(line) {
+            fetch, method := found[2], ""
+            // ACLs have short forms for two match methods.
+            if short := regexp(`^(ssl_fc_sni)_(end|reg)$`).FindSubmatch(fetch); short {
+              fetch, method = short[1], " -m " + short[2]
+            }
+            store, restore := convertersOf(fetch)
+            name := factPrefix + regexp(`\W`).ReplaceAll(fetch + found[3], "_")
+            facts = append(facts, HopValue{name, fetch + found[3] + store})
+            start := index(line, found[0])
+            replacement := found[1] + "var(" + name + ")" + restore + method + found[4]
+            line = line[:start] + replacement + line[start + len(found[0]):]
+          }
+          return line, facts
+        }
+
+        // Returns a backend's lines with variables in place of the client's connection, and those variables.
+        var WithConnectionFacts = func(text string) (string, []HopValue) {
+          if not containsAny(text, "ssl", "fc_http_major", "fe_name", "req.ver", "unique-id") {
+            return text, nil
+          }
+          lines, facts, stage := []string{}, []HopValue{}, "http-request"
+          for line in split(text, "\n") {
+            // Every hop carries txn.client_sni.
+            if not regex_search(line, rule) or line contains "set-var(txn.client_sni,ifnotset)" {
+              lines = append(lines, line)
+              continue
+            }
+            withoutAliases := replace(replace(line, "%sslv", "%[ssl_fc_protocol]"), "%sslc", "%[ssl_fc_cipher]")
+            replaced, found := replaceFetches(withoutAliases)
+            if not found {
+              lines = append(lines, line)
+              continue
+            }
+            lines, facts = append(lines, "# " + strip(line), replaced), append(facts, found...)
+            if hasPrefix(strip(line), "tcp-request") or hasPrefix(strip(line), "acl") and text contains "tcp-request" {
+              stage = "tcp-request content"
+            }
+          }
+          setters := unique(facts | map(fact => sprintf("%s set-var(%s,ifnotset) %s", stage, fact.Name, fact.Source)))
+          return join(append(setters, lines...), "\n"), facts
+        }
+
+        // The variables that the text reads. The libraries' own are left out, so that using a feature changes no hop.
+        var VariablesRead = func(text string) []HopValue {
+          if not containsAny(text, "txn.", "sess.", "(req.", ",req.") {
+            return nil
+          }
+          const bundled = `^txn\.(haptic_\w+|client_sni|hash_key|host|no_sni|reason|sample|scheme|unused)$`
+          reads := regexp(`(?m)set-var(-fmt)?\([^)]*\)|^\s*#.*`).ReplaceAll(text, "")
+          names := regexp(`[(,](txn|sess|req)\.[\w.]+`).FindAll(reads, -1) | map(name => name[1:])
+          return unique(names) | reject(name => regex_search(name, bundled)) | map(name => HopValue{name, ""})
+        }
+      %%}
+
+  # Changes the `options` of an HTTP backend, and publishes the values that its rules need.
+  # Inherits: options
+  publish-hop-values:
+    template: |
+      {%- import "util-connection-facts" for VariablesRead, WithConnectionFacts -%}
+      {%%-
+        if options.mode == "tcp" {
+          return
+        }
+        for list in []string{"profile", "body"} {
+          text := join(toStringSlice(options[list]), "\n")
+          replaced, facts := WithConnectionFacts(text)
+          if facts {
+            options[list] = split(replaced, "\n")
+          }
+          for value in append(VariablesRead(text), facts...) {
+            shared.Publish("hop-values", value.Name, value.Name + " " + value.Source)
+          }
+        }
+      -%%}
+
+  # Each hop-values-* snippet prints a line for each value that publish-hop-values has published in its group.
+  util-hop-values:
+    template: |
+      {%- import "util-connection-facts" for HopValue, VariablesRead, WithConnectionFacts -%}
+      {%- import "util-hop" for GuardedVariables, HopVariables -%}
+      {%%
+        var HopValues = func() []HopValue {
+          common := render_glob "backend-profile-*"
+          _, facts := WithConnectionFacts(common)
+          lines := append(VariablesRead(common), facts...) | map(value => value.Name + " " + value.Source)
+          lines = append(lines, split(on_own_lines(render_glob "hop-values-*"), "\n")...)
+          // Every hop carries these as bytes. It carries those of guards too, but not while they are empty.
+          guarded := GuardedVariables()
+          sentAnyway := HopVariables() | reject(name => guarded contains name) | map(name => "txn." + name)
+          values := []HopValue{}
+          for line in sort_strings(unique(lines | map(line => strip(line)))) {
+            if words := split(line + " ", " "); line != "" and sentAnyway not contains words[0] {
+              values = append(values, HopValue{words[0], words[1]})
+            }
+          }
+          return values
+        }
+
+        // It depends only on the variable, because the hop may end in the worker of another configuration.
+        var headerOf = func(value HopValue) string {
+          return "x-haptic-value-" + sha256(value.Name)[:12]
+        }
+
+        const removeHeaders = "http-request del-header x-haptic-value- -m beg"
+
+        // The final dot tells an empty value from a missing one.
+        var SendValues = func(values []HopValue) string {
+          lines := []string{removeHeaders}
+          for value in values {
+            if value.Source != "" {
+              lines = append(lines, sprintf("http-request set-var(%s) %s", value.Name, value.Source))
+            }
+            const send = "http-request add-header %s %%[var(%s),concat(.),base64] if { var(%s) -m found }"
+            lines = append(lines, sprintf(send, headerOf(value), value.Name, value.Name))
+          }
+          return join(lines, "\n    ")
+        }
+
+        var RestoreValues = func(values []HopValue) string {
+          const restore = "http-request set-var(%s) req.fhdr(%s),b64dec,regsub(.$,)"
+          lines := values | map(value => sprintf(restore, value.Name, headerOf(value)))
+          return join(append(lines, removeHeaders), "\n    ")
+        }
+      %%}
+
+  hop-values-100-routes:
+    template: '{{ join(toStringSlice(incremental_values("routes", "hop-values")), "\n") }}'
