@@ -44,4 +44,6 @@ export interface TemplateProblem {
   readonly chain: readonly string[];
   /** Full text for terminals: header, source line, caret, hint. */
   readonly text: string;
+  /** The process lacked time or memory, so the template may succeed on the same inputs. */
+  readonly isTransient?: true;
 }

@@ -15,7 +15,7 @@ import type { InputCatalog } from "./inputs.ts";
 import { Quarantine } from "./quarantine.ts";
 import { RecentRenders } from "./recent-renders.ts";
 import { fromRecord, type QuarantineRecord, replacementOf, toRecord } from "./records.ts";
-import { retryRejections, retrySnippetFailures } from "./retry.ts";
+import { retryRejections, retrySnippetFailures, retryTransientFailures } from "./retry.ts";
 import type { RetryScope } from "./retry.ts";
 import { search } from "./search.ts";
 import type { SearchOptions } from "./search.ts";
@@ -192,9 +192,9 @@ export class AcceptedInputs {
     if (this.quarantine.size > 0) await this.#deps.beforeSearch?.(signal);
     const scope = this.#scope(signal);
     const { revision } = this.quarantine;
-    // With `all`, rerun every failed snippet even if its inputs are unchanged, because one may only have timed out on
-    // an overloaded node.
-    this.#failed = await retrySnippetFailures(this.#scope(signal, all ? undefined : this.#failed));
+    const failed = await retrySnippetFailures(this.#scope(signal, this.#failed));
+    this.#failed = failed;
+    if (all && failed !== undefined) await retryTransientFailures(failed, this.#scope(signal));
     // Deploy the released objects first. Their render triggers the next retry.
     if (this.quarantine.revision !== revision && !all) return;
     const candidates: Rejection[] = all ? this.quarantine.list() : this.quarantine.changed(scope.observed);

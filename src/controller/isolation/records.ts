@@ -68,7 +68,9 @@ export function fromRecord(
   const object = isDeletion ? earlier : current;
   if (object === undefined || (object.metadata.uid ?? "") !== record.uid) return undefined;
   if (isDeletion && (current !== undefined || catalog.failsClosed(at))) return undefined;
-  const isLeftOut = !record.isClosed && Object.keys(record.retained).length === 0;
+  // A closed form that failed to render gets another try, because this release or configuration may render it. Unlike
+  // one that HAProxy rejects, it cannot reach the pods if it fails again.
+  const isLeftOut = !record.isClosed && Object.keys(record.retained).length === 0 && reason !== "TemplateFailed";
   const fallback = earlier !== undefined || isLeftOut ? retained : catalog.input(at, observed)!.fallback;
   const input: Input = { key: catalog.key(at), object, isDeletion, fallback };
   const seen = entriesOf(observed, [...keys, ...related]).map((entry) => entry.object);

@@ -19,18 +19,22 @@ export interface RetryScope {
   readonly observed: StoreSnapshot;
 }
 
+/** Includes the related objects, because a change may be held back for breaking another object's snippet. */
+const keysOf = ({ input, related }: Rejection, catalog: InputCatalog): string[] => [
+  input.key,
+  ...related.map((other) => catalog.key(other)),
+];
+
 /**
  * Retries the objects that were quarantined for a failing snippet. A snippet error names its object, so one render
  * decides them all; `haproxy -c` checks the released ones later, with the regular render. Returns that render if a
  * snippet still fails.
  */
-export async function retrySnippetFailures({
-  catalog,
-  quarantine,
-  trials,
-  observed,
-}: RetryScope): Promise<RenderTransaction | undefined> {
-  const due = quarantine.list().filter(({ reason }) => reason === "TemplateFailed");
+export async function retrySnippetFailures(
+  { catalog, quarantine, trials, observed }: RetryScope,
+  isDue: (rejection: Rejection) => boolean = () => true,
+): Promise<RenderTransaction | undefined> {
+  const due = quarantine.list().filter((rejection) => rejection.reason === "TemplateFailed" && isDue(rejection));
   if (due.length === 0) return undefined;
   const transaction = await trials.render(quarantine.apply(observed, due));
   const { isolated } = transaction.outcome;
@@ -40,13 +44,24 @@ export async function retrySnippetFailures({
   for (const rejection of due) {
     const { key } = rejection.input;
     if (quarantine.get(key) !== rejection) continue;
-    // Check the related objects too, because a change may be held back for breaking another object's snippet.
-    const keys = [key, ...rejection.related.map((other) => catalog.key(other))];
-    const message = keys.map((each) => failing.get(each)).find((text) => text !== undefined);
+    const message = keysOf(rejection, catalog)
+      .map((each) => failing.get(each))
+      .find((text) => text !== undefined);
     if (message === undefined) quarantine.release(key);
     else quarantine.set({ ...rejection, message }, observed);
   }
   return isolated.length > 0 ? transaction : undefined;
+}
+
+/**
+ * Retries the objects whose snippets lacked time or memory in the render `failed`. Any other snippet would only fail
+ * again on the same inputs, and a large object would spend its whole work budget on that.
+ */
+export async function retryTransientFailures(failed: RenderTransaction, scope: RetryScope): Promise<void> {
+  const { catalog } = scope;
+  const faults = failed.outcome.isolated.filter(({ problem }) => problem.isTransient);
+  const keys = new Set(faults.map(({ source, id }) => catalog.key({ alias: source, id })));
+  await retrySnippetFailures(scope, (rejection) => keysOf(rejection, catalog).some((key) => keys.has(key)));
 }
 
 /**

@@ -30,6 +30,7 @@ const ROUTES = {
   FieldIgnored: warns("Remove the field once Traefik no longer reads the object."),
   LiteralPath: warns("Use a plain path, or turn on regular expressions for the Ingress."),
   RouteConflict: warns("Remove the host and path from one of the two objects."),
+  PartlyClosed: fails("Split the object into smaller ones."),
   RouteTakenOver: warns("Have the other namespace use another host or path, or consent with the annotation."),
   InvalidConsent: warns("List namespaces, or *, in hosts.haproxy-haptic.org/allow-takeover."),
   PassthroughConflict: warns("Use a host that no other namespace has paths on, or remove ssl-passthrough."),

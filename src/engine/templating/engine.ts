@@ -7,7 +7,7 @@ import { Compiler } from "./compiler.ts";
 import { finish } from "./check/unit.ts";
 import type { Linker } from "./linker.ts";
 import { natives } from "./functions/registry.ts";
-import { FailFault, LimitFault, TemplateFault } from "./runtime/faults.ts";
+import { FailFault, LimitFault, MemoryFault, TemplateFault } from "./runtime/faults.ts";
 import { Interruption, Runtime, type UnitSource } from "./runtime/runtime.ts";
 import { makeProblem, MAX_CALLERS, type SourceLocation } from "./syntax/problems.ts";
 import type {
@@ -165,7 +165,8 @@ class Engine implements CompiledSet {
       hintOf(error),
       chain(location, callers),
     );
-    return new TemplateError(limit ? "HAPTIC_E_TEMPLATE_LIMIT" : "HAPTIC_E_TEMPLATE_RUN", problem, error);
+    const marked: TemplateProblem = error instanceof MemoryFault ? { ...problem, isTransient: true } : problem;
+    return new TemplateError(limit ? "HAPTIC_E_TEMPLATE_LIMIT" : "HAPTIC_E_TEMPLATE_RUN", marked, error);
   }
 }
 

@@ -40,7 +40,13 @@ export interface RunEnvironment {
   readonly sharedGlobals?: Readonly<Record<string, unknown>>;
   readonly sink: Sink;
   /** The limits of one run. The defaults are in runtime/limits.ts. */
-  readonly limits?: { readonly fuel?: number; readonly outputBytes?: number; readonly depth?: number };
+  readonly limits?: {
+    readonly fuel?: number;
+    /** The total that the run may use beyond `fuel` by now. It is called whenever the fuel has run out. */
+    readonly extraFuel?: () => number;
+    readonly outputBytes?: number;
+    readonly depth?: number;
+  };
   /** Returns true when the time slice is over. It is called about every 256 loop iterations. */
   readonly due: () => boolean;
   /** Returns the output of all instances of an incremental snippet, when a root template uses it as a string. */

@@ -139,6 +139,7 @@ export class Libraries {
   readonly extraContext: unknown;
   readonly #stores = createStoreSet();
   readonly #watches: { resource: string; labelSelector: string; store: ObjectStore }[] = [];
+  readonly #spec: ReturnType<typeof compile>["spec"];
   readonly #specs: ReturnType<typeof watchSpecs>;
   readonly #service: RenderService;
   readonly #version: HaproxyVersion;
@@ -155,6 +156,7 @@ export class Libraries {
     const resources = Object.entries(http).map(([url, content]) => ({ url, content }));
     this.#external = mockHttp([{ url: "*", pending: true }, ...resources], { strict: true });
     const { spec, program } = compiled.memo(JSON.stringify(configuration), { context: configuration });
+    this.#spec = spec;
     this.#specs = watchSpecs(spec);
     for (const watch of [...this.#specs, ...watchSpecs(HAPROXY_PODS)]) {
       const store = new ObjectStore(watch, watch.target.apiVersion);
@@ -214,6 +216,11 @@ export class Libraries {
       capabilities: capabilitiesOf(this.#version, this.#features),
       renderMode: "reconcile" as const,
     };
+  }
+
+  /** What a controller needs to render these objects. */
+  renderer() {
+    return { spec: this.#spec, service: this.#service, observe: () => this.#context() };
   }
 
   /** The webhook's decisions for concurrent writes, without HAProxy's check. Nothing is stored. */

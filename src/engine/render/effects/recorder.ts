@@ -2,7 +2,7 @@
  * Collects what one template run produces besides text: backends, files, Events, status patches and published values.
  */
 import { encodePart, type OverlayEntry } from "../../stores/index.ts";
-import { TemplateFault } from "../../templating/index.ts";
+import { LimitFault, TemplateFault } from "../../templating/index.ts";
 import { blocksOf } from "../assembly/line-blocks.ts";
 import type { Segment, Tokens } from "../assembly/segments.ts";
 import { FileRecorder, type RegisteredFile } from "../globals/file-registry.ts";
@@ -20,6 +20,9 @@ import {
   type SnippetUsage,
 } from "../state/nodes.ts";
 import type { StatusPatch, TemplateEvent } from "../types.ts";
+
+/** Bounds the memory of a closed form, whose work budget grows with the values that it publishes. */
+const MAX_PUBLISHED_VALUES = 1_000_000;
 
 export class Recorder {
   readonly tokens: Tokens;
@@ -57,11 +60,18 @@ export class Recorder {
     return (this.#requests ??= new HttpRequests());
   }
 
+  get publishedValues(): number {
+    return this.#publications.length;
+  }
+
   /**
    * Publishes a value for other templates to read. `cell` identifies the key-value table and comes from `cellKey`.
    * Among values for one key, the smallest `rank` wins; "" means no rank. `value` must be frozen.
    */
   publish(cell: string, key: string, rank: string, value: unknown): Publication {
+    if (this.publishedValues === MAX_PUBLISHED_VALUES) {
+      throw new LimitFault(`the template publishes more than ${MAX_PUBLISHED_VALUES} values`);
+    }
     const index = this.#callsByCell?.get(cell) ?? 0;
     (this.#callsByCell ??= new Map()).set(cell, index + 1);
     const owner = this.#owner;

@@ -48,15 +48,17 @@ function readableCell({ job: { component }, scope, sequence }: Run, group: strin
 function readValues(run: Run, group: string, cell: string): readonly unknown[] {
   const key = readableCell(run, group, cell);
   const { cellValues, graph } = run.scope;
-  run.reads.add(Dependency.cell + key);
   if (!cellValues.has(key)) {
     cellValues.set(
       key,
       graph.publications.byOwner(key).map(({ value }) => value),
     );
   }
+  const values = cellValues.get(key)!;
+  if (!run.reads.has(Dependency.cell + key)) run.selectedValues += values.length;
+  run.reads.add(Dependency.cell + key);
   // The values are frozen, but the caller may sort its own list.
-  return cellValues.get(key)!.slice();
+  return values.slice();
 }
 
 /**

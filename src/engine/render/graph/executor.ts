@@ -20,13 +20,8 @@ import type { Returned, RunResult } from "../state/nodes.ts";
 import { bindingsResult } from "./bindings.ts";
 import { type Job, Run, type RunScope } from "./run.ts";
 import type { Slices } from "./time-slicer.ts";
+import { INSTANCE_STEPS, limitsOf } from "./work-budget.ts";
 
-/**
- * Work limits for one run of a whole-file (root) template and of a snippet instance. One unit is about one loop
- * iteration. A root template that loops over 10,000 objects and writes 5 MB uses less than 1% of its limit.
- */
-const ROOT_FUEL = 50_000_000;
-const INSTANCE_FUEL = 7_000_000;
 /**
  * Except in the first render, a batch of up to this many instances runs its first slice without the watchdog, because
  * arming it costs as much as running several instances.
@@ -190,7 +185,7 @@ export class Executor {
       due: slices.due,
       renderIncremental: (snippet: string): string => run.snippetText(snippet),
       onTimeBucket: (ms: number): void => void run.context("timeBucket", String(ms)),
-      limits: { fuel: id.kind === "root" ? ROOT_FUEL : INSTANCE_FUEL },
+      limits: limitsOf(run),
       // An incremental snippet's output is cached, so it gets no `now`. It gets the time as `instant`, which only the
       // template function `transitionTime` reads.
       ...(id.kind === "root" ? { now: inputs.instant } : { instant: inputs.instant }),
@@ -216,11 +211,12 @@ function blameObject(problem: TemplateProblem, { item }: Job): TemplateProblem {
   const kind = item.kind || "object";
   const message =
     `${kind} ${namespace ? `${namespace}/` : ""}${name}: ${problem.message}. One object may take ` +
-    `${INSTANCE_FUEL / 1e6} million steps. If it is large, split the ${kind} into smaller ones`;
+    `${INSTANCE_STEPS / 1e6} million steps. If it is large, split the ${kind} into smaller ones`;
   return { ...problem, message, text: problem.text.replace(problem.message, () => message) };
 }
 
 function timeoutProblem(template: string, ms: number | undefined): TemplateProblem {
   const hint = "the template limits did not catch this work; please report it with the template";
-  return templateProblem(template, `stopped after ${ms} ms without a pause`, hint, "HAPTIC_E_TEMPLATE_LIMIT");
+  const problem = templateProblem(template, `stopped after ${ms} ms without a pause`, hint, "HAPTIC_E_TEMPLATE_LIMIT");
+  return { ...problem, isTransient: true };
 }

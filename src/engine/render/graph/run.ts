@@ -62,6 +62,8 @@ export class Run {
   externalReads: Map<string, ObservedRead> | undefined;
   /** An input is not loaded yet. The run's result or error is discarded. */
   suspended = false;
+  /** The number of values in the cells that the run has read whole. */
+  selectedValues = 0;
   /** The value that a function has passed to `shared.Return`. */
   returned: unknown = null;
   /** The results of the functions that ran as a part of this run, by `NodeId.order`. */

@@ -5,7 +5,7 @@
  */
 import { getHeapStatistics } from "node:v8";
 import type { RunEnvironment, Suspension } from "../types.ts";
-import { LimitFault } from "./faults.ts";
+import { LimitFault, MemoryFault } from "./faults.ts";
 import {
   CALLBACK_WEIGHT,
   DEFAULT_DEPTH,
@@ -33,7 +33,9 @@ export abstract class Budget {
   protected uninterrupted = 0;
   readonly #isDue: () => boolean;
   readonly #maxDepth: number;
-  readonly #limit: number;
+  readonly #fuel: number;
+  readonly #extraFuel: (() => number) | undefined;
+  #limit: number;
   #total: number;
   #room: number;
   /** Fuel used since the run last had a chance to yield. */
@@ -44,7 +46,8 @@ export abstract class Budget {
 
   constructor(environment: RunEnvironment) {
     this.#isDue = environment.due;
-    this.#total = this.#limit = environment.limits?.fuel ?? DEFAULT_FUEL;
+    this.#total = this.#limit = this.#fuel = environment.limits?.fuel ?? DEFAULT_FUEL;
+    this.#extraFuel = environment.limits?.extraFuel;
     this.#room = environment.limits?.outputBytes ?? DEFAULT_OUTPUT;
     this.#maxDepth = environment.limits?.depth ?? DEFAULT_DEPTH;
   }
@@ -71,7 +74,7 @@ export abstract class Budget {
   charge(units: number): void {
     this.fuel -= units;
     this.#charged += units;
-    if ((this.#total -= units) < 0) throw new LimitFault("the template exceeded its work budget (fuel limit reached)");
+    if ((this.#total -= units) < 0) this.#refuel();
     if ((this.#stretch += units) > MAX_STRETCH) {
       throw new LimitFault("too much work without a pause: a single function call exceeded its work budget");
     }
@@ -127,11 +130,18 @@ export abstract class Budget {
     return text;
   }
 
+  #refuel(): void {
+    const limit = this.#fuel + (this.#extraFuel?.() ?? 0);
+    this.#total += limit - this.#limit;
+    this.#limit = limit;
+    if (this.#total < 0) throw new LimitFault("the template exceeded its work budget (fuel limit reached)");
+  }
+
   #checkHeap(): void {
     this.#looks = 0;
     const heap = getHeapStatistics();
     if (heap.used_heap_size > heap.heap_size_limit * MAX_HEAP) {
-      throw new LimitFault("the template exceeded the memory limit");
+      throw new MemoryFault("the template exceeded the memory limit");
     }
   }
 }

@@ -31,3 +31,6 @@ export class LimitFault extends Error {
     this.name = "LimitFault";
   }
 }
+
+/** The process is short of memory, which need not be this run's fault. */
+export class MemoryFault extends LimitFault {}

@@ -1,5 +1,6 @@
 // runner: tier ci
 // runner: needs haproxy
+// runner: own process
 /** Tests the isolation of objects that break the configuration, with the real renderer and a real `haproxy -c`. */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
@@ -12,6 +13,8 @@ import { toRecord } from "../../../../src/controller/isolation/records.ts";
 import { createChecker, createSpawner } from "../../../../src/adapters/haproxy/index.ts";
 import { createRenderService } from "../../../../src/engine/render/index.ts";
 import { createStoreSet, ObjectStore } from "../../../../src/engine/stores/index.ts";
+import { Budget } from "../../../../src/engine/templating/runtime/budget.ts";
+import { MemoryFault } from "../../../../src/engine/templating/runtime/faults.ts";
 import { missingHaproxy, testHaproxy } from "../../../support/parts.ts";
 import { needing } from "../../../support/skip.ts";
 import { route, spec } from "./config.ts";
@@ -307,6 +310,25 @@ test("a quarantined route gets no backend if the fallback snippet marked runsWhe
   world.put("line", { line: "nonsense" });
   world.put("snippet", { fail: "yes" });
   assert.equal((await world.settle()).match(/^backend [^r].*/gm), ["backend claims"]);
+});
+
+test("a sweep releases a route whose snippet only ran out of memory, although its inputs are unchanged", async () => {
+  const world = cluster(3);
+  await world.load();
+  const charge = Reflect.get(Budget.prototype, "charge");
+  Budget.prototype.charge = () => {
+    Budget.prototype.charge = charge;
+    throw new MemoryFault("the template exceeded the memory limit");
+  };
+  try {
+    world.put("late");
+    await world.settle();
+  } finally {
+    Budget.prototype.charge = charge;
+  }
+  assert.equal(world.rejected(), ["late TemplateFailed"]);
+  assert.match(await world.settle(true), "backend late");
+  assert.equal(world.rejected(), []);
 });
 
 test("invalid routes keep their last valid version after a restart, and are revalidated only if edited", async () => {

@@ -13,8 +13,11 @@ templateSnippets:
     template: |
       {%%-
         shares := `(^|/)(canary|auth-tls-secret|ssl-cipher(s|-?suites)|tls-alpn|host-defaults?)$`
-        if keys(item.metadata.annotations) | filter(key => regex_search(key, shares)) {
-          _ = render "annotation-inputs"
+        for key in keys(item.metadata.annotations) {
+          if regex_search(key, shares) {
+            _ = render "annotation-inputs"
+            return
+          }
         }
       -%%}
 
@@ -149,8 +152,31 @@ templateSnippets:
     template: |
       {%%-
         if s := options.annotations.settings; renderSubject.rejected and s and not route.skip {
-          _ = render "annotation-hosts-100-aliases" inherit_context
+          _ = render "annotation-rejected-aliases" inherit_context
         }
+      -%%}
+
+  # Aliases multiply the paths, so a small Ingress could fill the controller's memory.
+  # Inherits: ingress, options, rank, route, s
+  annotation-rejected-aliases:
+    template: |
+      {%%-
+        const maxPaths = 50000
+        aliases := toStringSlice(s["host-alias"])
+        if aliases and first_seen("haptic-aliases", route.match, route.path, sha256(join(aliases, " "))) {
+          total, _ := shared.ComputeIfAbsent("haptic-alias-paths", func() any { return map[string]any{"paths": 0} })
+          total["paths"] = toint(total.paths) + len(aliases)
+          if toint(total.paths) > maxPaths {
+            const format = "Only %d paths are closed on the aliases. Other routes may serve the rest. Split the Ingress."
+            recordEvent(ingress, "PartlyClosed", sprintf(format, maxPaths), "error")
+            aliases = nil
+          }
+        } else {
+          aliases = nil
+        }
+        func(s map[string]any) {
+          _ = render "annotation-hosts-100-aliases" inherit_context
+        }(merge(s, map[string]any{"host-alias": aliases}))
       -%%}
 
   # Inherits: ingress, options, path, rank, route

@@ -148,7 +148,7 @@ templateSnippets:
               entry = AnnotationEntry(key, layer.Values)
             }
             // Only the claims of a rejected object are needed, and a large value may be why it was rejected.
-            isSkipped := renderSubject.rejected and len(text) > 4096
+            isSkipped := renderSubject.rejected and len(text) > 4096 and entry.setting != "host-alias"
             if entry and not isSkipped and (layer.Source == "" or IsInherited(entry)) {
               entry["text"] = StandardBoolean(entry, strip(text))
               entry["layer"], entry["namespace"] = layer.Source, layer.Namespace
@@ -220,8 +220,17 @@ templateSnippets:
         }
 
         var ReadLayers = func(kind string, object any, hostLayers ...Layer) map[string]any {
-          a := map[string]any{"object": object, "kind": kind, "cache": map[string]any{}}
-          return readAll(a, append(hostLayers, ClusterLayer()))
+          compute := func() any {
+            a := map[string]any{"object": object, "kind": kind, "cache": map[string]any{}}
+            return readAll(a, append(hostLayers, ClusterLayer()))
+          }
+          if not renderSubject.rejected {
+            return compute()
+          }
+          // A rejected Ingress asks for each of its hosts.
+          key := join_key(" ", "haptic-annotations", object.metadata.namespace, object.metadata.name, toJSON(hostLayers))
+          a, _ := shared.ComputeIfAbsent(key, compute)
+          return a
         }
       %%}
 

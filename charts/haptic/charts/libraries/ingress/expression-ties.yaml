@@ -87,11 +87,9 @@ templateSnippets:
             }
             roots[start] = root
           }
-          groups, sorted := map[string][]int{}, append([]any{}, members...)
-          for position, start := range starts {
-            groups[roots[start]] = append(groups[roots[start]], position)
-          }
-          for _, positions := range groups {
+          sorted := append([]any{}, members...)
+          for _, group := range seq(len(starts)) | group_by(position => roots[starts[position]]) {
+            var positions []int = group
             if len(positions) > 1 {
               for i, from := range sortTied(members, positions) {
                 sorted[positions[i]] = members[toint(from)]

@@ -95,20 +95,19 @@ templateSnippets:
         encode := func(members []any) string {
           members = BreakTies(members)
           ListStarts(members)
-          namespaces, ids := []string{}, map[string][]string{}
+          namespaces, ids := []string{}, map[string]string{}
           for member in members {
-            id := tostring(member.id)
+            ids[member.details.namespace] += "," + member.id
             if not yields(member.details) {
-              id += "+"
+              ids[member.details.namespace] += "+"
             }
-            ids[member.details.namespace] = append(ids[member.details.namespace], id)
           }
           for member in members | sort_by([]string{"age"}) {
             if namespaces not contains member.details.namespace {
               namespaces = append(namespaces, member.details.namespace)
             }
           }
-          return namespaces | map(each => join(ids[each], ",")) | join("|")
+          return namespaces | map(each => ids[each][1:]) | join("|")
         }
 
         ListCandidates(owner, encode)

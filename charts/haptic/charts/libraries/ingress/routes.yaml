@@ -112,8 +112,9 @@ templateSnippets:
       {%%
         // Publishes every path and the default backend, and returns their claims.
         var PublishPaths = func(ingress any, options map[string]any, rank string) []any {
+          // One list for each path, because appending several items at once copies the whole list.
           claims := []any{}
-          add := func(host string, path any, match string, options map[string]any) {
+          add := func(host string, path any, match string, options map[string]any) []any {
             // An ingress-path-options-* snippet fills `overrides` with options for this path alone.
             overrides := map[string]any{}
             _ = render_glob "ingress-path-options-*" inherit_context
@@ -153,15 +154,16 @@ templateSnippets:
               // Nobody has asked for this route, so losing it is no conflict.
               _ = PublishRoute(ingress, route, options.implicitRootRank + rank)
             } else if not route.skip {
-              claims = append(claims, PublishRoute(ingress, route, rank)...)
+              return PublishRoute(ingress, route, rank)
             }
+            return nil
           }
 
           // An ACME challenge is an exact path, so it wins over the host's expressions. The ingress-challenge-*
           // snippets remove from a copy of the options what must not apply to it.
-          addChallenge := func(host string, path any, options map[string]any) {
+          addChallenge := func(host string, path any, options map[string]any) []any {
             _ = render_glob "ingress-challenge-*" inherit_context
-            add(host, path, "exact", options)
+            return add(host, path, "exact", options)
           }
 
           // The default backend covers the hosts of the rules. Without rules it covers every host.
@@ -182,19 +184,20 @@ templateSnippets:
             _ = render_glob "ingress-host-*" inherit_context
             for _, path := range rule.http.paths {
               if IsChallengePath(tostring(path.path)) {
-                addChallenge(host, path, merge(options, nil))
+                claims = append(claims, addChallenge(host, path, merge(options, nil)))
               } else if path.pathType == "Exact" {
-                add(host, path, "exact", options)
+                claims = append(claims, add(host, path, "exact", options))
               } else {
-                add(host, path, "prefix", options)
+                claims = append(claims, add(host, path, "prefix", options))
               }
             }
             if ingress.spec.defaultBackend {
-              add(host, map[string]any{"backend": ingress.spec.defaultBackend}, "default", options)
+              path := map[string]any{"backend": ingress.spec.defaultBackend}
+              claims = append(claims, add(host, path, "default", options))
             } else if options.hasImplicitRoot {
-              add(host, map[string]any{"isImplicit": true}, "default", options)
+              _ = add(host, map[string]any{"isImplicit": true}, "default", options)
             }
           }
-          return claims
+          return claims | flat_map(each => toSlice(each))
         }
       %%}

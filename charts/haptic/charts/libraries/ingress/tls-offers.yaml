@@ -28,8 +28,9 @@ templateSnippets:
   # Inherits: ingress
   ingress-publish-offers:
     template: |
-      {%- import "util-certificates" for Covers -%}
+      {%- import "util-covering-certificates" for CoveringCertificates -%}
       {%- import "util-host-tls" for CertificateOffer -%}
+      {%- import "util-ingress-hosts" for HasTooManyTLSNames, HostsOf, IngressHosts -%}
       {%- import "util-listed-certificates" -%}
       {%- import "util-tls-wildcards" for WildcardOf -%}
       {%%-
@@ -42,27 +43,31 @@ templateSnippets:
             shared.PublishRanked("rsa-hosts/" + WildcardOf(host), host, offer.age, offer.age + " " + host)
           }
         }
-        hosts, complete := RuleHosts(ingress), map[string]bool{}
+        if renderSubject.rejected and HasTooManyTLSNames(ingress) {
+          return
+        }
+        hosts, complete := HostsOf(ingress), map[string]bool{}
         all, byHost := ListedCertificates(ingress, false)
         for host, listed := range byHost {
           offer := OfferOf(ingress, "listed", host, listed)
           switch {
           case hasPrefix(host, "*"):
             publish("wildcard-certificates", host, offer, "")
-            if hosts contains host or not hosts and (ingress.spec.rules or ingress.spec.defaultBackend) {
+            if hosts.HasRule[host] or not hosts.OfRules and (ingress.spec.rules or ingress.spec.defaultBackend) {
               shared.PublishRanked("wildcard-servers", host, offer.age, offer.namespace)
             }
-          case len(all) == 1 and offer.isValid and hosts contains host:
+          case len(all) == 1 and offer.isValid and hosts.HasRule[host]:
             publish("tls-usual", host, offer, "")
             complete[host] = true
           default:
             publish("tls-offers", host, offer, "")
           }
         }
-        for host in hosts | reject(each => complete[each]) {
-          publish("tls-valid", host, OfferOf(ingress, "valid", host, all | filter(each => IsValidFor(each, host))), "")
+        for host in hosts.OfRules | reject(each => complete[each]) {
+          covering := CoveringCertificates(ingress, host)
+          valid := covering | filter(each => IsValidFor(each, host))
+          publish("tls-valid", host, OfferOf(ingress, "valid", host, valid), "")
           if not ListsHost(ingress, host) {
-            covering := all | filter(each => Covers(each, host))
             publish("tls-offers", host, OfferOf(ingress, "covering", host, covering), "~")
           }
         }
@@ -73,22 +78,21 @@ templateSnippets:
       {%- import "util-certificates" for Certificate, CertificateNames, Covers, LoadCertificate, SelectCertificates -%}
       {%- import "util-default-certificate" for LoadDefaultCertificate -%}
       {%- import "util-host-tls" for CertificateOffer -%}
+      {%- import "util-ingress-hosts" for HostsOf, IngressHosts -%}
       {%- import "util-names" for AgeRank, IsHostname -%}
       {%- import "util-tls-wildcards" for WildcardOf -%}
       {%%
         var RuleHosts = func(ingress any) []string {
-          return toStringSlice(unique(toSlice(ingress.spec.rules) | filter(rule => rule.host) | map(rule => rule.host)))
+          return HostsOf(ingress).OfRules
         }
 
         // An entry without hosts covers the hosts of the rules.
         var ListsHost = func(ingress any, host string) bool {
-          for _, entry := range ingress.spec.tls {
-            hosts := toStringSlice(entry.hosts)
-            if not hosts or hosts contains host or hosts contains WildcardOf(host) {
-              return true
-            }
+          if not ingress.spec.tls {
+            return false
           }
-          return false
+          hosts := HostsOf(ingress)
+          return hosts.HostlessEntries > 0 or hosts.IsListed[host] or hosts.IsListed[WildcardOf(host)]
         }
 
         var IsECDSA = func(certificate Certificate) bool {
@@ -108,7 +112,7 @@ templateSnippets:
 
         // The usable certificates of spec.tls: all of them, and by the hosts that their entries list.
         var ListedCertificates = func(ingress any, reports bool) ([]Certificate, map[string][]Certificate) {
-          all, byHost := []Certificate{}, map[string][]Certificate{}
+          all, byHost, isInAll := []Certificate{}, map[string][]Certificate{}, map[string]bool{}
           for entry in toSlice(ingress.spec.tls) | filter(each => each.secretName) {
             certificate := LoadCertificate(ingress.metadata.namespace, entry.secretName)
             if certificate.Reason != "" {
@@ -117,7 +121,10 @@ templateSnippets:
               }
               continue
             }
-            all = append(all, certificate)
+            if name := tostring(entry.secretName); not isInAll[name] {
+              isInAll[name] = true
+              all = append(all, certificate)
+            }
             hosts := toStringSlice(entry.hosts)
             if not hosts {
               hosts = RuleHosts(ingress)

@@ -47,10 +47,11 @@ templateSnippets:
       {%- import "ingress-reservations" for IsReserved -%}
       {%- import "util-certificate-expiry" for WarnOfExpiry -%}
       {%- import "util-certificates" for Certificate, SelectCertificates -%}
+      {%- import "util-covering-certificates" for CoveringCertificates -%}
       {%- import "util-host-tls" -%}
       {%- import "util-host-tls-cells" for ChoiceOf, ProposeTLS, SecretsOf -%}
       {%- import "util-ingress-certificate-cell" for ClaimCertificates -%}
-      {%- import "util-listed-certificates" for IsECDSA, IsValidFor, ListedCertificates, OfferOf, RuleHosts -%}
+      {%- import "util-listed-certificates" for IsECDSA, IsValidFor, OfferOf, RuleHosts -%}
       {%- import "util-names" for AgeRank -%}
       {%- import "util-serve-certificate" for CertificateLine -%}
       {%- import "util-tls-hooks" -%}
@@ -124,8 +125,8 @@ templateSnippets:
           }
           own := SelectOffer("tls-valid", p.Host)
           if own and not MayServe(own, p.Host) {
-            all, _ := ListedCertificates(ingress, false)
-            own = OfferOf(ingress, "valid", p.Host, all | filter(each => IsValidFor(each, p.Host)))
+            covering := CoveringCertificates(ingress, p.Host)
+            own = OfferOf(ingress, "valid", p.Host, covering | filter(each => IsValidFor(each, p.Host)))
           }
           _, served := WildcardOffers(WildcardOf(p.Host))
           if not own.secrets and p.Offer.source == "wildcard" and served.source == "valid" {

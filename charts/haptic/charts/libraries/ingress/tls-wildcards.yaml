@@ -8,6 +8,7 @@ templateSnippets:
     template: |
       {%- import "util-certificates" for Certificate, Covers, LoadCertificate -%}
       {%- import "util-default-certificate" for LoadDefaultCertificate -%}
+      {%- import "util-ingress-hosts" for HostsOf, IngressHosts -%}
       {%%
         var WildcardOf = func(host string) string {
           return "*" + host[max(0, index(host, ".")):]
@@ -68,8 +69,8 @@ templateSnippets:
 
         // Whether an Ingress is for the whole wildcard, and not only for hosts that it names.
         var IsForWildcard = func(ingress any, s any, wildcard string) bool {
-          hosts := toSlice(ingress.spec.rules) | map(rule => tostring(rule.host))
+          hasRule := HostsOf(ingress).HasRule
           hasAlias := s["host-alias-regex"] or toStringSlice(s["host-alias"]) contains wildcard
-          return not hosts or hosts contains "" or hosts contains wildcard or hasAlias
+          return not hasRule or hasRule[""] or hasRule[wildcard] or hasAlias
         }
       %%}

@@ -1,6 +1,7 @@
 templateSnippets:
   ingress-certificates:
     template: |
+      {%- import "util-ingress-hosts" for HasTooManyTLSNames -%}
       {%- import "util-ingress-tls" for ProposeAll -%}
       {%- import "util-listed-certificates" for ListsHost -%}
       {%- import "util-tls-wildcards" for IsInTLSSettings, WildcardOf -%}
@@ -14,7 +15,10 @@ templateSnippets:
           hasOthersSettings := func(host string) bool {
             return IsInTLSSettings(ingress.metadata.namespace + " " + host) or IsInTLSSettings(WildcardOf(host))
           }
-          hosts := ingress.spec.rules | map(rule => tostring(rule.host))
+          if renderSubject.rejected and HasTooManyTLSNames(ingress) {
+            return []any{}
+          }
+          hosts := toStringSlice(unique(ingress.spec.rules | map(rule => tostring(rule.host))))
           if ingress.spec.tls or options.ownAnnotations or hosts | filter(host => hasOthersSettings(host)) {
             return ProposeAll(ingress, options, rank)
           }
@@ -25,8 +29,10 @@ templateSnippets:
   util-ingress-tls:
     template: |
       {%- import "util-certificates" -%}
+      {%- import "util-covering-certificates" for CoveringCertificates -%}
       {%- import "util-host-tls" for CertificateOffer, SettingsIn -%}
       {%- import "util-ingress-certificate-cell" for CertificateCell -%}
+      {%- import "util-ingress-hosts" for HostsOf, IngressHosts -%}
       {%- import "util-listed-certificates" -%}
       {%- import "util-names" for IsHostname -%}
       {%- import "util-tls-hooks" for ContextOf, HasUsersHooks, HookContext, UsersOptions -%}
@@ -38,8 +44,7 @@ templateSnippets:
         var warnOfOtherHost = func(ingress resources.ingresses.T, listed string, served Certificate, byHost any) {
           hosts := []string{listed}
           if hasPrefix(listed, "*") {
-            isBelow := func(host string) bool { return NamesCover([]string{listed}, host) }
-            hosts = RuleHosts(ingress) | filter(host => isBelow(host) and (host == listed or not byHost[host]))
+            hosts = keys(HostsOf(ingress).ByWildcard[listed]) | filter(host => host == listed or not byHost[host])
           }
           for _, host := range hosts | reject(host => Covers(served, host)) {
             const format = "The certificate in Secret %q is not valid for %q. Clients reject it if it is served."
@@ -52,7 +57,8 @@ templateSnippets:
         // settings, or if the wildcard's certificate fails it.
         var forUnlistedHost = func(context HookContext, p Proposal, all []Certificate, listed []Certificate) Proposal {
           ingress, host, wildcard := context.Ingress, p.Host, WildcardOf(p.Host)
-          if covering := all | filter(each => Covers(each, host)); covering and not ListsHost(ingress, host) {
+          covering := CoveringCertificates(ingress, host)
+          if covering and not ListsHost(ingress, host) {
             p.Offer.source, p.Certificates, p.AddsSettings = "covering", SelectCertificates(covering, host), false
             return p
           }
@@ -79,7 +85,7 @@ templateSnippets:
             }
           }
           p.Certificates, p.AddsSettings, p.HasSettings, p.UsesWildcard = nil, false, false, true
-          if first and not first.isValid and all | filter(each => IsValidFor(each, host)) {
+          if first and not first.isValid and covering | filter(each => IsValidFor(each, host)) {
             offered := OfferedCertificates(first, wildcard)
             if served.source == "valid" or offered | reject(each => IsValidFor(each, host)) {
               p.Certificates = offered
@@ -111,10 +117,13 @@ templateSnippets:
         var ProposeAll = func(ingress resources.ingresses.T, options map[string]any, rank string) []any {
           namespace, settings := tostring(ingress.metadata.namespace), options.ownAnnotations.settings
           context, hasSettings, claims := HookContext{ingress, options}, HasTLSSettings(settings), []any{}
-          withSettings := RuleHosts(ingress) | filter(host => hasSettings or IsInTLSSettings(namespace + " " + host))
+          withSettings := map[string]bool{}
+          for host in RuleHosts(ingress) | filter(each => hasSettings or IsInTLSSettings(namespace + " " + each)) {
+            withSettings[host] = true
+          }
           ownProposal := func(host string) Proposal {
             offer := CertificateOffer{source: "listed", namespace: namespace, name: ingress.metadata.name, age: rank}
-            p := Proposal{Host: host, Offer: offer, HasSettings: withSettings contains host}
+            p := Proposal{Host: host, Offer: offer, HasSettings: withSettings[host]}
             p.OmitsSettings = hasPrefix(host, "*") and withSettings and not IsForWildcard(ingress, settings, host)
             return p
           }

@@ -68,6 +68,7 @@ templateSnippets:
           clientAuth = map[string]string{NginxPrefix + "auth-tls-secret": ""}
         }
 
+        serverSnippets := NginxAnnotations(item, "server-snippet")
         for _, rule := range item.spec.rules {
           publish := func(feature string, value any) {
             key := join_key(" ", item.metadata.namespace, rule.host, feature)
@@ -84,7 +85,7 @@ templateSnippets:
           if isOn("use-regex") or target != "" and toSlice(rule.http.paths) | filter(path => path.path != target) {
             publish("expressions", true)
           }
-          for _, text := range NginxAnnotations(item, "server-snippet") {
+          for _, text := range serverSnippets {
             publish("server-snippet", map[string]any{"owner": item.metadata.name, "text": text})
           }
           if hasClientAuth {
@@ -105,7 +106,9 @@ templateSnippets:
     template: |
       {%- import "util-nginx-ingress" for IsNginxIngress -%}
       {%%-
-        options["isNginx"] = IsNginxIngress(ingress)
+        if isNil(options.isNginx) {
+          options["isNginx"] = IsNginxIngress(ingress)
+        }
         if not options.isNginx {
           return
         }

@@ -70,27 +70,36 @@ templateSnippets:
         }
 
         // The hosts of one object mostly share a certificate.
-        var lastKey string
-        var last Certificate
+        var loaded = map[string]Certificate{}
+        var namesByPEM = map[string]map[string]bool{}
 
         var LoadCertificate = func(namespace string, name string) Certificate {
-          if key := namespace + "/" + name; key != lastKey {
-            lastKey, last = key, load(namespace, name)
+          key := namespace + "/" + name
+          if loaded not contains key {
+            loaded[key] = load(namespace, name)
           }
-          return last
+          return loaded[key]
         }
 
         var CertificateNames = func(certificate Certificate) []string {
           return toStringSlice(certificate.Info.dnsNames) | map(name => toLower(name))
         }
 
-        // Whether clients accept a certificate with these names for a host, or for all hosts of a wildcard.
-        var NamesCover = func(names []string, host string) bool {
+        // Whether clients accept a certificate with these names for a host, or for all hosts of a wildcard. The names
+        // are a list, or the keys of a map.
+        var NamesCover = func(names any, host string) bool {
           return names contains host or host != "" and names contains ("*" + host[index(host + ".", "."):])
         }
 
         var Covers = func(certificate Certificate, host string) bool {
-          return NamesCover(CertificateNames(certificate), host)
+          if namesByPEM not contains certificate.PEM {
+            names := map[string]bool{}
+            for name in certificate.Info.dnsNames {
+              names[toLower(name)] = true
+            }
+            namesByPEM[certificate.PEM] = names
+          }
+          return NamesCover(namesByPEM[certificate.PEM], host)
         }
 
         // The certificates to offer for a host: the first one of each key algorithm, so that HAProxy can choose one

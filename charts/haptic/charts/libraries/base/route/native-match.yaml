@@ -82,7 +82,8 @@ templateSnippets:
             }
             for key in toStringSlice(literal.keys) {
               if values[key] == "" {
-                values[key], lines = value, append(lines, key + " " + value + "\n")
+                values[key] = value
+                lines = append(lines, key + " " + value + "\n")
               }
             }
           }

@@ -132,6 +132,16 @@ templateSnippets:
           MapEntry("gateway-paths.map", key, value, rank)
         }
 
+        // All matches of a route would repeat the entry of each hostname.
+        var hasHostEntry = map[string]bool{}
+
+        var publishHost = func(hostname string, listener string, value string, rank string) {
+          if key := hostname + " " + listener + " " + rank; not hasHostEntry[key] {
+            hasHostEntry[key] = true
+            HostEntry(hostname, listener, value, rank)
+          }
+        }
+
         // `position` is that of the rule in its route, and `value` the encoded route.
         var PublishMatch = func(attachment Attachment, position int, match *Match, value string) {
           route := attachment.Route
@@ -145,12 +155,12 @@ templateSnippets:
             for path, rank := range ranks {
               key := match.Marker + scope + path
               if match.Conditions == "" {
-                HostEntry(hostname, attachment.Listener.id, scope, "2")
+                publishHost(hostname, attachment.Listener.id, scope, "2")
                 publishPath(route, key, value, rank)
                 continue
               }
               // No path has this scope, so the plain lookups miss.
-              HostEntry(hostname, attachment.Listener.id, "conditional", "1")
+              publishHost(hostname, attachment.Listener.id, "conditional", "1")
               PublishCandidate(Candidate{
                 Key: key,
                 Conditions: match.Conditions,

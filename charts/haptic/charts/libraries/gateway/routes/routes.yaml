@@ -6,6 +6,7 @@ templateSnippets:
       {%- import "util-gateway-attach" -%}
       {%- import "util-gateway-backends" for ErrorBackend -%}
       {%- import "util-gateway-claims" for ClaimMatches -%}
+      {%- import "util-gateway-closed-form" for CloseMatches, IsLarge, WithinClosedLimit -%}
       {%- import "util-gateway-conflicts" for IsValid -%}
       {%- import "util-gateway-matches" for Match, ReadMatches -%}
       {%- import "util-gateway-records" -%}
@@ -36,6 +37,10 @@ templateSnippets:
             if match.Error != "" {
               return match.Error, false
             }
+          }
+          if options.isLargeClosedForm {
+            CloseMatches(route, attachments, position, matches)
+            return "", false
           }
           ClaimMatches(route, attachments, position, matches)
           invalid, missing := RuleError(rule), ""
@@ -133,6 +138,9 @@ templateSnippets:
             WarnOfListener(attachment)
           }
           served := attachments | filter(each => IsValid(each.Listener)) | map(each => WithoutReservedHosts(each))
+          if renderSubject.rejected and IsLarge(route, served) {
+            options["isLargeClosedForm"], served = true, WithinClosedLimit(route, served)
+          }
 
           unknown := UnknownFields(route)
           ReportUnknownFields(route, unknown)

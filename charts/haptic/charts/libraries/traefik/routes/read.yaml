@@ -3,8 +3,9 @@
 templateSnippets:
   util-traefik-ingress-view:
     template: |
-      {%- import "util-certificates" for CertificateNames, Covers, LoadCertificate, NamesCover -%}
+      {%- import "util-certificates" for CertificateNames, Covers, LoadCertificate -%}
       {%- import "util-publish" for MapEntry -%}
+      {%- import "util-tls-wildcards" for WildcardOf -%}
       {%- import "util-traefik-watches" for TraefikObject -%}
       {%%
         // Whether the object has our class, and has no twin in the current API group.
@@ -29,15 +30,20 @@ templateSnippets:
           } else if hosts contains "" {
             return CertificateNames(certificate)
           }
-          covered := hosts | filter(host => Covers(certificate, host))
-          for host in hosts | reject(each => covered contains each) {
+          covered, wanted := []string{}, map[string]bool{}
+          for host in hosts {
+            if Covers(certificate, host) {
+              covered = append(covered, host)
+              wanted[host], wanted[WildcardOf(host)] = true, true
+              continue
+            }
             const format = "spec.tls.secretName: the certificate is not valid for %q, so another one is served."
             recordEvent(object, "CertificateHostMismatch", sprintf(format, host) + " Reissue it with this DNS name.")
           }
           if extraContext.reserveHosts {
             return covered
           }
-          names := CertificateNames(certificate) | filter(name => covered | filter(h => NamesCover([]string{name}, h)))
+          names := CertificateNames(certificate) | filter(name => wanted[name])
           return toStringSlice(unique(append(covered, names...)))
         }
 

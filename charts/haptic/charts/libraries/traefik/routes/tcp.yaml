@@ -50,10 +50,11 @@ templateSnippets:
             recordEvent(object, "UnsupportedField", message, "error")
             return StreamRoute{}
           }
-          read := StreamRoute{Object: object}
+          rules := []StreamRule{}
           for position, spec := range toSlice(object.spec.routes) {
-            read.Rules = append(read.Rules, readRule(object, sprintf("spec.routes[%d]", position), spec, isSpecValid))
+            rules = append(rules, readRule(object, sprintf("spec.routes[%d]", position), spec, isSpecValid))
           }
+          read := StreamRoute{Object: object, Rules: rules}
           read.View = IngressView(object, toStringSlice(unique(read.Rules | flat_map(rule => rule.Hosts))))
           if not object.spec.tls.passthrough {
             read.Option = OptionOfRoute(object, entryPoints)
