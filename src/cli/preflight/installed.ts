@@ -21,10 +21,13 @@ export interface Installed {
   readonly isNew: boolean;
   readonly objects: readonly KubeObject[];
   readonly hasAllObjects: boolean;
+  /** Classes and Services, as far as they could be read. */
+  readonly related?: readonly KubeObject[];
 }
 
 const ROUTING_RESOURCES =
   /^(ingresses|gateways|listenersets|(http|grpc|tls|tcp)routes|(backendtls|haproxyroute)policies)$/;
+const RELATED_RESOURCES = /^(services|(ingress|gateway)classes)$/;
 
 /** The Helm hook may read none of this, and advice must not fail the check. */
 async function tryRead<T>(request: Promise<T>): Promise<T | "missing" | "unknown"> {
@@ -48,23 +51,29 @@ async function list({ kube }: Cluster, watch: WatchedResource, namespace?: strin
 export async function readInstalled(cluster: Cluster, { metadata, spec }: HAProxyTemplateConfig): Promise<Installed> {
   const current = await tryRead(getConfig(cluster, metadata.name));
   const label = typeof current === "string" ? undefined : current.metadata.labels?.["app.kubernetes.io/version"];
-  const watches = Object.values(spec.watchedResources ?? {}).filter((each) => ROUTING_RESOURCES.test(each.resources));
-  const lists = await Promise.all(
-    watches.flatMap((watch) =>
-      watch.namespaces?.length ? watch.namespaces.map((each) => list(cluster, watch, each)) : [list(cluster, watch)],
-    ),
-  );
+  const listAll = (resources: RegExp): Promise<(KubeObject[] | undefined)[]> =>
+    Promise.all(
+      Object.values(spec.watchedResources ?? {})
+        .filter((watch) => resources.test(watch.resources))
+        .flatMap((watch) =>
+          watch.namespaces?.length
+            ? watch.namespaces.map((each) => list(cluster, watch, each))
+            : [list(cluster, watch)],
+        ),
+    );
+  const [lists, related] = await Promise.all([listAll(ROUTING_RESOURCES), listAll(RELATED_RESOURCES)]);
   return {
     version: label !== undefined && VERSION.test(label) ? label : undefined,
     isNew: current === "missing",
     objects: lists.flatMap((each) => each ?? []),
     hasAllObjects: !lists.includes(undefined),
+    related: related.flatMap((each) => each ?? []),
   };
 }
 
 export function describeInstallation(
   { merged, config, members, resources }: Loaded,
-  routes: Pick<Installed, "objects" | "hasAllObjects">,
+  routes: Pick<Installed, "objects" | "hasAllObjects" | "related">,
   clusterLibraries: readonly HAProxyTemplateLibrary[] = [],
 ): Installation {
   const bundledLibraries = merged.bundled ?? [];
@@ -81,5 +90,6 @@ export function describeInstallation(
     workloads: inputs.filter(({ kind }) => kind === "Deployment" || kind === "DaemonSet"),
     objects: [...routes.objects, ...inputs],
     hasAllObjects: routes.hasAllObjects,
+    related: routes.related ?? [],
   };
 }

@@ -3,6 +3,7 @@ import { matchesGlob } from "node:path";
 import { isRecord } from "../../common/json.ts";
 import { type HAProxyTemplateConfigSpec, type JsonMap, readRouteCatalog } from "../../engine/config/index.ts";
 import type { KubeObject } from "../../engine/stores/index.ts";
+import { findUnreadGuards } from "./unread-guards.ts";
 
 type Spec = Pick<HAProxyTemplateConfigSpec, "templatingSettings" | "templateSnippets">;
 
@@ -17,6 +18,8 @@ export interface Installation {
   readonly workloads: readonly KubeObject[];
   /** Ingresses, Gateway API objects and policies. */
   readonly objects: readonly KubeObject[];
+  /** The cluster's classes and Services, as far as they could be read. */
+  readonly related?: readonly KubeObject[];
   /** If false, further objects may exist. */
   readonly hasAllObjects: boolean;
 }
@@ -89,6 +92,17 @@ function findTerm(term: string, installation: Installation): Evidence {
       return orUnknown(workloads.filter((each) => hasField(each, path)).map(nameOf), workloads.length > 0);
     case "object": {
       const found = objects.filter((each) => each.kind === path[0] && hasField(each, path.slice(1)));
+      return orUnknown(found.map(nameOf), hasAllObjects);
+    }
+    case "larger": {
+      const found = objects.filter(
+        (each) => /^Ingress$|Route/.test(each.kind) && JSON.stringify(each).length > Number(argument),
+      );
+      return orUnknown(found.map(nameOf), hasAllObjects);
+    }
+    case "unread-guard": {
+      const all = [...objects, ...(installation.related ?? [])];
+      const found = findUnreadGuards(all, contextOf(spec) as JsonMap, Object.keys(spec.templateSnippets ?? {}));
       return orUnknown(found.map(nameOf), hasAllObjects);
     }
     case "route":

@@ -16,7 +16,7 @@ export interface Release {
 }
 
 export const VERSION = /^v?(\d+\.\d+\.\d+)(-[\w.-]+)?(?:[+_][\w.-]+)?$/;
-const MAX_EVIDENCE = 3;
+const MAX_EVIDENCE = 100;
 
 function isNewer(version: string, installed: string): boolean {
   const [, number = "", prerelease] = VERSION.exec(version) ?? [];

@@ -169,7 +169,7 @@ const FEATURES = {
   ConstantHashKey: warns("Put a variable into the key, such as $remote_addr."),
   AnnotationUnused: warns("Add the annotation that it depends on, or remove it."),
   AnnotationReferenceUnresolved: warns("Create or correct the object that the annotation refers to."),
-  AnnotationLibraryDisabled: warns("Enable the library for this prefix, or remove the annotation."),
+  AnnotationLibraryDisabled: warns("Enable the library that the message names, or remove the annotation."),
   UnsupportedAnnotation: warns("Remove the annotation. The annotation reference lists alternatives."),
   UnknownAnnotation: warns("Correct the annotation's name, or remove it."),
   UnsupportedDirective: warns("Remove the directive from the snippet."),

@@ -83,6 +83,39 @@ test("the condition for verified URLs finds HAPTIC's own annotations and routeDe
   assert.equal(found, ["routeDefaults.auth-url", "Ingress shop/name", "Ingress shop/address"]);
 });
 
+test("unread-guard names the objects of this controller with a guard whose library is off", () => {
+  const ofClass = (name, ingressClassName) => ({
+    ...ingress(name, { "haproxy.org/auth-secret": "users" }),
+    spec: { ingressClassName },
+  });
+  const objects = [
+    ingress("password", { "haproxy.org/auth-secret": "users" }),
+    ingress("middlewares", { "traefik.ingress.kubernetes.io/router.middlewares": "shop-auth@kubernetescrd" }),
+    ingress("other-kind", { "haproxy.org/allow-list": "10.0.0.0/8", "haproxy-haptic.org/auth-secret": "users" }),
+    ingress("library-on", { "nginx.ingress.kubernetes.io/auth-secret": "users" }),
+    ingress("everyone", { "haproxy.org/allow-list": "::/0, 0.0.0.0/0" }),
+    ingress("no-guard", { "haproxy.org/auth-realm": "Shop", "haproxy.org/deny-list": "" }),
+    ingress("replaced", { "haproxy.org/auth-secret": "users", "haproxy-haptic.org/jwt-secret": "issuer" }),
+    ingress("ignored", { "haproxy.org/blacklist": "10.0.0.0/8" }),
+    ofClass("ours", "haptic"),
+    ofClass("theirs", "haproxy"),
+  ];
+  const related = [
+    { kind: "IngressClass", metadata: { name: "haproxy" }, spec: { controller: "haproxy.org/ingress-controller" } },
+    { ...ingress("web", { "haproxy-ingress.github.io/auth-url": "http://auth" }), kind: "Service" },
+  ];
+  const spec = withContext({ annotations: { ignore: ["haproxy.org/blacklist"] } });
+  assert.equal(findEvidence("unread-guard", installation({ spec, objects, related })), [
+    ...["password", "middlewares", "other-kind", "ours"].map((name) => `Ingress shop/${name}`),
+    "Service shop/web",
+  ]);
+});
+
+test("larger names the routes above a size", () => {
+  const objects = [ingress("small", {}), ingress("large", { note: "a".repeat(1000) })];
+  assert.equal(findEvidence("larger 1000", installation({ objects })), ["Ingress shop/large"]);
+});
+
 test("the step for Lua handlers is shown for Lua, and not for a setting with a similar name", () => {
   const isShown = (own) =>
     formatUpgradeSteps(RELEASES, "0.3.0", installation({ ownSpecs: [own] })).includes("Lua that");

@@ -160,6 +160,24 @@ test("migrate-check does not report an Ingress as unsupported just because its s
   assert.equal(find(checked, "long").verdict, "different", JSON.stringify(find(checked, "long")));
 });
 
+test("migrate-check reports a guard whose library stays off as blocking, unless another of its kind replaces it", async () => {
+  const objects = read(
+    service("web"),
+    site("closed", office),
+    site("replaced", { ...office, "haproxy-haptic.org/allowlist-source-range": "192.0.2.0/24" }),
+    site("tuned", { "proxy-body-size": "8m" }),
+    site("middlewares", { "traefik.ingress.kubernetes.io/router.middlewares": "default-auth@kubernetescrd" }),
+  );
+  const settings = { libraries: ["haptic-annotations"], extraContext: {} };
+  const checked = await checkMigration(objects, rules, { settings, classes: ["nginx"] });
+  assert.deepEqual(Object.fromEntries(checked.objects.map(({ name, verdict }) => [name, verdict])), {
+    closed: "blocked",
+    replaced: "lost",
+    tuned: "lost",
+    middlewares: "blocked",
+  });
+});
+
 test("migrate-check names the settings for shared rate limits and tracing", async () => {
   const annotations = { "global-rate-limit": "10", "enable-opentelemetry": "true" };
   const checked = await checkMigration(read(site("shop", annotations), service("web")), rules);

@@ -43,7 +43,7 @@ const nameIn = ({ namespace }: Loaded, object: KubeObject): string =>
 function listPrefixes({ spec }: Loaded): string[] {
   const settings = (spec.templatingSettings?.extraContext ?? {}) as JsonMap;
   const loaded = readRouteCatalog(settings).dialects.flatMap(({ detect }) => detect?.annotationPrefixes ?? []);
-  if (settings["traefikMiddlewareFields"]) loaded.push("traefik.ingress.kubernetes.io/router.middlewares");
+  loaded.push("traefik.ingress.kubernetes.io/router.middlewares");
   return [...loaded, ...Object.keys(settingAt(settings, "annotations.libraries") ?? {})].filter(Boolean);
 }
 

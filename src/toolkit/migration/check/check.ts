@@ -1,8 +1,9 @@
 /**
- * Renders the input with the annotation libraries and builds the report. That takes up to three renders:
+ * Renders the input with the annotation libraries and builds the report. That takes these renders:
  *
  * 1. `translateSettings` turns the old controller's settings into Helm values.
- * 2. `checkIngresses` renders the Ingresses and Traefik's objects, and collects their findings.
+ * 2. `checkIngresses` renders the Ingresses and Traefik's objects, and collects their findings. It renders them again if
+ *    one has a guard whose library stays off.
  * 3. `checkGateways` does the same for Gateway API objects.
  *
  * The last two use the values that the user passed, or else those translated from Go HAPTIC's values. Without either,
@@ -12,7 +13,15 @@ import { HELM_SETTINGS, withSettingPaths } from "../../../common/setting-paths.t
 import { mergeAll } from "../../../engine/config/index.ts";
 import { loadObjects } from "../../input/loading.ts";
 import { assertValid } from "../../input/problems.ts";
-import { applyEvents, applyLibraries, describeObject, renderFailure, VERDICTS, worstVerdict } from "./findings.ts";
+import {
+  applyEvents,
+  applyLibraries,
+  describeObject,
+  type Notice,
+  renderFailure,
+  VERDICTS,
+  worstVerdict,
+} from "./findings.ts";
 import { textAt } from "./gateway/objects.ts";
 import { renderedObjects, renderFindings } from "./gateway/rendering.ts";
 import { GatewayCheck } from "./gateway/subjects.ts";
@@ -27,6 +36,7 @@ import { isTraefikKind, type Selection, selectTraefik } from "./traefik/selectio
 import { TraefikFindings, withMiddlewareFaults } from "./traefik/subjects.ts";
 import { addTraefikSettings, describeWorkload } from "./traefik/translation.ts";
 import type { Dialect, Finding, Input, Report, Rules, Subject, Translation } from "./types.ts";
+import { applyUnreadGuards, mayBeUnread, renderUnreadGuards, UNREAD_REASON } from "./unread-guards.ts";
 import {
   applyValues,
   classesOf,
@@ -123,22 +133,33 @@ async function checkIngresses(
   const enabled = (options.settings ?? settingsOf(translated)).libraries;
   const subjects = [...(ofTraefik?.declare(ingresses, enabled) ?? ingresses), ...translation.subjects];
 
-  const events = withMiddlewareFaults(
-    Map.groupBy(result.effects.events.values(), ({ object }) => describeObject(object)),
-  );
+  const ownEvents = result.effects.events.values().filter(({ reason }) => reason !== UNREAD_REASON);
+  const events = withMiddlewareFaults(Map.groupBy(ownEvents, ({ object }) => describeObject(object)));
   const byKey = new Map(differences.map((each) => [`${each.object} ${each.key}`, each]));
   const withDifference = (finding: Finding): Finding =>
     ["same", "different"].includes(finding.status)
       ? { ...finding, ...byKey.get(`${finding.object} ${finding.key}`) }
       : finding;
-  const objects = subjects.map((subject) => {
+  const checked = subjects.map((subject) => {
     const findings = applyEvents(subject, events, rules, input)
       .map((finding) => ofTraefik?.weigh(finding) ?? finding)
       .map((finding) =>
         applyValues(applyLibraries(withDifference(finding), settings.libraries), translation, settings),
       );
-    return conclude({ ...subject, findings }, failures.get(describeObject(subject)), options);
+    return { ...subject, findings };
   });
+  const context = loaded.spec.templatingSettings?.extraContext ?? {};
+  const helmValues = mergeAll([
+    suggestValues(checked, context["annotationDialects"] as Record<string, Dialect>),
+    translated,
+  ]);
+  const installed = options.settings ?? settingsOf(helmValues);
+  const unread = mayBeUnread(checked, context["unreadGuards"] as object, installed)
+    ? await renderUnreadGuards(input, rules, { ...options, settings: installed })
+    : new Map<string, Notice[]>();
+  const objects = checked.map((subject) =>
+    conclude(applyUnreadGuards(subject, unread), failures.get(describeObject(subject)), options),
+  );
 
   const notes = [...input.notes, ...translation.notes, ...warnings];
   const classes = [...new Set(subjects.flatMap((subject) => subject.class ?? []))].sort();
@@ -148,10 +169,9 @@ async function checkIngresses(
       `The classes ${JSON.stringify(classes)} were checked as one release. Use --class to keep internal and public classes apart.`,
     );
   }
-  const dialects = loaded.spec.templatingSettings?.extraContext?.["annotationDialects"] as Record<string, Dialect>;
   return {
     objects,
-    helmValues: mergeAll([suggestValues(objects, dialects), translated]),
+    helmValues,
     optInValues: suggestOptIns(objects, new RegExp(rules.events.optIn)),
     notes,
   };

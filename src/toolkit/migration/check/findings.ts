@@ -83,10 +83,7 @@ export const renderFailure = (subject: Subject, problem: string): Finding => ({
   message: `It cannot be rendered, so its values were not checked. Cause: ${problem}`,
 });
 
-/**
- * Marks a finding as lost if its library is disabled. A disabled library ignores the annotation, so it cannot fail
- * closed.
- */
+/** Marks a finding as lost if its library is disabled. `applyUnreadGuards` corrects those that close their route. */
 export function applyLibraries(finding: Finding, enabled: readonly string[]): Finding {
   const { library, security } = finding;
   if (library === undefined || enabled.includes(library)) return finding;

@@ -15,7 +15,10 @@ templateSnippets:
             }
           }
           isBroken := toStringSlice(a.reported) | filter(setting => hasSuffix(setting, "list-source-range"))
-          return merge(a, map[string]any{"settings": kept, "closed": isSolver and a.closed and isBroken})
+          ownLists := toSlice(a.unreadGuards) | filter(each => hasSuffix(each.kind, "list") and not each.source)
+          unread := ownLists | filter(each => isSolver)
+          isClosed := isSolver and a.closed and isBroken
+          return merge(a, map[string]any{"settings": kept, "closed": isClosed, "unreadGuards": unread})
         }
 
         // An Ingress path for the whole folder of challenges keeps its annotations, but needs no credentials.
@@ -35,7 +38,8 @@ templateSnippets:
       {%%-
         options["annotations"] = nil
         if options.ownAnnotations {
-          if a := ChallengeContext(options.ownAnnotations, IsSolverIngress(ingress)); a.settings or a.closed {
+          a := ChallengeContext(options.ownAnnotations, IsSolverIngress(ingress))
+          if a.settings or a.closed or a.unreadGuards {
             options["annotations"] = a
           }
         }

@@ -5,6 +5,7 @@
 #   closed    a security annotation cannot be enforced
 #   unresolved  the reason and message, if a missing or unusable object closed it
 #   reported  the settings that had a problem
+#   unreadGuards  the guards of dialects that are off; see unread-guards.yaml
 #   skippedLogin  a context with the host's settings that skip-host-login has left out
 templateSnippets:
   util-annotations:
@@ -22,7 +23,10 @@ templateSnippets:
           if renderMode == "admission" and not tolerated and not a.isService and not origin.layer {
             fail(sprint(a.object.kind, " ", a.object.metadata.namespace, "/", a.object.metadata.name, ": ", message))
           }
-          a["reported"] = append(toStringSlice(a.reported), tostring(origin.setting))
+          // A rejected object may have thousands of problems, and needs only its claims.
+          if not renderSubject.rejected {
+            a["reported"] = append(toStringSlice(a.reported), tostring(origin.setting))
+          }
           if origin.security {
             a["closed"] = true
             if reason == "AnnotationReferenceUnresolved" {

@@ -87,7 +87,7 @@ templateSnippets:
           problem := "The older " + layer.Source + " provides the defaults for " + toJSON(host) + "."
           recordEvent(ingress, "HostDefaultsConflict", problem + " Move these annotations there.")
         }
-        if a := ReadLayers("ingress", ingress, layer); a.settings or a.closed {
+        if a := ReadLayers("ingress", ingress, layer); a.settings or a.closed or a.unreadGuards {
           options["annotations"] = a
         }
       -%%}
@@ -98,7 +98,7 @@ templateSnippets:
       {%- import "util-service-summaries" for ServiceOfPath -%}
       {%%-
         service := ServiceOfPath(ingress, path)
-        options["backendClosed"] = false
+        options["backendClosed"], options["serviceGuards"] = false, nil
         if options.annotations or dig(service, "metadata", "annotations") {
           _ = render "annotation-backend" inherit_context
         }
@@ -128,7 +128,7 @@ templateSnippets:
         if s {
           _ = render_glob "annotation-backend-*" inherit_context
         }
-        options["backendClosed"] = a.closed or own.closed
+        options["backendClosed"], options["serviceGuards"] = a.closed or own.closed, own.unreadGuards
       -%%}
 
   # Each annotation-path-* snippet may change how the path matches.
@@ -157,7 +157,7 @@ templateSnippets:
       -%%}
 
   # Aliases multiply the paths, so a small Ingress could fill the controller's memory.
-  # Inherits: ingress, options, rank, route, s
+  # Inherits: ingress, rank, route, s
   annotation-rejected-aliases:
     template: |
       {%%-
@@ -167,7 +167,8 @@ templateSnippets:
           total, _ := shared.ComputeIfAbsent("haptic-alias-paths", func() any { return map[string]any{"paths": 0} })
           total["paths"] = toint(total.paths) + len(aliases)
           if toint(total.paths) > maxPaths {
-            const format = "Only %d paths are closed on the aliases. Other routes may serve the rest. Split the Ingress."
+            const format = "The Ingress closes only %d paths on its aliases. " +
+              "Other routes may serve the rest. Split it."
             recordEvent(ingress, "PartlyClosed", sprintf(format, maxPaths), "error")
             aliases = nil
           }

@@ -142,9 +142,13 @@ templateSnippets:
           if key == "nginx.ingress.kubernetes.io/whitelist-source-range" and annotations[key] == "0.0.0.0/0,::/0" {
             return nil
           }
+          guard := extraContext.unreadGuards[name]
+          if guard.library and guard.prefix == prefix and templateSnippets not contains tostring(guard.snippet) {
+            return map[string]any{"key": key, "library": guard.library, "status": "disabled", "isOnlyGuard": true}
+          }
           isShared := prefix == "ingress.kubernetes.io/"
           library := extraContext.annotations.libraries[prefix]
-          if library and (not isShared or looksProtective(name)) {
+          if library and (not isShared or guard or looksProtective(name)) {
             return map[string]any{"key": prefix + "*", "library": library, "status": "disabled"}
           }
           return misspelledPrefix(key, strip(annotations[key]))

@@ -8,6 +8,7 @@ templateSnippets:
       {%- import "util-route-features" for FeatureOf, IsInherited -%}
       {%- import "util-route-layers" for ClusterLayer, Layer -%}
       {%- import "util-service-summaries" for ServiceForHooks -%}
+      {%- import "util-unread-guards" for NoteUnreadGuard -%}
       {%%
         // Returns the reference as NAMESPACE/NAME, and the option that it needs.
         var resolveReference = func(entry map[string]any, value string) (string, string) {
@@ -96,8 +97,11 @@ templateSnippets:
         var read = func(a map[string]any, entry map[string]any, text string) {
           switch tostring(entry.status) {
           case "disabled":
-            problem := "this prefix needs the library " + entry.library + ", even for access rules"
-            Report(a, entry, "AnnotationLibraryDisabled", problem, true)
+            // An unread guard gets its Event once the route's other guards are known.
+            hasGuard := toSlice(a.unreadGuards) | filter(guard => guard.library == entry.library)
+            if not hasGuard and not entry.isOnlyGuard {
+              Report(a, entry, "AnnotationLibraryDisabled", "this prefix needs the library " + entry.library, true)
+            }
           case "unknown":
             problem := "the library " + entry.library + " has no such annotation. Check its spelling"
             if entry.suggestion {
@@ -153,6 +157,9 @@ templateSnippets:
               entry["text"] = StandardBoolean(entry, strip(text))
               entry["layer"], entry["namespace"] = layer.Source, layer.Namespace
               entries = append(entries, entry)
+              if entry.status == "disabled" {
+                NoteUnreadGuard(a, key, entry.library, layer.Source, layer.Values)
+              }
             }
           }
           yielding := entries | filter(each => each.yields == true)
@@ -228,7 +235,8 @@ templateSnippets:
             return compute()
           }
           // A rejected Ingress asks for each of its hosts.
-          key := join_key(" ", "haptic-annotations", object.metadata.namespace, object.metadata.name, toJSON(hostLayers))
+          meta := object.metadata
+          key := join_key(" ", "haptic-annotations", meta.namespace, meta.name, toJSON(hostLayers))
           a, _ := shared.ComputeIfAbsent(key, compute)
           return a
         }

@@ -3,7 +3,8 @@
 templatingSettings:
   extraContext:
     nginxIngress:
-      # These classes ignore names that ingress-nginx lacks, and the annotations of the HAProxy controllers.
+      # These classes ignore names that ingress-nginx lacks, and the annotations of the HAProxy controllers. While the
+      # traefik library is off, they ignore its Middlewares too.
       strictClasses: []
       # For Ingresses of `classes`: --annotations-prefix, --enable-ssl-passthrough and allow-snippet-annotations.
       annotationsPrefix: nginx.ingress.kubernetes.io
@@ -53,7 +54,7 @@ templateSnippets:
             if isService or isNil(known[name]) and keys(known) not contains name or regex_search(name, extensions) {
               return ""
             }
-          } else if regex_search(tostring(AnnotationEntry(key, nil).library), `^(nginx-ingress|haproxy)`) {
+          } else if regex_search(tostring(AnnotationEntry(key, nil).library), `^(nginx-ingress|haproxy|traefik)`) {
             return ""
           }
           return key

@@ -59,6 +59,7 @@ templateSnippets:
   util-traefik-ingress-routes:
     template: |
       {%- import "ingress-reservations" for IsReserved -%}
+      {%- import "util-check-unread-guards" for CheckUnreadGuards -%}
       {%- import "util-names" for AgeRank -%}
       {%- import "util-read-annotations" for ReadLayers -%}
       {%- import "util-route" for Route -%}
@@ -81,7 +82,7 @@ templateSnippets:
         var readSettings = func(view any, layer Layer, option TLSOption) map[string]any {
           var a map[string]any
           if not renderSubject.rejected and (view.metadata.annotations or extraContext.routeDefaults or layer.Values) {
-            if found := ReadLayers("ingressroute", view, layer); found.settings or found.closed {
+            if found := ReadLayers("ingressroute", view, layer); found.settings or found.closed or found.unreadGuards {
               a = found
             }
           }
@@ -117,6 +118,9 @@ templateSnippets:
           }
           if not route.closed {
             route["policy"] = tostring(route.policy) + steps + target.Steps
+          }
+          if a.unreadGuards and CheckUnreadGuards(ingress, a.unreadGuards, route, route.policy, a.settings) != "" {
+            CloseRoute(route)
           }
         }
 
