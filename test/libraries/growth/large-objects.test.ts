@@ -99,6 +99,16 @@ slowTest("an Ingress with more hosts than its budget allows closes them, and kee
   });
 });
 
+for (const count of [158, 700]) {
+  slowTest(`a rejected Ingress closes ${count} hosts with as many Secrets that are each for all of them`, async () => {
+    const [big, ...secrets] = await SHAPES["an Ingress with a Secret for each host"].make(count);
+    for (const entry of big.spec.tls) delete entry.hosts;
+    const libraries = librariesFor({}).put(closedFormOf(big), secrets, ingress("open", { "h1.big.test/": "web" }));
+    const proxy = await serve(await libraries.render());
+    await assertRoutes(proxy, { "h1.big.test/admin": 503, "h1.big.test/": "web" }).finally(() => proxy.close());
+  });
+}
+
 slowTest("a rejected Ingress closes its paths on a long list of aliases", async () => {
   const big = withPaths(30, native({ "host-alias": hostsOf(400).join(",") }));
   const libraries = librariesFor({}).put(big, ingress("open", { "h399.big.test/": "web" }));

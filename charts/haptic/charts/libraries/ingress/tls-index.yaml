@@ -58,7 +58,7 @@ templateSnippets:
 
         // A rejected Ingress keeps its certificates up to these sizes, which no served Ingress reaches. Each name
         // takes memory in HAProxy, and each entry without hosts is offered for all of them.
-        const maxNames, maxOffers = 10000, 50000
+        const maxNames, maxOffers = 10000, 25000
 
         var HasTooManyTLSNames = func(ingress any) bool {
           hosts := HostsOf(ingress)

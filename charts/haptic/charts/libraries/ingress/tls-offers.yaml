@@ -133,7 +133,7 @@ templateSnippets:
               hosts = CertificateNames(certificate)
             }
             for host in hosts {
-              if IsHostname(host) {
+              if byHost contains host or IsHostname(host) {
                 byHost[host] = append(byHost[host], certificate)
               } else if reports {
                 problem := "The TLS host " + toJSON(host) + " is ignored."
