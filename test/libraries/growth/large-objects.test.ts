@@ -9,6 +9,7 @@ import { createCatalog } from "../../../src/controller/isolation/policy.ts";
 import { toRecord } from "../../../src/controller/isolation/records.ts";
 import { closedFormOf } from "../../../src/engine/stores/index.ts";
 import { Budget } from "../../../src/engine/templating/runtime/budget.ts";
+import { Runtime } from "../../../src/engine/templating/runtime/runtime.ts";
 import { isFullTier, sampled } from "../../support/tier.ts";
 import { native } from "../annotations/fixtures.ts";
 import { podPort, route, rule, withGatewayClass } from "../gateway/objects.ts";
@@ -22,18 +23,29 @@ const web = workload(await startBackend("web"));
 
 const slowTest = isFullTier ? test : () => {};
 
-let steps = 0;
+const stepsByRun = new Map<Budget, number>();
 Budget.prototype.charge = new Proxy(Reflect.get(Budget.prototype, "charge"), {
   apply(charge, budget, [units]) {
-    steps += units;
+    stepsByRun.set(budget, (stepsByRun.get(budget) ?? 0) + units);
     charge.call(budget, units);
+  },
+});
+// A run that outlasts its time slice starts again. How far it got depends on the machine, so that does not count.
+Runtime.prototype.interrupt = new Proxy(Reflect.get(Runtime.prototype, "interrupt"), {
+  apply(interrupt, runtime) {
+    try {
+      interrupt.call(runtime);
+    } catch (error) {
+      stepsByRun.delete(runtime);
+      throw error;
+    }
   },
 });
 
 async function countSteps(work: () => Promise<unknown>): Promise<number> {
-  steps = 0;
+  stepsByRun.clear();
   await work();
-  return steps;
+  return stepsByRun.values().reduce((sum, steps) => sum + steps, 0);
 }
 
 const librariesFor = ({ libraries = [], extraContext = {} }) =>
@@ -110,10 +122,10 @@ for (const count of [158, 700]) {
 }
 
 slowTest("a rejected Ingress closes its paths on a long list of aliases", async () => {
-  const big = withPaths(30, native({ "host-alias": hostsOf(400).join(",") }));
+  const big = withPaths(60, native({ "host-alias": hostsOf(400).join(",") }));
   const libraries = librariesFor({}).put(big, ingress("open", { "h399.big.test/": "web" }));
   await withProxy(libraries, ["big: closed form"], (proxy) =>
-    assertRoutes(proxy, { "shop.test/p29": 503, "h399.big.test/p29": 503, "h399.big.test/": "web" }),
+    assertRoutes(proxy, { "shop.test/p59": 503, "h399.big.test/p59": 503, "h399.big.test/": "web" }),
   );
 });
 
@@ -197,8 +209,8 @@ for (const [name, shape] of sampled(Object.entries(SHAPES), 7)) {
     };
     const small = await measure(SMALL);
     const large = await measure(4 * SMALL);
-    // A run that outlasts its time slice starts again, which wastes up to 100,000 steps.
-    assert.ok(large < 4.6 * small + 400_000, `${small} steps, and ${large} at four times the size`);
+    // Loop iterations are charged in blocks.
+    assert.ok(large < 4.6 * small + 1000, `${small} steps, and ${large} at four times the size`);
   });
 }
 

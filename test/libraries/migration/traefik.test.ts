@@ -28,7 +28,7 @@ test("without the library, the guards of routes, entry points and the default TL
   const option = traefikObject("TLSOption", "kube-system/default", { minVersion: "VersionTLS13" });
   const report = await check([...site, option, routeTo("open")], { settings: settingsOf({}) });
   assert.partialDeepStrictEqual(verdictsOf(report), {
-    "Ingress wiki": "exposed",
+    "Ingress wiki": "blocked",
     "IngressRoute shop": "exposed",
     "IngressRoute open": "blocked",
     "Deployment traefik": "exposed",
@@ -137,14 +137,17 @@ test("the check of another controller's class suggests nothing of Traefik's", as
   assert.doesNotMatch(JSON.stringify(helmValues), /traefik/);
 });
 
-test("annotations of other controllers, which Traefik ignores, stay without effect", async () => {
-  const leftovers = nginx({ "rewrite-target": "/", "auth-url": "http://gone.default.svc" });
+test("annotations of other controllers, which Traefik ignores, stay without effect unless they are guards", async () => {
+  const leftovers = nginx({ "rewrite-target": "/", "limit-rps": 1 });
+  const guard = nginx({ "auth-url": "http://gone.default.svc" });
   const report = await check([
     ...site,
+    ingress("admin", { "admin.test/": "web" }, { ingressClassName: "traefik" }, guard),
     ingress("blog", { "blog.test/a": "web" }, { ingressClassName: "traefik" }, leftovers),
   ]);
   assert.deepEqual(report.helmValues.controller.templateLibraries, { traefik: { enabled: true } });
-  assert.equal(verdictsOf(report)["Ingress blog"], "different", formatReport(report));
+  assert.partialDeepStrictEqual(verdictsOf(report), { "Ingress blog": "different", "Ingress admin": "blocked" });
+  assert.match(formatReport(report), /Traefik ignores this too, so it protects nothing\. Here it needs the library/);
 });
 
 test("settings without effect are not lost, and a CA that the files lack is only unverified", async () => {

@@ -39,7 +39,10 @@ function applyNotice(finding: Finding, notices: readonly Notice[]): Finding {
   const closing = naming.find(({ severity }) => severity === "error");
   if (closing !== undefined) {
     const { object, key } = finding;
-    const message = closing.message.slice(closing.message.indexOf(": ", closing.message.indexOf(key)) + 2);
+    const problem = closing.message.slice(closing.message.indexOf(": ", closing.message.indexOf(key)) + 2);
+    // If the old controller ignored the annotation, its owner will rather remove it than enable the library.
+    const message =
+      finding.status === "different" && finding.library === undefined ? `${finding.message} Here ${problem}` : problem;
     return { object, key, status: "lost", impact: "blocked", security: true, message };
   }
   // Another guard of the same kind keeps clients out.
