@@ -21,13 +21,13 @@ export interface Installed {
   readonly isNew: boolean;
   readonly objects: readonly KubeObject[];
   readonly hasAllObjects: boolean;
-  /** Classes and Services, as far as they could be read. */
+  /** Classes, Services and IngressRoutes, as far as they could be read. */
   readonly related?: readonly KubeObject[];
 }
 
 const ROUTING_RESOURCES =
   /^(ingresses|gateways|listenersets|(http|grpc|tls|tcp)routes|(backendtls|haproxyroute)policies)$/;
-const RELATED_RESOURCES = /^(services|(ingress|gateway)classes)$/;
+const RELATED_RESOURCES = /^(services|ingressroutes|(ingress|gateway)classes)$/;
 
 /** The Helm hook may read none of this, and advice must not fail the check. */
 async function tryRead<T>(request: Promise<T>): Promise<T | "missing" | "unknown"> {

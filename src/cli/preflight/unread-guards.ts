@@ -33,6 +33,7 @@ interface Settings {
 }
 
 const OWN_PREFIX = "haproxy-haptic.org/";
+const ANNOTATED_KINDS = /^(Ingress|Gateway|Service|.*Route)$/;
 const OFF = new Set(["", "false", "off", "0"]);
 const DEFAULT_CLASS = "ingressclass.kubernetes.io/is-default-class";
 
@@ -82,26 +83,29 @@ export function findUnreadGuards(
   snippets: readonly string[],
 ): KubeObject[] {
   const settings = context as Settings;
-  const readPrefixes = Object.values(settings.annotationDialects ?? {}).flatMap(({ detect }) => [
-    ...(detect?.["annotationPrefixes"] ?? []),
-    ...(detect?.["sharedPrefixes"] ?? []),
-  ]);
+  const readPrefixes = new Set(
+    Object.values(settings.annotationDialects ?? {}).flatMap(({ detect }) => [
+      ...(detect?.["annotationPrefixes"] ?? []),
+      ...(detect?.["sharedPrefixes"] ?? []),
+    ]),
+  );
   const classes = objects.filter(({ kind }) => kind.endsWith("Class"));
   const defaults = Object.fromEntries(
     Object.entries(settings.routeDefaults ?? {}).map(([name, value]) => [OWN_PREFIX + name, String(value)]),
   );
   return objects.filter((object) => {
+    if (!ANNOTATED_KINDS.test(object.kind)) return false;
     if (object.kind === "Ingress" && settings.nginxIngress?.strictClasses?.includes(classOf(object)?.name ?? "")) {
       return false;
     }
     const guards = listGuards({ ...defaults, ...object.metadata.annotations }, settings);
-    const enforced = guards.filter(({ prefix }) => readPrefixes.includes(prefix)).map(({ guard }) => guard.kind);
+    const enforced = new Set(guards.filter(({ prefix }) => readPrefixes.has(prefix)).map(({ guard }) => guard.kind));
     const isLost = ({ prefix, guard }: FoundGuard): boolean => {
       if (guard.snippet !== undefined) {
         return object.kind === "Ingress" && prefix === guard.prefix && !snippets.includes(guard.snippet);
       }
       const library = settings.annotations?.libraries?.[prefix];
-      if (library === undefined || enforced.includes(guard.kind)) return false;
+      if (library === undefined || enforced.has(guard.kind)) return false;
       return object.kind !== "Service" || (guard.onService === true && library.includes("haproxy-ingress"));
     };
     return guards.some(isLost) && !isForOtherController(object, classes, settings);

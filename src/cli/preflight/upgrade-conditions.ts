@@ -18,7 +18,7 @@ export interface Installation {
   readonly workloads: readonly KubeObject[];
   /** Ingresses, Gateway API objects and policies. */
   readonly objects: readonly KubeObject[];
-  /** The cluster's classes and Services, as far as they could be read. */
+  /** The cluster's classes, Services and IngressRoutes, as far as they could be read. */
   readonly related?: readonly KubeObject[];
   /** If false, further objects may exist. */
   readonly hasAllObjects: boolean;

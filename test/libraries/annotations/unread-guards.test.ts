@@ -260,7 +260,8 @@ plain("a WAF replaces another controller's, unless it only detects", async () =>
 plain("the request diff shows that such a guard closes a route, and calls its removal unverified", async () => {
   const open = await versionOf([common, site("shop", {})]);
   const closed = await versionOf([common, site("shop", nginx(password))]);
-  const [added, removed] = [await compare(open, closed), await compare(closed, open)];
+  const added = await compare(open, closed);
+  const removed = await compare(closed, open);
   const { isBroken, requests } = added.changes[0];
   assert.equal([isBroken, requests[0].before, requests[0].after], [true, "200", "503"]);
   assert.equal([removed.protection, removed.unverified[0].annotations], ["unverified", Object.keys(nginx(password))]);

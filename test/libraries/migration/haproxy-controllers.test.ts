@@ -216,7 +216,7 @@ test("another controller's leftover annotations turn on no library", async () =>
   const report = await check([...cluster, site("old", leftovers, "web", inClass), tech()]);
   assert.deepEqual(Object.keys(report.helmValues.controller.templateLibraries), ["haproxytech"]);
   assert.deepEqual(verdicts(report, "old"), {
-    ...nginx({ "rewrite-target": "same", "auth-url": "different" }),
+    ...nginx({ "rewrite-target": "same", "auth-url": "blocked" }),
     ...haproxyIngress({ hsts: "same" }),
   });
 });
