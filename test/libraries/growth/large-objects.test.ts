@@ -77,14 +77,14 @@ async function withProxy(libraries, quarantine: string[], use): Promise<void> {
 }
 
 const WITH_CERTIFICATES = [
-  "an Ingress with one certificate for many hosts",
-  "an Ingress with a TLS entry for each host",
-  "an Ingress with a Secret for each host",
-];
+  ["an Ingress with one certificate for many hosts", 1000],
+  ["an Ingress with a TLS entry for each host", 1000],
+  ["an Ingress with a Secret for each host", 700],
+] as const;
 
-for (const name of sampled(WITH_CERTIFICATES, 3)) {
-  test(`${name} serves 700 of them with its allow list`, async () => {
-    const [admin, ...secrets] = await SHAPES[name].make(700);
+for (const [name, count] of sampled(WITH_CERTIFICATES, 3)) {
+  test(`${name} serves ${count} of them with its allow list`, async () => {
+    const [admin, ...secrets] = await SHAPES[name].make(count);
     admin.metadata.annotations = native({ "allowlist-source-range": "10.0.0.0/8" });
     const libraries = librariesFor({}).put(admin, secrets, ingress("open", { "h699.big.test/": "web" }));
     await withProxy(libraries, [], (proxy) =>
