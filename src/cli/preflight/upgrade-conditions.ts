@@ -31,7 +31,8 @@ type Evidence = readonly string[] | undefined;
 function hasField(value: unknown, path: readonly string[], text?: RegExp): boolean {
   if (Array.isArray(value)) return value.some((item) => hasField(item, path, text));
   const [key, ...rest] = path;
-  if (key === undefined) return text === undefined ? Boolean(value) : typeof value === "string" && text.test(value);
+  if (key === undefined && text === undefined) return Boolean(value);
+  if (key === undefined) return (typeof value === "string" || typeof value === "number") && text!.test(String(value));
   return isRecord(value) && Object.hasOwn(value, key) && hasField(value[key], rest, text);
 }
 

@@ -116,6 +116,28 @@ test("larger names the routes above a size", () => {
   assert.equal(findEvidence("larger 1000", installation({ objects })), ["Ingress shop/large"]);
 });
 
+test("the condition for body size limits finds annotations, policies and routeDefaults that set one", () => {
+  const objects = [
+    ingress("own", { "haproxy-haptic.org/max-request-body-size": "1m" }),
+    ingress("lifted", { "haproxy-haptic.org/max-request-body-size": "0" }),
+    ingress("other", { "haproxy-ingress.github.io/proxy-body-size": "1m" }),
+    {
+      kind: "HAProxyRoutePolicy",
+      metadata: { name: "a", namespace: "shop" },
+      spec: { request: { maxBodySize: "1k" } },
+    },
+  ];
+  for (const size of ["100m", 1_048_576]) {
+    const spec = withContext({ routeDefaults: { "max-request-body-size": size } });
+    assert.equal(findEvidence("route max-request-body-size [1-9]", installation({ spec, objects })), [
+      "routeDefaults.max-request-body-size",
+      "Ingress shop/own",
+      "Ingress shop/other",
+      "HAProxyRoutePolicy shop/a",
+    ]);
+  }
+});
+
 test("the step for Lua handlers is shown for Lua, and not for a setting with a similar name", () => {
   const isShown = (own) =>
     formatUpgradeSteps(RELEASES, "0.3.0", installation({ ownSpecs: [own] })).includes("Lua that");
