@@ -46,6 +46,15 @@ const without = (object, names) => Object.fromEntries(Object.entries(object).fil
 const IDS = /\b[\da-f]{32}\b|(?<="session=)[-\w]{40,}/g;
 const withoutIds = (value) => JSON.parse(JSON.stringify(value).replaceAll(IDS, "ID"));
 
+/** Either end of the hop rejects a counted body, depending on how much of it arrives with the headers. */
+const HOP_FIELDS = ["server", "server_ip", "server_port", "termination"];
+
+function comparableLog(log, isCompressed: boolean) {
+  const isRejectedByHop = log.backend === "body_limit" && log.reason === "body_size";
+  const varying = ["lua", ...TIMES, ...(isCompressed ? ["bytes"] : []), ...(isRejectedByHop ? HOP_FIELDS : [])];
+  return withoutIds(without(log, varying));
+}
+
 /** Sends a request, and returns its response and all that must be equal apart from the log. */
 async function observe(proxy, request) {
   const probe = request.headers["x-probe"];
@@ -158,7 +167,7 @@ export async function startTwins(version, options, objects) {
         const lines = logs.map((log) => log.get(name));
         const [fast, reference] = results.map(({ seen, isCompressed }, side) => ({
           ...seen,
-          log: withoutIds(without(JSON.parse(lines[side]), ["lua", ...TIMES, ...(isCompressed ? ["bytes"] : [])])),
+          log: comparableLog(JSON.parse(lines[side]), isCompressed),
         }));
         return {
           ...exchange,

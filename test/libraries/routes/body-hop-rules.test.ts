@@ -9,7 +9,8 @@ const identityOf = async (name: string) => {
   const { certificate: cert, key } = await authority.issue([name], "client");
   return { cert, key };
 };
-const [ann, eve] = [await identityOf("ann"), await identityOf("eve")];
+const ann = await identityOf("ann");
+const eve = await identityOf("eve");
 
 const tls = { tls: [{ secretName: "tls" }] };
 const mutual = native({ "auth-tls-secret": "ca", "auth-tls-verify-client": "optional", "https-redirect": false });

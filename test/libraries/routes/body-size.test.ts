@@ -78,7 +78,8 @@ async function assertLimited(get, name: string, headers = {}): Promise<void> {
   for (const [framing, request] of Object.entries(FRAMINGS)) {
     const send = (size: number) =>
       get(name, { ...request, headers: { ...request.headers, ...headers }, body: "b".repeat(size) });
-    const [fitting, exceeding] = [await send(LIMIT), await send(LIMIT + 1)];
+    const fitting = await send(LIMIT);
+    const exceeding = await send(LIMIT + 1);
     assert.equal([fitting.echo?.body.length, exceeding.status], [LIMIT, 413], `${name}, ${framing}`);
     assert.equal(
       Object.keys(fitting.echo.headers).filter((header) => header.includes("haptic")),

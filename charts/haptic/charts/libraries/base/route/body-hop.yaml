@@ -22,14 +22,15 @@ templateSnippets:
         // Creates the map before any backend has an entry. See MarkHTTP2.
         Profile("", map[string]any{"settings": map[string]any{"http2": map[string]any{"value": "", "mapOnly": true}}})
         http2Backends := pathResolver.GetPath("haptic-setting-http2.map", "map")
+        // The frequent cases come first. haptic_has_strict_limit also makes that limit the one to count against.
         uncounted := []string{
           "!haptic_limits_body",
           "haptic_is_http1 !haptic_is_chunked",
           "haptic_has_ended haptic_is_empty",
-          "pending",
-          "haptic_has_upgrade haptic_is_http2",
-          "haptic_is_grpc_route !haptic_has_strict_limit",
           "grpc haptic_has_http2_pods !haptic_is_grpc_web !haptic_has_strict_limit",
+          "haptic_is_grpc_route !haptic_has_strict_limit",
+          "haptic_has_upgrade haptic_is_http2",
+          "pending",
           // Never true.
           "haptic_announces_body !haptic_expects_body",
         }
