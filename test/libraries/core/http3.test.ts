@@ -112,7 +112,7 @@ trafficSuite(
           const headers = { ":method": "POST", ":path": "/limited", ...more };
           const send = (size: number) => sendH3(proxy, port, { host, headers, body: "b".repeat(size), idleSeconds: 5 });
           const { outcome } = await send(65_537);
-          // Newer versions of HAProxy reject that header.
+          // HAProxy rejects that header over HTTP/3.
           assert.ok(outcome === "413" || (more.upgrade && outcome === "closed"), `${JSON.stringify(more)}: ${outcome}`);
           if (!more.upgrade) assert.is((await send(65_536)).echo.body.length, 65_536);
         }

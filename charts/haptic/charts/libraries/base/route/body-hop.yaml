@@ -14,7 +14,7 @@ templateSnippets:
     template: "1"
 
   # After the steps and snippets that choose the backend. HTTP/2 and HTTP/3 can send a body without announcing it.
-  # HAProxy adds Upgrade to an HTTP/2 WebSocket and rejects a client's own, but it accepts that header over HTTP/3.
+  # HAProxy adds Upgrade to an HTTP/2 WebSocket. Only over HTTP/1 can a client send that header itself.
   frontend-filters-900-body-limit:
     template: |
       {% import "util-backend" for Profile %}
