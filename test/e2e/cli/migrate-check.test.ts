@@ -64,7 +64,7 @@ needing(test, missingPrograms("helm"))(
     const { libraryRefs } = (await renderChart(parse(values))).get("HAProxyTemplateConfig").spec;
     assert.match(libraryRefs.at(-1).name, /nginx-ingress$/);
     await check(["-f", "shop.json", "--values", "-", "--fail-on", "unverified"], 1, /nginx\): unverified/, values);
-    await check(["-f", "shop.json", "--values", "empty.yaml", "-o", "json"], 1, /"verdict": "exposed"/);
+    await check(["-f", "shop.json", "--values", "empty.yaml", "-o", "json"], 1, /"verdict": "blocked"/);
   },
 );
 
