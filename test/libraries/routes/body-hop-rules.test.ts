@@ -30,6 +30,7 @@ const snippets = {
     http-request set-var(sess.peer) src
     http-request set-var(txn.tier) str(gold)
     http-request set-var(txn.region) str(eu)
+    http-request track-sc0 req.hdr(x-user) table users
   `,
   "frontend-switching-950-maintenance": `
     use_backend maintenance if { path /maintenance }
@@ -37,6 +38,10 @@ const snippets = {
   "backends-900-maintenance": `
     backend maintenance
       http-request return status 418
+    backend users
+      stick-table type string size 100 expire 1h store http_req_cnt,gpc0
+    backend teams
+      stick-table type string size 100 expire 1h store http_req_cnt
   `,
   "backend-directives-100-rules": `
     tcp-request content reject if { ssl_c_s_dn(cn) nobody }
@@ -51,7 +56,19 @@ const snippets = {
     http-request set-header X-Empty found if { var(txn.empty) -m found }
     http-response set-header X-Secure yes if { ssl_fc }
   `,
+  "backend-directives-200-counters": `
+    acl is_greedy sc0_http_req_cnt gt 2
+    acl flag sc0_inc_gpc0 gt 0
+    acl is_busy_team sc1_http_req_cnt gt 2
+    http-request track-sc1 req.hdr(x-user) table teams if { path /own-counter }
+    http-request deny deny_status 429 if { path /own-counter } is_busy_team
+    http-request deny deny_status 429 if { path /named } is_greedy flag
+    http-request deny deny_status 429 if { path /anonymous } { sc0_tracked } !{ sc_http_req_cnt(0) le 2 }
+    http-request set-var(txn.count) sc0_http_req_cnt
+    http-request deny deny_status 429 if { path /variable } { var(txn.count) -m int gt 2 }
+  `,
   "backend-profile-500-rules": `
+    http-request deny deny_status 429 if { path /profile } { sc0_http_req_cnt(users) gt 2 }
     http-request set-header X-Profile "%[var(txn.tier)] %[ssl_fc_cipher]"
   `,
   "service-backend-900-rules": `{%
@@ -110,6 +127,17 @@ trafficSuite(
         [received["x-connection"], received["x-variables"], received["x-empty"], received["x-service"], secure],
         ["https 2 2.0 8443", "red 8 north 127.0.0.1", "found", "eu/1", "yes"],
       );
+    });
+
+    test("a rate limit on a stick counter rejects the same requests, and counts each once", async ({ proxy }) => {
+      for (const path of ["/named", "/anonymous", "/variable", "/profile", "/own-counter"]) {
+        for (const framing of [{ "content-length": "5" }, { "transfer-encoding": "chunked" }]) {
+          const headers = { ...framing, "x-user": `${path} ${Object.keys(framing)[0]}` };
+          const send = async () =>
+            (await proxy.request({ host: "shop.test", method: "POST", path, headers, body: "order" })).outcome;
+          assert.equal([await send(), await send(), await send()], ["web", "web", 429], headers["x-user"]);
+        }
+      }
     });
 
     test("a client cannot supply a value for the hop", async ({ proxy, rendered }) => {

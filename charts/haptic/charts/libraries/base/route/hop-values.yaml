@@ -53,7 +53,7 @@ templateSnippets:
         }
 
         // Returns a backend's lines with variables in place of the client's connection, and those variables.
-        var WithConnectionFacts = func(text string) (string, []HopValue) {
+        var withFetchesReplaced = func(text string) (string, []HopValue) {
           if not containsAny(text, "ssl", "fc_http_major", "fe_name", "req.ver", "unique-id") {
             return text, nil
           }
@@ -77,6 +77,57 @@ templateSnippets:
           }
           setters := unique(facts | map(fact => sprintf("%s set-var(%s,ifnotset) %s", stage, fact.Name, fact.Source)))
           return join(append(setters, lines...), "\n"), facts
+        }
+
+        // Stick counters 0 to 2 are the operator's.
+        const counterFetch = `(sc[0-2]_\w+(?:\([^)]*\))?|sc_\w+\((?:\d+,)?[0-2](?:,[^)]*)?\))`
+
+        // The hop evaluates the source for every upload, so it must not change the counter.
+        var counterFact = func(fetch string) HopValue {
+          source := regexp(`_(inc|clr)_`).ReplaceAll(fetch, "_get_")
+          if fetch contains "_inc_" {
+            source += ",add(1)"
+          }
+          return HopValue{factPrefix + regexp(`\W`).ReplaceAll(fetch, "_"), source}
+        }
+
+        // A counter changes while rules run, so no variable can replace it. Instead, each ACL and assignment gets a
+        // second line, which reads the hop's value. An anonymous ACL gets a name for that.
+        var withCountersCarried = func(text string) (string, []HopValue) {
+          if not containsAny(text, "sc_", "sc0_", "sc1_", "sc2_") {
+            return text, nil
+          }
+          named := []string{}
+          for line in split(text, "\n") {
+            if regex_search(line, rule) {
+              for found in regexp(`\{\s+(` + counterFetch + `[^{}]*?)\s+\}`).FindAllSubmatch(line, -1) {
+                name := "haptic_counter_" + sha256(found[1])[:8]
+                named, line = append(named, "acl " + name + " " + found[1]), replace(line, found[0], name)
+              }
+            }
+            named = append(named, line)
+          }
+          lines, facts := []string{}, []HopValue{}
+          for line in named {
+            found := regexp(`^(\s*(?:acl\s+\S+|http-request\s+set-var\([^)]*\))\s+)` + counterFetch).FindSubmatch(line)
+            if found and found[2] not contains "_key" {
+              fact, restore := counterFact(found[2]), ",add(0)"
+              if found[2] contains "_tracked" {
+                restore = ",bool"
+              }
+              lines = append(lines, found[1] + "var(" + fact.Name + ")" + restore + line[len(found[0]):])
+              facts = append(facts, fact)
+            }
+            lines = append(lines, line)
+          }
+          return join(lines, "\n"), facts
+        }
+
+        // Returns a backend's lines in the form that works behind the hop, and the values that the hop must carry.
+        var WithConnectionFacts = func(text string) (string, []HopValue) {
+          counting, counters := withCountersCarried(text)
+          replaced, facts := withFetchesReplaced(counting)
+          return replaced, append(facts, counters...)
         }
 
         // The variables that the text reads. The libraries' own are left out, so that using a feature changes no hop.
