@@ -14,7 +14,7 @@ const recordWith = (flags) => ({
   state: "--",
   delivery: "complete",
   durationMs: 3,
-  rest: `${flags} ${"a".repeat(32)} - ${"b".repeat(16)} ${"c".repeat(16)} 1700000000000 0 10.0.0.1 80 http GET shop.test {}`,
+  rest: `${flags} ${"a".repeat(32)} - ${"b".repeat(16)} ${"c".repeat(16)} 1700000000000 0 10.0.0.1 80 http GET shop.test end=-- 200 - {}`,
 });
 
 async function countSpans(status, records, reply) {
