@@ -83,12 +83,15 @@ templateSnippets:
 
         var indexCertificates = func(ingress any) *certificateIndex {
           all, _ := ListedCertificates(ingress, false)
-          byName, seen := map[string][]int{}, map[string]bool{}
+          byName, expiriesByKind := map[string][]int{}, map[string][]string{}
           for position, certificate := range all {
-            kind := sprintf("%v %t ", certificate.Info.keyAlgorithm, timeHasPassed(certificate.Info.notAfter))
+            expiry := tostring(certificate.Info.notAfter)
             for name in CertificateNames(certificate) {
-              if not seen[kind + name] {
-                seen[kind + name], byName[name] = true, append(byName[name], position)
+              kind := sprintf("%v %s", certificate.Info.keyAlgorithm, name)
+              // Asking for the time makes the snippet run again at that time, so only a repeated name does.
+              earlier := expiriesByKind[kind]
+              if not earlier or len(earlier) == 1 and timeHasPassed(earlier[0]) != timeHasPassed(expiry) {
+                expiriesByKind[kind], byName[name] = append(earlier, expiry), append(byName[name], position)
               }
             }
           }
