@@ -14,7 +14,7 @@ templateSnippets:
         var WithTicketOption = func(options string) string {
           // AWS-LC replaces its key every two days, and cannot resume TLS 1.3 without tickets.
           hasChangingKey := capabilities.uses_aws_lc or options contains "tls-ticket-keys"
-          if hasChangingKey or extraContext.tlsSessionTickets == true {
+          if hasChangingKey or extraContext.tlsSessionTickets {
             return options
           }
           return options + " no-tls-tickets"
