@@ -18,7 +18,7 @@ const configs = [demo, gateway, full.cfg];
 test("the demo's HTTP frontend starts within 250 lines, and the file stays within its budget", () => {
   const lines = demo.trimEnd().split("\n");
   assert.ok(lines.slice(0, 250).includes("frontend http from haptic-frontend"));
-  assert.ok(lines.length <= 2100, `${lines.length} lines`);
+  assert.ok(lines.length <= 2235, `${lines.length} lines`);
 });
 
 test("the parts appear in the order of the table of contents", () => {

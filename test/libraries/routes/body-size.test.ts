@@ -103,10 +103,19 @@ async function assertUncountedCall(get, proxy, name: string): Promise<void> {
   assert.equal([echo?.body.length, echo?.httpVersion, tookHop], [3 * LIMIT, "2.0", false], name);
 }
 
+const ownRules = {
+  "frontend-filters-900-body-limit": "http-request deny if { path /denied }",
+  "frontend-switching-950-own": "use_backend %[var(txn.backend_name)] if { req.hdr(x-switch) -m found }",
+};
+const installation = { libraries: ["nginx-ingress", "haproxy-ingress"], snippets: ownRules };
+
 trafficSuite(
   "body size limits",
-  (version) => withEdge({ version, libraries: ["nginx-ingress", "haproxy-ingress"] }).put(...pods, ...objects),
+  (version) => withEdge({ version, ...installation }).put(...pods, ...objects),
   (test) => {
+    test("ingress-nginx's limit also counts a body that a late use_backend rule would take", (context) =>
+      assertLimited(clientOf(context, "Ingress"), "nginx", { "x-switch": "1" }));
+
     onBothApis(test)("an annotation limits a body of unknown length", async (get) => {
       for (const name of ["limited", "in-lua", "pages", "rpc"]) await assertLimited(get, name);
     });

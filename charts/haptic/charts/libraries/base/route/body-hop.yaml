@@ -5,7 +5,7 @@
 #   txn.body_limit           the limit for the hop. The request takes it if it has a body
 #   txn.body_expected        the request counts as having a body, although none of it may have arrived
 templateSnippets:
-  global-settings-410-body-limit:
+  global-settings-410-body-hop:
     template: |
       {%- import "util-lua" for LoadLua -%}
       {{- LoadLua("body-limit.lua", render "body-limit.lua") -}}
@@ -15,7 +15,7 @@ templateSnippets:
 
   # After the steps and snippets that choose the backend. HTTP/2 and HTTP/3 can send a body without announcing it.
   # HAProxy adds Upgrade to an HTTP/2 WebSocket. Only over HTTP/1 can a client send that header itself.
-  frontend-filters-900-body-limit:
+  frontend-filters-900-body-hop:
     template: |
       {% import "util-backend" for Profile %}
       {%%
@@ -55,12 +55,16 @@ templateSnippets:
           {% wait := "wait-for-body time " + extraContext.timeouts.client + " at-least 1" %}
           http-request {{ wait }} if { var(txn.body_limit) -m found } !{ var(txn.body_expected) -m found }
 
-  # Last, because the hop's frontend lacks users' use_backend rules.
-  frontend-switching-zzz-body-limit:
-    template: |
-      {# A route that has rejected the request was handled before. #}
+  # A route that has rejected the request was handled before. A strict limit wins over later use_backend rules.
+  frontend-switching-900-body-hop:
+    template: |2
           acl haptic_has_body var(txn.body_expected) -m found
           acl haptic_has_body req.body_len gt 0
+          use_backend body_limit if { var(txn.body_limit) -m found } haptic_has_body haptic_has_strict_limit
+
+  # Last, because the hop's frontend lacks users' use_backend rules.
+  frontend-switching-zzz-body-hop:
+    template: |2
           use_backend body_limit if { var(txn.body_limit) -m found } haptic_has_body
 
   # The variables that the filter and the backend body_limit read, by the header that carries each over a hop.
@@ -112,7 +116,7 @@ templateSnippets:
 
       # Internal: a hop that counts request bodies of unknown length.
       backend body_limit from {{ HopDefaults() }}
-          # As in NGINX and Traefik, a body that exceeds a small limit of theirs does not reach the pod at all.
+          # A body that exceeds a small, strict limit does not reach the pod at all.
           # A gRPC stream cannot wait for its end.
           acl small var(txn.haptic_strict_limit) -m int lt {{ room }}
           acl exceeded req.body_len,sub(txn.body_limit) gt 0
