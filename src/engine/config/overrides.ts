@@ -78,10 +78,15 @@ function checkSnippets(names: readonly string[], text: string): Finding[] {
 }
 
 /** Warns about a replacement of a removed snippet, or rejects it if the user's change to a guard would be lost. */
-function checkRemovedSnippets({ spec }: Member, removed: ReadonlyMap<string, RemovedSnippet>): KindedFinding[] {
+function checkRemovedSnippets(
+  { spec }: Member,
+  removed: ReadonlyMap<string, RemovedSnippet>,
+  ownText: string,
+): KindedFinding[] {
   return Object.keys(spec.templateSnippets ?? {}).flatMap((name): KindedFinding | [] => {
     const entry = removed.get(name);
-    if (entry === undefined) return [];
+    // A snippet that the user's own templates render still has its effect.
+    if (entry === undefined || ownText.includes(`render "${name}"`)) return [];
     const field = fieldPath("spec", "templateSnippets", name);
     const fix = `move your change to its successor ${entry.to}`;
     if (!entry.protects) {
@@ -119,7 +124,7 @@ export function checkOverrides(
       const context = { defaults: member === config ? defaults : bundledDefaults, bundledDefaults, ownText };
       return toProblems(member, checkSettings(settingsOf(member), context));
     }),
-    ...own.flatMap((member) => toProblems(member, checkRemovedSnippets(member, removed))),
+    ...own.flatMap((member) => toProblems(member, checkRemovedSnippets(member, removed, ownText))),
     ...toProblems(
       config,
       checkSnippets(

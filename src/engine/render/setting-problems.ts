@@ -14,12 +14,14 @@ export function withReplacementHint(problem: TemplateProblem, { spec }: CompileO
   const settings = spec.templatingSettings?.extraContext as JsonMap | undefined;
   const functions = settings?.["replacedFunctions"];
   const advice = new Map<string, unknown>(Object.entries(isRecord(functions) ? functions : {}));
-  for (const [name, { to }] of readRemovedSnippets(settings)) advice.set(name, `its successor is ${to}`);
+  for (const [name, { to }] of readRemovedSnippets(settings)) advice.set(`"${name}"`, `its successor is ${to}`);
   // Quoted names of snippets, and identifiers.
-  const words = new Set(problem.sourceLine?.match(/(?<=")[\w.-]+(?=")|\w+/g));
+  const words = new Set(problem.sourceLine?.match(/"[\w.-]+"|\w+/g));
   const names = [...words].filter((word) => advice.has(word));
   if (names.length === 0) return problem;
-  const hint = names.map((name) => `the libraries have no ${name}: ${String(advice.get(name))}`).join("; ");
+  const hint = names
+    .map((name) => `the libraries have no ${name.replaceAll('"', "")}: ${String(advice.get(name))}`)
+    .join("; ");
   return { ...problem, hint, text: `${problem.text.replace(/\n {2}hint: .*$/, "")}\n  hint: ${hint}` };
 }
 

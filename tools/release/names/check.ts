@@ -1,4 +1,5 @@
 /** Compares today's names with the released and the public ones. */
+import { matchesGlob } from "node:path";
 import { type HAProxyTemplateConfigSpec, type JsonMap, readRemovedSnippets } from "../../../src/engine/config/index.ts";
 import { collectNames, readLibraries } from "./collect.ts";
 import { INTERNAL, readReleased } from "./list.ts";
@@ -23,7 +24,7 @@ export function checkReleasedNames(root: string, libraries: HAProxyTemplateConfi
     .filter(([name]) => !name.startsWith(INTERNAL) && !exists(name, current))
     .map(([name, version]) => `${name} was released in ${version} and is gone. Restore it`);
   const wrongSuccessors = [...readRemovedSnippets(libraries.templatingSettings?.extraContext as JsonMap)]
-    .filter(([, { to }]) => !current.has(`snippet ${to}`))
+    .filter(([, { to }]) => !current.values().some((name) => matchesGlob(name, `snippet ${to}`)))
     .map(([name, { to }]) => `removedSnippets.${name} names ${to}, which is no snippet`);
   const unprefixed = [...current]
     .filter((name) => name.startsWith("acl ") && !name.startsWith(`acl ${ACL_PREFIX}`))

@@ -44,9 +44,11 @@ test("a replacement of a removed snippet that held a guard is an error with the 
     "annotation-auth-300-jwt": "route-guard-auth-300-jwt",
     "annotation-policy-580-common-name": "annotation-policy-211-common-name",
     "annotation-rate-limits": "route-guard-limit-500-rates",
+    "backend-profile": "backend-profile-*",
     "ingress-route-zzz-passthrough": "ingress-finish-500-passthrough",
     "route-guard-request-900-allow-list": "util-route-authorization",
     "route-policy-guards": "util-route-policy-guards",
+    routing: "frontend-filters-*",
   };
   const snippets = Object.fromEntries(Object.keys(successors).map((name) => [name, "x"]));
   const expected = Object.entries(successors).map(([name, to]) => [`spec.templateSnippets.${name}`, to]);
@@ -56,6 +58,11 @@ test("a replacement of a removed snippet that held a guard is an error with the 
       expected,
     );
   }
+});
+
+test("a snippet with a removed name is the user's own if their template renders it", () => {
+  const { problems, warnings } = check({ routing: "x", "frontend-filters-500-own": '{{ render "routing" }}' });
+  assert.deepEqual([problems, warnings], [[], []]);
 });
 
 /** The same with a bundled library that has gained these snippets since the last release. */

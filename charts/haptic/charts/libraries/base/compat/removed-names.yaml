@@ -14,13 +14,14 @@ templatingSettings:
       annotation-subrequests.lua: {to: route-subrequests.lua, protects: true}
       annotation-traffic.lua: route-backends.lua
       annotation-variables.lua: route-variables.lua
+      backend-profile: {to: "backend-profile-*", protects: true}
       backends-200-annotations: backends-200-routes
       body-hop-error-backend: {to: error-hop-backend-500-body-limit, protects: true}
       body-hop-error-frontend: {to: error-hop-frontend-500-body-limit, protects: true}
       body-hop-native-rules: {to: route-native-access, protects: true}
       body-hop-proxies: {to: frontends-510-routes-body-limit, protects: true}
-      body-hop-switch: {to: frontend-switching-zzz-body-limit, protects: true}
-      body-hop-wait: {to: frontend-filters-900-body-limit, protects: true}
+      body-hop-switch: {to: frontend-switching-900-body-hop, protects: true}
+      body-hop-wait: {to: frontend-filters-900-body-hop, protects: true}
       defaults-settings-800-annotations: defaults-settings-800-routes
       features-500-gateway-matches: features-000-route-lists
       features-501-gateway-http-matches: features-501-gateway-http-lists
@@ -41,6 +42,7 @@ templatingSettings:
       route-filters.lua: {to: route-core.lua, protects: true}
       route-policy-guards: {to: util-route-policy-guards, protects: true}
       route-policy-rule: {to: route-policy-rule-500-apply, protects: true}
+      routing: {to: "frontend-filters-*", protects: true}
       uses-route-filters-annotations: global-settings-400-route-filters
       uses-route-filters-gateway: global-settings-400-route-filters
       util-annotation-networks: {to: util-address-lists, protects: true}
