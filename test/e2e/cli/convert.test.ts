@@ -43,7 +43,7 @@ const REFUSED = {
   mirror: [native({ "mirror-target": "http://api" }), /mirror-target: .* Use a RequestMirror filter/],
   broken: [native({ "allowlist-source-range": "office" }), /repair it first.*allowlist-source-range/],
   unresolved: [native({ "auth-secret": "absent" }), /add that to the input.*Secret default\/absent/],
-  traefik: [{ "traefik.ingress.kubernetes.io/router.middlewares": "auth" }, /middlewares: no enabled library reads/],
+  traefik: [{ "traefik.ingress.kubernetes.io/router.middlewares": "auth" }, /middlewares: .* is not enabled/],
 };
 const HOOKED = ["hook-limit", "hook-rule", "hook-deny"];
 

@@ -33,6 +33,11 @@ export async function renderUnreadGuards(
   return Map.groupBy(events, ({ object }) => describeObject(object));
 }
 
+function withoutExposure(finding: Finding): Finding {
+  const { impact, ...harmless } = finding;
+  return impact === "exposed" ? harmless : finding;
+}
+
 /** `notices` are those of the finding's subject. Each names its annotations, after the object that has them. */
 function applyNotice(finding: Finding, notices: readonly Notice[]): Finding {
   const naming = notices.filter(({ message }) => message.split(/[:,] /).includes(finding.key));
@@ -46,11 +51,19 @@ function applyNotice(finding: Finding, notices: readonly Notice[]): Finding {
     return { object, key, status: "lost", impact: "blocked", security: true, message };
   }
   // Another guard of the same kind keeps clients out.
-  const { impact, ...harmless } = finding;
-  return naming.length > 0 && impact === "exposed" ? harmless : finding;
+  return naming.length > 0 ? withoutExposure(finding) : finding;
 }
 
 export function applyUnreadGuards(subject: Subject, notices: ReadonlyMap<string, readonly Notice[]>): Subject {
   const own = notices.get(describeObject(subject)) ?? [];
-  return { ...subject, findings: subject.findings.map((finding) => applyNotice(finding, own)) };
+  const findings = subject.findings.map((finding) => applyNotice(finding, own));
+  // A guard of the subject itself closes all its paths, so no other lost annotation exposes one.
+  const isClosed = own.some(
+    ({ severity, message }) => severity === "error" && findings.some(({ key }) => message.startsWith(key)),
+  );
+  const hasReplacedPassword = (typeKey: string): boolean =>
+    findings.some(({ key, impact }) => key === typeKey.replace(/type$/, "secret") && impact === undefined);
+  const isHarmless = ({ key, library }: Finding): boolean =>
+    own.length > 0 && library !== undefined && (isClosed || (key.endsWith("/auth-type") && hasReplacedPassword(key)));
+  return { ...subject, findings: findings.map((each) => (isHarmless(each) ? withoutExposure(each) : each)) };
 }
