@@ -87,8 +87,10 @@ function findTerm(term: string, installation: Installation): Evidence {
       const names = ownSpecs.flatMap(({ templateSnippets }) => Object.keys(templateSnippets ?? {}));
       return names.filter((name) => matchesGlob(name, argument)).map((name) => `the snippet ${name}`);
     }
-    case "text":
-      return JSON.stringify(ownSpecs).includes(argument) ? [`"${argument}" in your configuration`] : [];
+    case "text": {
+      const words = term.slice("text ".length);
+      return JSON.stringify(ownSpecs).includes(words) ? [`"${words}" in your configuration`] : [];
+    }
     case "manifest":
       return orUnknown(workloads.filter((each) => hasField(each, path)).map(nameOf), workloads.length > 0);
     case "object": {
