@@ -18,6 +18,7 @@ import { config, failures, loadText, toYaml } from "../../unit/adapters/validati
 import { startBackend, workload } from "../harness/index.ts";
 import { serve } from "../harness/proxy.ts";
 import { APIS, clientOf, outcomes, site, withEdge } from "../routes/site.ts";
+import { traefikCrds } from "../traefik/objects.ts";
 
 /** The embedded tests take ten seconds, so they get several unrelated copies at once. */
 const BATCH_SIZE = 4;
@@ -25,7 +26,7 @@ const BATCH_SIZE = 4;
 const test = needing(base, testHaproxy("3.4") ? undefined : "HAProxy 3.4 is not installed");
 const wanted = new RegExp(process.env["HAPTIC_SNIPPETS"] ?? "");
 const today = readLibraries(ROOT);
-const libraries = ["haproxytech", "nginx-ingress", "shared-address", "spoa-hub", "zone-aware-routing"];
+const libraries = ["haproxytech", "nginx-ingress", "shared-address", "spoa-hub", "traefik", "zone-aware-routing"];
 const objects = [
   workload(await startBackend("web")),
   site("open", { "cors-enable": "true" }),
@@ -35,7 +36,7 @@ const objects = [
 const EXPECTED = { open: "web", office: 403, "auth/a//b": "web" };
 
 async function assertServes(replacement: object): Promise<void> {
-  const rendered = await withEdge({ libraries, ...replacement })
+  const rendered = await withEdge({ libraries, crds: traefikCrds, ...replacement })
     .put(...objects)
     .render();
   const proxy = await serve(rendered);
