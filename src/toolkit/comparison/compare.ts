@@ -149,6 +149,9 @@ class Run {
 
   /** A rule gets one request if nothing has changed on its host, and all its variants if it has changed itself. */
   async #examine({ name, rules }: Side, rule: Rule): Promise<void> {
+    // A new, closed rule answers all its requests alike, and a rejected object can have thousands of them.
+    const isNewlyClosed = name === "after" && rule.isClosed && !this.#before.rules.byKey.has(rule.key);
+    if (isNewlyClosed && (await this.#try(plainProbe(rule), rule)).after === rule) return;
     const neighbors = this.#changedNeighbors(rule);
     const hasChanged = this.#changed.has(rule) || this.#gaps.shared.length > 0;
     const isBrief = hasPlainTwin(rule, rules);

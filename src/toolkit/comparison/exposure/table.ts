@@ -69,14 +69,19 @@ export class Exposure {
     const index = new PodIndex(objects, former);
     const owners = new Map(objects.map((object) => [nameOf(object), object]));
     // Unless a Service is missing, a closed rule may stand for a guard in front of any of its object's Services.
-    const listServices = (rule: Rule, owner: KubeObject | undefined): string[] => {
-      if (rule.isClosed) {
-        const backends = owner && !rule.isImplicit ? listBackends(owner) : [];
+    const servicesByOwner = new Map<KubeObject, string[]>();
+    const listServicesOf = (owner: KubeObject): string[] => {
+      if (!servicesByOwner.has(owner)) {
+        const backends = listBackends(owner);
         const found = backends.flatMap(
           ({ namespace, name, port }) => index.resolve(`${namespace}/${name}`, port) ?? [],
         );
-        return found.length === backends.length ? found : [];
+        servicesByOwner.set(owner, found.length === backends.length ? [...new Set(found)] : []);
       }
+      return servicesByOwner.get(owner)!;
+    };
+    const listServices = (rule: Rule, owner: KubeObject | undefined): string[] => {
+      if (rule.isClosed) return owner && !rule.isImplicit ? listServicesOf(owner) : [];
       if (rule.alwaysAnswers && !hasFixedRefusal(rule)) return [];
       // Mirrors and auth services are left out.
       return rule.settings
