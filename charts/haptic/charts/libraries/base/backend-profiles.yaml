@@ -68,12 +68,23 @@ templateSnippets:
           return options.owner or options.retry or options.buffersRequests or balance != "roundrobin"
         }
 
+        // One run may declare many backends, such as the relays of deadlines, and all have the same common rules.
+        var translated = map[string]string{}
+
+        var withFacts = func(rules string) string {
+          if translated not contains rules {
+            text, _ := WithConnectionFacts(rules)
+            translated[rules] = text
+          }
+          return translated[rules]
+        }
+
         // Declares the defaults section that backends with these options share, and returns its name.
         var DeclareProfile = func(backend string, options map[string]any) string {
           mode, common := options | dig_string("http", "mode"), ""
           lines, settings := toStringSlice(options.profile), map[string]any{"timeout server": ""}
           if mode == "http" {
-            common, _ = WithConnectionFacts(render_glob "backend-profile-*")
+            common = withFacts(render_glob "backend-profile-*")
           } else {
             common = render_glob "tcp-backend-profile-*"
           }
