@@ -270,7 +270,7 @@ podSuite("last uploads", { libraries: ["nginx-ingress"], extraContext: withDefau
   test("without the hop, only an upload that nothing but routeDefaults limits is served uncounted", async (pod) => {
     const apps = [serving("app", [app]), serving("blue", [blue]), serving("green", [green])].flat();
     await pod.deploy(apps, ingress("other", { "other.test/": "app" }), httpRoute("other", "app"), limited("blue"));
-    const upload = (name: string) => ({ host: `${name}.test`, body: "x".repeat(110_000) });
+    const upload = (name: string) => ({ host: `${name}.test`, body: "x".repeat(110_000), headers: { "x-read": "1" } });
     const passing = { Ingress: upload("default"), HTTPRoute: upload("default.gateway") };
     const refused = { own: upload("own"), "own, in Lua": upload("lua"), "ingress-nginx": upload("nginx") };
     const { last, next } = await across(pod, { ...passing, ...refused }, () => reload(pod, limited("green")));

@@ -5,7 +5,10 @@ import { createServer, type ServerResponse } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { endpointSlice, service } from "../harness/index.ts";
 
-/** A pod responds with its name. It echoes the body of /stream, and never responds to /hang or to X-Hang. */
+/**
+ * A pod responds with its name, and with X-Read only after the whole body. It echoes the body of /stream, and never
+ * responds to /hang or to X-Hang.
+ */
 export async function startApp(name: string, address: string, port: number) {
   const held: ServerResponse[] = [];
   const server = createServer((request, response) => {
@@ -14,7 +17,9 @@ export async function startApp(name: string, address: string, port: number) {
     if (request.url === "/stream") return void request.pipe(response);
     if (app.isHanging || request.url === "/hang" || request.headers["x-hang"]) return void held.push(response);
     response.statusCode = app.status;
-    setTimeout(() => response.end(JSON.stringify({ service: name })), app.delayMs);
+    const respond = () => setTimeout(() => response.end(JSON.stringify({ service: name })), app.delayMs);
+    if (request.headers["x-read"]) request.resume().once("end", respond);
+    else respond();
   });
   const listen = (at: number) => once(server.listen(at, address).unref(), "listening");
   await listen(port);
