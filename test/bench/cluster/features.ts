@@ -12,12 +12,14 @@ export const ingressAnnotations = (release: string) => ({
   "haproxy-haptic.org/cors-enable": "true",
   "haproxy-haptic.org/cors-allow-origin": ORIGIN,
   "haproxy-haptic.org/response-set-header": "X-Frame-Options DENY",
-  "traefik.ingress.kubernetes.io/router.middlewares": "headers@file",
 });
 
 export const SERVICE_ANNOTATIONS = { "traefik.ingress.kubernetes.io/service.serverstransport": "slow@file" };
 
-/** All routes share one middleware and one transport, which is the cheapest way for Traefik. */
+/**
+ * All routes share one middleware and one transport, which is the cheapest way for Traefik. Its entry points apply the
+ * middleware, because HAPTIC closes an Ingress that names one while its Traefik library is off.
+ */
 export const TRAEFIK_FEATURES = {
   middlewares: {
     headers: {

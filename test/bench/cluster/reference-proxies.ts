@@ -23,7 +23,8 @@ const podOf = (route: number): string => `${addressOf(route)}:${PORTS.backend}`;
 export function startTraefik(address: string) {
   const file = save("traefik.yaml", JSON.stringify({ http: TRAEFIK_FEATURES, tls: { options: TRAEFIK_TLS_OPTIONS } }));
   const providers = ["--providers.kubernetesIngress", `--providers.file.filename=${file}`];
-  const command = [programPath("traefik"), ...traefikFlags(address), ...providers];
+  const middlewares = ["web", "websecure"].map((name) => `--entryPoints.${name}.http.middlewares=headers@file`);
+  const command = [programPath("traefik"), ...traefikFlags(address), ...middlewares, ...providers];
   return { name: "traefik", address, process: start("traefik", command, { isProxy: true }) };
 }
 
