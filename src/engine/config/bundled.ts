@@ -151,11 +151,15 @@ const listFiles = (folder: string): string[] =>
  */
 export const withoutLuaComments = (script: string): string => script.replace(/^ *--( .*)?$/gm, "");
 
-/** A library's spec as the chart installs it, with empty lines in place of its snippets' comments. */
+/** A line with only `{# … #}` prints nothing, not even its line break, so that comment stays without its text. */
+const withoutTemplateComments = (template: string): string =>
+  template.replace(/^ *\/\/ .*$/gm, "").replace(/^( *)\{# [^#\n]* #\}$/gm, "$1{##}");
+
+/** A library's spec as the chart installs it, without the text of its snippets' comments. */
 export function withoutComments(spec: JsonMap): JsonMap {
   const snippets = Object.entries((spec["templateSnippets"] ?? {}) as Record<string, { template?: string }>);
   const stripped = snippets.flatMap(([name, { template }]) =>
-    template === undefined ? [] : [[name, { template: template.replace(/^ *\/\/ .*$/gm, "") }]],
+    template === undefined ? [] : [[name, { template: withoutTemplateComments(template) }]],
   );
   return stripped.length === 0 ? spec : mergeAll([spec, { templateSnippets: Object.fromEntries(stripped) }]);
 }

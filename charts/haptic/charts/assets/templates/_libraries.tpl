@@ -48,7 +48,10 @@
     {{- with $fragment.Error }}{{ fail (printf "%s: %s" $path .) }}{{ end -}}
     {{- range keys $fragment }}{{ if hasPrefix "_" . }}{{ $_ := unset $fragment . }}{{ end }}{{ end -}}
     {{- range $fragment.templateSnippets -}}
-      {{- if .template }}{{ $_ := set . "template" (regexReplaceAll "(?m)^ *// .*$" .template "") }}{{ end -}}
+      {{- if .template -}}
+        {{- $text := regexReplaceAll "(?m)^ *// .*$" .template "" -}}
+        {{- $_ := set . "template" (regexReplaceAll "(?m)^( *)\\{# [^#\\n]* #\\}$" $text "${1}{##}") -}}
+      {{- end -}}
     {{- end -}}
     {{- if $fragment.requires -}}
       {{- range $entry := concat (values (default dict $fragment.templateSnippets)) (values (default dict $fragment.validationTests)) -}}
