@@ -1,4 +1,4 @@
-# OpenSSL encrypts session tickets with one key for a worker's whole life. Whoever gets that key can decrypt all
+# OpenSSL encrypts session tickets with one key for a worker's whole life. Anyone with that key can decrypt all
 # recorded TLS 1.2 sessions that had a ticket. Without tickets, sessions resume from HAProxy's cache.
 templatingSettings:
   extraContext:
