@@ -26,7 +26,9 @@ async function dropWhilePaused(hasPerl: boolean): Promise<number> {
   const reader = openSync(pipe, constants.O_RDONLY | constants.O_NONBLOCK);
   const script = pod("haproxy").containers[0].args[0].replace(/config=.*/, 'exec "$@"');
   const wrapper = ["/bin/sh", "-c", `exec >${pipe}; PATH=${folder}; ${script}`, "sh"];
-  const proxy = await serve(await new Libraries().render(), {}, wrapper);
+  // A thread also drops its line if another is held up while writing one, however much room the pipe has.
+  const libraries = new Libraries({ extraContext: { threads: 1 } });
+  const proxy = await serve(await libraries.render(), {}, wrapper);
   try {
     for (let sent = 0; sent < REQUESTS; sent++) assert.equal((await proxy.request({ headers })).status, 404);
     let lines = 0;

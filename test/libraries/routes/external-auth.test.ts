@@ -144,7 +144,7 @@ async function upload({ proxy, rendered, api }, name, body, { isHttp2, hasLength
 
 trafficSuite(
   "external authentication",
-  (version) => withEdge({ version, extraContext: { timeouts: { client: "3s" } } }).put(...objects),
+  (version) => withEdge({ version, extraContext: { timeouts: { client: `${scaled(3)}s` } } }).put(...objects),
   (base) => {
     const suite = needing(base, missingXdsProtos());
     const test = onBothApis(suite);
