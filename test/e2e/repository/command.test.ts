@@ -40,9 +40,10 @@ test("a class or library that only the new version uses is unverified, until the
   using repository = new Repository({ "home.yaml": ingress("home") });
   const first = await repository.commit({ ...settings, "new.yaml": [nginx(OFFICE), ingress("blog", NGINX)] }).diff();
   assert.equal(first.code, 1, first.log);
+  // Without its library, the blog's allow list closes the route.
   assert.deepEqual(
     first.unverified.map(({ cause }) => cause),
-    ["class", "ignored"],
+    ["class", "closed", "ignored"],
   );
   repository.git("checkout", "-q", "main");
   repository.commit({ ...settings, "home.yaml": ingress("home", OFFICE) }).git("checkout", "-q", "change");
