@@ -3,16 +3,15 @@
  * changes in order, so that a rename is deployed as a whole.
  *
  * Runs as long as the process.
- * Reads: RENDER.HELD, RENDER.ENDED, from the active configuration; READ.FAILED, READS.RECOVERED, from its reads of
- * policies. Emits: nothing.
+ * Reads: RENDER.HELD, RENDER.ENDED, READ.FAILING, EDITS.SERVED, from the active configuration. Emits: nothing.
  *
- * While a read is overdue or failing, and for 30 seconds after, no render is held. Otherwise a series of route edits
- * would delay every endpoint change and revocation.
+ * Once a read has outlasted its hold and is overdue or fails, no render is held until no edit waits. Otherwise a series
+ * of route edits would delay every endpoint change and revocation.
  */
 import { setup } from "xstate";
 
 export interface ChangeHoldEvent {
-  readonly type: "RENDER.HELD" | "RENDER.ENDED" | "READ.FAILED" | "READS.RECOVERED";
+  readonly type: "RENDER.HELD" | "RENDER.ENDED" | "READ.FAILING" | "EDITS.SERVED";
 }
 
 /** The longest hold. A read that takes longer is overdue. */
@@ -20,13 +19,13 @@ export const HOLD_LIMIT_MS = 2_000;
 
 export const changeHoldMachine = setup({
   types: { events: {} as ChangeHoldEvent },
-  delays: { limit: HOLD_LIMIT_MS, recovery: 30_000 },
+  delays: { limit: HOLD_LIMIT_MS },
 }).createMachine({
   id: "changeHold",
   initial: "enabled",
   states: {
     enabled: {
-      on: { "READ.FAILED": "suspended" },
+      on: { "READ.FAILING": "suspended" },
       initial: "idle",
       states: {
         idle: { on: { "RENDER.HELD": "holding" } },
@@ -34,7 +33,7 @@ export const changeHoldMachine = setup({
         expired: { on: { "RENDER.ENDED": "idle" } },
       },
     },
-    suspended: { on: { "READS.RECOVERED": "recovering" } },
-    recovering: { on: { "READ.FAILED": "suspended" }, after: { recovery: "enabled" } },
+    // This outlives the failing read, which each new revision of its object withdraws.
+    suspended: { on: { "EDITS.SERVED": "enabled" } },
   },
 });

@@ -4,12 +4,11 @@ import { modelTests, whenever } from "./harness.ts";
 modelTests({
   machine: changeHoldMachine,
   events: [
-    ...["RENDER.HELD", "RENDER.ENDED", "READ.FAILED", "READS.RECOVERED"].map((type) => ({ type })),
+    ...["RENDER.HELD", "RENDER.ENDED", "READ.FAILING", "EDITS.SERVED"].map((type) => ({ type })),
     { type: "xstate.after.limit.changeHold.enabled.holding" },
-    { type: "xstate.after.recovery.changeHold.recovering" },
   ],
   invariants: {
-    "a failed read suspends holds": whenever("on READ.FAILED", "in suspended"),
+    "a failing read suspends holds": whenever("on READ.FAILING", "in suspended"),
     "the next render may be held again": whenever(["from enabled", "on RENDER.ENDED"], "in enabled.idle"),
   },
   scenarios: {
@@ -20,13 +19,12 @@ modelTests({
       [1, "enabled.expired"],
       ["RENDER.HELD", "enabled.expired"],
     ],
-    "holds resume 30 seconds after the last failure has ended": [
-      "READ.FAILED",
-      [60_000, "suspended"],
-      "READS.RECOVERED",
-      29_999,
-      ["RENDER.HELD", "recovering"],
-      [1, "enabled.idle"],
+    "holds resume as soon as no edit waits, and no earlier": [
+      "READ.FAILING",
+      60_000,
+      "RENDER.ENDED",
+      ["RENDER.HELD", "suspended"],
+      ["EDITS.SERVED", "enabled.idle"],
     ],
   },
 });

@@ -86,6 +86,7 @@ function trackChanges(
     snapshot: () => stores.snapshot(),
     uninstalled: uninstalled.map((request) => ({ request, reads: pool.readAbsent(request) })),
     clock,
+    registry: pool.registry,
     hold: pool.changeHold,
     graceMs: policyGraceMs,
     attachesTo: (alias) => watchedResources?.[alias]?.attachesTo ?? [],

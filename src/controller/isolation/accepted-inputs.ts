@@ -144,16 +144,20 @@ export class AcceptedInputs {
   async render(signal: AbortSignal, awaitPolicies?: AwaitPolicies): Promise<RenderOutcome> {
     const { catalog, service, check } = this.#deps;
     const observed = this.#observe();
+    const accept = (snapshot: StoreSnapshot): StoreSnapshot => this.quarantine.apply(snapshot);
+    const observe = (): StoreSnapshot => this.#observe().snapshot;
     let watched = observed.snapshot;
     for (;;) {
-      const snapshot = this.quarantine.apply(watched);
+      const snapshot = accept(watched);
       const context = { ...observed, snapshot };
       const transaction = await service.begin(context, signal);
       transaction.commit();
       const { outcome } = transaction;
-      const next = (await awaitPolicies?.(snapshot)) ?? "done";
-      if (next === "newestSnapshot") watched = this.#observe().snapshot;
-      if (next !== "done") continue;
+      const next = await awaitPolicies?.(watched, accept, observe);
+      if (next !== undefined) {
+        watched = next;
+        continue;
+      }
       if (outcome.isolated.length === 0) {
         this.attempted = context;
         if (outcome.result === undefined) return outcome;

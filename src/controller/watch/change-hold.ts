@@ -6,7 +6,6 @@ import { type ActorRegistry, registered } from "../actors/component.ts";
 
 export class ChangeHold {
   readonly #actor: Actor<typeof changeHoldMachine>;
-  readonly #failingReads = new Set<object>();
 
   constructor(clock: Clock, registry: ActorRegistry) {
     const machine = registered(changeHoldMachine.provide({}), registry);
@@ -38,14 +37,12 @@ export class ChangeHold {
     }
   }
 
-  /** Suspends holds, because this read has failed or is overdue. */
-  noteFailing(read: object): void {
-    this.#failingReads.add(read);
-    this.#send("READ.FAILED");
+  noteFailingRead(): void {
+    this.#send("READ.FAILING");
   }
 
-  noteFinished(read: object): void {
-    if (this.#failingReads.delete(read) && this.#failingReads.size === 0) this.#send("READS.RECOVERED");
+  noteEditsServed(): void {
+    this.#send("EDITS.SERVED");
   }
 
   stop(): void {

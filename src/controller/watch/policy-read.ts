@@ -1,46 +1,67 @@
-/** The read of one watch in one namespace that one revision of an object needs. */
-import { HOLD_LIMIT_MS } from "../../../machines/controller/changeHold.ts";
+/** Runs the `policyRead` machine: the read of one watch in one namespace that a batch of changed objects needs. */
+import { type Actor, createActor } from "xstate";
+import { policyReadMachine } from "../../../machines/controller/policyRead.ts";
 import type { Clock } from "../../adapters/kube/index.ts";
 import type { AliasView, ChangeState, StoreSnapshot } from "../../engine/stores/types.ts";
-import type { ChangeHold } from "./change-hold.ts";
+import { type ActorRegistry, registered } from "../actors/component.ts";
 import type { ReadRequest, WatchReads } from "./watch-reads.ts";
 
 export interface PolicyReadOptions {
   readonly reads: WatchReads;
+  readonly alias: string;
   readonly namespace: string;
   readonly trustsWatch: boolean;
   readonly clock: Clock;
-  readonly hold: ChangeHold;
+  readonly registry: ActorRegistry;
   /** The policies that the watch has now. Undefined if their kind is not installed. */
   readonly currentPolicies: () => AliasView | undefined;
   readonly requestRender: () => void;
 }
 
+let serial = 0;
+
 export class PolicyRead implements ReadRequest {
   readonly reads: WatchReads;
   readonly namespace: string;
   readonly trustsWatch: boolean;
-  state: ChangeState = "pending";
-  /** A template has gone on without the result, so the result needs another render. */
-  isAwaited = false;
-  /** The changes that came with this one have gone ahead, so holding later ones would keep nothing together. */
-  isOvertaken = false;
-  readonly #options: PolicyReadOptions;
-  readonly #startedAt: number;
+  readonly #currentPolicies: PolicyReadOptions["currentPolicies"];
+  readonly #actor: Actor<typeof policyReadMachine>;
   readonly #answer = Promise.withResolvers<void>();
   #confirmedPolicies: AliasView | undefined;
+  /** The number of objects that need this read. */
+  #users = 0;
 
   constructor(options: PolicyReadOptions) {
-    this.#options = options;
+    const { alias, namespace, clock, registry, requestRender } = options;
     this.reads = options.reads;
-    this.namespace = options.namespace;
+    this.namespace = namespace;
     this.trustsWatch = options.trustsWatch;
-    this.#startedAt = options.clock.now();
+    this.#currentPolicies = options.currentPolicies;
+    const id = `${policyReadMachine.id}:${alias}/${namespace}/${++serial}`;
+    this.#actor = createActor(registered(policyReadMachine.provide({}), registry), { id, clock }).start();
+    this.#actor.on("RENDER.NEEDED", requestRender);
   }
 
-  /** Resolves at the first result. */
+  /** Resolves at the first result, or when no object needs one any more. */
   get answered(): Promise<void> {
     return this.#answer.promise;
+  }
+
+  get state(): ChangeState {
+    const { answer } = this.#actor.getSnapshot().value;
+    return typeof answer === "string" ? answer : "pending";
+  }
+
+  /** Whether the running render has gone on without the answer. */
+  get isMissed(): boolean {
+    return this.#actor.getSnapshot().value.render === "missed";
+  }
+
+  /** Whether it has outlasted its hold, and has failed or is overdue. */
+  get isFailing(): boolean {
+    const state = this.#actor.getSnapshot();
+    const isLate = state.matches({ answer: "failed" }) || state.matches({ answer: { pending: "overdue" } });
+    return isLate && state.matches({ render: "overtaken" });
   }
 
   /** A confirmation does not count for an older snapshot that lacks one of the namespace's policies. */
@@ -55,32 +76,29 @@ export class PolicyRead implements ReadRequest {
   }
 
   onResult(isConfirmed: boolean): void {
-    const { hold, currentPolicies, requestRender } = this.#options;
-    const previous = this.state;
-    this.reportIfOverdue();
-    this.state = isConfirmed ? "confirmed" : "failed";
-    if (isConfirmed) {
-      this.#confirmedPolicies = currentPolicies();
-      hold.noteFinished(this);
-    }
+    if (isConfirmed) this.#confirmedPolicies = this.#currentPolicies();
+    this.#actor.send({ type: isConfirmed ? "READ.CONFIRMED" : "READ.FAILED" });
     this.#answer.resolve();
-    if (this.isAwaited && this.state !== previous) requestRender();
   }
 
-  onFailure(): void {
-    this.#options.hold.noteFailing(this);
+  noteMissed(): void {
+    if (!this.isMissed) this.#actor.send({ type: "RENDER.MISSED" });
   }
 
-  /** A read can be overdue without failing: it may queue behind another list, or wait for a watch that lags. */
-  reportIfOverdue(): void {
-    if (this.state === "pending" && this.#options.clock.now() - this.#startedAt >= HOLD_LIMIT_MS) this.onFailure();
+  noteOvertaken(): void {
+    this.#actor.send({ type: "RENDER.ENDED" });
   }
 
-  withdraw(): void {
+  retain(): void {
+    this.#users += 1;
+  }
+
+  /** Withdraws the read when its last object no longer needs it. */
+  release(): void {
+    if (--this.#users > 0) return;
     this.reads.withdraw(this);
-    this.isAwaited = false;
-    if (this.state === "pending") this.onResult(false);
-    this.#options.hold.noteFinished(this);
+    this.#actor.stop();
+    this.#answer.resolve();
   }
 }
 

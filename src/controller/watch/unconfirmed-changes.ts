@@ -5,7 +5,9 @@
 import { type Clock, sleep } from "../../adapters/kube/index.ts";
 import { findChange, type KubeObject, originalOf } from "../../engine/stores/index.ts";
 import type { ChangeQuery, ChangeState, StoreSnapshot } from "../../engine/stores/types.ts";
+import type { ActorRegistry } from "../actors/component.ts";
 import type { ChangeHold } from "./change-hold.ts";
+import { withNewPolicies } from "./new-policies.ts";
 import { PolicyRead } from "./policy-read.ts";
 import { advanceServed, type Served, Tracker } from "./tracker.ts";
 import { type Acquired, isUpToDate, type Watch, type WatchRequest } from "./watch-pool.ts";
@@ -30,12 +32,20 @@ export interface UnconfirmedChangesDeps {
   /** The kinds of policies that the configuration leaves out, because they were not installed. */
   readonly uninstalled: readonly Source[];
   readonly clock: Clock;
+  readonly registry: ActorRegistry;
   readonly hold: ChangeHold;
   readonly graceMs?: number | undefined;
 }
 
-/** Called after each pass of a render. Says whether to use its result, or which snapshot the next pass renders. */
-export type AwaitPolicies = (rendered: StoreSnapshot) => Promise<"done" | "sameSnapshot" | "newestSnapshot">;
+/**
+ * Called after each pass of a render, which rendered `accept(watched)`. Resolves with the watched objects for another
+ * pass, if one is needed. `observe` returns the newest ones.
+ */
+export type AwaitPolicies = (
+  watched: StoreSnapshot,
+  accept: (watched: StoreSnapshot) => StoreSnapshot,
+  observe: () => StoreSnapshot,
+) => Promise<StoreSnapshot | undefined>;
 
 /** An ordinary read answers within this time, so its batch is rendered only once. Trials wait no longer. */
 const GRACE_MS = 100;
@@ -94,19 +104,28 @@ export class UnconfirmedChanges {
 
   /** Runs a render whose result is held back until the policies of all its edits are known, or the hold ends. */
   async inOrder<T>(render: (awaitPolicies: AwaitPolicies) => Promise<T>, signal: AbortSignal): Promise<T> {
-    const { hold } = this.#deps;
+    const { hold, attachesTo } = this.#deps;
     const heldFor = new Set<PolicyRead>();
-    const awaitPolicies: AwaitPolicies = async (rendered) => {
-      const missed = this.#missedReads(rendered).filter((read) => !heldFor.has(read));
-      if (missed.length === 0) return "done";
-      for (const read of this.#reads()) read.reportIfOverdue();
+    const awaitPolicies: AwaitPolicies = async (watched, accept, observe) => {
+      if (this.#reads().some((read) => read.isFailing)) hold.noteFailingRead();
+      const missed = this.#missedReads(accept(watched)).difference(heldFor);
+      if (missed.size === 0) return undefined;
       hold.begin();
-      if (!hold.isHolding) return "done";
+      if (!hold.isHolding) return undefined;
       for (const read of missed) heldFor.add(read);
-      await hold.until(Promise.all(missed.map(({ answered }) => answered)), signal);
-      // A newer snapshot can bring further edits to wait for, so take it only for a policy that this one lacks.
-      const lacksPolicy = missed.some((read) => read.state === "confirmed" && read.stateIn(rendered) !== "confirmed");
-      return lacksPolicy && hold.isHolding ? "newestSnapshot" : "sameSnapshot";
+      await hold.until(Promise.all(missed.values().map(({ answered }) => answered)), signal);
+
+      const hasPolicies = (snapshot: StoreSnapshot): boolean => {
+        const accepted = accept(snapshot);
+        return heldFor.values().every((read) => read.stateIn(accepted) === read.state);
+      };
+      if (hasPolicies(watched)) return watched;
+      // The newest snapshot can bring further edits to wait for, so first try without its routes.
+      const newest = observe();
+      const namespaces = new Set(heldFor.values().map(({ namespace }) => namespace));
+      const joined = withNewPolicies(watched, newest, namespaces, attachesTo);
+      if (hasPolicies(joined)) return joined;
+      return hold.isHolding ? newest : watched;
     };
     try {
       return await render(awaitPolicies);
@@ -126,7 +145,8 @@ export class UnconfirmedChanges {
       const isWaiting = reads.values().some((read) => read.stateIn(snapshot) !== "confirmed");
       if (rendered === undefined || originalOf(rendered) !== object || !isWaiting) this.#forget(object);
     }
-    for (const read of this.#reads()) read.isOvertaken = true;
+    for (const read of this.#reads()) read.noteOvertaken();
+    if (this.isEmpty) this.#deps.hold.noteEditsServed();
     this.#served = constant(advanceServed(served, snapshot, [...this.#changes.values()]));
   }
 
@@ -140,19 +160,17 @@ export class UnconfirmedChanges {
   }
 
   #reads(): PolicyRead[] {
-    return [...this.#changes.values()].flatMap(({ reads }) => [...reads.values()]);
+    return [...new Set(this.#changes.values().flatMap(({ reads }) => reads.values()))];
   }
 
   /** The reads that templates went on without. Trials also start reads, for revisions that this snapshot lacks. */
-  #missedReads(snapshot: StoreSnapshot): PolicyRead[] {
-    return [...this.#changes]
-      .filter(([object, change]) => findChange(snapshot, change)?.current === object)
-      .flatMap(([, { reads }]) => [...reads.values()])
-      .filter((read) => read.isAwaited && !read.isOvertaken);
+  #missedReads(snapshot: StoreSnapshot): Set<PolicyRead> {
+    const rendered = this.#changes.entries().filter(([object, each]) => findChange(snapshot, each)?.current === object);
+    return new Set(rendered.flatMap(([, { reads }]) => reads.values()).filter((read) => read.isMissed));
   }
 
   #forget(object: KubeObject): void {
-    for (const read of this.#changes.get(object)!.reads.values()) read.withdraw();
+    for (const read of this.#changes.get(object)!.reads.values()) read.release();
     this.#changes.delete(object);
   }
 
@@ -174,13 +192,15 @@ export class UnconfirmedChanges {
     );
     if (!reads.every((read) => read !== undefined)) return undefined;
     const states = reads.map((read) => read.stateIn(snapshot));
-    for (const read of reads) read.isAwaited ||= read.stateIn(snapshot) !== "confirmed";
+    for (const read of reads) if (read.stateIn(snapshot) !== "confirmed") read.noteMissed();
     return states.find((state) => state === "failed") ?? states.find((state) => state === "pending") ?? "confirmed";
   }
 
   async #confirm(queries: readonly ChangeQuery[], snapshot: StoreSnapshot): Promise<void> {
-    const added = queries.flatMap((query) => this.#addReads(query, snapshot));
-    for (const [reads, batch] of Map.groupBy(added, (read) => read.reads)) reads.request(batch);
+    const batch = new Map<string, PolicyRead>();
+    for (const query of queries) this.#addReads(query, snapshot, batch);
+    const added = [...batch.values()];
+    for (const [reads, requests] of Map.groupBy(added, (read) => read.reads)) reads.request(requests);
     const limitMs = queries.some(({ namespace }) => namespace === undefined)
       ? BLOCKING_MS
       : (this.#deps.graceMs ?? GRACE_MS);
@@ -192,33 +212,37 @@ export class UnconfirmedChanges {
     ended.abort();
   }
 
-  #addReads(query: ChangeQuery, snapshot: StoreSnapshot): PolicyRead[] {
+  /** The objects of one batch share the reads in `batch`. An earlier read could be older than their revisions. */
+  #addReads(query: ChangeQuery, snapshot: StoreSnapshot, batch: Map<string, PolicyRead>): void {
     const object = findChange(snapshot, query)?.current;
-    if (object === undefined || this.#isStopped) return [];
+    if (object === undefined || this.#isStopped) return;
     const change = this.#changes.get(object) ?? {
       alias: query.alias,
       id: query.id,
       reads: new Map<string, PolicyRead>(),
     };
     this.#changes.set(object, change);
-    return this.#namespacesOf(query).flatMap((namespace) => {
+    for (const namespace of this.#namespacesOf(query)) {
       const key = `${query.watch} ${namespace}`;
-      if (change.reads.has(key)) return [];
-      const read = this.#createRead(query, namespace);
+      if (change.reads.has(key)) continue;
+      const batchKey = `${key} ${query.alias} ${query.trustsWatch}`;
+      const read = batch.get(batchKey) ?? this.#createRead(query, namespace);
+      batch.set(batchKey, read);
       change.reads.set(key, read);
-      return read;
-    });
+      read.retain();
+    }
   }
 
   #createRead({ watch: alias, alias: target, trustsWatch }: ChangeQuery, namespace: string): PolicyRead {
     const { watch, reads } = this.#sources.get(alias)!;
-    const { clock, hold, snapshot } = this.#deps;
+    const { clock, registry, snapshot } = this.#deps;
     return new PolicyRead({
       reads,
+      alias,
       namespace,
       trustsWatch,
       clock,
-      hold,
+      registry,
       currentPolicies: () => snapshot().alias(alias),
       requestRender: () => (watch ?? this.#sources.get(target)?.watch)?.announceProgress(),
     });

@@ -102,6 +102,7 @@ export interface Acquired {
 export class WatchPool {
   /** Shared, so that a new configuration knows of recent trouble with reads. */
   readonly changeHold: ChangeHold;
+  readonly registry: ActorRegistry;
   readonly #deps: WatchPoolDeps;
   /** The watches in use, by id. */
   readonly #open = new Map<string, OpenWatch>();
@@ -110,6 +111,7 @@ export class WatchPool {
 
   constructor(deps: WatchPoolDeps) {
     this.#deps = deps;
+    this.registry = deps.registry;
     this.changeHold = new ChangeHold(deps.clock, deps.registry);
   }
 

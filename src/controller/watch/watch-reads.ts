@@ -15,8 +15,6 @@ export interface ReadRequest {
   readonly trustsWatch: boolean;
   /** Called when reads start to fail, and once when one has confirmed the watch. */
   readonly onResult: (isConfirmed: boolean) => void;
-  /** Called before `onResult` while reads fail, even if the open watch is then trusted. */
-  readonly onFailure?: () => void;
 }
 
 export interface WatchReadsDeps {
@@ -188,7 +186,6 @@ export class WatchReads {
     const { status, message } = scope.failure!;
     const mayTrust = status === 429 && this.#isConnected(this.#streamOf(namespace));
     for (const request of requests) {
-      request.onFailure?.();
       const isConfirmed = mayTrust && request.trustsWatch;
       if (isConfirmed) scope.requests.delete(request);
       request.onResult(isConfirmed);

@@ -10,11 +10,15 @@ import { WatchReads } from "../../../../src/controller/watch/watch-reads.ts";
 import { createStoreSet, ObjectStore } from "../../../../src/engine/stores/index.ts";
 
 const ignore = () => {};
+const acceptAll = (snapshot) => snapshot;
 const createStore = () => new ObjectStore({ indexBy: ["metadata.name"], ignoreFields: [], fieldSelector: "" }, "t/v1");
+
+const QUERY = { watch: "policies", namespace: "shop", alias: "routes" };
 
 function start(api, trustsWatch = false) {
   const clock = new SimulatedClock();
-  const registry = { add: ignore, remove: ignore };
+  const actors = new Set();
+  const registry = { add: (name) => actors.add(name), remove: (name) => actors.delete(name) };
   const routes = createStore();
   const policies = createStore();
   const stores = createStoreSet(Object.entries({ routes, policies }));
@@ -29,7 +33,9 @@ function start(api, trustsWatch = false) {
     snapshot: () => stores.snapshot(),
     uninstalled: [{ request: { alias: "policies" }, reads }],
     clock,
+    registry,
     hold: new ChangeHold(clock, registry),
+    attachesTo: (alias) => (alias === "policies" ? ["routes"] : []),
   });
   changes.start(undefined);
 
@@ -46,15 +52,20 @@ function start(api, trustsWatch = false) {
   };
   /** Asks as a template does. */
   const ask = async (snapshot) => {
-    const query = { watch: "policies", namespace: "shop", alias: "routes", id: "shop/web", trustsWatch };
-    if (snapshot.tracker.stateOf(query, snapshot) === undefined) await snapshot.tracker.confirm([query], snapshot);
-    return snapshot.tracker.stateOf(query, snapshot);
+    const { tracker } = snapshot;
+    const queries = snapshot
+      .alias("routes")
+      .list()
+      .map(({ metadata }) => ({ ...QUERY, id: `shop/${metadata.name}`, trustsWatch }));
+    const unknown = queries.filter((query) => tracker.stateOf(query, snapshot) === undefined);
+    if (unknown.length > 0) await tracker.confirm(unknown, snapshot);
+    return queries.map((query) => tracker.stateOf(query, snapshot)).find((each) => each !== "confirmed") ?? "confirmed";
   };
   const runPasses = async (awaitPolicies, snapshot = changes.snapshot()) => {
     passes += 1;
     const state = await ask(snapshot);
-    const next = await awaitPolicies(snapshot);
-    if (next !== "done") return runPasses(awaitPolicies, next === "sameSnapshot" ? snapshot : undefined);
+    const next = await awaitPolicies(snapshot, acceptAll, () => changes.snapshot());
+    if (next !== undefined) return runPasses(awaitPolicies, next);
     changes.noteRendered(snapshot);
     return { state, policies: snapshot.alias("policies").size };
   };
@@ -70,8 +81,10 @@ function start(api, trustsWatch = false) {
     render,
     elapse,
     passes: () => passes,
-    editRoute: () => put(routes, "shop", "web"),
-    addPolicy: (namespace) => put(policies, namespace, "guard"),
+    editRoute: (name = "web") => put(routes, "shop", name),
+    addPolicy: (namespace, name = "guard") => put(policies, namespace, name),
+    deletePolicy: (namespace, name) => policies.remove({ metadata: { namespace, name } }),
+    actors,
     admit: () => ask(changes.snapshot()),
   };
 }
@@ -107,19 +120,48 @@ test("a policy that arrives during the hold joins the render if it is in the edi
   }
 });
 
+/** What happens during the hold, beside a new policy, and how long the render then takes. 800 ms are two reads. */
+const MEANWHILE = {
+  "a new route stays out of the held render": [({ editRoute }) => editRoute("other"), 400],
+  "an edited route needs the newest snapshot, because the policy may name its new rule": [
+    ({ editRoute }) => editRoute(),
+    800,
+  ],
+  "an edited policy needs the newest snapshot, because it may have lost a target": [
+    ({ addPolicy }) => addPolicy("shop", "old"),
+    800,
+  ],
+  "a deleted policy needs the newest snapshot too": [({ deletePolicy }) => deletePolicy("shop", "old"), 800],
+  "an edited policy of another namespace does not matter": [({ addPolicy }) => addPolicy("other", "old"), 400],
+};
+
+for (const [title, [change, ms]] of Object.entries(MEANWHILE)) {
+  test(`when a new policy joins, ${title}`, async () => {
+    const cluster = start({ latencyMs: 400 });
+    for (const namespace of ["shop", "other"]) cluster.addPolicy(namespace, "old");
+    cluster.editRoute();
+    const rendering = cluster.render();
+    await turn();
+    change(cluster);
+    cluster.addPolicy("shop");
+    cluster.editRoute("newest");
+    const { state, ms: held, policies } = await rendering;
+    assert.equal([state, held, policies], ["confirmed", ms, title.includes("deleted") ? 2 : 3]);
+  });
+}
+
 const TROUBLES = {
   "take 5 s": { api: { latencyMs: 5_000 }, firstMs: 2_000 },
   "get 429": { api: { latencyMs: 1_000, status: 429 }, firstMs: 1_000 },
-  "get 429 beside a trusted watch": { api: { latencyMs: 1_000, status: 429 }, firstMs: 1_000, trustsWatch: true },
   "show that the watch is behind": {
     api: { latencyMs: 100, items: [{ metadata: { resourceVersion: "9" } }] },
     firstMs: 2_100,
   },
 };
 
-for (const [trouble, { api, firstMs, trustsWatch }] of Object.entries(TROUBLES)) {
-  test(`while reads ${trouble}, only the first of constant edits holds changes, and holds resume later`, async () => {
-    const { render, editRoute, elapse } = start(api, trustsWatch);
+for (const [trouble, { api, firstMs }] of Object.entries(TROUBLES)) {
+  test(`while reads ${trouble}, only the first of constant edits holds changes, and holds resume at once`, async () => {
+    const { render, editRoute, elapse, actors } = start(api);
     const editAfter = async (ms) => {
       await elapse(ms);
       editRoute();
@@ -130,9 +172,22 @@ for (const [trouble, { api, firstMs, trustsWatch }] of Object.entries(TROUBLES))
     assert.is(waits[0], firstMs);
     assert.ok(Math.max(...waits.slice(1)) <= 100, String(waits));
     Object.assign(api, { latencyMs: 400, status: undefined, items: [] });
-    assert.is((await editAfter(20_000)).ms, 100);
-    assert.equal(await editAfter(20_000), WHOLE);
+    await elapse(10_000);
+    assert.is((await render()).state, "confirmed");
+    assert.equal(await editAfter(0), WHOLE);
+    assert.equal([...actors], ["changeHold"]);
   });
 }
+
+test("a refused list ends the hold at once, also beside a trusted watch", async () => {
+  for (const [trustsWatch, state] of [
+    [false, "failed"],
+    [true, "confirmed"],
+  ]) {
+    const { render, editRoute } = start({ latencyMs: 0, status: 429 }, trustsWatch);
+    editRoute();
+    assert.equal(await render(), { ...WHOLE, state, ms: 0 });
+  }
+});
 
 test.run();

@@ -10,6 +10,8 @@ const query = { watch: "policies", namespace: "shop", alias: "routes", id: "shop
 const stateIn = (snapshot) => snapshot.tracker.stateOf(query, snapshot);
 
 /** A configuration that has started, and a route that was created afterwards. */
+const registry = { add: () => {}, remove: () => {} };
+
 function start() {
   const routes = new ObjectStore({ indexBy: ["metadata.name"], ignoreFields: [], fieldSelector: "" }, "test/v1");
   const stores = createStoreSet([["routes", routes]]);
@@ -22,7 +24,8 @@ function start() {
       attachesTo: () => ["routes"],
       uninstalled: [{ request: { alias: "policies" }, reads }],
       clock,
-      hold: new ChangeHold(clock, { add: () => {} }),
+      registry,
+      hold: new ChangeHold(clock, registry),
     });
     changes.start(previous);
     return changes;

@@ -18,6 +18,7 @@ export const nodes = [
   { id: "watcher", label: "watchers", wide: [1, 1], tall: [0, 1] },
   { id: "confirmation", label: "confirmations", wide: [1, 4], tall: [1, 16] },
   { id: "changeHold", label: "changeHold", wide: [2, 4], tall: [0, 17] },
+  { id: "policyRead", label: "policyReads", wide: [4, 4], tall: [0, 18] },
   { id: "heapShrinker", label: "heapShrinker", wide: [3, 4], tall: [1, 17] },
   { id: "discovery", label: "discovery", wide: [1, 2], tall: [1, 3] },
   { id: "leaderElection", label: "leaderElection", wide: [1, 3], tall: [1, 2] },
