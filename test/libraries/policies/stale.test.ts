@@ -247,6 +247,27 @@ test("a kept rule leaves the paths of hundreds of other routes alone, and does n
   libraries.remove(paths);
 });
 
+test("a kept rule stays served when routes with hundreds of matches are only relabelled", async () => {
+  const revision = (object, generation, release) => ({
+    ...object,
+    metadata: { ...object.metadata, generation, labels: { release } },
+  });
+  const items = Array.from({ length: 210 }, (_, index) => route(`item-${index}`, [rule(`/shop/${index}`, "web")]));
+  libraries.put(
+    site("shop"),
+    items.map((item) => revision(item, 1, "old")),
+  );
+  await interrupt("backendTLSPolicies");
+  libraries.put(
+    route("shop", [rule("/shop", "other")]),
+    items.map((item) => revision(item, 1, "new")),
+  );
+  await assertAnswers({ "a/shop": "web", "a/shop/0": "web" });
+  libraries.put(revision(route("item-0", [rule("/moved", "web")]), 2, "new"));
+  await assertAnswers({ "a/shop": "web", "a/shop/0": 503, "a/shop/1": "web" });
+  libraries.remove(items);
+});
+
 test("a rule that keeps its match stays served beside hundreds of previews of the same path", async () => {
   const previews = Array.from({ length: 210 }, (_, index) => {
     const match = { path: { value: "/main" }, queryParams: [{ name: "preview", value: String(index) }] };

@@ -41,6 +41,13 @@ function indexByField(view: AliasView, field: string): ReadonlyMap<unknown, Kube
   return index;
 }
 
+/** A new label or annotation leaves the generation as it is, and moves no request. */
+function isSameGeneration(earlier: KubeObject, current: KubeObject | null | undefined): boolean {
+  const { uid, generation } = earlier.metadata;
+  if (generation === undefined || isClosedForm(current ?? undefined)) return sameJson(current, earlier);
+  return current?.metadata.uid === uid && current?.metadata.generation === generation;
+}
+
 /** Returns the peers that are unchanged, and the earlier revisions of those that were edited or deleted. */
 export function servedPeers(
   run: Run,
@@ -56,7 +63,7 @@ export function servedPeers(
   const peers = new Set(values.flatMap((value) => index.get(value) ?? []));
   peers.delete(earlier);
   const { unchanged = [], changed = [] } = Object.groupBy(peers, (peer) =>
-    sameJson(run.object(alias, objectId(peer)), peer) ? "unchanged" : "changed",
+    isSameGeneration(peer, run.object(alias, objectId(peer))) ? "unchanged" : "changed",
   );
   return [unchanged, changed];
 }

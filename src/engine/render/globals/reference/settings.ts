@@ -25,7 +25,7 @@ export const SETTINGS: readonly Provided[] = [
   {
     name: "servedPeers",
     where: "both",
-    doc: 'The other objects of `alias` that were served together with the `servedRevision` of this one, as they were then. It returns those with one of the `values` at the JSONPath `field`, where "" stands for no value. The first list has the unchanged ones, and the second those that were edited or deleted since. The snippet runs again when one of them changes. Both lists are empty for a new or unchanged object.',
+    doc: 'The other objects of `alias` that were served together with the `servedRevision` of this one, as they were then. It returns those with one of the `values` at the JSONPath `field`, where "" stands for no value. The first list has the unchanged ones, and the second those that were deleted or got a new `metadata.generation` since. For a kind without generations, any edit counts. The snippet runs again when one of them changes. Both lists are empty for a new or unchanged object.',
     examples: [
       [
         '{% _, changed := servedPeers("routes", "default", "web", "spec.host", []string{"a.test"}) %}{{ len(changed) }}',
