@@ -66,3 +66,6 @@ export const decodeChain = (chain: string): DecodedStep[] => (chain.match(/[^!]+
 /** Parses `fields` or `choice` of an entry in the step catalog. */
 export const parseStepFields = (declaration = ""): StepField[] =>
   Array.from(declaration.matchAll(/(\w+)(?::(\w+))?/g), ([, name, type]) => ({ name: name!, type }));
+
+/** Whether a route with these flags answers 503 only until its policies are confirmed. */
+export const waitsForPolicies = (flags: string): boolean => flags.includes(",waiting,");

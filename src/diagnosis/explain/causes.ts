@@ -1,7 +1,8 @@
 /** Describes why HAProxy answered a request itself, and how to fix that. */
 import type { BackendSection } from "./isolate.ts";
 import type { Observation, Probe } from "./sandbox.ts";
-import { decodeStep, isImplicitRoute } from "../../common/route-format.ts";
+import { decodeStep, isImplicitRoute, waitsForPolicies } from "../../common/route-format.ts";
+import { WAITS_FOR_POLICIES } from "../findings/index.ts";
 import { hasStepTrait, stepDescription } from "../route-maps/step-descriptions.ts";
 
 export interface Cause {
@@ -151,6 +152,7 @@ export function findCause(
     };
   }
   if (log.reason === "no_route") return withoutRoute(observed, hasRules);
+  if (status === 503 && waitsForPolicies(log.route_flags ?? "")) return cause("waits_for_policies", WAITS_FOR_POLICIES);
   if (log.reason !== undefined && log.reason !== "invalid_path") {
     const [message, fix] = BY_REASON[log.reason] ?? describeReason(log.reason);
     return cause(log.reason, [log.detail === undefined ? message : `${message} Detail: ${log.detail}.`, fix]);

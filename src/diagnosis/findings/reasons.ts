@@ -242,3 +242,9 @@ export const REASONS: Readonly<Record<string, Advice>> = {
 const UNKNOWN = warns("Correct what the message reports.");
 
 export const adviceFor = (reason: string): Advice => (Object.hasOwn(REASONS, reason) ? REASONS[reason]! : UNKNOWN);
+
+/** The cause and the fix for a rule that answers 503 until its policies are confirmed. */
+export const WAITS_FOR_POLICIES = [
+  "The rule is new, and answers 503 until the controller has read the policies that could guard it.",
+  "This ends by itself. If it lasts, check the API server's latency and the controller's CPU with `haptic doctor`.",
+] as const;

@@ -28,14 +28,21 @@ export async function findProblems(render: DeployedRender, now: number): Promise
   const effects = await render.loadEffects(AbortSignal.timeout(TIME_LIMIT_MS)).catch(() => undefined);
   const { rows } = await buildTable(render, effects, now);
   const routes = new Map<string, Problem>();
+  const waiting = new Map<string, Problem>();
   await forEachSliced(rows, (row) => {
     const route = assessRow(withoutIdleBackends(row, render), render);
-    if (route.health !== "failing") return;
-    const known = routes.get(row.object);
-    routes.set(row.object, known === undefined ? describe(route) : { ...known, count: known.count + 1 });
+    if (route.health !== "failing" && !route.isWaiting) return;
+    const problems = route.health === "failing" ? routes : waiting;
+    const known = problems.get(row.object);
+    problems.set(row.object, known === undefined ? describe(route) : { ...known, count: known.count + 1 });
   });
   const certificates = (await checkOffered(render.plan, render.settings, now))
     .filter(({ code }) => code === "CertificateExpired" || code === "CertificateExpiring")
     .map(({ object, code }) => ({ object, reason: code, count: 1 }));
-  return { routes: [...routes.values()], certificates, assessed: rows.length };
+  return {
+    routes: [...routes.values()],
+    waiting: [...waiting.values()].filter(({ object }) => !routes.has(object)),
+    certificates,
+    assessed: rows.length,
+  };
 }

@@ -10,6 +10,8 @@ import {
   describePortMismatch,
   type ServicePort,
   type Slice,
+  WAITS_FOR_POLICIES,
+  warning,
 } from "../findings/index.ts";
 import { hasStepTrait } from "../route-maps/step-descriptions.ts";
 import { forEachSliced } from "../routes/plan-text.ts";
@@ -64,7 +66,8 @@ function checkBackend(backend: BackendHealth & ServerHealth, render: DeployedRen
 }
 
 /** For a route on which HAProxy answers with a 5xx. That may be intended, or the effect of a problem of its object. */
-export function describeFixedError({ object, answers, steps, host, path }: Row): Finding {
+export function describeFixedError({ object, answers, steps, host, path, isWaiting }: Row): Finding {
+  if (isWaiting) return warning("WaitingForPolicies", object, ...WAITS_FOR_POLICIES);
   const isFixed = steps.some((name) => hasStepTrait(name, "alwaysAnswers"));
   const cause = isFixed ? "The route has a fixed response" : "The route has no usable backend";
   const fix = isFixed
@@ -109,7 +112,8 @@ function assess(row: Row, render: DeployedRender): Assessed {
     own.some((finding) => finding.code === code && (finding.object !== object || finding.cause === cause));
   const findings = [...own, ...ofObject.filter((finding) => !isReported(finding))].sort(bySeverity);
   let health: Health = findings.length > 0 ? "warning" : healthOfTraffic(row, render);
-  if (answers >= 500 || healthOfFindings(own) === "failing") health = "failing";
+  const onlyWaits = row.isWaiting && warnings.every(({ reason }) => reason !== "PolicyWatchStale");
+  if ((answers >= 500 && !onlyWaits) || healthOfFindings(own) === "failing") health = "failing";
   return { health, findings };
 }
 

@@ -10,6 +10,7 @@ import {
   isImplicitRoute,
   isDefaultRouteId,
   parseRouteId,
+  waitsForPolicies,
 } from "../../common/route-format.ts";
 import { hasStepTrait } from "../route-maps/step-descriptions.ts";
 import { RouteData, type Step } from "../route-maps/route-data.ts";
@@ -44,6 +45,8 @@ export interface Row extends Pick<RouteEntry, "host" | "path"> {
   readonly backends: readonly BackendHealth[];
   /** The status with which HAProxy itself answers all requests. */
   readonly answers?: number | undefined;
+  /** Whether that is because the rule waits for its policies. */
+  readonly isWaiting?: true;
   readonly warnings: readonly { readonly reason: string; readonly message: string }[];
 }
 
@@ -170,6 +173,7 @@ export async function buildTable(
       steps: [...new Set(steps.map(({ name }) => name))],
       certificate: found && { ...found, daysLeft: Math.floor((Date.parse(found.notAfter) - now) / DAY_MS) },
       ...destination,
+      ...(waitsForPolicies(flags) && { isWaiting: true }),
       warnings: warningsOf(object),
     });
   });

@@ -14,6 +14,8 @@ export interface Problem {
 
 export interface Problems {
   readonly routes: readonly Problem[];
+  /** The objects without a failing route, but with one that waits for its policies. */
+  readonly waiting: readonly Problem[];
   readonly certificates: readonly Problem[];
   /** The number of routes that were looked at. */
   readonly assessed: number;
@@ -31,6 +33,8 @@ export interface ProblemReporterDeps {
 /** An assessment costs time for each route, so many routes are assessed less often. */
 const PAUSE_MS_PER_ROUTE = 5;
 const MAX_PAUSE_MS = 120_000;
+/** A route that has waited this long for its policies counts as failing. */
+const LONG_WAIT_MS = 60_000;
 const HOUR_MS = 3_600_000;
 const EVENT_INTERVAL_MS = 900_000;
 const MAX_SERIES = 200;
@@ -72,10 +76,12 @@ function exportProblems(registry: Registry, name: string, help: string, list: ()
 
 export class ProblemReporter {
   readonly #deps: ProblemReporterDeps;
-  #problems: Omit<Problems, "assessed"> = { routes: [], certificates: [] };
+  #problems: Pick<Problems, "routes" | "certificates"> = { routes: [], certificates: [] };
   /** What the last assessment read. */
   #basis: readonly unknown[] = [];
   #dueAt = -Infinity;
+  /** When an assessment first found each waiting object. */
+  #waitingSince = new Map<string, number>();
   /** The objects whose current failure has its Event. */
   #announced = new Set<string>();
   readonly #announcedAt = new Map<string, number>();
@@ -109,6 +115,7 @@ export class ProblemReporter {
   reset(): void {
     this.#problems = { routes: [], certificates: [] };
     this.#basis = [];
+    this.#waitingSince.clear();
     this.#dueAt = -Infinity;
   }
 
@@ -120,11 +127,14 @@ export class ProblemReporter {
     const basis = [plan.id, inputs, faults.length, failing, requestFindings, traffic?.undelivered, hour];
     const startedAt = now();
     if (findProblems === undefined || startedAt < this.#dueAt) return;
-    if (basis.every((part, index) => part === this.#basis[index])) return;
+    if (this.#waitingSince.size === 0 && basis.every((part, index) => part === this.#basis[index])) return;
     const found = await findProblems(render, wallClock());
     signal.throwIfAborted();
+    const since = (object: string): number => this.#waitingSince.get(object) ?? startedAt;
+    const overdue = found.waiting.filter(({ object }) => startedAt - since(object) >= LONG_WAIT_MS);
+    this.#waitingSince = new Map(found.waiting.map(({ object }) => [object, since(object)]));
     this.#problems = {
-      routes: inOrderOfAge(this.#problems.routes, found.routes),
+      routes: inOrderOfAge(this.#problems.routes, [...found.routes, ...overdue]),
       certificates: inOrderOfAge(this.#problems.certificates, found.certificates),
     };
     this.#basis = basis;

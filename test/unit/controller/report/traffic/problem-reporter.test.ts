@@ -12,6 +12,7 @@ function start() {
     assessments: 0,
     assessed: 10,
     routes: [],
+    waiting: [],
     render: { plan: { id: "" }, faults: [] },
     /** Advances by one poll. Returns the objects that get an Event. */
     async poll(names?: string[], ms = 5_000): Promise<string[]> {
@@ -24,7 +25,7 @@ function start() {
   };
   async function findProblems() {
     run.assessments += 1;
-    return { routes: run.routes, certificates: [], assessed: run.assessed };
+    return { routes: run.routes, waiting: run.waiting, certificates: [], assessed: run.assessed };
   }
   const reporter = new ProblemReporter({ findProblems, registry, now: () => run.now, wallClock: () => run.now });
   return run;
@@ -37,6 +38,16 @@ test("a route gets one Event however long it fails, and a flapping one at most o
   for (let poll = 0; poll < 720; poll++) events += (await run.poll(poll % 2 === 0 ? [] : ["a/web"])).length;
   assert.is(events, 4);
   assert.equal(await run.poll(["a/web", "b/web"], 100), ["Ingress b/web"]);
+});
+
+test("a route that waits for its policies is reported only once it has waited for a minute", async () => {
+  const run = start();
+  run.waiting = ["a/short", "a/long"].map(failing);
+  assert.equal([await run.poll(), await run.poll(undefined, 55_000), await run.series()], [[], [], []]);
+  run.waiting.shift();
+  assert.equal([await run.poll(), (await run.series()).length], [["Ingress a/long"], 1]);
+  run.waiting = [];
+  assert.equal([await run.poll(), await run.series()], [[], []]);
 });
 
 test("an idle cluster is assessed once an hour, and a busy one with 10,000 routes every 50 seconds", async () => {

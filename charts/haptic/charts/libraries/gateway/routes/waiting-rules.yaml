@@ -147,7 +147,8 @@ templateSnippets:
           PublishTranslated(target, position, match, kept, translated)
         }
 
-        closed := Route{ID: draft.ID, Backend: "service_unavailable"}
+        // The flag tells the controller's reports and `haptic explain` that nothing is wrong with the route.
+        closed := Route{ID: draft.ID, Backend: "service_unavailable", Flags: []string{"waiting"}}
 
         // The earlier rule served only the requests that no other route took from it.
         keepOwnRequests := func(match *Match, earlier RuleMatch) {
