@@ -68,6 +68,50 @@ test("a default is lost only by the Ingress that replaces it", async () => {
   assert.equal(await review(libraries, stored, shopWith({ "rate-limit-rps": "500" })), ["denied", "rate limit", 1]);
 });
 
+const withDenyList = withGatewayClass({
+  libraries: ["nginx-ingress"],
+  extraContext: { denyTakeovers: true, routeDefaults: { "denylist-source-range": "192.0.2.0/24" } },
+}).put(...common);
+const withSnippets = (id, host, snippets = {}, path = "/") => {
+  const annotations = Object.entries(snippets).map(([kind, text]) => [
+    `nginx.ingress.kubernetes.io/${kind}-snippet`,
+    text,
+  ]);
+  return ingress(id, { [host + path]: "old" }, {}, Object.fromEntries(annotations));
+};
+const HEADER = 'more_set_headers "X-Frame-Options: DENY";';
+const LOSES_DENY_LIST = ["denied", "deny list"];
+const reviewSnippets = async (stored, snippets) =>
+  (await review(withDenyList, stored, withSnippets("bob/shop", SHOP, snippets))).slice(0, 2);
+
+for (const [snippets, expected] of [
+  [{ configuration: HEADER }, SILENT],
+  [{ server: HEADER }, SILENT],
+  [{ configuration: "set $a 1; if ($http_origin) { add_header X-A $a; } proxy_read_timeout 5; gzip on;" }, SILENT],
+  [{ configuration: `${HEADER} return 200;` }, LOSES_DENY_LIST],
+  [{ configuration: "if ($http_x) { rewrite ^ /other last; }" }, LOSES_DENY_LIST],
+  [{ configuration: "allow all;" }, LOSES_DENY_LIST],
+  [{ configuration: 'more_set_input_headers "X-Forwarded-For: 10.0.0.1";' }, LOSES_DENY_LIST],
+  [{ configuration: "set $args a=1;" }, LOSES_DENY_LIST],
+  [{ configuration: HEADER, server: "location /open { return 200; }" }, LOSES_DENY_LIST],
+]) {
+  test(`below a wildcard with a default deny list, ${JSON.stringify(snippets)} is ${expected[0]}`, async () => {
+    const stored = [withSnippets("ann/all", WILDCARD), withSnippets("bob/shop", SHOP)];
+    assert.equal(await reviewSnippets(stored, snippets), expected.slice(0, 2));
+  });
+}
+
+test("a wildcard's snippet is its own guard, unless it only sets headers", async () => {
+  const wildcard = (configuration) => [withSnippets("ann/all", WILDCARD, { configuration })];
+  assert.equal(await reviewSnippets(wildcard(HEADER), {}), ["allowed", ""]);
+  assert.equal(await reviewSnippets(wildcard("deny all;"), {}), ["denied", "deny list, nginx rules"]);
+});
+
+test("a server-snippet that can answer needs consent while an older, harmless one hides it", async () => {
+  const stored = [withSnippets("ann/all", WILDCARD), withSnippets("bob/older", SHOP, { server: HEADER }, "/older")];
+  assert.equal(await reviewSnippets(stored, { server: "return 200;" }), LOSES_DENY_LIST);
+});
+
 const guarded = [guardedEdge, catchAll];
 const ofListener = [edge, policy("guard", { ...target("edge", "https"), ...OFFICE }), catchAll];
 const listenerSet = httpsListenerSet("bob/tls", SHOP, EDGE);

@@ -22,7 +22,11 @@ templateSnippets:
           claim.conditions += view.conditions
         }
         if not route.HostPattern and not view.isOutranked {
-          PublishClaim(ingress, claim, route.Steps, route.Flags, claim.precedence)
+          steps := route.Steps
+          if view.headerSteps {
+            steps = replace(steps, tostring(view.headerSteps), "")
+          }
+          PublishClaim(ingress, claim, steps, route.Flags, claim.precedence)
         }
       -%%}
 

@@ -69,6 +69,10 @@ templateSnippets:
         }
 
         serverSnippets := NginxAnnotations(item, "server-snippet")
+        affectsAccess := false
+        for _, text := range serverSnippets {
+          affectsAccess = affectsAccess or (render "nginx-only-headers" inherit_context) != "true"
+        }
         for _, rule := range item.spec.rules {
           publish := func(feature string, value any) {
             key := join_key(" ", item.metadata.namespace, rule.host, feature)
@@ -88,6 +92,10 @@ templateSnippets:
           for _, text := range serverSnippets {
             publish("server-snippet", map[string]any{"owner": item.metadata.name, "text": text})
           }
+          // Also for a younger snippet, which applies without a review once the oldest is deleted.
+          if affectsAccess {
+            publish("access-snippet", true)
+          }
           if hasClientAuth {
             publish("client-auth", layer(clientAuth))
           }
@@ -98,6 +106,13 @@ templateSnippets:
           }
         }
       -%%}
+
+  # A separate snippet, so that other Ingresses do not pay for its import.
+  # Inherits: text
+  nginx-only-headers:
+    template: |
+      {%- import "util-nginx-snippet" for OnlyEditsHeaders -%}
+      {{- OnlyEditsHeaders(text) -}}
 
   # Sets the options isNginx, usesExpressions and hostHasTLS, and adds what the host's other Ingresses provide to
   # options.annotations.

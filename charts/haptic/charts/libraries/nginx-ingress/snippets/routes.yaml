@@ -24,7 +24,12 @@ templateSnippets:
         if not found and (extraContext.nginxIngress.serverSnippet or extraContext.nginxIngress.locationSnippet) {
           record, found = map[string]any{"owner": "", "text": ""}, true
         }
-        options["nginxServer"] = record
+        options["nginxServer"], options["hasAccessSnippet"] = record, false
+        if record.owner {
+          key = join_key(" ", ingress.metadata.namespace, host, "access-snippet")
+          _, hasAccessSnippet := shared.Select("route-inputs", "nginx-hosts", key)
+          options["hasAccessSnippet"] = hasAccessSnippet
+        }
         if found and not options.annotations {
           empty := map[string]any{"object": ingress, "kind": "ingress", "cache": map[string]any{}}
           empty["settings"], empty["sources"] = map[string]any{}, map[string]any{}
@@ -204,8 +209,7 @@ templateSnippets:
             "text": serverStep, "words": server.Words, "services": server.Services,
           }
         }
-        show serverStep
-        show step("nginx_location", []any{match, tostring(path.path), pattern, access, rewrite, target}, words)
+        location := step("nginx_location", []any{match, tostring(path.path), pattern, access, rewrite, target}, words)
         hasAddressRules := own.Words contains "access" or server.Words contains "access"
         if hasAddressRules and s["ssl-passthrough"] {
           problem := "allow and deny in a snippet cannot be enforced on encrypted traffic. " +
@@ -213,7 +217,12 @@ templateSnippets:
           Report(a, a.sources["ssl-passthrough"], "InvalidAnnotationValue", problem, false)
         }
         defers := s.satisfy == "any" and hasAddressRules
-        show Filter("nginx_access", defers)
+        steps := serverStep + location + Filter("nginx_access", defers)
+        show steps
+        if programs.OnlyHeaders and not options.hasAccessSnippet and not route.programRewritesTarget {
+          // A takeover is judged without them.
+          route["headerSteps"] = steps
+        }
         if defers {
           route["addressCheck"] = Filter("nginx_allow")
         }
