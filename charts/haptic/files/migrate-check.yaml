@@ -26,6 +26,7 @@ include:
   - migrate-nginx/settings.yaml
   - migrate-nginx/classes.yaml
   - migrate-nginx/annotations.yaml
+  - migrate-nginx/service-upstream.yaml
   - migrate-requests.yaml
 events:
   missingReference: '(?<kind>Secret|ConfigMap|Service|Middleware|ServersTransport|TLSOption|TraefikService) "?(?:(?<namespace>[-\w]+)/)?(?<name>[-.@\w]+)"? (does not exist|(of rootCAs )?is missing or)'
@@ -156,6 +157,7 @@ spec:
         {%- import "util-ingress-class" for ClassOf, IsOurs -%}
         {%- import "util-migration" -%}
         {%- import "util-migration-ignored" for AnnotationFinding -%}
+        {%- import "util-migration-service-upstream" for ClusterIPHosts, NoteFallbacks -%}
         {%- import "util-nginx-ingress" for IsNginxIngress, NginxPrefix -%}
         {%- import "util-nginx-read-as" for ReadAs -%}
         {%%-
@@ -269,8 +271,10 @@ spec:
           }
 
           byBackend := BackendFindings(toSlice(ingresses), effective)
+          clusterIPHosts := ClusterIPHosts(toSlice(ingresses))
           for _, ingress := range ingresses {
             findings := append(annotationFindings("Ingress", ingress, ClassOf(ingress)), byBackend[ID("Ingress", ingress)]...)
+            NoteFallbacks(ingress, findings, clusterIPHosts)
             services := []string{ingress | dig_string("", "spec", "defaultBackend", "service", "name")}
             isGuarded := len(findings | filter(each => each.security == true)) > 0
             for _, rule := range ingress.spec.rules {

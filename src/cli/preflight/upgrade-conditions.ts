@@ -70,6 +70,29 @@ function findRouteSetting(
   return orUnknown([...defaults.map((name) => `routeDefaults.${name}`), ...users.map(nameOf)], hasAllObjects);
 }
 
+function hostsOf({ metadata, spec }: KubeObject): string[] {
+  const { rules = [] } = (spec ?? {}) as { readonly rules?: readonly { readonly host?: string }[] };
+  return rules.map(({ host = "" }) => `${metadata.namespace} ${host}`);
+}
+
+/** Finds the objects whose default backend or canary depends on the local pods of a Service with `service-upstream`. */
+function findUpstreamFallbacks(installation: Installation): Evidence {
+  const { spec, objects, hasAllObjects } = installation;
+  if (contextOf(spec)["serviceUpstreamFallback"] === false) return [];
+  const withSetting = (name: string): Set<KubeObject> => {
+    const on = new Set(findRouteSetting(name, undefined, installation));
+    const off = new Set(findRouteSetting(name, /^false$/i, installation));
+    const isDefault = on.has(`routeDefaults.${name}`) && !off.has(`routeDefaults.${name}`);
+    const applies = (object: KubeObject): boolean => on.has(nameOf(object)) || (isDefault && object.kind === "Ingress");
+    return new Set(objects.filter((object) => applies(object) && !off.has(nameOf(object))));
+  };
+  const upstream = withSetting("service-upstream");
+  // A canary inherits the setting from its main Ingress.
+  const hosts = new Set([...upstream].flatMap(hostsOf));
+  const canaries = [...withSetting("canary")].filter((canary) => hostsOf(canary).some((host) => hosts.has(host)));
+  return orUnknown([...withSetting("default-backend").intersection(upstream), ...canaries].map(nameOf), hasAllObjects);
+}
+
 function findTerm(term: string, installation: Installation): Evidence {
   const { spec, ownSpecs, bundledLibraries, workloads, objects, hasAllObjects } = installation;
   const [type, argument = "", text] = term.split(" ");
@@ -108,6 +131,8 @@ function findTerm(term: string, installation: Installation): Evidence {
       const found = findUnreadGuards(all, contextOf(spec) as JsonMap, Object.keys(spec.templateSnippets ?? {}));
       return orUnknown(found.map(nameOf), hasAllObjects);
     }
+    case "upstream-fallback":
+      return findUpstreamFallbacks(installation);
     case "route":
     case "own-route": {
       const pattern = text === undefined ? undefined : new RegExp(text);

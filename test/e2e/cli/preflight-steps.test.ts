@@ -111,6 +111,28 @@ test("unread-guard names the objects of this controller with a guard whose libra
   ]);
 });
 
+test("upstream-fallback names the Ingresses whose default backend or canary depends on local pods", () => {
+  const nginx = (name, host, settings) => {
+    const annotations = Object.entries(settings).map(([key, value]) => [`nginx.ingress.kubernetes.io/${key}`, value]);
+    return { ...ingress(name, Object.fromEntries(annotations)), spec: { rules: [{ host }] } };
+  };
+  const objects = [
+    nginx("both", "a.test", { "service-upstream": "true", "default-backend": "errors" }),
+    nginx("main", "b.test", { "service-upstream": "true" }),
+    nginx("canary", "b.test", { canary: "true" }),
+    nginx("other-canary", "c.test", { canary: "true" }),
+    nginx("pods", "d.test", { "default-backend": "errors" }),
+    nginx("opted-out", "e.test", { "service-upstream": "false", "default-backend": "errors" }),
+  ];
+  const namesWith = (context) =>
+    findEvidence("upstream-fallback", installation({ spec: withContext(context), objects })).map((each) =>
+      each.replace("Ingress shop/", ""),
+    );
+  assert.equal(namesWith({}), ["both", "canary"]);
+  assert.equal(namesWith({ routeDefaults: { "service-upstream": true } }), ["both", "pods", "canary", "other-canary"]);
+  assert.equal(namesWith({ serviceUpstreamFallback: false }), []);
+});
+
 test("larger names the routes above a size", () => {
   const objects = [ingress("small", {}), ingress("large", { note: "a".repeat(1000) })];
   assert.equal(findEvidence("larger 1000", installation({ objects })), ["Ingress shop/large"]);
