@@ -51,6 +51,8 @@ export class InProcessCluster {
   readonly webhookCertDir = join(this.root, "webhook-tls");
   /** The controllers that are running. */
   readonly running = new Set<Replica>();
+  /** A subclass may run the controller of a release instead. */
+  protected product = { startController, createKubeClient, directConnection };
   readonly #pods: Pod[] = [];
 
   /** Installs HAPTIC's CRDs on `server`: a running API server, or a loopback address for an embedded one. */
@@ -73,7 +75,8 @@ export class InProcessCluster {
   }
 
   connect(server = this.url, token = this.plane?.adminToken, options = {}): KubeClient {
-    return createKubeClient(directConnection({ server, ca: this.plane?.ca, token }), options);
+    const { product } = this;
+    return product.createKubeClient(product.directConnection({ server, ca: this.plane?.ca, token }), options);
   }
 
   /** Where the objects of a kind are. Waits until the API server serves it. */
@@ -124,7 +127,7 @@ export class InProcessCluster {
 
   /** Starts a controller without waiting until it is ready. `options` override those of `startController`. */
   async startReplica({ kube = this.connect(), ...options } = {}) {
-    const handle = await startController({
+    const handle = await this.product.startController({
       kube,
       namespace: NAMESPACE,
       configName: CONFIG.name,

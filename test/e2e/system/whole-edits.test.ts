@@ -1,5 +1,5 @@
 // runner: needs kubernetes, haproxy
-// runner: limit 900 s
+// runner: limit 1200 s
 // runner: seeds 2
 /**
  * Teams rename, split, merge and move their objects while a real kube-apiserver answers slowly. Every response must be
@@ -11,10 +11,10 @@ import { missingRealPlane } from "../../cluster/kube/real-plane.ts";
 import { generator, sampleOf } from "../../support/random.ts";
 import { needing } from "../../support/skip.ts";
 import { scenarioSeeds } from "../../support/tier.ts";
-import { httpRoute } from "./objects.ts";
 import { eventually } from "./system.ts";
-import { type Choice, OVERDUE_MS, UpgradedCluster } from "./whole-edits/cluster.ts";
+import { UpgradedCluster } from "./whole-edits/cluster.ts";
 import { EDITS } from "./whole-edits/edits.ts";
+import { type Choice, describeScenario, FIXED_SCENARIOS, OVERDUE_MS } from "./whole-edits/scenarios.ts";
 
 const isLong = process.env["HAPTIC_SCENARIOS"] !== undefined;
 const helm = (edit: string, path: string): Choice => ({ edit, path, tool: "helm" });
@@ -67,16 +67,21 @@ for (const seed of scenarioSeeds()) {
     test(`while reads ${trouble}, route edits hold no endpoint back, and later a rename is whole again`, async () => {
       cluster.congest(congestion);
       for (let revision = 0; revision < 20; revision++) {
-        const route = httpRoute("marker", "busy", [{ value: "/busy" }], { name: `rule-${revision}` });
-        route.spec.parentRefs = [{ name: "ann", namespace: "default" }];
-        await cluster.apply(route);
+        await cluster.editBusyRoute();
         await cluster.moveEndpoint();
+        // The first read has to outlast its hold.
         if (revision === 0) await eventually("holds are suspended", async () => !(await mayHold()));
         assert.not.ok(await mayHold());
       }
       await cluster.recover();
       await eventually("holds have resumed", mayHold);
       await assertUpgrades(400, RENAMES);
+    });
+  }
+
+  for (const scenario of FIXED_SCENARIOS.slice(0, isLong ? undefined : 1)) {
+    test(`${describeScenario(scenario)} gets only the expected responses`, async () => {
+      assert.equal(await cluster.play(scenario), []);
     });
   }
 

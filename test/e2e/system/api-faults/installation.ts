@@ -2,6 +2,7 @@
  * The default installation on a real kube-apiserver: the bundled libraries without their validation tests, the webhook,
  * two HAProxy pods, and two controllers that each reach the API through a `FaultProxy`.
  */
+import { globSync } from "node:fs";
 import { EMPTY_CONFIG, withBundledLibraries } from "../../../../src/engine/config/index.ts";
 import { type AddressBlock, takeAddresses } from "../../../../src/toolkit/devcluster/host/addresses.ts";
 import { Release } from "../../../../src/toolkit/doctor/release.ts";
@@ -14,14 +15,19 @@ import { InProcessCluster, readObjects, type Replica } from "../../harness/in-pr
 import { eventually } from "../system.ts";
 import { checkAlerts } from "./alerts.ts";
 import { type Fault, FaultProxy } from "./proxy.ts";
+import { releaseSource } from "../../../parts/release-source.ts";
+import { importFrom } from "../../../support/last-release.ts";
+import type { Version } from "../../../support/releases.ts";
 import { scaled } from "../../../support/time-factor.ts";
 import { eventually as poll } from "../../../support/poll.ts";
 
-export const { config, libraries } = withBundledLibraries([], {
+const OWN_CONFIG = {
   ...EMPTY_CONFIG,
   metadata: { name: CONFIG.name, namespace: NAMESPACE },
   spec: { dataplane: { configPublishInterval: "1s" } },
-});
+};
+
+export const { config, libraries } = withBundledLibraries([], OWN_CONFIG);
 
 export const watched = Object.values(config.spec.watchedResources!);
 
@@ -55,16 +61,31 @@ export class Installation extends InProcessCluster {
   #addresses!: AddressBlock;
   #podCount = 0;
   #serial = 0;
+  #bundled = { config, libraries };
+  readonly #version: Version | undefined;
+
+  /** With a version, the controllers and libraries are those of that release. */
+  constructor(version?: Version) {
+    super();
+    this.#version = version;
+  }
 
   async start(objects: readonly object[]): Promise<void> {
     this.#addresses = await takeAddresses();
     await this.open(await startRealPlane(this.#addresses.api));
     await this.define(...gatewayCrds);
-    const untested = libraries.map(({ object }) => ({
+    if (this.#version !== undefined) {
+      const modules = globSync("src/{,adapters/,engine/}{config,controller,kube}/index.ts", {
+        cwd: await releaseSource(this.#version),
+      });
+      this.product = await importFrom(this.#version, ...modules);
+      this.#bundled = this.product.withBundledLibraries([], OWN_CONFIG);
+    }
+    const untested = this.#bundled.libraries.map(({ object }) => ({
       ...object,
       spec: { ...object.spec, validationTests: undefined },
     }));
-    await this.apply(...untested, config, ...objects);
+    await this.apply(...untested, this.#bundled.config, ...objects);
     while (this.controllers.length < 2) this.controllers.push({ proxy: await new FaultProxy(this.plane!).start() });
     await this.startControllers();
     this.pods.push(...(await Promise.all([this.#startServingPod(), this.#startServingPod()])));
@@ -127,6 +148,10 @@ export class Installation extends InProcessCluster {
     await this.#registerWebhook(await this.leader());
   }
 
+  async setWebhook(isRegistered: boolean): Promise<void> {
+    await this.#registerWebhook(await this.leader(), isRegistered ? {} : { rules: [] });
+  }
+
   /** Resolves when the new pod serves. */
   async replacePod(): Promise<void> {
     const name = `haproxy-${this.#podCount - 2}`;
@@ -180,9 +205,10 @@ export class Installation extends InProcessCluster {
     return pod;
   }
 
-  async #registerWebhook({ replica }: Controller): Promise<void> {
+  async #registerWebhook({ replica }: Controller, overrides = {}): Promise<void> {
     const url = `https://${this.#addresses.api}:${replica!.webhookPort}/validate`;
-    await this.apply(webhookRegistration(config, url, this.identities.authority, { timeoutSeconds: WEBHOOK_SECONDS }));
+    const settings = { timeoutSeconds: WEBHOOK_SECONDS, ...overrides };
+    await this.apply(webhookRegistration(this.#bundled.config, url, this.identities.authority, settings));
   }
 
   /** Otherwise the controllers would read discovery only at their next poll. */

@@ -14,7 +14,7 @@ export const PATHS = ["/", "/admin", "/api", "/docs", "/team", "/staff", "/uploa
 export const INGRESS_PATHS = ["/", "/api", "/admin"];
 
 const OFFICE = "192.0.2.1";
-const OFFICE_ONLY = { sourceAddress: { allow: [OFFICE] } };
+export const OFFICE_ONLY = { sourceAddress: { allow: [OFFICE] } };
 
 export class Release {
   /** Also the namespace, and the Gateway's name. */
@@ -34,6 +34,12 @@ export class Release {
   listeners = ["wide"];
   /** The policies by their use. Equal names make one policy. */
   readonly policies = { filter: "office", target: "staff" };
+  /** Helm puts them on every route. */
+  labels: Record<string, string> = {};
+  /** The paths that clients request beside `PATHS`. */
+  furtherPaths: readonly string[] = [];
+  /** Objects that the fields above do not describe, by kind and name. */
+  readonly #further = new Map<string, object>();
   #serial = 0;
 
   constructor(name: string) {
@@ -48,6 +54,19 @@ export class Release {
     return `new-${++this.#serial}`;
   }
 
+  put(object: object): void {
+    this.#further.set(`${object.kind} ${object.metadata.name}`, object);
+  }
+
+  remove(kind: string, name: string): void {
+    this.#further.delete(`${kind} ${name}`);
+  }
+
+  route(name: string, rules: object[]): object {
+    const spec = { parentRefs: [{ name: this.name, namespace: "default" }], hostnames: [this.host], rules };
+    return { ...httpRoute(this.name, name, []), spec };
+  }
+
   pathsWhere(isSelected: (rule: Rule) => boolean): string[] {
     return PATHS.filter((path) => isSelected(this.rules[path] ?? this.rules["/"]!));
   }
@@ -55,7 +74,7 @@ export class Release {
   /** The requests that clients repeat, by a name that is the same on every port. */
   requests(gatewayPort: number): [string, string][] {
     return [
-      ...PATHS.map((path) => [path, `${this.host}:${gatewayPort}${path}`]),
+      ...[...PATHS, ...this.furtherPaths].map((path) => [path, `${this.host}:${gatewayPort}${path}`]),
       ...INGRESS_PATHS.map((path) => [`Ingress ${path}`, `${this.name}.test${path}`]),
     ];
   }
@@ -67,7 +86,11 @@ export class Release {
       endpoints(this.name, color, name),
     ]);
     const namespace = { apiVersion: "v1", kind: "Namespace", metadata: { name: this.name } };
-    return [namespace, ...services, ...this.#ingresses(), this.#gateway(), ...this.#policies(), ...this.#routes()];
+    const labelled = [...this.#routes(), ...this.#further.values()].map((object) => ({
+      ...object,
+      metadata: { ...object.metadata, labels: this.labels },
+    }));
+    return [namespace, ...services, ...this.#ingresses(), this.#gateway(), ...this.#policies(), ...labelled];
   }
 
   #ingresses(): object[] {
@@ -100,8 +123,7 @@ export class Release {
   #routes(): object[] {
     return [...Map.groupBy(Object.keys(this.rules), (path) => this.rules[path]!.route)].map(([name, paths]) => {
       const rules = [...Map.groupBy(paths, (path) => this.rules[path]!.name).values()].map((each) => this.#rule(each));
-      const spec = { parentRefs: [{ name: this.name, namespace: "default" }], hostnames: [this.host], rules };
-      return { ...httpRoute(this.name, name, []), spec };
+      return this.route(name, rules);
     });
   }
 
