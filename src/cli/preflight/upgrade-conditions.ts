@@ -87,10 +87,17 @@ function findUpstreamFallbacks(installation: Installation): Evidence {
     return new Set(objects.filter((object) => applies(object) && !off.has(nameOf(object))));
   };
   const upstream = withSetting("service-upstream");
-  // A canary inherits the setting from its main Ingress.
-  const hosts = new Set([...upstream].flatMap(hostsOf));
-  const canaries = [...withSetting("canary")].filter((canary) => hostsOf(canary).some((host) => hosts.has(host)));
-  return orUnknown([...withSetting("default-backend").intersection(upstream), ...canaries].map(nameOf), hasAllObjects);
+  const onHostsOf = (sources: Set<KubeObject>, setting: string): KubeObject[] => {
+    const hosts = new Set([...sources].flatMap(hostsOf));
+    return [...withSetting(setting)].filter((object) => hostsOf(object).some((host) => hosts.has(host)));
+  };
+  // A canary inherits the setting from its main Ingress, and any Ingress from one with its host's defaults.
+  const affected = new Set([
+    ...withSetting("default-backend").intersection(upstream),
+    ...onHostsOf(withSetting("host-defaults").intersection(upstream), "default-backend"),
+    ...onHostsOf(upstream, "canary"),
+  ]);
+  return orUnknown([...affected].map(nameOf), hasAllObjects);
 }
 
 function findTerm(term: string, installation: Installation): Evidence {

@@ -121,6 +121,8 @@ test("upstream-fallback names the Ingresses whose default backend or canary depe
     nginx("main", "b.test", { "service-upstream": "true" }),
     nginx("canary", "b.test", { canary: "true" }),
     nginx("other-canary", "c.test", { canary: "true" }),
+    nginx("defaults", "f.test", { "service-upstream": "true", "host-defaults": "true" }),
+    nginx("heir", "f.test", { "default-backend": "errors" }),
     nginx("pods", "d.test", { "default-backend": "errors" }),
     nginx("opted-out", "e.test", { "service-upstream": "false", "default-backend": "errors" }),
   ];
@@ -128,8 +130,14 @@ test("upstream-fallback names the Ingresses whose default backend or canary depe
     findEvidence("upstream-fallback", installation({ spec: withContext(context), objects })).map((each) =>
       each.replace("Ingress shop/", ""),
     );
-  assert.equal(namesWith({}), ["both", "canary"]);
-  assert.equal(namesWith({ routeDefaults: { "service-upstream": true } }), ["both", "pods", "canary", "other-canary"]);
+  assert.equal(namesWith({}), ["both", "heir", "canary"]);
+  assert.equal(namesWith({ routeDefaults: { "service-upstream": true } }), [
+    "both",
+    "heir",
+    "pods",
+    "canary",
+    "other-canary",
+  ]);
   assert.equal(namesWith({ serviceUpstreamFallback: false }), []);
 });
 

@@ -2,7 +2,7 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { settingsOf } from "../../../src/toolkit/migration/check/values.ts";
-import { nginx } from "../annotations/fixtures.ts";
+import { native, nginx } from "../annotations/fixtures.ts";
 import { ingress, service } from "../harness/index.ts";
 import { check } from "./controller.ts";
 
@@ -11,8 +11,10 @@ const objects = [
   service("web"),
   service("errors"),
   site("both", "a.test", { "service-upstream": true, "default-backend": "errors" }),
-  site("main", "b.test", { "service-upstream": true }),
+  site("main", "b.test", { "service-upstream": 1 }),
   site("canary", "b.test", { canary: true, "canary-weight": 10 }),
+  ingress("defaults", { "d.test/other": "web" }, {}, native({ "service-upstream": true, "host-defaults": true })),
+  site("heir", "d.test", { "default-backend": "errors" }),
   site("pods", "c.test", { "default-backend": "errors" }),
 ];
 
@@ -25,8 +27,8 @@ async function namesWith(extraContext): Promise<string[]> {
 }
 
 test("an Ingress is named if service-upstream applies to its default backend or canary", async () => {
-  assert.equal(await namesWith({}), ["both", "canary"]);
-  assert.equal(await namesWith({ routeDefaults: { "service-upstream": true } }), ["both", "canary", "pods"]);
+  assert.equal(await namesWith({}), ["both", "canary", "heir"]);
+  assert.equal(await namesWith({ routeDefaults: { "service-upstream": true } }), ["both", "canary", "heir", "pods"]);
   assert.equal(await namesWith({ serviceUpstreamFallback: false }), []);
 });
 
