@@ -246,5 +246,5 @@ export const adviceFor = (reason: string): Advice => (Object.hasOwn(REASONS, rea
 /** The cause and the fix for a rule that answers 503 until its policies are confirmed. */
 export const WAITS_FOR_POLICIES = [
   "The rule is new, and answers 503 until the controller has read the policies that could guard it.",
-  "This ends by itself. If it lasts, check the API server's latency and the controller's CPU with `haptic doctor`.",
+  "This ends with that read. If it lasts, check that the API server answers promptly, and that the controller has CPU.",
 ] as const;
