@@ -4,9 +4,11 @@
  */
 import type { EventSubject } from "../../adapters/kube/index.ts";
 import type { EffectTable, TemplateEvent } from "../../engine/render/types.ts";
+import type { KubeObject } from "../../engine/stores/types.ts";
 import type { FaultScope } from "./fault-scope.ts";
 
-const describe = ({ kind, namespace, name }: EventSubject): string => `${kind} ${namespace}/${name}`;
+const describe = ({ kind, namespace, name }: Pick<EventSubject, "kind" | "namespace" | "name">): string =>
+  `${kind} ${namespace}/${name}`;
 
 export class ObjectWarnings {
   readonly #faults: FaultScope["faults"];
@@ -14,6 +16,7 @@ export class ObjectWarnings {
   #table: EffectTable<TemplateEvent> | undefined;
   /** The warnings that templates raised with `recordEvent` in the latest render, by object. */
   readonly #byObject = new Map<string, Map<string, TemplateEvent>>();
+  readonly #unreported = new Set<string>();
 
   constructor(faults: FaultScope["faults"], queue: FaultScope["events"]) {
     this.#faults = faults;
@@ -24,8 +27,11 @@ export class ObjectWarnings {
     return this.#table?.size ?? 0;
   }
 
-  /** Reports the latest render's warnings, and resolves those that it no longer has. */
-  setEvents(table: EffectTable<TemplateEvent>): void {
+  /**
+   * Reports the latest render's warnings, and resolves those that it no longer has. The warnings of `early` objects,
+   * which were rendered ahead of the objects that they name, wait for the next render.
+   */
+  setEvents(table: EffectTable<TemplateEvent>, early: readonly KubeObject[] = []): void {
     const changes = Map.groupBy(table.changesSince(this.#table), ({ before, after }) =>
       describe((after ?? before)!.object),
     );
@@ -38,7 +44,14 @@ export class ObjectWarnings {
       }
       if (events.size === 0) this.#byObject.delete(object);
       else this.#byObject.set(object, events);
-      const warnings = [...events.values()];
+      this.#unreported.add(object);
+    }
+    const deferred = new Set(
+      early.map(({ kind, metadata: { namespace = "", name } }) => describe({ kind, namespace, name })),
+    );
+    for (const object of this.#unreported.difference(deferred)) {
+      this.#unreported.delete(object);
+      const warnings = [...(this.#byObject.get(object)?.values() ?? [])];
       this.#faults.state(
         `object:${object}`,
         warnings.map(({ reason, message }) => ({ object, reason, message })),

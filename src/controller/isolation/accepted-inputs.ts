@@ -153,7 +153,7 @@ export class AcceptedInputs {
       const transaction = await service.begin(context, signal);
       transaction.commit();
       const { outcome } = transaction;
-      const next = await awaitPolicies?.(watched, accept, observe);
+      const next = await awaitPolicies?.({ watched, hasReaders: transaction.hasReaders }, accept, observe);
       if (next !== undefined) {
         watched = next;
         continue;

@@ -117,7 +117,7 @@ async function recordRender(
     }));
   const seq = term.addRender({ inputs, effects: result.effects, withheld });
   plans.put(plan);
-  faultReporter.objects?.setEvents(result.effects.events);
+  faultReporter.objects?.setEvents(result.effects.events, serving.changes.joined);
   observation.renderMeasured({ cacheState, components: stats.components, executed: stats.executed });
   log.debug({ event: "render.completed", plan: plan.id.slice(0, 12), seq, cacheState, ...stats }, "Rendered");
   return { type: "PLAN.RENDERED", planId: plan.id, seq, iteration: count };

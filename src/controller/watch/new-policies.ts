@@ -1,28 +1,34 @@
 /** Adds newer policies to a held snapshot. See docs/adr/0096-hold-changes-in-order.md. */
-import type { StoreSnapshot } from "../../engine/stores/types.ts";
+import type { RenderTransaction } from "../../engine/render/types.ts";
+import type { OverlayEntry, StoreSnapshot } from "../../engine/stores/types.ts";
+
+/** A render that waits for policies, and the watched objects that it has rendered. */
+export interface HeldRender extends Pick<RenderTransaction, "hasReaders"> {
+  readonly watched: StoreSnapshot;
+}
 
 /**
- * Adds the policies that were created in `namespaces` since the snapshot, and the new Secrets, ConfigMaps and Services
- * that they may name. New routes stay out, because they would need another read.
+ * Lists the policies that were created in `namespaces` since the held render, and the new Secrets, ConfigMaps and
+ * Services that they may name. New routes stay out, because they would need another read.
  *
- * After an edit or deletion of these kinds or of a policy's target there, it adds nothing. A new policy may name a rule
- * that the older route lacks, and the older routes may still need the guard of an edited policy.
+ * The result is a state that the cluster never had, so it must open no request and close none. It is empty:
+ * - after an edit or deletion of these kinds or of a policy's target there. A new policy may name a rule that the older
+ *   route lacks, and the older routes may still need the guard of an edited policy;
+ * - if the held render has missed one of the objects. That would open an older route, which may since have got a guard.
  */
-export function withNewPolicies(
-  held: StoreSnapshot,
+export function listNewPolicies(
+  held: HeldRender,
   newest: StoreSnapshot,
   namespaces: ReadonlySet<string>,
   attachesTo: (alias: string) => readonly string[],
-): StoreSnapshot {
+): OverlayEntry[] {
   const targets = new Set(newest.aliases().flatMap(attachesTo));
   const mayJoin = (alias: string): boolean => attachesTo(alias).length > 0 || newest.alias(alias)?.apiVersion === "v1";
   const changes = newest
-    .changesSince(held)
+    .changesSince(held.watched)
     .filter(({ alias }) => mayJoin(alias) || targets.has(alias))
     .filter(({ id }) => namespaces.has(id.slice(0, id.indexOf("/"))));
-  if (changes.some(({ before }) => before !== undefined)) return held;
   const joining = changes.filter(({ alias }) => mayJoin(alias));
-  return held.overlay(
-    joining.map(({ alias, id }) => ({ alias, id, stored: true, object: newest.alias(alias)?.get(id) })),
-  );
+  if (changes.some(({ before }) => before !== undefined) || joining.some(held.hasReaders)) return [];
+  return joining.map(({ alias, id }) => ({ alias, id, stored: true, object: newest.alias(alias)?.get(id) }));
 }

@@ -7,7 +7,7 @@ import { findChange, type KubeObject, originalOf } from "../../engine/stores/ind
 import type { ChangeQuery, ChangeState, StoreSnapshot } from "../../engine/stores/types.ts";
 import type { ActorRegistry } from "../actors/component.ts";
 import type { ChangeHold } from "./change-hold.ts";
-import { withNewPolicies } from "./new-policies.ts";
+import { type HeldRender, listNewPolicies } from "./new-policies.ts";
 import { PolicyRead } from "./policy-read.ts";
 import { advanceServed, type Served, Tracker } from "./tracker.ts";
 import { type Acquired, isUpToDate, type Watch, type WatchRequest } from "./watch-pool.ts";
@@ -38,11 +38,11 @@ export interface UnconfirmedChangesDeps {
 }
 
 /**
- * Called after each pass of a render, which rendered `accept(watched)`. Resolves with the watched objects for another
- * pass, if one is needed. `observe` returns the newest ones.
+ * Called after each pass of a render, which rendered `accept(pass.watched)`. Resolves with the watched objects for
+ * another pass, if one is needed. `observe` returns the newest ones.
  */
 export type AwaitPolicies = (
-  watched: StoreSnapshot,
+  pass: HeldRender,
   accept: (watched: StoreSnapshot) => StoreSnapshot,
   observe: () => StoreSnapshot,
 ) => Promise<StoreSnapshot | undefined>;
@@ -59,6 +59,7 @@ export class UnconfirmedChanges {
   /** Until this configuration is active, the active one goes on serving changes. */
   #served: () => Served | undefined = () => undefined;
   #isStopped = false;
+  #joined: KubeObject[] = [];
   #last: { readonly plain: StoreSnapshot; readonly tracked: StoreSnapshot } | undefined;
 
   constructor(watches: readonly Acquired[], deps: UnconfirmedChangesDeps) {
@@ -106,7 +107,9 @@ export class UnconfirmedChanges {
   async inOrder<T>(render: (awaitPolicies: AwaitPolicies) => Promise<T>, signal: AbortSignal): Promise<T> {
     const { hold, attachesTo } = this.#deps;
     const heldFor = new Set<PolicyRead>();
-    const awaitPolicies: AwaitPolicies = async (watched, accept, observe) => {
+    this.#joined = [];
+    const awaitPolicies: AwaitPolicies = async (pass, accept, observe) => {
+      const { watched } = pass;
       if (this.#reads().some((read) => read.isFailing)) hold.noteFailingRead();
       const missed = this.#missedReads(accept(watched)).difference(heldFor);
       if (missed.size === 0) return undefined;
@@ -123,8 +126,12 @@ export class UnconfirmedChanges {
       // The newest snapshot can bring further edits to wait for, so first try without its routes.
       const newest = observe();
       const namespaces = new Set(heldFor.values().map(({ namespace }) => namespace));
-      const joined = withNewPolicies(watched, newest, namespaces, attachesTo);
-      if (hasPolicies(joined)) return joined;
+      const joining = listNewPolicies(pass, newest, namespaces, attachesTo);
+      const joined = watched.overlay(joining);
+      if (hasPolicies(joined)) {
+        this.#joined.push(...joining.flatMap(({ object }) => object ?? []));
+        return joined;
+      }
       return hold.isHolding ? newest : watched;
     };
     try {
@@ -153,6 +160,11 @@ export class UnconfirmedChanges {
   /** Resolves when every read has succeeded or failed. */
   async awaitReads(): Promise<void> {
     await Promise.all(this.#reads().map(({ answered }) => answered));
+  }
+
+  /** The objects that the last render has taken ahead of others. Their targets may be missing from it. */
+  get joined(): readonly KubeObject[] {
+    return this.#joined;
   }
 
   get isEmpty(): boolean {

@@ -19,6 +19,7 @@ import { type SliceOptions, Slices, systemMilliseconds } from "./graph/time-slic
 import { ProfileCache } from "./registry/plan-registry.ts";
 import { RenderState } from "./render-state.ts";
 import { atSetting, withReplacementHint, withWholePaths } from "./setting-problems.ts";
+import { changedDependencies } from "./state/dependency-index.ts";
 import { instanceId, partsOf } from "./state/nodes.ts";
 import { cellKey } from "./state/publications.ts";
 import type {
@@ -254,6 +255,10 @@ class Service implements RenderService {
         const prefix = cellKey(group, cell);
         return changed.filter((key) => key.startsWith(prefix)).map((key) => key.slice(prefix.length));
       },
+      hasReaders: (change) =>
+        [true, false].some((raw) =>
+          [...changedDependencies(raw, change)].some((key) => graph.dependencies.hasReaders(key)),
+        ),
       readsOf: (object) =>
         uniqueKeys(
           [...this.#program.components.keys()].flatMap((snippet) => {

@@ -7,7 +7,7 @@
  * is one render, done on a copy-on-write fork of the previous state.
  */
 import type { HAProxyTemplateConfigSpec } from "../config/index.ts";
-import type { AliasView, EntryChange, KubeObject, ObjectKey, StoreSnapshot } from "../stores/index.ts";
+import type { AliasView, EntryChange, KubeObject, ObjectKey, StoreChange, StoreSnapshot } from "../stores/index.ts";
 import type { RenderPlan } from "../plan/types.ts";
 import type { ProfileRow, Provenance } from "../templating/index.ts";
 import type { TemplateProblem, TemplateSource } from "../templating/types.ts";
@@ -197,6 +197,8 @@ export interface RenderTransaction extends TransactionSource {
   published(group: string, cell: string, key: string): unknown;
   /** The keys of a cell whose winner may differ from that in the state that this transaction began from. */
   changedKeys(group: string, cell: string): readonly string[];
+  /** Whether a template has looked for the object, or for a list that it would be in. */
+  readonly hasReaders: (change: StoreChange) => boolean;
   /** The objects that this object's instances fetched by key. */
   readsOf(object: ObjectKey): readonly ObjectKey[];
 }

@@ -36,7 +36,7 @@ export class Release {
   readonly policies = { filter: "office", target: "staff" };
   /** Helm puts them on every route. */
   labels: Record<string, string> = {};
-  /** The paths that clients request beside `PATHS`. */
+  /** The paths that clients request beside `PATHS`. `Ingress /PATH` goes to the host of the Ingresses. */
   furtherPaths: readonly string[] = [];
   /** Objects that the fields above do not describe, by kind and name. */
   readonly #further = new Map<string, object>();
@@ -73,10 +73,12 @@ export class Release {
 
   /** The requests that clients repeat, by a name that is the same on every port. */
   requests(gatewayPort: number): [string, string][] {
-    return [
-      ...[...PATHS, ...this.furtherPaths].map((path) => [path, `${this.host}:${gatewayPort}${path}`]),
-      ...INGRESS_PATHS.map((path) => [`Ingress ${path}`, `${this.name}.test${path}`]),
-    ];
+    return [...PATHS, ...INGRESS_PATHS.map((path) => `Ingress ${path}`), ...this.furtherPaths].map((request) => [
+      request,
+      request.startsWith("/")
+        ? `${this.host}:${gatewayPort}${request}`
+        : request.replace("Ingress ", `${this.name}.test`),
+    ]);
   }
 
   /** In the order in which Helm writes them, with each EndpointSlice after its Service. */
@@ -88,7 +90,7 @@ export class Release {
     const namespace = { apiVersion: "v1", kind: "Namespace", metadata: { name: this.name } };
     const labelled = [...this.#routes(), ...this.#further.values()].map((object) => ({
       ...object,
-      metadata: { ...object.metadata, labels: this.labels },
+      metadata: { ...object.metadata, labels: { ...object.metadata.labels, ...this.labels } },
     }));
     return [namespace, ...services, ...this.#ingresses(), this.#gateway(), ...this.#policies(), ...labelled];
   }

@@ -39,6 +39,9 @@ const newRoute = { edit: "addRouteWithBodyLimit", path: "/upload", tool: "helm",
 export const FIXED_SCENARIOS: readonly Scenario[] = [
   ...Object.keys(SERIES).map((edit) => ({ edit, latencyMs: 400 })),
   { edit: "syncRoutesWithPolicies", latencyMs: 400, usesWebhook: true },
+  // All their writes arrive during one hold.
+  { edit: "guardIngressBeforeItsService", latencyMs: 1_200 },
+  { edit: "guardPathBeforeThePolicyOfItsRoute", latencyMs: 1_200 },
   { edit: "syncRoutesWithKeys", latencyMs: OVERDUE_MS },
   { edit: "switchServiceAndRelabel", latencyMs: OVERDUE_MS },
   { ...newRoute, after: "a slow read" },

@@ -1,5 +1,5 @@
 /** Upgrades whose order matters. Each `yield` writes the changes so far. They go around the webhook, which paces writes. */
-import { httpRoute, keySecret, routePolicy, routeRef } from "../objects.ts";
+import { endpoints, httpRoute, ingress, keySecret, routePolicy, routeRef, service } from "../objects.ts";
 import { OFFICE_ONLY, type Release } from "./release.ts";
 
 export interface Series {
@@ -36,6 +36,19 @@ function addGuardedRoutes(release: Release): void {
   putPolicy(release, "guard", [routeRef("old"), routeRef("kept")], OFFICE_ONLY);
 }
 
+/** A path is closed for lack of a dependency. It gets a guard, and then the dependency, while a render is held. */
+const guardBeforeOpening = (guard, open): Series["steps"] =>
+  function* steps(release) {
+    yield* startHold(release);
+    yield guard(release);
+    yield open(release);
+    // Its hold would keep the path open for longer.
+    yield putRoute(release, "next");
+  };
+
+const putIngress = (release: Release, settings: object): void =>
+  release.put(ingress(release.name, "closed", ["/closed"], settings, { service: "late" }));
+
 export const SERIES: Record<string, Series> = {
   syncRoutesWithPolicies: {
     paths: pathsOf(items(40)),
@@ -50,6 +63,7 @@ export const SERIES: Record<string, Series> = {
     paths: pathsOf(items(14)),
     *steps(release) {
       for (const name of items(14)) {
+        yield release.put(service(release.name, name));
         yield release.put({ ...keySecret(release.name, "key"), metadata: { name, namespace: release.name } });
         yield putPolicy(release, name, [routeRef(name)], { authentication: { apiKey: { secretRef: { name } } } });
         yield putRoute(release, name);
@@ -96,6 +110,25 @@ export const SERIES: Record<string, Series> = {
       for (const name of ["old", "kept"]) yield release.remove("HTTPRoute", name);
       yield release.remove("HAProxyRoutePolicy", "guard");
     },
+  },
+  guardIngressBeforeItsService: {
+    paths: ["Ingress /closed"],
+    prepare(release) {
+      release.put(endpoints(release.name, "green", "late"));
+      putIngress(release, {});
+    },
+    steps: guardBeforeOpening(
+      (release) => putIngress(release, { "allowlist-source-range": "192.0.2.1" }),
+      (release) => release.put(service(release.name, "late")),
+    ),
+  },
+  guardPathBeforeThePolicyOfItsRoute: {
+    paths: ["/closed/admin"],
+    prepare: (release) => putRoute(release, "closed", ["/closed"], { policy: "late" }),
+    steps: guardBeforeOpening(
+      (release) => putRoute(release, "admin", ["/closed/admin"], { policy: release.policies.filter }),
+      (release) => release.put(routePolicy(release.name, "late", TIMEOUT)),
+    ),
   },
   switchServiceAndRelabel: {
     paths: ["/item-0/0"],

@@ -22,4 +22,16 @@ test("if 10,000 objects have warnings and the warnings of two objects change, on
   assert.is(warnings.size, 10_000);
 });
 
+test("the warning of an object that was rendered early is reported only if the next render has it too", () => {
+  const stated = [];
+  const recorder = { state: (source, list) => list.length > 0 && stated.push(source) };
+  const warnings = new ObjectWarnings(recorder, { state() {} });
+  const table = new TreeTable().update(["passing", "lasting", "other"].map((name) => warning(name)));
+  const early = ["passing", "lasting"].map((name) => ({ kind: "Secret", metadata: { namespace: "shop", name } }));
+  warnings.setEvents(table, early);
+  assert.equal(stated.splice(0), ["object:Secret shop/other"]);
+  warnings.setEvents(table.update([[warning("passing")[0], undefined]]));
+  assert.equal(stated, ["object:Secret shop/lasting"]);
+});
+
 test.run();

@@ -11,6 +11,7 @@ import { createStoreSet, ObjectStore } from "../../../../src/engine/stores/index
 
 const ignore = () => {};
 const acceptAll = (snapshot) => snapshot;
+const hasReaders = ({ id }) => id === "shop/named";
 const createStore = () => new ObjectStore({ indexBy: ["metadata.name"], ignoreFields: [], fieldSelector: "" }, "t/v1");
 
 const QUERY = { watch: "policies", namespace: "shop", alias: "routes" };
@@ -64,7 +65,7 @@ function start(api, trustsWatch = false) {
   const runPasses = async (awaitPolicies, snapshot = changes.snapshot()) => {
     passes += 1;
     const state = await ask(snapshot);
-    const next = await awaitPolicies(snapshot, acceptAll, () => changes.snapshot());
+    const next = await awaitPolicies({ watched: snapshot, hasReaders }, acceptAll, () => changes.snapshot());
     if (next !== undefined) return runPasses(awaitPolicies, next);
     changes.noteRendered(snapshot);
     return { state, policies: snapshot.alias("policies").size };
@@ -131,11 +132,16 @@ const MEANWHILE = {
     ({ addPolicy }) => addPolicy("shop", "old"),
     800,
   ],
-  "a deleted policy needs the newest snapshot too": [({ deletePolicy }) => deletePolicy("shop", "old"), 800],
+  "a deleted policy needs the newest snapshot too": [({ deletePolicy }) => deletePolicy("shop", "old"), 800, 2],
+  "a policy that an older route names needs the newest snapshot, because it would open that route": [
+    ({ addPolicy }) => addPolicy("shop", "named"),
+    800,
+    4,
+  ],
   "an edited policy of another namespace does not matter": [({ addPolicy }) => addPolicy("other", "old"), 400],
 };
 
-for (const [title, [change, ms]] of Object.entries(MEANWHILE)) {
+for (const [title, [change, ms, count = 3]] of Object.entries(MEANWHILE)) {
   test(`when a new policy joins, ${title}`, async () => {
     const cluster = start({ latencyMs: 400 });
     for (const namespace of ["shop", "other"]) cluster.addPolicy(namespace, "old");
@@ -146,7 +152,7 @@ for (const [title, [change, ms]] of Object.entries(MEANWHILE)) {
     cluster.addPolicy("shop");
     cluster.editRoute("newest");
     const { state, ms: held, policies } = await rendering;
-    assert.equal([state, held, policies], ["confirmed", ms, title.includes("deleted") ? 2 : 3]);
+    assert.equal([state, held, policies], ["confirmed", ms, count]);
   });
 }
 

@@ -72,6 +72,10 @@ templateSnippets:
         if draft.PolicyName != "" {
           id := object.metadata.namespace + "/" + draft.PolicyName
           levels.Filter = []string{id}
+          if _, exists := shared.Select("route-inputs", "route-policies", id); not exists {
+            // The policy would open this rule. The lookup keeps it from being rendered ahead of other changes.
+            _ = resources.routePolicies.GetSingle(object.metadata.namespace, draft.PolicyName)
+          }
           shared.Publish("route-policy-users/" + id, attachment.Gateway.key, attachment.Gateway.key)
         }
         // Policies that are not meant for this rule would keep a certificate authority from its challenge.
