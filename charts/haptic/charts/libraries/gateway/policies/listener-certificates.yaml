@@ -21,13 +21,14 @@ templateSnippets:
           return SelectCertificates(certificates, hostname)
         }
 
+        var isECDSA = func(certificate Certificate) bool { return certificate.Info.keyAlgorithm == "ECDSA" }
+
         // HAProxy prefers an ECDSA certificate for a wildcard to an RSA certificate for the name itself. Returns the
-        // negative filters that keep it from choosing a certificate that is not valid for the name.
+        // negative filters that keep it from choosing such a certificate if it is not valid for the name.
         var exclusions = func(wildcard Certificate, byName map[string][]Certificate) string {
-          isECDSA := func(each Certificate) bool { return each.Info.keyAlgorithm == "ECDSA" }
           filters := ""
           for name, named := range byName {
-            hidden := isECDSA(wildcard) and not (named | filter(each => isECDSA(each)))
+            hidden := not (named | filter(each => isECDSA(each)))
             if hidden and not hasPrefix(name, "*") and not Covers(wildcard, name) {
               filters += " !" + name
             }
@@ -52,49 +53,77 @@ templateSnippets:
           return replace(CertificateLine(certificate, filters, option, "tcp " + alpn), option + ",h3", option)
         }
 
-        // Publishes the crt-list lines of a listener.
-        // A certificate is offered for those of its own names that select this listener.
+        // Joins names with spaces, into as few parts as possible. A line must fit into one runtime command.
+        var joinNames = func(names []string) []string {
+          const maxLength = 4096
+          parts := []string{names[0]}
+          for _, name := range names[1:] {
+            if last := len(parts) - 1; len(parts[last]) + len(name) < maxLength {
+              parts[last] += " " + name
+            } else {
+              parts = append(parts, name)
+            }
+          }
+          return parts
+        }
+
+        // For each name that selects the listener, its certificates in the order of preference.
+        var certificatesByName = func(gateway string, listener Listener, all []Certificate) map[string][]Certificate {
+          byName := map[string][]Certificate{}
+          for _, certificate := range all {
+            for _, name := range unique(CertificateNames(certificate)) {
+              isOther := name != listener.hostname and IsHostname(name)
+              if isOther and ListenerFor(gateway, listener.port, name).id == listener.id {
+                byName[name] = append(byName[name], certificate)
+              }
+            }
+          }
+          if listener.hostname != "" {
+            byName[listener.hostname] = defaultCertificates(all, listener.hostname)
+          }
+          return byName
+        }
+
+        // Publishes the crt-list lines of a listener. HAProxy builds a TLS context for each line, so the names of a
+        // certificate share one. Only a name's last line can be replaced without a reload, so a name keeps lines of
+        // its own if it has several certificates, or excludes hosts.
         var PublishListenerCertificates = func(list string, gatewayKey string, listener Listener) {
           certificates := []Certificate{}
           for _, ref := range listener.certificates {
             certificates = append(certificates, LoadCertificate(ref.namespace, ref.name))
           }
-          offer := func(certificate Certificate, filters string, position int) {
-            line, name := lineOf(certificate, filters, listener.alpn), split(filters, " ")[0]
-            rank := sprintf("%s %02d", name, position)
-            if hasPrefix(name, "*.") and certificate.Info.keyAlgorithm == "ECDSA" {
-              // Only a name's last line can be replaced without a reload.
-              if hosts := othersRSAHosts(gatewayKey, listener, name); hosts {
-                line, rank = WithExclusions(line, hosts), sprintf("%s ~%02d", name, position)
-              }
+          publish := func(line string, rank string) { shared.PublishRanked(list, strip(line), rank, line) }
+          if listener.defaultListener == listener.id or not listener.defaultListener and listener.hostname == "" {
+            for position, certificate := range defaultCertificates(certificates, listener.hostname) {
+              publish(lineOf(certificate, "*", listener.alpn), sprintf("* %02d", position))
             }
-            shared.PublishRanked(list, strip(line), rank, line)
           }
 
-          hostname := listener.hostname
-          byName := map[string][]Certificate{}
-          for _, certificate := range certificates {
-            for _, name := range unique(CertificateNames(certificate)) {
-              isOther := name != hostname and IsHostname(name)
-              if isOther and ListenerFor(gatewayKey, listener.port, name).id == listener.id {
-                byName[name] = append(byName[name], certificate)
+          byName := certificatesByName(gatewayKey, listener, certificates)
+          sharingByPEM := map[string][]string{}
+          for name, named := range byName {
+            for position, certificate := range named {
+              filters, excluded := name, []string{}
+              if hasPrefix(name, "*.") and isECDSA(certificate) {
+                excluded = othersRSAHosts(gatewayKey, listener, name)
+                if name == listener.hostname {
+                  filters += exclusions(certificate, byName)
+                }
+              }
+              if excluded {
+                line := WithExclusions(lineOf(certificate, filters, listener.alpn), excluded)
+                publish(line, sprintf("%s ~%02d", name, position))
+              } else if len(named) > 1 or filters != name {
+                publish(lineOf(certificate, filters, listener.alpn), sprintf("%s %02d", name, position))
+              } else {
+                sharingByPEM[certificate.PEM] = append(sharingByPEM[certificate.PEM], name)
               }
             }
           }
-          for name, named := range byName {
-            for position, certificate := range named {
-              offer(certificate, name, position)
-            }
-          }
-          isDefault := listener.defaultListener == listener.id or not listener.defaultListener and hostname == ""
-          for position, certificate := range defaultCertificates(certificates, hostname) {
-            if isDefault {
-              offer(certificate, "*", position)
-            }
-            if hasPrefix(hostname, "*") {
-              offer(certificate, hostname + exclusions(certificate, byName), position)
-            } else if hostname != "" {
-              offer(certificate, hostname, position)
+          for _, names := range sharingByPEM {
+            certificate := byName[names[0]][0]
+            for _, filters := range joinNames(sort_strings(names)) {
+              publish(lineOf(certificate, filters, listener.alpn), split(filters, " ")[0] + " 00")
             }
           }
         }
