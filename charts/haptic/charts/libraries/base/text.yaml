@@ -45,17 +45,48 @@ templateSnippets:
           return regexp(`//+`).ReplaceAll(path, "/")
         }
 
+        const Digits = "0123456789"
+        const Alphanumeric = Digits + "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
+
+        // Whether the text has only these characters, and a length in this range. For long lists, it takes far less of
+        // the work budget than a regular expression.
+        var ConsistsOf = func(text string, characters string, shortest int, longest int) bool {
+          return len(text) >= shortest and len(text) <= longest and trimLeft(text, characters) == ""
+        }
+
+        // Without a sign or a leading zero.
+        var isNumberUpTo = func(text string, largest int) bool {
+          return ConsistsOf(text, Digits, 1, 3) and toint(text) <= largest and tostring(toint(text)) == text
+        }
+
         var IsIPv4 = func(text string) bool {
-          return regex_search(text, `^((25[0-5]|(2[0-4]|1\d|[1-9])?\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9])?\d)$`)
+          octets := split(text, ".")
+          for _, octet := range octets {
+            if not isNumberUpTo(octet, 255) {
+              return false
+            }
+          }
+          return len(octets) == 4
+        }
+
+        var isIPv6 = func(text string) bool {
+          halves, count := split(text, "::"), 0
+          for _, half := range halves {
+            if half == "" {
+              continue
+            }
+            for _, group := range split(half, ":") {
+              if not ConsistsOf(group, Digits + "abcdefABCDEF", 1, 4) {
+                return false
+              }
+              count++
+            }
+          }
+          return len(halves) == 1 and count == 8 or len(halves) == 2 and count < 8
         }
 
         var IsIP = func(text string) bool {
-          if text not contains "::" {
-            return IsIPv4(text) or regex_search(text, `^(?i)[0-9a-f]{1,4}(:[0-9a-f]{1,4}){7}$`)
-          }
-          groups := `([0-9a-f]{1,4}(:[0-9a-f]{1,4})*)?`
-          hasRoom := len(regexp(`[^:]+`).FindAll(text, 8)) < 8
-          return hasRoom and regex_search(text, "^(?i)" + groups + "::" + groups + "$")
+          return IsIPv4(text) or isIPv6(text)
         }
 
         // An address with an optional prefix length.
@@ -65,9 +96,9 @@ templateSnippets:
             return IsIP(text)
           }
           if IsIPv4(parts[0]) {
-            return regex_search(parts[1], `^([12]?\d|3[0-2])$`)
+            return isNumberUpTo(parts[1], 32)
           }
-          return IsIP(parts[0]) and regex_search(parts[1], `^([1-9]?\d|1[01]\d|12[0-8])$`)
+          return isIPv6(parts[0]) and isNumberUpTo(parts[1], 128)
         }
 
         var IsHeaderName = func(text string) bool {

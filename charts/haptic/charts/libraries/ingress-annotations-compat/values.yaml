@@ -62,8 +62,6 @@ templateSnippets:
           case "timestamp":
             _, problem := parseTime("", text)
             return text, problem == nil
-          case "networks":
-            return text, IsCIDR(trimPrefix(text, "!"))
           case "address":
             return text, IsExternalHost(text) and extraContext.externalName.enabled
           case "host":
@@ -110,6 +108,25 @@ templateSnippets:
           return nil, "one of " + join(keys(choices), ", ")
         }
 
+        // These lists can be too long for the checks that other types get.
+        var parseNetworks = func(items []string, kind any) (any, string) {
+          const maxAddresses = 25000
+          if len(items) > maxAddresses {
+            return nil, sprintf("at most %d addresses or CIDRs", maxAddresses)
+          }
+          networks := []any{}
+          for _, each := range items {
+            if not IsCIDR(trimPrefix(each, "!")) {
+              return nil, kind.expected
+            }
+            networks = append(networks, each)
+          }
+          if not networks {
+            return nil, kind.expected
+          }
+          return networks, ""
+        }
+
         // Returns the value, or else what was expected.
         var ParseValue = func(entry map[string]any, text string) (any, string) {
           if entry.values {
@@ -120,6 +137,10 @@ templateSnippets:
           items := []string{text}
           if kind.separator {
             items = regexp(kind.separator).Split(text, -1) | map(each => strip(each)) | filter(each => each != "")
+          }
+          if entry["type"] == "networks" {
+            networks, expected := parseNetworks(items, kind)
+            return networks, expected
           }
           values := []any{}
           for _, each := range items {

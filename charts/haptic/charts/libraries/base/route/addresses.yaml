@@ -15,8 +15,10 @@ templateSnippets:
           }
           halves := []string{"", ""}
           for i, half := range split(address, "::") {
-            for group in regexp(`[^:]+`).FindAll(half, -1) {
-              halves[i] += "000"[len(group) - 1:] + toUpper(group)
+            for group in split(half, ":") {
+              if group != "" {
+                halves[i] += "000"[len(group) - 1:] + toUpper(group)
+              }
             }
           }
           return halves[0] + "00000000000000000000000000000000"[len(halves[0]) + len(halves[1]):] + halves[1]

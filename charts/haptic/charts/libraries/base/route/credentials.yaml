@@ -6,6 +6,7 @@
 templateSnippets:
   util-route-credentials:
     template: |
+      {%- import "util-password-hashes" for HashCost, MaxUsers -%}
       {%- import "util-route-filters" for Filter -%}
       {%- import "util-route-owner" for RequestLists -%}
       {%%
@@ -21,32 +22,17 @@ templateSnippets:
           shared.PublishRanked("annotation-credentials.map", id, id + rank, join(sort_strings(lines), ""))
         }
 
-        // The cost of one verification, or -1 for an unsupported hash, and whether it needs crypt(3).
-        var hashCost = func(hash string) (int, bool) {
-          if bcrypt := regexp(`^\$2[aby]\$(0[4-9]|1[0-2])\$[./A-Za-z\d]{53}$`).FindSubmatch(hash); bcrypt {
-            return 1 << (toint(trimPrefix(bcrypt[1], "0")) - 4), true
-          }
-          shaCrypt := regexp(`^\$[56]\$(?:rounds=([1-9]\d{3,4})\$)?[./A-Za-z\d]{1,16}\$[./A-Za-z\d]{43,86}$`)
-          if parts := shaCrypt.FindSubmatch(hash); parts {
-            return max(toint("0" + parts[1]), 5000) / 1000, true
-          }
-          switch {
-          case regex_search(hash, `^[./A-Za-z\d]{13}$`):
-            return 1, true
-          case regex_search(hash, `^\$(apr)?1\$[^$\s]{1,8}\$[./\w]{22}$`):
-            return 3, false
-          case regex_search(hash, `^(\{S?SHA\}[\w+/=]{28,99}|\{PLAIN\}.{1,256})$`):
-            return 0, false
-          }
-          return -1, false
-        }
-
         // A function of the group route-data can publish a list for all its routes, with the rank "". The result has
-        // the list's `id`, the number of `usable` hashes, and the `hashes` that need crypt(3).
+        // the list's `id`, the number of `usable` hashes, and the `hashes` that need crypt(3). With too many users,
+        // none is usable, and `excess` says so.
         var PublishPasswords = func(source string, rank string, users map[string]string) map[string]any {
           id, lines, crypted := "users-" + sha256(source)[:24], []string{}, []any{}
+          excess := ""
+          if len(users) > MaxUsers {
+            users, excess = nil, sprintf("has more than %d users. Remove some, or use external auth", MaxUsers)
+          }
           for user, hash := range users {
-            cost, needsCrypt := hashCost(hash)
+            cost, needsCrypt := HashCost(hash)
             if cost < 0 or len(user) > 256 {
               continue
             }
@@ -56,7 +42,7 @@ templateSnippets:
             }
           }
           publishList(id, rank, lines)
-          return map[string]any{"id": id, "usable": len(lines), "hashes": crypted}
+          return map[string]any{"id": id, "usable": len(lines), "hashes": crypted, "excess": excess}
         }
 
         // Asks for a list's place in the userlist. `origin` has its `hashes`, or a `function` and `props` for them.

@@ -80,7 +80,10 @@ templateSnippets:
 
         // Every field of a step must pass this check.
         var IsHeaderValue = func(value string) bool {
-          return not regex_search(value, `[\x00-\x08\x0a-\x1f\x7f]`)
+          // A regular expression would take the work budget of a route with many long values.
+          const controls = "\x00\x01\x02\x03\x04\x05\x06\x07\x08\x0a\x0b\x0c\x0d\x0e\x0f" +
+            "\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f\x7f"
+          return indexAny(value, controls) < 0
         }
 
         // Returns what the type expects, or "" if the text is valid.

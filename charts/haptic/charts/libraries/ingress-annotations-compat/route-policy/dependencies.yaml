@@ -48,8 +48,9 @@ templateSnippets:
         document, _ := parse_yaml(text)
         lists, isUsable := document.(map[string]any)
         for name, value := range lists {
-          isList := regex_search(toJSON(value), `^\["[^"]+"(,"[^"]+")*\]$`)
-          isUsable = isUsable and isList and (name == "allow" or name == "deny") and len(value) <= maxAddresses
+          entries, isList := value.([]any)
+          hasUsableSize := len(entries) > 0 and len(entries) <= maxAddresses
+          isUsable = isUsable and isList and hasUsableSize and (name == "allow" or name == "deny")
           if isUsable {
             isUsable = not (toStringSlice(value) | reject(each => IsCIDR(trimPrefix(each, "!"))))
             policy.guards[name + "list-source-range"] = value
@@ -110,9 +111,15 @@ templateSnippets:
           a := map[string]any{"settings": policy.guards}
           if method == "apiKey" {
             reference := map[string]any{"secret": policy.guards["api-key-secret"]}
-            if lines := shared.Call("route-data-200-api-keys", reference).ambiguous; lines {
-              return "has a key with two consumers in line " + lines[0] + ". Give each consumer its own"
+            list := shared.Call("route-data-200-api-keys", reference)
+            if list.ambiguous {
+              return "has a key with two consumers in line " + list.ambiguous[0] + ". Give each consumer its own"
             }
+            return tostring(list.excess)
+          } else if method == "basic" {
+            isMap := policy.guards["auth-secret-type"] == "auth-map"
+            reference := map[string]any{"secret": policy.guards["auth-secret"], "isMap": isMap}
+            return tostring(shared.Call("route-data-110-password-summary", reference).excess)
           } else if method == "jwt" and (SecretKeys(a) | filter(each => isWeak(each["pem"]))) {
             return "has a weak RSA key. Use at least 2048 bits"
           }

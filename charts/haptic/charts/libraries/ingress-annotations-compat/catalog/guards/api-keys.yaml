@@ -49,30 +49,42 @@ _policySchema:
 templateSnippets:
   util-api-keys:
     template: |
+      {%- import "util-names" for Alphanumeric, ConsistsOf -%}
       {%%
         type APIKeys struct {
           // By key. A key's first consumer counts.
           Consumers map[string]string
+          Count int
           // The numbers of the lines that give a key another consumer.
           Ambiguous []int
           // The numbers of the lines that are neither a key, a comment nor empty.
           Skipped []int
         }
 
+        const MaxAPIKeys = 60000
+        const whiteSpace, symbols = " \t\f\r", " !\"#$%&'()*+,-./:;<=>?@[\\]^_`{|}~"
+
+        // It stops after more than MaxAPIKeys. A regular expression for each line would exceed the work budget.
         var ParseAPIKeys = func(text string) APIKeys {
           parsed := APIKeys{Consumers: map[string]string{}}
-          format := regexp(`^[ \t]*([^#:\s][^:\s]*)(?::([ -~]{0,256}))?\s*$`)
           for position, line := range split(text, "\n") {
-            parts := format.FindSubmatch(line)
-            if not parts {
-              if strip(line) != "" and not hasPrefix(strip(line), "#") {
-                parsed.Skipped = append(parsed.Skipped, position + 1)
-              }
+            if parsed.Count > MaxAPIKeys {
+              break
+            }
+            key, consumer := strip(line), ""
+            if key == "" or hasPrefix(key, "#") {
               continue
             }
-            key, consumer := parts[1], strip(parts[2])
-            if parsed.Consumers not contains key {
+            isValid := true
+            if colon := index(key, ":"); colon >= 0 {
+              key, consumer = key[:colon], strip(key[colon + 1:])
+              isValid = key != "" and ConsistsOf(consumer, Alphanumeric + symbols, 0, 256)
+            }
+            if not isValid or indexAny(key, whiteSpace) >= 0 {
+              parsed.Skipped = append(parsed.Skipped, position + 1)
+            } else if parsed.Consumers not contains key {
               parsed.Consumers[key] = consumer
+              parsed.Count++
             } else if parsed.Consumers[key] != consumer {
               parsed.Ambiguous = append(parsed.Ambiguous, position + 1)
             }
@@ -84,19 +96,24 @@ templateSnippets:
   # Publishes the keys of the Secret `secret`. A key's first consumer counts. The result does not change with the keys:
   #   id         of the list
   #   isEmpty    there is no key
+  #   excess     says that there are too many, or is ""
   #   ambiguous  the numbers of the lines that give a key another consumer
   #   skipped    the numbers of the lines that are neither a key, a comment nor empty
   route-data-200-api-keys:
     incremental: {mode: function, group: route-data, effects: [publishValue]}
     template: |
-      {%- import "util-api-keys" for ParseAPIKeys -%}
+      {%- import "util-api-keys" for APIKeys, MaxAPIKeys, ParseAPIKeys -%}
       {%- import "util-read-secret" for ReadSecret -%}
       {%- import "util-route-credentials" for PublishAPIKeys -%}
       {%%-
-        parsed := ParseAPIKeys(ReadSecret(props.secret)["keys"])
+        parsed, excess := ParseAPIKeys(ReadSecret(props.secret)["keys"]), ""
+        if parsed.Count > MaxAPIKeys {
+          parsed = APIKeys{}
+          excess = sprintf("has more than %d API keys. Remove some, or use external auth", MaxAPIKeys)
+        }
         shared.Return(map[string]any{
           "id": PublishAPIKeys("Secret " + props.secret, "", parsed.Consumers),
-          "isEmpty": not parsed.Consumers, "ambiguous": parsed.Ambiguous, "skipped": parsed.Skipped,
+          "isEmpty": not parsed.Consumers, "ambiguous": parsed.Ambiguous, "skipped": parsed.Skipped, "excess": excess,
         })
       -%%}
 
@@ -104,7 +121,7 @@ templateSnippets:
   route-guard-auth-200-api-key:
     template: |
       {%- import "util-annotation-references" for UnusableSecret -%}
-      {%- import "util-annotations" for Once -%}
+      {%- import "util-annotations" for Once, Unresolved -%}
       {%- import "util-route-credentials" for APIKey, APIKeyStep -%}
       {%%-
         if not s["api-key-secret"] {
@@ -113,7 +130,9 @@ templateSnippets:
         a := guard.Context
         list := Once(a, "api-key-secret", func() string {
           parsed := shared.Call("route-data-200-api-keys", map[string]any{"secret": s["api-key-secret"]})
-          if parsed.isEmpty {
+          if parsed.excess {
+            Unresolved(a, "api-key-secret", "Secret " + s["api-key-secret"] + " " + parsed.excess)
+          } else if parsed.isEmpty {
             UnusableSecret(a, "api-key-secret", `API key under the key "keys"`)
           } else if parsed.skipped {
             lines := abbreviate(join(toStringSlice(parsed.skipped), ", "), 100)

@@ -47,6 +47,7 @@ templateSnippets:
   route-data-100-passwords:
     incremental: {mode: function, group: route-data, effects: [publishValue]}
     template: |
+      {%- import "util-password-hashes" for ReadHtpasswd -%}
       {%- import "util-read-secret" for ReadSecret -%}
       {%- import "util-route-credentials" for PublishPasswords -%}
       {%%-
@@ -57,10 +58,12 @@ templateSnippets:
             users[user] = strip(hash)
           }
         } else {
-          for _, line := range regexp(`(?m)^([^#:\n][^:\n]*):(?::(.+)|([^:\n]*))`).FindAllSubmatch(data["auth"], -1) {
-            users[line[1]] = strip(line[3])
-            if line[2] != "" {
-              users[line[1]] = strip("{PLAIN}" + line[2])
+          // A line is USER:HASH[:COMMENT] or USER::PASSWORD.
+          for user, entry := range ReadHtpasswd(data["auth"]) {
+            if hasPrefix(entry, ":") {
+              users[user] = strip("{PLAIN}" + entry[1:])
+            } else {
+              users[user] = strip(split(entry, ":")[0])
             }
           }
         }
@@ -74,7 +77,7 @@ templateSnippets:
       {%%-
         list := shared.Call("route-data-100-passwords", props)
         shared.Return(map[string]any{
-          "id": list.id, "source": list.source, "isEmpty": not list.usable,
+          "id": list.id, "source": list.source, "isEmpty": not list.usable, "excess": list.excess,
           "unsupported": toint(list.users) - toint(list.usable), "needsCrypt": len(list.hashes) > 0,
         })
       -%%}
@@ -101,7 +104,7 @@ templateSnippets:
   route-guard-auth-100-basic:
     template: |
       {%- import "util-annotation-references" for UnusableSecret -%}
-      {%- import "util-annotations" for Once -%}
+      {%- import "util-annotations" for Once, Unresolved -%}
       {%- import "util-route-credentials" for BasicAuthStep, CredentialList, RequestUserlist -%}
       {%- import "util-route-owner" for OwnerID -%}
       {%%-
@@ -120,7 +123,9 @@ templateSnippets:
             RequestUserlist(users.id, CredentialList{users.source, OwnerID(a.kind, a.object), guard.Rank}, origin)
           }
           formats := "password hash (MD5, SHA-1, SHA-crypt, or bcrypt up to cost 12)"
-          if users.isEmpty and reference.isMap {
+          if users.excess {
+            Unresolved(a, "auth-secret", "Secret " + s["auth-secret"] + " " + users.excess)
+          } else if users.isEmpty and reference.isMap {
             UnusableSecret(a, "auth-secret", formats)
           } else if users.isEmpty {
             UnusableSecret(a, "auth-secret", formats + ` under the key "auth"`)

@@ -11,6 +11,7 @@ templateSnippets:
   route-data-710-traefik-passwords:
     incremental: {mode: function, group: route-data, effects: [publishValue]}
     template: |
+      {%- import "util-password-hashes" for ReadHtpasswd -%}
       {%- import "util-read-secret" for ReadSecret -%}
       {%- import "util-readable" for CurrentObject, ReadProblem -%}
       {%- import "util-route-credentials" for PublishPasswords -%}
@@ -24,12 +25,14 @@ templateSnippets:
         } else if len(data) != 1 {
           problem = "must have exactly one key, with an htpasswd file"
         } else {
-          for line in regexp(`(?m)^([^#:\n][^:\n]*):(.*)`).FindAllSubmatch(data[keys(data)[0]], -1) {
-            users[line[1]] = strip(line[2])
+          for user, hash := range ReadHtpasswd(data[keys(data)[0]]) {
+            users[user] = strip(hash)
           }
         }
         list := PublishPasswords("traefik " + key, "", users)
-        if problem == "" and not list.usable {
+        if list.excess {
+          problem = tostring(list.excess)
+        } else if problem == "" and not list.usable {
           problem = "has no usable password hash. Use MD5, SHA-1, or bcrypt up to cost 12"
         }
         shared.Return(merge(list, map[string]any{"problem": problem, "unsupported": len(users) - toint(list.usable)}))
