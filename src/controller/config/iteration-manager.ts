@@ -73,6 +73,7 @@ export class IterationManager {
       !isAboutAccess(status.validationMessage ?? "");
     const history = {
       previous: this.#serving?.inputs,
+      service: this.#serving?.service,
       http: this.#serving?.http,
       changes: this.#serving?.changes,
       wasRejected,

@@ -4,6 +4,7 @@ import type { RejectionReason } from "../../../machines/controller/events.ts";
 import { candidateVersions, resolveConfig } from "../../engine/config/index.ts";
 import type { RenderPlan } from "../../engine/plan/types.ts";
 import type { CheckPlan } from "../../engine/render/index.ts";
+import type { RenderService } from "../../engine/render/types.ts";
 import type { TemplateProblem } from "../../engine/templating/types.ts";
 import { type AcceptedContent, mentionsFetch } from "../fetch/accepted-content.ts";
 import { restoreKeySets } from "../fetch/stored-key-sets.ts";
@@ -16,6 +17,7 @@ import type { Acquired, WatchRequest } from "../watch/watch-pool.ts";
 import { buildWatchRequests, waitForSync } from "../watch/watch-requests.ts";
 
 type History = Pick<FirstRenderOptions, "previous" | "wasRejected"> & {
+  readonly service: RenderService | undefined;
   readonly http: AcceptedContent | undefined;
   readonly changes: UnconfirmedChanges | undefined;
 };
@@ -84,6 +86,7 @@ export async function validateConfig(
     rest.abort();
     return { reply: rejected("ConfigInvalid", describe(problems), false), iteration: undefined };
   }
+  if (history.service !== undefined) service.shareMemoryWith(history.service);
   const iteration = new Iteration(
     config,
     service,

@@ -131,6 +131,7 @@ class Service implements RenderService {
   readonly #nonce: string;
   readonly #mapPath = (setting: string): string => this.#program.paths.resolve(settingsMapName(setting), "map");
   #committed: RenderState | undefined;
+  #predecessor: Service | undefined;
   #profile: Profile | undefined;
   #profileRequested = 0;
   #profileStarted = 0;
@@ -154,6 +155,10 @@ class Service implements RenderService {
 
   begin(context: RenderContext, signal: AbortSignal): Promise<RenderTransaction> {
     return this.#begin(this.#committed, context, signal);
+  }
+
+  shareMemoryWith(predecessor: RenderService): void {
+    if (predecessor instanceof Service) this.#predecessor = predecessor;
   }
 
   profile(): RenderProfile {
@@ -192,6 +197,7 @@ class Service implements RenderService {
     const scope: RunScope = {
       program: this.#program,
       graph: state.graph,
+      predecessor: this.#predecessor && this.#predecessor.#committed?.graph,
       inputs,
       plans: { profiles: this.#profiles, mapPath: this.#mapPath, latest },
       nonce: this.#nonce,
@@ -241,6 +247,7 @@ class Service implements RenderService {
       context: state.context,
       commit: () => {
         this.#committed = state;
+        this.#predecessor = undefined;
       },
       begin: (context, signal) => this.#begin(state, context, signal),
       locate: (path, line) => findWriters(graph, assembly, path, line).map((id) => attribute(graph, id)),

@@ -229,6 +229,8 @@ export interface RenderProgram {
 export interface RenderService extends TransactionSource {
   /** Begins a transaction and commits it. */
   render(context: RenderContext, signal: AbortSignal): Promise<RenderOutcome>;
+  /** Until the first commit, results that equal those of `predecessor` take no memory of their own. */
+  shareMemoryWith(predecessor: RenderService): void;
   /** Returns the template timings so far. The first call starts profiling, which stops a minute after the last call. */
   profile(): RenderProfile;
 }

@@ -1,6 +1,7 @@
 /**
  * Collects what one template run produces besides text: backends, files, Events, status patches and published values.
  */
+import { intern } from "../../../common/intern.ts";
 import { encodePart, type OverlayEntry } from "../../stores/index.ts";
 import { LimitFault, TemplateFault } from "../../templating/index.ts";
 import { blocksOf } from "../assembly/line-blocks.ts";
@@ -76,7 +77,15 @@ export class Recorder {
     (this.#callsByCell ??= new Map()).set(cell, index + 1);
     const owner = this.#owner;
     const order = [encodePart(rank), owner.order, "\0", index.toString(36).padStart(5, "0")].join("");
-    const publication = { order, owner, value, cell, key: [cell, key].join(""), ranked: rank !== "", index };
+    const publication = {
+      order: intern(order),
+      owner,
+      value: typeof value === "string" ? intern(value) : value,
+      cell: intern(cell),
+      key: intern([cell, key].join("")),
+      ranked: rank !== "",
+      index,
+    };
     this.#publications.push(publication);
     return publication;
   }

@@ -8,6 +8,7 @@
  * instance completes at most once. A function that was called before is updated as soon as the groups that it consumes
  * are, and so before its callers.
  */
+import { intern } from "../../../common/intern.ts";
 import { objectName } from "../../plan/index.ts";
 import {
   allValues,
@@ -60,7 +61,7 @@ export class Evaluator {
     this.#executor = executor;
     this.#slices = slices;
     this.#previous = previous;
-    this.work = new Worklist(scope.graph);
+    this.work = new Worklist(scope.graph, scope.predecessor);
   }
 
   async evaluate(): Promise<void> {
@@ -229,7 +230,7 @@ export class Evaluator {
 
   async #queueAllInstances(snippet: string, alias: string, views: Views): Promise<void> {
     for (const object of views.get(alias)?.list() ?? NONE) {
-      this.work.addWithParts(instanceId(snippet, { alias, id: objectId(object), kind: object.kind }));
+      this.work.addWithParts(instanceId(snippet, { alias, id: intern(objectId(object)), kind: object.kind }));
       if (this.#slices.due()) await this.#slices.turn();
     }
   }

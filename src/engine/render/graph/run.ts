@@ -22,6 +22,8 @@ import { GroupSequence } from "./sequence.ts";
 export interface RunScope {
   readonly program: Program;
   readonly graph: Graph;
+  /** During the first render of an edited configuration, the graph of the active one. */
+  readonly predecessor: Graph | undefined;
   readonly inputs: Inputs;
   readonly plans: PlanContext;
   readonly nonce: string;

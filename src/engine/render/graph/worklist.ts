@@ -3,6 +3,7 @@
  * template: a root template, which produces a whole file, or an instance, which is an incremental snippet rendered for
  * one watched object.
  */
+import { intern } from "../../../common/intern.ts";
 import { sameJson } from "../../stores/index.ts";
 import { Dependency, sameList } from "../state/dependency-index.ts";
 import type { Graph } from "../state/graph.ts";
@@ -16,6 +17,7 @@ import {
   partsOf,
   sourceName,
 } from "../state/nodes.ts";
+import { reuseId, reuseReads, reuseResult } from "../state/reuse.ts";
 import type { Completion } from "./executor.ts";
 import { Causes } from "./invalidation-causes.ts";
 
@@ -40,9 +42,12 @@ export class Worklist {
   /** The functions that may have no caller, by `NodeId.order`. */
   readonly #maybeUncalled = new Set<string>();
   readonly #graph: Graph;
+  readonly #predecessor: Graph | undefined;
 
-  constructor(graph: Graph) {
+  /** New nodes share equal parts with those of `predecessor`, the graph of another configuration. */
+  constructor(graph: Graph, predecessor: Graph | undefined) {
     this.#graph = graph;
+    this.#predecessor = predecessor;
   }
 
   add(id: NodeId, cause = ""): void {
@@ -83,15 +88,17 @@ export class Worklist {
   }
 
   /** Stores the outcome of a run. A node that failed keeps its last result. A function fails only in its callers. */
-  complete({ run, result, problem }: Completion): GraphNode {
+  complete({ run, result: fresh, problem }: Completion): GraphNode {
     const { id, views } = run.job;
     if (id.kind === "function" && problem !== undefined) {
       return this.complete({ run, result: { ...EMPTY_RESULT, returned: { value: null, problem } } });
     }
     const before = this.#graph.node(id);
+    const earlier = before ?? this.#predecessor?.node(id);
+    const result = fresh && reuseResult(fresh, earlier);
     const after: GraphNode = {
-      id: before?.id ?? id,
-      reads: run.reads.size === 0 ? NONE : [...run.reads],
+      id: before?.id ?? reuseId(id, earlier),
+      reads: run.reads.size === 0 ? NONE : reuseReads([...run.reads].map(intern), earlier),
       externalReads: run.externalReads === undefined ? NONE : [...run.externalReads.values()],
       result: result ?? before?.result ?? EMPTY_RESULT,
       // If several instances print a `shared.Unique` text with the same key, only one is kept. The winner is known only

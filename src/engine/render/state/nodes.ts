@@ -5,6 +5,7 @@
  *
  * Snippets publish values in named key-value tables, called cells. If several publish the same key, one of them wins.
  */
+import { intern } from "../../../common/intern.ts";
 import { canonicalJson, objectName } from "../../plan/index.ts";
 import type { Block } from "../../plan/types.ts";
 import type { KubeObject, ObjectKey, OverlayEntry } from "../../stores/types.ts";
@@ -41,7 +42,7 @@ export function functionId(template: string, props: NonNullable<NodeId["props"]>
 
 export function instanceId(template: string, source: NonNullable<NodeId["source"]>): NodeId {
   const order = [template, source.alias, source.id.replace("/", "\0")].join("\0");
-  return { kind: "instance", order, template, source };
+  return { kind: "instance", order: intern(order), template, source };
 }
 
 /** Parts sort directly after their instance, in the order of `shared.SelectValues`. */
