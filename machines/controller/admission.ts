@@ -4,6 +4,8 @@
  * Runs as long as the process.
  * Reads nothing from the bus and emits nothing: the webhook server reports requests by id.
  *
+ * Large objects have batches of their own, so a small one waits for at most one of those.
+ *
  * A request is rejected at once if the queue is full. A request that times out or disconnects while it waits leaves the
  * queue.
  *
@@ -13,23 +15,49 @@
  */
 import { assign, fromCallback, fromPromise, setup } from "xstate";
 
+interface QueuedRequest {
+  readonly id: number;
+  /** The size of its object. */
+  readonly bytes: number;
+}
+
 export type AdmissionEvent =
-  | { readonly type: "REQUEST.RECEIVED"; readonly id: number }
+  | ({ readonly type: "REQUEST.RECEIVED" } & QueuedRequest)
   | { readonly type: "REQUEST.CLOSED"; readonly id: number }
   | { readonly type: "ISOLATION.REQUESTED" };
 
 interface AdmissionInput {
   readonly maxQueued: number;
   readonly maxBatch: number;
+  /** An object above this size is large. */
+  readonly largeBytes: number;
+  /** Large objects share a review only up to this size in all. */
+  readonly maxLargeBatchBytes: number;
+}
+
+interface AdmissionContext extends AdmissionInput {
+  readonly queue: readonly QueuedRequest[];
+  readonly batch: readonly QueuedRequest[];
 }
 
 export interface Batch {
   readonly ids: readonly number[];
 }
 
+/** Small and large objects take turns. Otherwise the oldest request decides. */
+function selectBatch({ queue, batch, maxBatch, largeBytes, maxLargeBatchBytes }: AdmissionContext): QueuedRequest[] {
+  const isLarge = ({ bytes }: QueuedRequest): boolean => bytes > largeBytes;
+  const small = queue.filter((request) => !isLarge(request)).slice(0, maxBatch);
+  if (small.length > 0 && (batch.some(isLarge) || small[0] === queue[0])) return small;
+  let total = 0;
+  return queue.filter(isLarge).filter(({ bytes }, index) => (total += bytes) <= maxLargeBatchBytes || index === 0);
+}
+
+const idsOf = (requests: readonly QueuedRequest[]): number[] => requests.map(({ id }) => id);
+
 export const admissionMachine = setup({
   types: {
-    context: {} as AdmissionInput & { readonly queue: readonly number[]; readonly batch: readonly number[] },
+    context: {} as AdmissionContext,
     events: {} as AdmissionEvent,
     input: {} as AdmissionInput,
   },
@@ -41,12 +69,14 @@ export const admissionMachine = setup({
     ),
   },
   actions: {
-    enqueue: assign(({ context }, { id }: { id: number }) => ({ queue: [...context.queue, id] })),
-    dequeue: assign(({ context }, { id }: { id: number }) => ({ queue: context.queue.filter((each) => each !== id) })),
-    takeBatch: assign(({ context: { queue, maxBatch } }) => ({
-      batch: queue.slice(0, maxBatch),
-      queue: queue.slice(maxBatch),
+    enqueue: assign(({ context }, request: QueuedRequest) => ({ queue: [...context.queue, request] })),
+    dequeue: assign(({ context }, { id }: { id: number }) => ({
+      queue: context.queue.filter((each) => each.id !== id),
     })),
+    takeBatch: assign(({ context }) => {
+      const batch = selectBatch(context);
+      return { batch, queue: context.queue.filter((request) => !batch.includes(request)) };
+    }),
     rejectAsOverloaded: (_args, _params: { id: number }) => {},
     failBatch: (_args, _params: Batch & { error: unknown }) => {},
     resumeReview: () => {},
@@ -67,7 +97,7 @@ export const admissionMachine = setup({
       on: {
         "REQUEST.RECEIVED": [
           { guard: "isQueueFull", actions: { type: "rejectAsOverloaded", params: ({ event }) => ({ id: event.id }) } },
-          { actions: { type: "enqueue", params: ({ event }) => ({ id: event.id }) } },
+          { actions: { type: "enqueue", params: ({ event: { id, bytes } }) => ({ id, bytes }) } },
         ],
         "REQUEST.CLOSED": { actions: { type: "dequeue", params: ({ event }) => ({ id: event.id }) } },
       },
@@ -82,13 +112,13 @@ export const admissionMachine = setup({
               invoke: {
                 id: "review",
                 src: "review",
-                input: ({ context }) => ({ ids: context.batch }),
+                input: ({ context }) => ({ ids: idsOf(context.batch) }),
                 onDone: "idle",
                 onError: {
                   target: "idle",
                   actions: {
                     type: "failBatch",
-                    params: ({ context, event }) => ({ ids: context.batch, error: event.error }),
+                    params: ({ context, event }) => ({ ids: idsOf(context.batch), error: event.error }),
                   },
                 },
               },

@@ -1,16 +1,18 @@
 import { admissionMachine } from "../../machines/controller/admission.ts";
 import { done, exactlyWhen, failed, modelTests, not, whenever } from "./harness.ts";
 
-const received = (id) => ({ type: "REQUEST.RECEIVED", id });
+const received = (id, bytes = 1) => ({ type: "REQUEST.RECEIVED", id, bytes });
 const closed = (id) => ({ type: "REQUEST.CLOSED", id });
+const isSmall = ({ bytes }) => bytes <= 10;
 const isolationRequested = { type: "ISOLATION.REQUESTED" };
 
 modelTests({
   machine: admissionMachine,
-  input: { maxQueued: 3, maxBatch: 2 },
+  input: { maxQueued: 3, maxBatch: 2, largeBytes: 10, maxLargeBatchBytes: 100 },
   events: [
     received(1),
     received(2),
+    received(3, 60),
     closed(2),
     done("review"),
     failed("review"),
@@ -21,11 +23,19 @@ modelTests({
     { type: "xstate.after.isolationWait.admission.serving.isolation.searching.awaited" },
     { type: "xstate.after.retry.admission.detached" },
   ],
-  key: ({ queue }) => queue,
+  key: ({ queue, batch }) => [queue, batch.some(({ bytes }) => bytes > 10)],
   invariants: {
     "only a full queue sheds requests": whenever(
       "does rejectAsOverloaded",
       ({ before }) => before.context.queue.length === 3,
+    ),
+    "a small object waits for at most one review of large ones": whenever(
+      ["starts review", ({ before }) => before.context.batch[0]?.bytes > 10 && before.context.queue.some(isSmall)],
+      ({ after }) => after.context.batch.every(isSmall),
+    ),
+    "a large object shares no review with a small one, or beyond the limit": whenever(
+      "starts review",
+      ({ after: { context } }) => context.batch.length === 1 || context.batch.every(isSmall),
     ),
     "the queue is bounded": whenever("on REQUEST.RECEIVED", ({ after }) => after.context.queue.length <= 3),
     "no request waits while idle": whenever("in serving.queue.idle", ({ after }) => after.context.queue.length === 0),
@@ -50,6 +60,16 @@ modelTests({
       [done("review"), "serving.queue.reviewing", "starts review"],
       [done("review"), "serving.queue.reviewing", "starts review"],
       [done("review"), "serving.queue.idle"],
+    ],
+    "large objects are reviewed singly, with the waiting small ones together in between": [
+      [received(1, 60), "serving.queue.reviewing", "starts review ids=[1]"],
+      received(2, 60),
+      received(3),
+      received(4),
+      [done("review"), "serving.queue.reviewing", "starts review ids=[3,4]"],
+      received(5),
+      [done("review"), "serving.queue.reviewing", "starts review ids=[2]"],
+      [done("review"), "serving.queue.reviewing", "starts review ids=[5]"],
     ],
     "an admission request whose connection closes while it is queued is not reviewed": [
       [received(1), "serving.queue.reviewing", "starts review"],

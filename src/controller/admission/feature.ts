@@ -22,7 +22,7 @@ interface AdmissionDeps extends ReviewScopeDeps {
   readonly observation: { readonly metrics: ControllerMetrics };
 }
 
-const LIMITS = { maxQueued: 1_024, maxBatch: 256 };
+const LIMITS = { maxQueued: 1_024, maxBatch: 256, largeBytes: 32_000, maxLargeBatchBytes: 256_000 };
 const OVERLOADED: Decision = {
   result: "overloaded",
   message: "Too many requests are waiting for validation. Try again.",
@@ -88,7 +88,7 @@ export function admissionFeature(deps: AdmissionDeps): Feature {
             pending.delete(id);
             return sendBack({ type: "REQUEST.CLOSED", id });
           });
-          sendBack({ type: "REQUEST.RECEIVED", id });
+          sendBack({ type: "REQUEST.RECEIVED", id, bytes: JSON.stringify(review.request.object).length });
         };
         return () => {
           server.handler = undefined;
