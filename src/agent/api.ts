@@ -19,6 +19,8 @@ export const LIMITS = {
   applyBodyBytes: 256 * 1024 * 1024,
   files: 32_768,
   planBlobBytes: 8 * 1024 * 1024,
+  /** A stored delta counts as at least this, the least space that a file takes on tmpfs. */
+  minDeltaBytes: 4096,
   pathBytes: 255,
   opsPerBatch: 1000,
   opBatches: 8,
@@ -254,8 +256,10 @@ export interface AgentState {
   lkg_plan_id: string;
   lkg_plan_proof?: string;
   applied_token: Token;
-  /** The serialized plan in base64. Omitted if none is stored, or if the query has `plan=0`. */
+  /** A snapshot of the applied plan in base64. Omitted if none is stored, or if the query has `plan=0`. */
   applied_plan?: string;
+  /** In place of `applied_plan`: an earlier snapshot, and the deltas that lead from it to the applied plan. */
+  applied_plan_blobs?: string[];
   applied_plan_stored: boolean;
   /** `GET /v1/plan` can return the applied plan, so the next one may be sent as a delta. */
   applied_plan_recorded?: boolean;

@@ -13,10 +13,10 @@
  * from a frozen agent. Only a pod that turns ready again gets new connections at once, because after a network partition
  * TCP can wait a minute before it retransmits. The agent finishes an apply whose connection has closed.
  *
- * Each apply carries the plan as a delta, and the blob replaces the deltas so far. Its upload waits fifty times as long
- * as the previous one took, and a newer plan does not interrupt it.
+ * Each apply carries the plan as a delta. The blob replaces the deltas once they take much of the agent's space for them.
+ * A newer plan does not interrupt its upload.
  */
-import { assign, enqueueActions, fromPromise, sendParent, setup, stateIn } from "xstate";
+import { assign, enqueueActions, fromPromise, sendParent, setup } from "xstate";
 import type { PodApplied, PodFailure, PodReadied } from "../events.ts";
 
 /** The state that the pod last reported. The strings are plan ids; "" if unknown. */
@@ -25,7 +25,8 @@ export interface KnownState {
   /** The worker serves the applied plan in full. */
   readonly isLoaded: boolean;
   readonly lastGood: string;
-  readonly blobStored: boolean;
+  /** The pod cannot describe its plan, or has many deltas. */
+  readonly needsBlob: boolean;
   /** The pod's files differ from its applied plan. Only a drift check sets this. */
   readonly drifted: boolean;
   /** The worker gets closer to the applied plan only if that plan is sent again. */
@@ -95,17 +96,11 @@ interface PodApplyContext extends PodApplyInput {
   readonly validated: string;
   /** The last plan that failed validation. The pod reverts it if it was applied without a reload. */
   readonly rejected: string;
-  /** How long the last blob took to serialize and upload. */
-  readonly lastBlobMs: number;
 }
 
 interface ReadRequest {
   readonly pod: string;
   readonly verify: boolean;
-}
-
-export interface BlobReport {
-  readonly tookMs: number;
 }
 
 export interface SendRequest {
@@ -157,7 +152,7 @@ export const podApplyMachine = setup({
     send: fromPromise<ApplyReply, SendRequest>(unprovided("send")),
     promote: fromPromise<ApplyReply, { pod: string; planId: string }>(unprovided("promote")),
     revert: fromPromise<ApplyReply, { pod: string; planId: string }>(unprovided("revert")),
-    storeBlob: fromPromise<BlobReport, { pod: string; planId: string }>(unprovided("storeBlob")),
+    storeBlob: fromPromise<void, { pod: string; planId: string }>(unprovided("storeBlob")),
   },
   actions: {
     setDesiredPlan: assign(({ context }, params: { planId: string; seq: number; verify: boolean }) => ({
@@ -179,7 +174,7 @@ export const podApplyMachine = setup({
         form: params.known.drifted ? "full" : context.form,
       });
       enqueue.raise({ type: "STATE.UPDATED" });
-      if (params.known.applied !== "" && !params.known.blobStored) enqueue.raise({ type: "BLOB.STALE" });
+      if (params.known.applied !== "" && params.known.needsBlob) enqueue.raise({ type: "BLOB.STALE" });
     }),
     /** Caches the pod state from the agent's response. A response without a state clears the cache. */
     storePodStateFromReply: enqueueActions(({ enqueue }, params: { reply: ApplyReply }) => {
@@ -187,7 +182,7 @@ export const podApplyMachine = setup({
       enqueue.assign({ known });
       if (known === undefined) return;
       enqueue.raise({ type: "STATE.UPDATED" });
-      if (known.applied !== "" && !known.blobStored) enqueue.raise({ type: "BLOB.STALE" });
+      if (known.applied !== "" && known.needsBlob) enqueue.raise({ type: "BLOB.STALE" });
     }),
     markPlanInFlight: assign(({ context }) => ({ inFlight: context.wanted })),
     resetRetryState: assign({ attempt: 0, rereads: 0, form: "delta" }),
@@ -221,7 +216,6 @@ export const podApplyMachine = setup({
     })),
     markSentPlanReported: assign(({ context }) => ({ isReportPending: context.wanted !== context.inFlight })),
     markDesiredPlanReported: assign({ isReportPending: false }),
-    storeUploadDuration: assign((_, { tookMs }: BlobReport) => ({ lastBlobMs: tookMs })),
     clearRejectedPlan: assign({ rejected: "" }),
     storeLastGoodPlan: assign(({ context: { known } }, { reply }: { reply: ApplyReply }) => ({
       known: known === undefined || reply.kind !== "applied" ? known : { ...known, lastGood: reply.known.lastGood },
@@ -239,7 +233,6 @@ export const podApplyMachine = setup({
     /** While reading, the state is known only if the read is a drift check. */
     isNewPlan: ({ context: { known, wanted } }, { planId }: { planId: string }) =>
       known?.applied === wanted && planId !== wanted,
-    isUploadSuperseded: stateIn({ blob: { storing: "superseded" } }),
     hasNoDesiredPlan: ({ context }) => context.wanted === "",
     isUpToDate: ({ context }) => isUpToDate(context),
     isAppliedPlanValidatedButNotLastGood: ({ context: { known, validated } }) =>
@@ -256,7 +249,7 @@ export const podApplyMachine = setup({
     backoff: ({ context }) => context.backoffMs(context.attempt),
     responseOverdue: 8_000,
     promotionSettle: 250,
-    blobSettle: ({ context }) => Math.min(10_000, Math.max(500, 50 * context.lastBlobMs)),
+    blobSettle: 500,
     blobRetry: 5_000,
   },
 }).createMachine({
@@ -274,7 +267,6 @@ export const podApplyMachine = setup({
     rereads: 0,
     validated: "",
     rejected: "",
-    lastBlobMs: 0,
   }),
   type: "parallel",
   on: {
@@ -467,20 +459,11 @@ export const podApplyMachine = setup({
         stored: { on: { "BLOB.STALE": "settling" } },
         settling: { after: { blobSettle: "storing" } },
         storing: {
-          initial: "current",
-          states: { current: { on: { "BLOB.STALE": "superseded" } }, superseded: {} },
           invoke: {
             id: "storeBlob",
             src: "storeBlob",
             input: ({ context }) => ({ pod: context.pod, planId: context.known?.applied ?? "" }),
-            onDone: [
-              {
-                guard: "isUploadSuperseded",
-                target: "settling",
-                actions: { type: "storeUploadDuration", params: ({ event }) => event.output },
-              },
-              { target: "stored", actions: { type: "storeUploadDuration", params: ({ event }) => event.output } },
-            ],
+            onDone: "stored",
             onError: "failed",
           },
         },

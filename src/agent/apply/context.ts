@@ -116,6 +116,7 @@ export interface StateExtras {
   readonly agentVersion: string;
   readonly allowsPreload: boolean;
   readonly appliedPlan: Buffer | undefined;
+  readonly appliedPlanBlobs: readonly Buffer[];
   readonly planStored: boolean;
   readonly planRecorded: boolean;
   readonly includesWorker: boolean;
@@ -148,6 +149,9 @@ export function stateOf(store: StateStore, extras: StateExtras): AgentState {
     pending_deletes: { servers: [...model.pendingServers], backends: [...model.pendingBackends] },
   };
   if (extras.appliedPlan !== undefined) state.applied_plan = extras.appliedPlan.toString("base64");
+  if (extras.appliedPlanBlobs.length > 0) {
+    state.applied_plan_blobs = extras.appliedPlanBlobs.map((blob) => blob.toString("base64"));
+  }
   if (extras.includesWorker && model.workerRecord !== undefined) state.worker_record = model.workerRecord;
   if (extras.reloadPendingAt !== undefined) state.reload_pending_at = new Date(extras.reloadPendingAt).toISOString();
   const reloadReason = recoveryReason(model);

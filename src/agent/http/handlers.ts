@@ -91,6 +91,7 @@ async function readState(services: AgentServices, query: StateQuery): Promise<Ag
     agentVersion: manifest.version,
     allowsPreload,
     appliedPlan,
+    appliedPlanBlobs: query.plan && appliedPlan === undefined ? plans.readChain(planId) : [],
     planStored: plans.isPublished(planId),
     planRecorded: plans.describes(planId),
     includesWorker: query.worker,

@@ -20,8 +20,6 @@ interface StoredBlob {
   readonly path: string;
 }
 
-/** The least space that a file takes on tmpfs. */
-const PAGE_BYTES = 4096;
 /** `wx` follows no links. */
 const NEW_FILE = { mode: 0o600, flag: "wx" } as const;
 
@@ -84,7 +82,7 @@ export class PlanStore {
     if (baseId !== undefined) {
       if (this.describes(planId) || !this.describes(baseId)) return;
       if (this.#bytesSinceSnapshot > LIMITS.planBlobBytes) return;
-      this.#bytesSinceSnapshot += Math.max(PAGE_BYTES, bytes.length);
+      this.#bytesSinceSnapshot += Math.max(LIMITS.minDeltaBytes, bytes.length);
     }
     const staged = this.#tree.stagingPath();
     const header = baseId === undefined ? `${planId}\n` : `${planId}\t${baseId}\n`;

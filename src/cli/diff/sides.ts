@@ -4,7 +4,7 @@ import { type AgentClientOptions, createAgentClient } from "../../agent/client.t
 import { type PodState, podStateOf } from "../../controller/index.ts";
 import { AgentClientError, messageOf, UsageError } from "../../common/errors.ts";
 import { readText } from "../../engine/manifest/index.ts";
-import { decodePlan } from "../../engine/plan/index.ts";
+import { decodeChain, decodePlan } from "../../engine/plan/index.ts";
 import type { Loaded } from "../../toolkit/input/loading.ts";
 import { type ClusterModel, describeModel } from "../../toolkit/input/model/cluster-model.ts";
 import { allWatches, loadStores } from "../../toolkit/input/resources.ts";
@@ -72,14 +72,20 @@ export async function stateSide(file: string): Promise<PodSide> {
 
 async function podSide(name: string, state: AgentState): Promise<PodSide> {
   const notes = new Set<string>();
-  const blob = state.applied_plan;
-  if (blob === undefined) {
+  const blobs = state.applied_plan === undefined ? state.applied_plan_blobs : [state.applied_plan];
+  if (blobs === undefined) {
     notes.add(
-      state.applied_plan_stored
+      state.applied_plan_stored || state.applied_plan_recorded === true
         ? `${name}: its plan is not in the state; print it with \`haptic agent state --plan\``
         : `${name} has no stored plan, so its configuration is unknown`,
     );
   }
-  const plan = blob === undefined ? undefined : await decodePlan(Buffer.from(blob, "base64"), async () => {});
+  const [snapshot, ...deltas] = (blobs ?? []).map((blob) => Buffer.from(blob, "base64"));
+  const pause = async (): Promise<void> => {};
+  const plan =
+    snapshot &&
+    (await (deltas.length === 0
+      ? decodePlan(snapshot, pause)
+      : decodeChain(state.applied_plan_id, [snapshot, ...deltas], pause)));
   return { name, plan: async () => plan, notes, state: podStateOf(state) };
 }

@@ -1,7 +1,7 @@
 /** Wires the `podApply` machine to the requests of `PodSessions`. */
 import { fromPromise } from "xstate";
 import { podApplyMachine } from "../../../machines/controller/leader/podApply.ts";
-import type { ApplyReply, BlobReport, KnownState, SendRequest } from "../../../machines/controller/leader/podApply.ts";
+import type { ApplyReply, KnownState, SendRequest } from "../../../machines/controller/leader/podApply.ts";
 import { registered } from "../actors/component.ts";
 import type { ActorRegistry } from "../actors/component.ts";
 import type { PodSessions } from "./pod-sessions.ts";
@@ -28,7 +28,7 @@ export const wirePodApply = (sessions: PodSessions, registry: ActorRegistry) =>
         revert: fromPromise<ApplyReply, PodAndPlan>(({ input, signal }) =>
           sessions.revert(input.pod, input.planId, signal),
         ),
-        storeBlob: fromPromise<BlobReport, PodAndPlan>(({ input, signal }) =>
+        storeBlob: fromPromise<void, PodAndPlan>(({ input, signal }) =>
           sessions.storeBlob(input.pod, input.planId, signal),
         ),
       },

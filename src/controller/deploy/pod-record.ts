@@ -2,7 +2,7 @@
  * Reads and writes the record that an agent keeps for any leader: the pod's plans, and the last update of a worker that
  * waits for a reload. See docs/adr/0050-the-agent-records-its-plan-and-worker.md.
  */
-import type { Manifest, WorkerRecord } from "../../agent/api.ts";
+import { LIMITS, type Manifest, type WorkerRecord } from "../../agent/api.ts";
 import { PlanBlobError } from "../../common/errors.ts";
 import {
   compress,
@@ -25,6 +25,8 @@ import type { SharedSnapshot } from "./shared-changes.ts";
 
 /** A quarter of the agent's limit for a manifest. */
 const MAX_VIEWS_BYTES = 4 * 1024 * 1024;
+/** The agent drops deltas beyond its limit, and more arrive while the snapshot is encoded and uploaded. */
+const MAX_DELTA_BYTES = LIMITS.planBlobBytes / 4;
 
 /** The last delta to each plan, because most pods need the same one. */
 const deltas = new WeakMap<RenderPlan, { readonly baseId: string; readonly bytes: Buffer | undefined }>();
@@ -37,6 +39,8 @@ function deltaBetween(base: RenderPlan, plan: RenderPlan): Buffer | undefined {
 export class PodRecord {
   /** The last snapshot exceeded the agent's limit, so applies do not try to encode one. */
   isPlanTooLarge = false;
+  /** The deltas since the last snapshot, counted as the agent does. Those of an earlier leader may be many. */
+  #deltaBytes = Infinity;
   readonly #port: AgentPort;
   readonly #plans: PlanCache;
   readonly #pause: Pause;
@@ -47,6 +51,18 @@ export class PodRecord {
     this.#port = port;
     this.#plans = plans;
     this.#pause = pause;
+  }
+
+  needsSnapshot({ blobStored, isRecorded }: PodState): boolean {
+    return !blobStored && (!isRecorded || this.#deltaBytes > MAX_DELTA_BYTES);
+  }
+
+  noteSnapshot(): void {
+    this.#deltaBytes = 0;
+  }
+
+  noteDelta({ length }: Uint8Array): void {
+    this.#deltaBytes += Math.max(LIMITS.minDeltaBytes, length);
   }
 
   /** Returns the manifest and the plan's blob for an apply, with everything that the agent should record. */
@@ -61,7 +77,7 @@ export class PodRecord {
     if (baseline?.id === plan.id && state.isRecorded) return { manifest, blob: undefined };
     const delta = baseline !== undefined && state.isRecorded ? deltaBetween(baseline, plan) : undefined;
     if (delta !== undefined) return { manifest: { ...manifest, plan_is_delta: true }, blob: delta };
-    const blob = this.isPlanTooLarge ? undefined : await snapshot.acquire(plan).blob;
+    const blob = this.isPlanTooLarge ? undefined : await snapshot.of(plan);
     this.isPlanTooLarge = blob === undefined;
     return { manifest, blob };
   }

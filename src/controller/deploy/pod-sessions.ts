@@ -8,7 +8,7 @@ import { AgentClientError, ControllerError } from "../../common/errors.ts";
 import { agentVersion, missedOps, REFUSED_PLAN, UNKNOWN_BASELINE, WHOLE_SET } from "../../engine/plan/index.ts";
 import { hideSecrets } from "../../adapters/haproxy/index.ts";
 import type { PlanFile, RenderPlan } from "../../engine/plan/types.ts";
-import type { ApplyForm, ApplyReply, BlobReport, KnownState } from "../../../machines/controller/leader/podApply.ts";
+import type { ApplyForm, ApplyReply, KnownState } from "../../../machines/controller/leader/podApply.ts";
 import type { AgentConnect, AgentPort, ApplyPart } from "../agent-port.ts";
 import {
   assertWithinLimits,
@@ -45,6 +45,8 @@ export interface PodSessionsDeps {
   readonly preloadAt?: (address: string) => Promise<unknown> | undefined;
   /** Yields to the event loop. */
   readonly pause: () => Promise<void>;
+  /** Also waits for a change that is being deployed. */
+  readonly pauseBackground?: () => Promise<void>;
 }
 
 interface Session {
@@ -74,19 +76,23 @@ export interface PodView {
   readonly applied: string;
   readonly running: string;
   readonly lastGood: string;
+  /** The pod can describe its plan, and no snapshot is due. */
   readonly blobStored: boolean;
 }
 
 export class PodSessions {
   readonly #deps: PodSessionsDeps;
   readonly #sessions = new Map<string, Session>();
-  readonly #snapshot: SharedSnapshot;
+  /** These are separate, so that an apply never waits for background work. */
+  readonly #snapshotForApplies: SharedSnapshot;
+  readonly #snapshotForUploads: SharedSnapshot;
   /** The last epoch in which this process wrote to an agent. */
   #lastWrittenEpoch = 0;
 
   constructor(deps: PodSessionsDeps) {
     this.#deps = deps;
-    this.#snapshot = new SharedSnapshot(deps.pause);
+    this.#snapshotForApplies = new SharedSnapshot(deps.pause);
+    this.#snapshotForUploads = new SharedSnapshot(deps.pauseBackground ?? deps.pause);
     deps.plans.retain(() => this.#sessions.values().flatMap(({ baseline, sent }) => [baseline, sent]));
   }
 
@@ -128,7 +134,7 @@ export class PodSessions {
   }
 
   view(): readonly PodView[] {
-    return [...this.#sessions.values()].map(({ pod, state }) => ({
+    return [...this.#sessions.values()].map(({ pod, state, record }) => ({
       id: pod.id,
       name: `${pod.namespace}/${pod.name}`,
       address: pod.address,
@@ -136,7 +142,7 @@ export class PodSessions {
       applied: state?.applied ?? "",
       running: state?.running ?? "",
       lastGood: state?.lastGood ?? "",
-      blobStored: state?.blobStored ?? false,
+      blobStored: state !== undefined && !record.needsSnapshot(state),
     }));
   }
 
@@ -152,7 +158,7 @@ export class PodSessions {
     const preload = this.#deps.preloadAt?.(session.pod.address);
     if (preload !== undefined) await preload;
     const state = await this.#read(session, verify, signal);
-    return toKnownState(state, verify && this.#hasDrifted(state));
+    return toKnownState(state, session.record, verify && this.#hasDrifted(state));
   }
 
   async send(podId: string, planId: string, seq: number, form: ApplyForm, signal: AbortSignal): Promise<ApplyReply> {
@@ -169,7 +175,7 @@ export class PodSessions {
     for (let attempt = 0; ; attempt += 1) {
       assertWithinLimits(delivery);
       const { parts, reasons } = delivery;
-      const { manifest, blob } = await session.record.attachTo(delivery, plan, state, this.#snapshot);
+      const { manifest, blob } = await session.record.attachTo(delivery, plan, state, this.#snapshotForApplies);
       const reply = await this.#post(session, manifest, parts, reasons, signal, blob).catch(replyIfUnavailable);
       if (reply.kind !== "missing") return reply;
       // The agent lacks content that the request left out. Unless only a delta is allowed, retry once with all files.
@@ -215,7 +221,7 @@ export class PodSessions {
       token: response.result.applied_token,
       loaded: loadedAfter(session.state, response.result),
     };
-    return { kind: "applied", mode, known: toKnownState(session.state, false) };
+    return { kind: "applied", mode, known: toKnownState(session.state, session.record, false) };
   }
 
   async revert(podId: string, planId: string, signal: AbortSignal): Promise<ApplyReply> {
@@ -239,21 +245,14 @@ export class PodSessions {
    * Uploads a snapshot of the plan, which replaces the pod's deltas up to it. A plan that is no longer cached or is too
    * large is skipped.
    */
-  async storeBlob(podId: string, planId: string, signal: AbortSignal): Promise<BlobReport> {
-    const started = this.#deps.now();
-    await this.#storeBlob(podId, planId, signal);
-    return { tookMs: this.#deps.now() - started };
-  }
-
-  async #storeBlob(podId: string, planId: string, signal: AbortSignal): Promise<void> {
+  async storeBlob(podId: string, planId: string, signal: AbortSignal): Promise<void> {
     const session = this.#session(podId);
     const plan = this.#deps.plans.get(planId);
     if (plan === undefined) return;
-    const snapshot = this.#snapshot.acquire(plan);
-    const blob = await snapshot.blob;
+    const blob = await this.#snapshotForUploads.of(plan);
     session.record.isPlanTooLarge = blob === undefined;
     const stored = blob !== undefined && !signal.aborted && (await session.port.storePlan(planId, blob, signal));
-    snapshot.release();
+    if (stored) session.record.noteSnapshot();
     if (!stored) signal.throwIfAborted();
     if (stored && session.state?.applied === planId) {
       session.state = { ...session.state, blobStored: true, isRecorded: true };
@@ -391,6 +390,8 @@ export class PodSessions {
       return { kind: conflict.reason === "unknown_baseline" ? "baseline_unknown" : "moved" };
     }
     const { result } = response;
+    if (blob !== undefined && manifest.plan_is_delta === true) session.record.noteDelta(blob);
+    else if (blob !== undefined) session.record.noteSnapshot();
     const ownReloadReasons = result.own_reload === undefined ? [] : this.#recordOwnReload(session, result.own_reload);
     this.#lastWrittenEpoch = this.#deps.epoch();
     session.wasDeferred = result.mode === "scheduled";
@@ -419,7 +420,7 @@ export class PodSessions {
     });
     if (session.state === undefined) return { kind: "moved" };
     // The repeat has the mode `reload`, so an operation that fails again causes no further one.
-    const state = { ...toKnownState(session.state, false), needsRepeat: isInterrupted };
+    const state = { ...toKnownState(session.state, session.record, false), needsRepeat: isInterrupted };
     if (result.ok) return { kind: "applied", mode: result.mode, known: state };
     return { kind: "rejected", cause: result.reload?.ok === false ? "configRejected" : "other", message, known: state };
   }
@@ -433,12 +434,12 @@ export class PodSessions {
   }
 }
 
-const toKnownState = (state: PodState, drifted: boolean): KnownState => ({
+const toKnownState = (state: PodState, record: PodRecord, drifted: boolean): KnownState => ({
   // A preloaded plan needs an apply even if it is the desired one, because that makes the pod ready.
   applied: isConfigured(state) ? state.applied : "",
   isLoaded: state.running === state.applied && state.workerOps === state.applied,
   lastGood: state.lastGood,
-  blobStored: state.blobStored,
+  needsBlob: record.needsSnapshot(state),
   drifted,
   needsRepeat: needsRepeat(state),
 });

@@ -8,6 +8,7 @@ import { NO_TOKEN, PRELOAD_FEATURE } from "../../agent/api.ts";
 import { ControllerError } from "../../common/errors.ts";
 import { capabilitiesOf } from "../../adapters/haproxy/index.ts";
 import { readLease } from "../../adapters/kube/index.ts";
+import { encodeSnapshot } from "../../engine/plan/index.ts";
 import type { RenderPlan } from "../../engine/plan/types.ts";
 import { candidatesOf } from "../watch/pod-candidates.ts";
 import type { AgentConnect } from "../agent-port.ts";
@@ -44,6 +45,8 @@ export class Preloader {
     if (pods.length === 0 || (usesElection && (await this.#mayHaveLeader(leaseName, checkEnded)))) return;
     if (new UnclosedQuotes().of(plan)) return;
     const connectWithTimings = withTimings(connect, () => spec, clock);
+    // The first apply carries a snapshot. Its frames are cached, and this thread is idle during the check.
+    void encodeSnapshot(plan, this.#ports.pause);
     await Promise.all(
       pods.map(async ({ id, address }) => {
         const fields = { pod: id, plan: plan.id.slice(0, 12) };

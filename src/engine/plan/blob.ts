@@ -39,15 +39,9 @@ interface StoredFile extends Omit<PlanFile, "blocks"> {
 
 /**
  * Encodes a plan; undefined if it would exceed 8 MiB, in which case the agent stores none. `pause` is awaited after
- * every 8 new frames, about 2 ms. If the blob fits into `spareBuffer`, the result is a view of that buffer. An
- * `attachment` is stored with the plan without being part of it.
+ * every 8 new frames, about 2 ms. An `attachment` is stored with the plan without being part of it.
  */
-export async function encodePlan(
-  plan: RenderPlan,
-  pause: Pause,
-  spareBuffer?: Buffer,
-  attachment?: Uint8Array,
-): Promise<Buffer | undefined> {
+export async function encodePlan(plan: RenderPlan, pause: Pause, attachment?: Uint8Array): Promise<Buffer | undefined> {
   const parts: Buffer[] = [MAGIC, Buffer.from(plan.id, "hex")];
   let made = 0;
   const push = async (kind: number, owner: object, content: () => Uint8Array): Promise<void> => {
@@ -96,15 +90,7 @@ export async function encodePlan(
   let length = 0;
   for (const part of parts) length += part.length;
   if (length > MAX_BLOB_BYTES) return undefined;
-  // Allocate some slack, so that a slightly larger next plan can reuse the buffer.
-  const whole =
-    spareBuffer !== undefined && spareBuffer.length >= length
-      ? spareBuffer
-      : Buffer.allocUnsafeSlow(length + (length >>> 4));
-  const blob = whole.subarray(0, length);
-  let at = 0;
-  for (const part of parts) at += part.copy(blob, at);
-  return blob;
+  return Buffer.concat(parts, length);
 }
 
 /** Decodes a blob and verifies that its content matches its plan ID. Throws PlanBlobError. */

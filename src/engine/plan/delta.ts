@@ -63,8 +63,8 @@ const reusableBlocks = (before: PlanFile | undefined, { kind }: Pick<PlanFile, "
   before?.kind === kind ? before.blocks : [];
 
 /** Like `encodePlan`. The attachment names the configuration that rendered the plan. */
-export const encodeSnapshot = (plan: RenderPlan, pause: Pause, spareBuffer?: Buffer): Promise<Buffer | undefined> =>
-  encodePlan(plan, pause, spareBuffer, Buffer.from(JSON.stringify(sourceOf(plan))));
+export const encodeSnapshot = (plan: RenderPlan, pause: Pause): Promise<Buffer | undefined> =>
+  encodePlan(plan, pause, Buffer.from(JSON.stringify(sourceOf(plan))));
 
 /** Undefined if the change is too large for a delta. */
 export function encodeDelta(plan: RenderPlan, base: RenderPlan): Buffer | undefined {

@@ -3,11 +3,11 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { podStateOf, fullDelivery } from "../../../src/controller/deploy/apply-request.ts";
+import { deltaDelivery, fullDelivery, podStateOf } from "../../../src/controller/deploy/apply-request.ts";
 import { startEmbeddedApi } from "../../../src/toolkit/devcluster/api/index.ts";
 import { loadFiles } from "../../../src/engine/config/index.ts";
 import { createKubeClient, findConnection } from "../../../src/adapters/kube/index.ts";
-import { encodePlan } from "../../../src/engine/plan/index.ts";
+import { assemblePlan, cutBlocks, encodeDelta, encodePlan, planFile } from "../../../src/engine/plan/index.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { ingress, service, slice } from "../../unit/examples/objects.ts";
@@ -265,6 +265,16 @@ withPod(
       const applied = await pod.client.apply(manifest, new Map(parts.map(({ path, bytes }) => [path, bytes])));
       assert.is(applied.kind === "result" && applied.result.ok, true, JSON.stringify(applied));
       await pod.client.putPlan(plan.id, (await encodePlan(plan, async () => {}))!);
+      // A pod mostly has its plan as an earlier snapshot with deltas.
+      const note = planFile("general/note.txt", "general", cutBlocks("note\n"), { reloadOnChange: false });
+      const next = assemblePlan({ ...plan, files: plan.files.update(new Map([[note.path, note]])) });
+      const change = deltaDelivery(next, plan, podStateOf(await pod.client.state()), {
+        leader_epoch: 1,
+        render_seq: 2,
+      });
+      const contents = new Map(change.parts.map(({ path, bytes }) => [path, bytes]));
+      await pod.client.apply({ ...change.manifest, plan_is_delta: true }, contents, encodeDelta(next, plan));
+      assert.is((await pod.client.state()).applied_plan_blobs.length, 2);
 
       const files = ["-f", "config.yaml", "-f", "timed"];
       const tls = ["--agent-tls-dir", identities.controllerDir, "--agent-tls-name", SERVER_NAME];

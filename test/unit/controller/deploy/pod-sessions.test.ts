@@ -1,17 +1,18 @@
 /** Tests how an agent's response is classified. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
+import { LIMITS } from "../../../../src/agent/api.ts";
 import { AgentClientError } from "../../../../src/common/errors.ts";
 import { PodSessions } from "../../../../src/controller/deploy/pod-sessions.ts";
 import { PlanCache } from "../../../../src/controller/plans/plan-cache.ts";
+import { assemblePlan, cutBlocks, planFile } from "../../../../src/engine/plan/index.ts";
 import { FakeAgent, planOf } from "../../../simulation/world.ts";
 
 const plan = planOf("global", []);
 const { signal } = new AbortController();
 
 /** The sessions of a leader with this epoch, for the pod "a". */
-function connect(port, epoch) {
-  const plans = new PlanCache();
+function connect(port, epoch, plans = new PlanCache(), pauseBackground = async () => {}) {
   const sessions = new PodSessions({
     connect: () => port,
     plans,
@@ -20,6 +21,7 @@ function connect(port, epoch) {
     now: () => 0,
     onApply: () => {},
     pause: async () => {},
+    pauseBackground,
   });
   sessions.follow([{ id: "a", namespace: "n", name: "a", address: "a:5555", version: "" }]);
   plans.put(plan);
@@ -88,6 +90,47 @@ test("a state that the agent reported before it reached HAProxy is read again un
     await sessions.send("a", plan.id, 1, "delta", signal);
     assert.is(reads, expected);
   }
+});
+
+const version = (number: number) => planOf(`version ${number}`, []);
+
+test("a change sends a pod its delta, and a snapshot only when the deltas take a quarter of the agent's limit", async () => {
+  const agent = new FakeAgent();
+  const plans = new PlanCache();
+  const sessions = connect(agent.port(), 1, plans);
+  const uploads = [];
+  for (let number = 0; number <= 1100; number++) {
+    const next = version(number);
+    plans.put(next);
+    if ((await sessions.send("a", next.id, 1, "delta", signal)).known.needsBlob) {
+      await sessions.storeBlob("a", next.id, signal);
+      uploads.push(number);
+    }
+  }
+  const period = LIMITS.planBlobBytes / 4 / LIMITS.minDeltaBytes + 1;
+  assert.equal(uploads, [period, 2 * period]);
+
+  const successor = connect(agent.port(), 2);
+  assert.is(
+    (await successor.readState("a", false, signal)).needsBlob,
+    true,
+    "it cannot tell how many deltas there are",
+  );
+  assert.is((await successor.send("a", plan.id, 1, "delta", signal)).mode, "file_only");
+});
+
+test("an apply that carries a snapshot does not wait for the upload of the same one", async () => {
+  const files = Array.from({ length: 50 }, (_, index) =>
+    planFile(`maps/${index}.map`, "map", cutBlocks(`a ${index}\n`)),
+  );
+  const large = assemblePlan({ ...plan, files: plan.files.update(new Map(files.map((file) => [file.path, file]))) });
+  const plans = new PlanCache();
+  const held = Promise.withResolvers();
+  const sessions = connect(new FakeAgent().port(), 1, plans, () => (held.resolve(), new Promise(() => {})));
+  plans.put(large);
+  void sessions.storeBlob("a", large.id, signal);
+  await held.promise;
+  assert.is((await sessions.send("a", large.id, 1, "delta", signal)).known.needsBlob, false);
 });
 
 test.run();

@@ -39,20 +39,13 @@ test("the requests to pods with one plan have the very same operations", async (
   assert.is(one.manifest.ops[0], other.manifest.ops[0]);
 });
 
-test("a plan is serialized once for all pods, and its buffer is reused only after every upload has ended", async () => {
+test("a plan is serialized once for all pods", async () => {
   const pause = async () => {};
   const snapshot = new SharedSnapshot(pause);
-  const one = snapshot.acquire(first);
-  const other = snapshot.acquire(first);
-  assert.is(await one.blob, await other.blob);
-  one.release();
-  const next = snapshot.acquire(second);
-  const blob = await next.blob;
-  assert.is((await decodeChain(first.id, [await other.blob], pause)).id, first.id);
-  next.release();
-  const last = await snapshot.acquire(third).blob;
-  assert.is(last.buffer, blob.buffer);
-  assert.is((await decodeChain(third.id, [last], pause)).id, third.id);
+  const [one, other, next] = await Promise.all([first, first, second].map((plan) => snapshot.of(plan)));
+  assert.is(one, other);
+  assert.is((await decodeChain(first.id, [one], pause)).id, first.id);
+  assert.is((await decodeChain(second.id, [next], pause)).id, second.id);
 });
 
 test.run();
