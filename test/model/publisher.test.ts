@@ -16,11 +16,13 @@ const events = [
   { type: "xstate.after.settle.publisher.waiting.settling" },
   { type: "xstate.after.maxSettle.publisher.waiting" },
   { type: "xstate.after.audit.publisher.idle" },
+  { type: "xstate.after.deferral.publisher.idle" },
   { type: "xstate.after.interval.publisher.resting" },
   { type: "xstate.after.backoff.publisher.backingOff" },
 ];
 const input = (differs: boolean): PublisherInput => ({
   differs: () => differs,
+  deferralMs: () => undefined,
   intervalMs: () => 10_000,
   backoffMs: (attempt) => 100 * attempt,
   reasonOf: (error) => (error instanceof Error ? "Unreachable" : "Failed"),
@@ -32,7 +34,11 @@ modelTests({
   events,
   key,
   input: input(true),
-  variants: { differs: {}, same: { input: input(false) } },
+  variants: {
+    differs: {},
+    same: { input: input(false) },
+    deferred: { input: { ...input(false), deferralMs: () => 7_000 } },
+  },
   invariants: {
     "nothing is written unless it differs": whenever("starts publish", ({ after }) => after.context.differs()),
     "every change restarts the debounce": whenever(
@@ -48,6 +54,10 @@ modelTests({
       not("done publish problem=null"),
     ]),
     "failures are reported and retried": whenever("failed", ["emits PUBLICATION.FAILED", "in backingOff"]),
+    "deferred writes are looked at when they are due": whenever(
+      ["after deferral", ({ after }) => after.context.deferralMs() !== undefined],
+      "in waiting",
+    ),
     "audits and retries read the objects again": whenever(anyOf("after audit", "after backoff"), "starts read"),
   },
   scenarios: {

@@ -11,7 +11,7 @@
  * Publishing is debounced so that it does not compete with deployments. It starts `settle` after the last event, at
  * most `maxSettle` after the first, and at most once per `interval`. Only the newest state is written, and only if it
  * differs. The published objects are read at the start, after each failure and every `audit`, to undo changes by
- * others.
+ * others. During a rollout of the pods, some writes are deferred.
  */
 import { assign, emit, fromPromise, setup } from "xstate";
 import type { BusEventOf, PublisherEmitted } from "../events.ts";
@@ -44,6 +44,8 @@ export const publisherReads = [...publishedChanges, "PUBLICATION.REQUESTED"] as 
 export interface PublisherInput {
   /** Whether the published objects are out of date. */
   readonly differs: () => boolean;
+  /** The time until deferred writes are due, in ms. Undefined if there are none. */
+  readonly deferralMs: () => number | undefined;
   /** Minimum time between two publications, in ms. */
   readonly intervalMs: () => number;
   readonly backoffMs: (attempt: number) => number;
@@ -103,6 +105,7 @@ export const publisherMachine = setup({
   },
   guards: {
     isPublicationOutdated: ({ context }) => context.differs(),
+    hasDeferredWrites: ({ context }) => context.deferralMs() !== undefined,
     isUrgent: ({ context }) => context.isUrgent,
     didLastAttemptFail: ({ context }) => context.attempt > 0,
     isPlanUnpublishable: (_, params: { report: PublicationReport }) => params.report.problem !== null,
@@ -111,6 +114,7 @@ export const publisherMachine = setup({
     settle: 1_000,
     maxSettle: 5_000,
     audit: 300_000,
+    deferral: ({ context }) => context.deferralMs() ?? 0,
     interval: ({ context }) => context.intervalMs(),
     backoff: ({ context }) => context.backoffMs(context.attempt),
   },
@@ -128,7 +132,10 @@ export const publisherMachine = setup({
         onError: { target: "backingOff", actions: { type: "announceFailed", params: failure } },
       },
     },
-    idle: { on: onEvery("waiting"), after: { audit: "reading" } },
+    idle: {
+      on: onEvery("waiting"),
+      after: { audit: "reading", deferral: { guard: "hasDeferredWrites", target: "waiting" } },
+    },
     waiting: {
       initial: "settling",
       after: { maxSettle: "deciding" },

@@ -67,6 +67,9 @@ export function statusKeyOf({ checksum, status }: ReportedFile): string {
   );
 }
 
+export const isReady = (status: FileStatus | undefined): boolean =>
+  status?.conditions?.find(({ type }) => type === "Ready")?.status === "True";
+
 function readyOf(having: number, running: number, pods: number): Ready {
   if (pods === 0) return { status: "False", reason: "NoPods", message: "no HAProxy pod is known" };
   const message = `${running} of ${pods} HAProxy pods run it`;

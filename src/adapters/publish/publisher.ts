@@ -11,7 +11,7 @@ import type { PublisherOptions } from "./options.ts";
 import type { PlanFile } from "../../engine/plan/index.ts";
 import { PodTracker, type PodApply, type PodUpdate } from "./pods.ts";
 import { Checksums, describeSet, factsOf, mainFile, type PublishedSet } from "./published-set.ts";
-import { type FileStatus, lackingStatuses } from "./file-status.ts";
+import { type FileStatus, isReady, lackingStatuses } from "./file-status.ts";
 import { sameStatus, statusOf, type PublishProblem } from "./status.ts";
 import { toPublishProblem } from "./publish-error.ts";
 import { type Found, type Owner, PublishedObjects } from "./writes.ts";
@@ -37,6 +37,13 @@ interface PlanStepResult extends StepResult {
 const isPermanent = (error: unknown): boolean =>
   error instanceof PublishError && (error.reason === "TooLarge" || error.reason === "Invalid");
 
+/**
+ * Each file's status lists all pods, so a rollout would rewrite all of them for each pod. A file that is ready therefore
+ * keeps its status until the pods have not changed for a while.
+ */
+const ROLLOUT_PAUSE_MS = 60_000;
+const MAX_DEFERRAL_MS = 300_000;
+
 export class Publisher {
   readonly #deps: PublisherOptions;
   readonly #objects: PublishedObjects;
@@ -51,6 +58,9 @@ export class Publisher {
   /** The id of a plan that failed permanently and is not tried again; "" if there is none. */
   #unpublishablePlanId = "";
   #problem: PublishProblem | undefined;
+  #podsChangedAt = -Infinity;
+  /** Since when the status of a ready file is out of date. */
+  #deferredSince: number | undefined;
 
   constructor(deps: PublisherOptions) {
     this.#deps = deps;
@@ -66,9 +76,11 @@ export class Publisher {
         this.#pods.begin();
         this.#found = undefined;
         this.#publishedPlanId = "";
+        this.#deferredSince = undefined;
         this.#clearProblem();
         return;
       case "PODS.CHANGED":
+        this.#podsChangedAt = this.#deps.now();
         return this.#pods.admit(event.pods);
       case "PODS.LISTED":
         return this.#pods.list(event.candidates.filter((pod) => !pod.isLeaving));
@@ -99,6 +111,13 @@ export class Publisher {
     return validated === undefined || validated.planId === this.#publishedPlanId
       ? 0
       : this.#deps.now() - validated.validatedAt;
+  }
+
+  /** The time until the deferred statuses of files are due, in ms. Undefined if there are none. */
+  get deferralMs(): number | undefined {
+    if (this.#deferredSince === undefined) return undefined;
+    const dueAt = Math.min(this.#podsChangedAt + ROLLOUT_PAUSE_MS, this.#deferredSince + MAX_DEFERRAL_MS);
+    return Math.max(0, dueAt - this.#deps.now());
   }
 
   /**
@@ -176,7 +195,9 @@ export class Publisher {
 
   async #publishFileStatuses(found: Found, signal: AbortSignal): Promise<StepResult> {
     try {
-      return { writes: await this.#objects.writeFileStatuses(found, this.#pendingFileStatuses(found), signal) };
+      const pending = this.#pendingFileStatuses(found);
+      if (this.deferralMs === 0) this.#deferredSince = undefined;
+      return { writes: await this.#objects.writeFileStatuses(found, pending, signal) };
     } catch (error) {
       this.#recordProblem(error, signal);
       return { writes: 0, failure: toError(error) };
@@ -258,6 +279,7 @@ export class Publisher {
     );
   }
 
+  /** The statuses to write now. */
   #pendingFileStatuses({ files }: Found): ReadonlyMap<string, FileStatus> {
     if (this.#publishedPlanId === "") return new Map();
     const update = {
@@ -266,7 +288,10 @@ export class Publisher {
       plan: this.#deps.plan,
       checksum: (file: PlanFile) => this.#checksums.known(file),
     };
-    return lackingStatuses(files, update, this.#now());
+    const lacking = lackingStatuses(files, update, this.#now());
+    const urgent = new Map([...lacking].filter(([key]) => !isReady(files.get(key)?.reported?.status)));
+    this.#deferredSince = urgent.size === lacking.size ? undefined : (this.#deferredSince ?? this.#deps.now());
+    return this.deferralMs === 0 ? lacking : urgent;
   }
 
   #desiredStatus(set: SetStatus | undefined): HAProxyCfgStatus {

@@ -36,6 +36,7 @@ export function publisherFeature({ ports, publishing, iterations, bus, actors }:
   );
   const input = (): PublisherInput => ({
     differs: () => publishing.differs(),
+    deferralMs: () => publishing.deferralMs,
     intervalMs: () => dataplaneTimings(iterations.serving?.config.assembled.spec ?? {}).configPublishInterval,
     backoffMs: jitteredBackoff(ports.random, 1_000, 15_000),
     reasonOf: (error) => toPublishProblem(error).reason,

@@ -54,6 +54,8 @@ interface Scene {
   pass(): Promise<number>;
   /** Replaces the publisher with a new one, as after a change of leader. */
   takeOver(): Promise<void>;
+  now(): number;
+  wait(ms: number): void;
   cfg(): HAProxyCfg;
   names(): string[];
   writes(): Record<string, number>;
@@ -106,6 +108,8 @@ async function scene(): Promise<Scene> {
       made.desk = open();
       await made.desk.read(signal);
     },
+    now: () => time,
+    wait: (ms) => void (time += ms),
     cfg: () => api.at("haproxycfgs", "main-haproxycfg") as HAProxyCfg,
     names: () => KINDS.flatMap((kind) => api.all(kind).map(({ metadata }) => `${kind}/${metadata.name}`)).sort(),
     writes: () => ({ ...api.counters.writes }),
@@ -462,6 +466,45 @@ test("when one map changes, only its HAProxyMapFile gets a status write, not the
   assert.is(fileWrites(it), 4, "that of the new map alone");
   await it.takeOver();
   assert.is(it.desk.differs(), false);
+});
+
+function replacePod(it: Scene, name: string): void {
+  const pod = { id: `${name}@c1`, namespace: NAMESPACE, name, address: "10.0.0.1:5555", version: "3.4.7" };
+  it.desk.note({ type: "PODS.LISTED", candidates: [pod] });
+  it.desk.note({ type: "PODS.CHANGED", pods: [pod] });
+}
+
+test("a new pod costs one write, of the HAProxyCfg; the files' statuses follow a minute after the rollout", async () => {
+  const it = await scene();
+  it.accept(plan("one\n", WHOLE));
+  await it.pass();
+  for (const name of ["two", "three", "four"]) {
+    replacePod(it, name);
+    it.wait(30_000);
+    assert.equal([await it.pass(), it.cfg().status?.deployedToPods?.[0]?.podName], [1, name]);
+  }
+  assert.is(fileStatuses(it)[2], "maps/host.map one this 0 OnEveryPod");
+  assert.is(it.desk.differs(), false);
+  it.wait(it.desk.deferralMs);
+  assert.is(await it.pass(), 3);
+  assert.is(fileStatuses(it)[2], "maps/host.map four this 0 OnEveryPod");
+  assert.equal([it.desk.differs(), it.desk.deferralMs], [false, undefined]);
+});
+
+test("in a long rollout, the files' statuses are written every five minutes, and a new file's at once", async () => {
+  const it = await scene();
+  it.accept(plan("one\n", WHOLE));
+  await it.pass();
+  const start = it.now();
+  for (let number = 0; it.now() - start < 800_000; number++) {
+    replacePod(it, `pod-${number}`);
+    it.wait(10_000);
+    await it.pass();
+  }
+  assert.is(fileWrites(it), 3 + 2 * 3);
+  it.accept(plan("two\n", [file("maps/host.map", "map", "c d\n"), ...WHOLE.slice(1)]));
+  await it.pass();
+  assert.is(fileWrites(it), 3 + 2 * 3 + 1);
 });
 
 test("an HAProxyMapFile's status shows the error of an HAProxy pod that failed to receive the map, until the pod recovers", async () => {
