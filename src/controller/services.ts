@@ -105,7 +105,8 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     (signal) => ports.kube.serviceAccountKeys(signal),
   );
   const plans = new PlanCache();
-  const planChecker = new PlanChecker(ports, (planId, { passed, tookMs }) => {
+  const background = createBackgroundGate(ports.pause, bus, actors);
+  const planChecker = new PlanChecker({ ...ports, pauseBackground: background.pause }, (planId, { passed, tookMs }) => {
     faultReporter.noteCheck(passed);
     observation.checked(tookMs);
     log.info(
@@ -151,6 +152,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     seq: () => term.seq,
     now: () => clock.now(),
     pause: ports.pause,
+    pauseBackground: background.pause,
     preloadAt: (address) => preloader.runningAt(address),
     onApply: (record) => {
       faultReporter.noteApply(record);
@@ -193,7 +195,6 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     ports.agentPort,
   );
   const serverStates = new ServerStates(ports.connect, () => ports.clock.now());
-  const background = createBackgroundGate(ports.pause, bus, actors);
   const publishing = createPublisher(
     { ports, source, iterations, sessions, serverStates, faults, plans, planState, pause: background.pause },
     bus,

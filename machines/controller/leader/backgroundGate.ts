@@ -1,6 +1,7 @@
 /**
- * Holds back status writes and publishing while a change is rendered and deployed, so that it gets the CPU. The gate
- * then stays open for as long as it may stay closed, which leaves them at least half of the time under constant change.
+ * Holds back background work while a change is rendered and deployed, so that it gets the CPU: status writes, Events,
+ * publishing, snapshots, the search for failing routes and the preparation of background checks. The gate then stays
+ * open for as long as it may stay closed, which leaves them at least half of the time under constant change.
  *
  * Runs during a leadership term.
  * Reads: RECONCILE.TRIGGERED, DEPLOYMENT.COMPLETED. Emits: nothing.

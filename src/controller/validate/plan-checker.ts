@@ -12,6 +12,8 @@ interface CheckPorts {
   readonly check: CheckFiles;
   readonly checkChange?: CheckFiles;
   readonly pause: () => Promise<void>;
+  /** Also waits for a change that is being deployed. */
+  readonly pauseBackground?: () => Promise<void>;
 }
 
 export class PlanChecker {
@@ -24,10 +26,13 @@ export class PlanChecker {
   readonly #inTurn = pLimit(1);
   /** Interrupts the background check. Only the render gate runs one. */
   #preemption: AbortController | undefined;
+  /** Whether nobody waits for the running full check, or for its turn to end. */
+  #isBackground = (): boolean => false;
 
-  constructor({ check, checkChange, pause }: CheckPorts, onCheck: (planId: string, verdict: CheckVerdict) => void) {
+  constructor(ports: CheckPorts, onCheck: (planId: string, verdict: CheckVerdict) => void) {
+    const { check, checkChange, pause, pauseBackground = pause } = ports;
     this.changes = new ChangeChecker(pause);
-    this.full = new FullChecker(pause);
+    this.full = new FullChecker(() => (this.#isBackground() ? pauseBackground() : pause()));
     this.#check = check;
     this.#checkChange = checkChange ?? check;
     this.#onCheck = onCheck;
@@ -72,6 +77,7 @@ export class PlanChecker {
 
   async #checkAndCache(plan: RenderPlan, signal: AbortSignal, priority: CheckPriority): Promise<CheckVerdict> {
     signal.throwIfAborted();
+    this.#isBackground = () => priority === "idle" && !signal.aborted;
     const { accepted, message, ...times } = await this.full.check(plan, (files) =>
       this.#check(files, signal, priority),
     );

@@ -1,12 +1,12 @@
 /** Lists what the controller's alerts and Events report, by the live page's rules. */
 import type { DeployedRender, Problem, Problems } from "../../controller/index.ts";
+import type { Pause } from "../../engine/plan/index.ts";
+import type { RenderEffects } from "../../engine/render/types.ts";
 import { checkOffered } from "../routes/certificates.ts";
-import { forEachSliced } from "../routes/plan-text.ts";
+import { pausingWith } from "../routes/plan-text.ts";
 import { buildTable } from "../routes/table.ts";
 import { withoutIdleBackends } from "./idle-backends.ts";
 import { assessRow, type RouteRow } from "./routes.ts";
-
-const TIME_LIMIT_MS = 30_000;
 
 const namespaceOf = (object: string): string | undefined => /^\S+ ([^/]+)\//.exec(object)?.[1];
 
@@ -24,19 +24,24 @@ function describe({ object, host, path, findings: [worst], warnings }: Omit<Rout
   };
 }
 
-export async function findProblems(render: DeployedRender, now: number): Promise<Problems> {
-  const effects = await render.loadEffects(AbortSignal.timeout(TIME_LIMIT_MS)).catch(() => undefined);
-  const { rows } = await buildTable(render, effects, now);
+export async function findProblems(
+  render: DeployedRender,
+  effects: RenderEffects | undefined,
+  now: number,
+  pause: Pause,
+): Promise<Problems> {
+  const forEach = pausingWith(pause);
+  const { rows } = await buildTable(render, effects, now, forEach);
   const routes = new Map<string, Problem>();
   const waiting = new Map<string, Problem>();
-  await forEachSliced(rows, (row) => {
+  await forEach(rows, (row) => {
     const route = assessRow(withoutIdleBackends(row, render), render);
     if (route.health !== "failing" && !route.isWaiting) return;
     const problems = route.health === "failing" ? routes : waiting;
     const known = problems.get(row.object);
     problems.set(row.object, known === undefined ? describe(route) : { ...known, count: known.count + 1 });
   });
-  const certificates = (await checkOffered(render.plan, render.settings, now))
+  const certificates = (await checkOffered(render.plan, render.settings, now, forEach))
     .filter(({ code }) => code === "CertificateExpired" || code === "CertificateExpiring")
     .map(({ object, code }) => ({ object, reason: code, count: 1 }));
   return {

@@ -12,7 +12,7 @@ import {
   secretOfCertificateFile,
 } from "../certificates/index.ts";
 import type { Finding } from "../findings/index.ts";
-import { crtListLines, filtersFor, forEachSliced } from "./plan-text.ts";
+import { crtListLines, filtersFor, type ForEach } from "./plan-text.ts";
 
 export interface HostCertificate extends Pick<CertificateDetails, "names" | "notBefore" | "notAfter" | "issuer"> {
   /** The host has no certificate of its own, and the default one does not name it. */
@@ -58,17 +58,17 @@ function sourceOf({ path }: PlanFile, settings: CertificateSettings): Pick<HostC
 }
 
 /** Certificate files by `POD_PORT|SNI_FILTER`. */
-async function listOffered(plan: RenderPlan): Promise<Map<string, PlanFile | undefined>> {
+async function listOffered(plan: RenderPlan, forEach: ForEach): Promise<Map<string, PlanFile | undefined>> {
   const files = new Map<string, PlanFile>();
   const lists: PlanFile[] = [];
-  await forEachSliced(plan.files.values(), (file) => {
+  await forEach(plan.files.values(), (file) => {
     if (file.kind === "crtlist") lists.push(file);
     else files.set(baseName(file.path), file);
   });
   const offered = new Map<string, PlanFile | undefined>();
   for (const list of lists) {
     const port = /^gateway-\w+-(\d+)\.list$/.exec(baseName(list.path))?.[1] ?? "";
-    await forEachSliced(crtListLines(list), ({ cert, filters }) => {
+    await forEach(crtListLines(list), ({ cert, filters }) => {
       const file = files.get(baseName(cert));
       for (const filter of filters.length > 0 ? filters : (detailsOf(file)?.names ?? [])) {
         if (!offered.has(`${port}|${filter}`)) offered.set(`${port}|${filter}`, file);
@@ -79,9 +79,14 @@ async function listOffered(plan: RenderPlan): Promise<Map<string, PlanFile | und
 }
 
 /** The problems of all certificates that a client can get, whatever the host. */
-export async function checkOffered(plan: RenderPlan, settings: CertificateSettings, now: number): Promise<Finding[]> {
+export async function checkOffered(
+  plan: RenderPlan,
+  settings: CertificateSettings,
+  now: number,
+  forEach: ForEach,
+): Promise<Finding[]> {
   const findings: Finding[] = [];
-  await forEachSliced(new Set((await listOffered(plan)).values()), (file) => {
+  await forEach(new Set((await listOffered(plan, forEach)).values()), (file) => {
     const details = detailsOf(file);
     const finding = file && details && checkCertificate(details, { object: sourceOf(file, settings).object, now });
     if (finding !== undefined) findings.push(finding);
@@ -94,8 +99,9 @@ export async function indexCertificates(
   settings: CertificateSettings,
   now: number,
   snapshot: StoreSnapshot | undefined,
+  forEach: ForEach,
 ): Promise<FindCertificate> {
-  const offered = await listOffered(plan);
+  const offered = await listOffered(plan, forEach);
   const notes = new Map<PlanFile, Note | undefined>();
   return (host, podPort) => {
     const find = (filter: string): PlanFile | undefined => offered.get(`${podPort ?? ""}|${filter}`);

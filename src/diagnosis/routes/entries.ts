@@ -5,7 +5,7 @@ import { patternOf, type RouteData, type Step } from "../route-maps/route-data.t
 import { decodeListener } from "../route-maps/listener-entries.ts";
 import { hostOfScope, readMapRoutes } from "../route-maps/map-routes.ts";
 import { serverOfSocket } from "../route-maps/shared-hosts.ts";
-import { forEachSliced, mapEntries } from "./plan-text.ts";
+import { type ForEach, forEachSliced, mapEntries } from "./plan-text.ts";
 
 interface ListenerEntry {
   readonly port: number;
@@ -39,7 +39,7 @@ export interface RouteEntry {
 
 const MAX_HOSTNAME_LENGTH = 253;
 
-async function listModelEntries(maps: readonly PlanFile[], data: RouteData): Promise<RouteEntry[]> {
+async function listModelEntries(maps: readonly PlanFile[], data: RouteData, forEach: ForEach): Promise<RouteEntry[]> {
   const read = (name: string) => mapEntries(maps.find(({ path }) => baseName(path) === `${name}.map`));
   const entries: RouteEntry[] = [];
   const listeners = new Map<string, RouteEntry["listener"]>();
@@ -54,7 +54,7 @@ async function listModelEntries(maps: readonly PlanFile[], data: RouteData): Pro
     (listenerScopes.get(listener) ?? "").length * (MAX_HOSTNAME_LENGTH + 1) + scope.length;
   const streams: (readonly [scope: string, listener: string, value: string])[] = [];
   for (const name of ["gateway-hosts", "gateway-wildcards"]) {
-    await forEachSliced(read(name), ({ key, value }) => {
+    await forEach(read(name), ({ key, value }) => {
       const [host = "", parent = ""] = key.split("|");
       const listener = decodeListener(value);
       const server = serverOfSocket(parent);
@@ -74,8 +74,8 @@ async function listModelEntries(maps: readonly PlanFile[], data: RouteData): Pro
   }
 
   const candidates = new Map<string, string>();
-  await forEachSliced(read("candidate-entries"), ({ key, value }) => void candidates.set(key, value));
-  await forEachSliced(readMapRoutes({ entries: read, candidate: (id) => candidates.get(id) }, data), (route) => {
+  await forEach(read("candidate-entries"), ({ key, value }) => void candidates.set(key, value));
+  await forEach(readMapRoutes({ entries: read, candidate: (id) => candidates.get(id) }, data), (route) => {
     if (route.isGrpcCopy) return;
     const pathCondition = route.conditions.find(({ name }) => name === "if_path");
     entries.push({
@@ -90,17 +90,17 @@ async function listModelEntries(maps: readonly PlanFile[], data: RouteData): Pro
       value: route.value,
     });
   });
-  await forEachSliced(read("ssl-streams"), ({ key: host, value }) => {
+  await forEach(read("ssl-streams"), ({ key: host, value }) => {
     entries.push({ host, path: "/", match: "prefix", conditions: [], scheme: "https", value });
   });
-  await forEachSliced(read("path-regex"), ({ key: path, value }) => {
+  await forEach(read("path-regex"), ({ key: path, value }) => {
     entries.push({ host: "", path, match: "regex", conditions: [], value });
   });
 
   // On the shared address, the maps also have the routes that wait for a host or have handed it over.
   const servers = new Map<string, string>();
   for (const name of ["shared-hosts", "shared-challenges"]) {
-    await forEachSliced(read(name), ({ key, value }) => void servers.set(key, value));
+    await forEach(read(name), ({ key, value }) => void servers.set(key, value));
   }
   return entries.filter(({ host, path, listener }) => {
     const own = listener === undefined ? "Ingress" : listener.server;
@@ -112,10 +112,10 @@ async function listModelEntries(maps: readonly PlanFile[], data: RouteData): Pro
 const HOST_AND_PATH = /^((?:[*a-z\d-]*\.)+[a-z][a-z\d-]*|localhost)?(\/.*)?$/;
 
 /** With custom templates, a route is a map entry that leads to a declared backend. */
-async function listCustomEntries(maps: readonly PlanFile[], plan: RenderPlan): Promise<RouteEntry[]> {
+async function listCustomEntries(maps: readonly PlanFile[], plan: RenderPlan, forEach: ForEach): Promise<RouteEntry[]> {
   const entries: RouteEntry[] = [];
   for (const map of maps) {
-    await forEachSliced(mapEntries(map), ({ key, value }) => {
+    await forEach(mapEntries(map), ({ key, value }) => {
       const [found, host = "", path = ""] = HOST_AND_PATH.exec(key) ?? [];
       if (found !== undefined && plan.backends.get(value) !== undefined) {
         entries.push({ host: hostOfScope(host), path, match: "key", conditions: [], value });
@@ -125,7 +125,11 @@ async function listCustomEntries(maps: readonly PlanFile[], plan: RenderPlan): P
   return entries;
 }
 
-export function listEntries(plan: RenderPlan, data: RouteData): Promise<RouteEntry[]> {
+export function listEntries(
+  plan: RenderPlan,
+  data: RouteData,
+  forEach: ForEach = forEachSliced,
+): Promise<RouteEntry[]> {
   const maps = [...plan.files.values()].filter(({ kind }) => kind === "map");
-  return data.hasRouteModel ? listModelEntries(maps, data) : listCustomEntries(maps, plan);
+  return data.hasRouteModel ? listModelEntries(maps, data, forEach) : listCustomEntries(maps, plan, forEach);
 }

@@ -1,20 +1,35 @@
 /** Reads the rendered files inside the controller, without blocking its event loop. */
 import { setImmediate } from "node:timers/promises";
 import { parseMapText } from "../../common/map-file.ts";
-import { type CrtListLine, type MapEntry, type PlanFile, splitCrtList, textOf } from "../../engine/plan/index.ts";
+import {
+  type CrtListLine,
+  type MapEntry,
+  type Pause,
+  type PlanFile,
+  splitCrtList,
+  textOf,
+} from "../../engine/plan/index.ts";
 
-const SLICE_MS = 4;
+const SLICE_MS = 1;
 
-/** Calls `visit` for each item, and yields to the event loop after each time slice. */
-export async function forEachSliced<T>(items: Iterable<T>, visit: (item: T) => void): Promise<void> {
-  let startedAt = performance.now();
-  for (const item of items) {
-    visit(item);
-    if (performance.now() - startedAt < SLICE_MS) continue;
-    await setImmediate();
-    startedAt = performance.now();
-  }
-}
+/** Calls `visit` for each item, in time slices. */
+export type ForEach = <T>(items: Iterable<T>, visit: (item: T) => void) => Promise<void>;
+
+/** Awaits `pause` after each slice. */
+export const pausingWith =
+  (pause: Pause): ForEach =>
+  async (items, visit) => {
+    let startedAt = performance.now();
+    for (const item of items) {
+      visit(item);
+      if (performance.now() - startedAt < SLICE_MS) continue;
+      await pause();
+      startedAt = performance.now();
+    }
+  };
+
+/** Yields to the event loop after each slice. */
+export const forEachSliced: ForEach = pausingWith(() => setImmediate());
 
 /** A file's blocks end at line boundaries, so each can be parsed on its own. A secret file yields nothing. */
 function* parseBlocks<T>(file: PlanFile | undefined, parse: (text: string) => Iterable<T | undefined>): Generator<T> {

@@ -17,7 +17,7 @@ import { RouteData, type Step } from "../route-maps/route-data.ts";
 import { type HostCertificate, indexCertificates } from "./certificates.ts";
 import { type Choice, listChoices } from "./choices.ts";
 import { listEntries, type RouteEntry } from "./entries.ts";
-import { filtersFor, forEachSliced } from "./plan-text.ts";
+import { filtersFor, type ForEach, forEachSliced } from "./plan-text.ts";
 import { describeCondition, listPolicies } from "./policies.ts";
 import { collectWarnings, type ObjectWarnings, type WarningSources } from "./warnings.ts";
 
@@ -122,11 +122,12 @@ export async function buildTable(
   render: WarningSources & Pick<DeployedRender, "settings">,
   effects: RenderEffects | undefined,
   now: number,
+  forEach: ForEach = forEachSliced,
 ): Promise<RouteTable> {
   const { plan } = render;
   const data = new RouteData(plan);
-  const warnings = await collectWarnings(render, effects);
-  const findCertificate = await indexCertificates(plan, render.settings, now, render.snapshot);
+  const warnings = await collectWarnings(render, effects, forEach);
+  const findCertificate = await indexCertificates(plan, render.settings, now, render.snapshot, forEach);
   const hostsOf = (object: string): string[] => {
     const declaration = warnings.declarations.get(object);
     return declaration === undefined ? [] : declaredHosts(declaration);
@@ -143,7 +144,7 @@ export async function buildTable(
     objects.add(row.object);
   };
 
-  await forEachSliced(await listEntries(plan, data), (entry) => {
+  await forEach(await listEntries(plan, data, forEach), (entry) => {
     const { host, path, match, conditions, listener, scheme, priority, value } = entry;
     const isEncoded = isEncodedRoute(value);
     const { backend, id, flags, chain } = isEncoded
@@ -177,7 +178,7 @@ export async function buildTable(
       warnings: warningsOf(object),
     });
   });
-  await forEachSliced(data.hasRouteModel ? [] : plan.backends.entries(), ([name, { origin: object = "" }]) => {
+  await forEach(data.hasRouteModel ? [] : plan.backends.entries(), ([name, { origin: object = "" }]) => {
     if (!backends.has(name)) {
       add({
         ...NO_ROUTE,
@@ -188,7 +189,7 @@ export async function buildTable(
       });
     }
   });
-  await forEachSliced(warnings.byObject, ([object, own]) => {
+  await forEach(warnings.byObject, ([object, own]) => {
     if (!objects.has(object)) add({ ...NO_ROUTE, match: "none", hosts: hostsOf(object), object, warnings: own });
   });
   rows.sort((a, b) => (a.order < b.order ? -1 : Number(a.order > b.order)));

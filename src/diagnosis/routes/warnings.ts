@@ -9,7 +9,7 @@ import { toDeclaration } from "../explain/declared.ts";
 import { listWarnings, type Warning } from "../explain/objects.ts";
 import { formatObject, mergeRepeats } from "../findings/index.ts";
 import { partialOutcome } from "./partial-result.ts";
-import { forEachSliced } from "./plan-text.ts";
+import { type ForEach } from "./plan-text.ts";
 
 export interface ObjectWarnings {
   /** By `Kind namespace/name`. */
@@ -28,6 +28,7 @@ const MAX_MESSAGE_LENGTH = 1_000;
 export async function collectWarnings(
   { plan, faults, quarantined = [], snapshot }: WarningSources,
   effects: RenderEffects | undefined,
+  forEach: ForEach,
 ): Promise<ObjectWarnings> {
   const byObject = new Map<string, Omit<Warning, "object">[]>();
   // These get no status, so nothing else may name them.
@@ -43,28 +44,28 @@ export async function collectWarnings(
     kinds.set(kind.toLowerCase(), kind);
     return `${kind} ${namespace ? `${namespace}/` : ""}${name}`;
   };
-  await forEachSliced(effects?.events.values() ?? [], (event) => add({ ...event, object: nameOf(event.object) }));
-  await forEachSliced(effects?.statusPatches.values() ?? [], (patch) => {
+  await forEach(effects?.events.values() ?? [], (event) => add({ ...event, object: nameOf(event.object) }));
+  await forEach(effects?.statusPatches.values() ?? [], (patch) => {
     listWarnings(partialOutcome(plan, { statusPatches: [patch] }), new Set([nameOf(patch.object)])).forEach(add);
   });
   const noteKind = (object: string): void => {
     const [kind = ""] = object.split(" ", 1);
     kinds.set(kind.toLowerCase(), kind);
   };
-  await forEachSliced(plan.backends.values(), ({ origin = "" }) => noteKind(origin));
+  await forEach(plan.backends.values(), ({ origin = "" }) => noteKind(origin));
   // If every object of a kind is quarantined, nothing else names that kind.
-  await forEachSliced(quarantined, ({ object }) => noteKind(object));
+  await forEach(quarantined, ({ object }) => noteKind(object));
   // Skip faults of pods, watches and the configuration, which the Health view shows.
-  await forEachSliced(faults, (fault) => {
+  await forEach(faults, (fault) => {
     const [kind = "", name] = fault.object.split(" ", 2);
     if (name !== undefined && kinds.has(kind.toLowerCase())) add(fault);
   });
-  await forEachSliced(byObject, ([object, own]) => void byObject.set(object, mergeRepeats(own)));
+  await forEach(byObject, ([object, own]) => void byObject.set(object, mergeRepeats(own)));
   const declarations = new Map<string, KubeObject>();
   const warnedKinds = new Set(byObject.keys().map((object) => object.split(" ", 1)[0]));
   for (const alias of byObject.size === 0 ? [] : (snapshot?.aliases() ?? [])) {
     const objects = snapshot?.alias(alias)?.list() ?? [];
-    await forEachSliced(warnedKinds.has(objects[0]?.kind) ? objects : [], (object) => {
+    await forEach(warnedKinds.has(objects[0]?.kind) ? objects : [], (object) => {
       const name = formatObject({ ...object.metadata, kind: object.kind });
       if (byObject.has(name)) declarations.set(name, toDeclaration(object));
     });

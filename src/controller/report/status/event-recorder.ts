@@ -2,6 +2,7 @@
 import { fromCallback, fromPromise } from "xstate";
 import { type Batch, eventRecorderMachine } from "../../../../machines/controller/leader/eventRecorder.ts";
 import { EventWriter } from "../../../adapters/kube/index.ts";
+import type { BackgroundGate } from "../../actors/background-gate.ts";
 import { onBus } from "../../actors/component.ts";
 import { component, type Feature } from "../../actors/feature.ts";
 import type { ControllerPorts } from "../../ports.ts";
@@ -11,6 +12,7 @@ import type { FaultReporter } from "../../faults/fault-reporter.ts";
 
 interface EventRecorderDeps {
   readonly ports: ControllerPorts;
+  readonly background: BackgroundGate;
   readonly bus: Bus;
   readonly actors: RunningActors;
   readonly faultReporter: FaultReporter;
@@ -28,7 +30,8 @@ const statusOf = (error: unknown): number => (error as { status?: number }).stat
 const BATCH = 100;
 const REPEATS_PER_BATCH = 5;
 
-export function eventRecorderFeature({ ports, faultReporter, bus, actors, backoffMs }: EventRecorderDeps): Feature {
+export function eventRecorderFeature(deps: EventRecorderDeps): Feature {
+  const { ports, background, faultReporter, bus, actors, backoffMs } = deps;
   const queue = faultReporter.eventQueue;
   const writer = new EventWriter({
     client: ports.kube,
@@ -40,7 +43,7 @@ export function eventRecorderFeature({ ports, faultReporter, bus, actors, backof
 
   async function recordBatch(signal: AbortSignal): Promise<Batch> {
     // Yield first, so that the render that raised a warning is deployed before its Event is written.
-    await ports.pause();
+    await background.pause();
     let count = 0;
     for (let write = queue.next(); write !== undefined; write = queue.next()) {
       if (count >= (write.kind === "repeat" ? REPEATS_PER_BATCH : BATCH)) return { count, isFull: true };

@@ -2,6 +2,7 @@
 import { fromPromise } from "xstate";
 import { serverMonitorMachine } from "../../../../machines/controller/leader/serverMonitor.ts";
 import type { KubeObject, StoreSnapshot } from "../../../engine/stores/types.ts";
+import type { BackgroundGate } from "../../actors/background-gate.ts";
 import { onBus } from "../../actors/component.ts";
 import { component, type Feature } from "../../actors/feature.ts";
 import type { Warning } from "../../faults/event-queue.ts";
@@ -11,6 +12,7 @@ import type { FaultReporter } from "../../faults/fault-reporter.ts";
 import type { ControllerMetrics } from "../../../adapters/observe/index.ts";
 
 interface ServerMonitorDeps extends DeployedPlanDeps {
+  readonly background: BackgroundGate;
   readonly faultReporter: FaultReporter;
   readonly observation: { readonly metrics: ControllerMetrics };
 }
@@ -41,6 +43,7 @@ export function serverMonitorFeature(deps: ServerMonitorDeps): Feature {
     registry: observation.metrics.registry,
     now: () => ports.clock.now(),
     wallClock: ports.wallClock,
+    pause: deps.background.pause,
   });
   bus.subscribe("serverStates", ["TERM.ENDED"], () => {
     problems.reset();

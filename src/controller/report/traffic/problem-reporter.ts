@@ -1,6 +1,9 @@
 /** Exports the live page's failing routes and expiring certificates as metrics, and decides which routes get an Event. */
 import { Gauge, type Registry } from "@prometheus-io/client";
+import type { Pause } from "../../../engine/plan/index.ts";
+import type { RenderEffects } from "../../../engine/render/types.ts";
 import type { DeployedRender } from "./deployed-render.ts";
+import { isHarmless, type RenderOutput } from "./harmless-changes.ts";
 
 export interface Problem {
   /** `Kind namespace/name`. */
@@ -21,15 +24,23 @@ export interface Problems {
   readonly assessed: number;
 }
 
-export type FindProblems = (render: DeployedRender, now: number) => Promise<Problems>;
+export type FindProblems = (
+  render: DeployedRender,
+  effects: RenderEffects | undefined,
+  now: number,
+  pause: Pause,
+) => Promise<Problems>;
 
 export interface ProblemReporterDeps {
   readonly findProblems: FindProblems | undefined;
   readonly registry: Registry;
   readonly now: () => number;
   readonly wallClock: () => number;
+  /** Awaited between the slices of an assessment. */
+  readonly pause: Pause;
 }
 
+const EFFECTS_LIMIT_MS = 30_000;
 /** An assessment costs time for each route, so many routes are assessed less often. */
 const PAUSE_MS_PER_ROUTE = 5;
 const MAX_PAUSE_MS = 120_000;
@@ -78,7 +89,7 @@ export class ProblemReporter {
   readonly #deps: ProblemReporterDeps;
   #problems: Pick<Problems, "routes" | "certificates"> = { routes: [], certificates: [] };
   /** What the last assessment read. */
-  #basis: readonly unknown[] = [];
+  #basis: (RenderOutput & { readonly inputs: unknown; readonly observations: readonly unknown[] }) | undefined;
   #dueAt = -Infinity;
   /** When an assessment first found each waiting object. */
   #waitingSince = new Map<string, number>();
@@ -114,21 +125,31 @@ export class ProblemReporter {
   /** Only the leader reports problems. */
   reset(): void {
     this.#problems = { routes: [], certificates: [] };
-    this.#basis = [];
+    this.#basis = undefined;
     this.#waitingSince.clear();
     this.#dueAt = -Infinity;
   }
 
   async #assess(render: DeployedRender, signal: AbortSignal): Promise<void> {
-    const { findProblems, now, wallClock } = this.#deps;
+    const { findProblems, now, wallClock, pause } = this.#deps;
     const { plan, inputs, faults, failing, requestFindings, traffic } = render;
     // Certificates age while nothing else changes.
     const hour = Math.floor(wallClock() / HOUR_MS);
-    const basis = [plan.id, inputs, faults.length, failing, requestFindings, traffic?.undelivered, hour];
+    const observations = [faults.length, failing, requestFindings, traffic?.undelivered, hour];
     const startedAt = now();
     if (findProblems === undefined || startedAt < this.#dueAt) return;
-    if (this.#waitingSince.size === 0 && basis.every((part, index) => part === this.#basis[index])) return;
-    const found = await findProblems(render, wallClock());
+    const hasSameObservations = observations.every((part, index) => part === this.#basis?.observations[index]);
+    const basis = hasSameObservations && this.#waitingSince.size === 0 ? this.#basis : undefined;
+    if (basis?.plan.id === plan.id && basis.inputs === inputs) return;
+    const effects = await render.loadEffects(AbortSignal.timeout(EFFECTS_LIMIT_MS)).catch(() => undefined);
+    signal.throwIfAborted();
+    // Whether a route without endpoints counts as failing also depends on its pods' conditions, which no plan has.
+    const lacksEndpoints = this.#problems.routes.some(({ reason }) => reason === "NoEndpoints");
+    if (basis !== undefined && !lacksEndpoints && isHarmless(basis, { plan, effects }, failing)) {
+      this.#basis = { plan, effects, inputs, observations };
+      return;
+    }
+    const found = await findProblems(render, effects, wallClock(), pause);
     signal.throwIfAborted();
     const since = (object: string): number => this.#waitingSince.get(object) ?? startedAt;
     const overdue = found.waiting.filter(({ object }) => startedAt - since(object) >= LONG_WAIT_MS);
@@ -137,7 +158,7 @@ export class ProblemReporter {
       routes: inOrderOfAge(this.#problems.routes, [...found.routes, ...overdue]),
       certificates: inOrderOfAge(this.#problems.certificates, found.certificates),
     };
-    this.#basis = basis;
+    this.#basis = { plan, effects, inputs, observations };
     this.#dueAt = startedAt + Math.min(MAX_PAUSE_MS, found.assessed * PAUSE_MS_PER_ROUTE);
   }
 }

@@ -13,7 +13,7 @@ function start() {
     assessed: 10,
     routes: [],
     waiting: [],
-    render: { plan: { id: "" }, faults: [] },
+    render: { plan: { id: "" }, faults: [], loadEffects: async () => undefined },
     /** Advances by one poll. Returns the objects that get an Event. */
     async poll(names?: string[], ms = 5_000): Promise<string[]> {
       run.now += ms;
