@@ -135,6 +135,7 @@ export const command = defineCommand({
       namespace: namespace ?? "default",
       haproxy,
     });
+    let stage = "";
     const conversion = await convert({
       installation,
       foreign: foreignPattern(rules),
@@ -142,7 +143,8 @@ export const command = defineCommand({
       file: output,
       binary: haproxy.path,
       runLua: flags["run-lua"],
-      onProgress: (done, total) => showProgress(progressBar(done, total)),
+      onStage: (name) => showProgress((stage = name)),
+      onProgress: (done, total) => showProgress(`${stage} ${progressBar(done, total)}`),
     }).finally(() => showProgress(""));
     const unused = noteUnusedClasses(classes, installation.ingresses.map(classOf));
     const result = { ...conversion, notes: [...input.notes, ...unused, ...conversion.notes] };

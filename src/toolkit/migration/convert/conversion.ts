@@ -18,6 +18,8 @@ export interface ConversionOptions extends RehearsalOptions {
   readonly allowDifferences: boolean;
   /** Where the steps expect the objects. */
   readonly file: string;
+  /** Called with the work that starts now. `onProgress` then counts its parts, if it has any. */
+  readonly onStage?: (stage: string) => void;
 }
 
 /** What was last compared for a candidate, and the result. */
@@ -83,6 +85,7 @@ async function checkRound(
   );
   if (pending.length === 0) return true;
 
+  options.onStage?.("Comparing the new routes");
   const rendered = await installation.renderInstead(output.objects);
   const warnings = Map.groupBy(
     listWarnings(rendered.outcome, new Set([...output.byCandidate.values()].flat().map(nameOf))),
@@ -189,6 +192,7 @@ function noteOnSNI(results: readonly SiteComparison[]): string[] {
 /** Throws InputError or ConfigError. */
 export async function convert(options: ConversionOptions): Promise<Conversion> {
   const { installation } = options;
+  options.onStage?.("Rendering the Ingresses");
   const rendered = await installation.renderIngresses();
   const converter = new Converter(installation, rendered, options.foreign);
   const checked: Checked = new Map();
@@ -197,6 +201,7 @@ export async function convert(options: ConversionOptions): Promise<Conversion> {
   do {
     output = converter.build(options.allowDifferences);
     if (await checkRound(converter, output, rendered, checked, options)) {
+      options.onStage?.("Rehearsing their creation");
       notes = await rehearseCreation(output, options);
     }
   } while (notes === undefined);
@@ -204,6 +209,7 @@ export async function convert(options: ConversionOptions): Promise<Conversion> {
   const { target, existing, knowsCertificates } = installation;
   const { objects } = output;
   const states = statesOf(converter, options);
+  options.onStage?.("Rehearsing the move");
   const move = await rehearseMove(states, objects, options);
   return {
     objects,
