@@ -41,6 +41,14 @@ export const remove = (object) => send("DELETE", objectPath(object));
 export const createToken = async (account) =>
   (await send("POST", `${objectPath(account)}/token`, { spec: { expirationSeconds: 86_400 } })).status.token;
 
+/** The writes to objects of this API group, by the API server's metrics. */
+export async function countWrites(group: string): Promise<number> {
+  const series = (await (await open("GET", "/metrics")).text()).match(/^apiserver_request_total\{.*/gm);
+  return series
+    .filter((line) => line.includes(`group="${group}"`) && /verb="(APPLY|POST|PUT|PATCH|DELETE)"/.test(line))
+    .reduce((total, line) => total + Number(line.split(" ").at(-1)), 0);
+}
+
 /** The object as the API server's watch cache has it, or undefined. */
 export const readCached = async (object) =>
   (await send("GET", `${collectionPath(object)}?resourceVersion=0&fieldSelector=metadata.name=${object.metadata.name}`))

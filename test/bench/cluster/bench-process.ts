@@ -1,5 +1,5 @@
 /** `npm run bench`: measures the proxies alone. Then, for each size, it starts a kube-apiserver in a network namespace and runs the measurements inside it. */
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { appendFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -42,6 +42,7 @@ const missingTraefik = comparesWithTraefik && (await providePrograms(["traefik"]
 if (missingTraefik) exitWith(`The benchmark ${missingTraefik.reason}. --no-traefik runs without it.`);
 if (isSelected("instructions") && missingValgrind()) exitWith(`The instructions row ${missingValgrind()}.`);
 if (isSelected("requests", "data-plane")) await provideNginx(console.error);
+if (isSelected("churn") && spawnSync("nft", ["--version"]).error) exitWith("The churn row needs nftables.");
 if (isSelected("data-plane")) provideVegeta();
 
 const requests = {
@@ -58,7 +59,7 @@ function save(): void {
 save();
 
 /** Each of these rows has a cluster to itself, whose result is named after it. */
-const SEPARATE_ROWS = ["small", "limits"];
+const SEPARATE_ROWS = ["small", "listener-sets", "limits", "fleet"];
 
 const interruption = new AbortController();
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => interruption.abort());
@@ -82,7 +83,7 @@ async function measureCluster(kind: string, size: number, rows: string[]) {
     if (code !== 0) throw new Error(`${program} exited with ${code}`);
   };
   try {
-    if (kind === "httproute") {
+    if (kind !== "ingress") {
       await runInside(programPath("kubectl"), "create", ...crdFiles().map((path) => `--filename=${path}`));
       await runInside(programPath("kubectl"), "wait", "crd", "--all", "--for=condition=Established");
     }
@@ -95,7 +96,7 @@ async function measureCluster(kind: string, size: number, rows: string[]) {
       `--skip=${PROXY_ROWS.join(",")}`,
       `--logs=${logs}`,
       `--json=${output}`,
-      ...(rows.includes("small") ? ["--no-traefik"] : []),
+      ...(SEPARATE_ROWS.includes(label) ? ["--no-traefik"] : []),
     ];
     await runInside(
       process.execPath,
@@ -112,7 +113,7 @@ async function measureCluster(kind: string, size: number, rows: string[]) {
   }
 }
 
-const rows = options.only.filter((row) => ![...PROXY_ROWS, ...SEPARATE_ROWS, "httproutes"].includes(row));
+const rows = options.only.filter((row) => ![...PROXY_ROWS, ...SEPARATE_ROWS, "httproutes", "churn"].includes(row));
 // With more routes, Traefik would spend all its time on the changes that run beside the load.
 const dataPlaneSize = options.sizes.findLast((size) => size <= 1000) ?? options.sizes[0];
 const hasDataPlane = (size) => size === dataPlaneSize && options.tls && !options.gateway;
@@ -120,15 +121,18 @@ const rowsOf = (size) => rows.filter((row) => row !== "data-plane" || hasDataPla
 const clusters = options.sizes
   .map((size) => [options.kind, size, rowsOf(size)])
   .filter(([, , each]) => each.length > 0);
-if (isSelected("httproutes")) {
-  for (const size of [Math.round(options.httproutes / 10), options.httproutes]) {
-    clusters.push(["httproute", size, ["cold-start"]]);
-  }
+if (isSelected("httproutes")) clusters.push(["httproute", Math.round(options.httproutes / 10), ["cold-start"]]);
+if (isSelected("httproutes", "churn")) {
+  clusters.push(["httproute", options.httproutes, ["cold-start", ...(isSelected("churn") ? ["churn"] : [])]]);
 }
+if (isSelected("listener-sets")) {
+  clusters.push(["listenerset", options.sets, ["listener-sets", "cold-start", "limits"]]);
+}
+if (isSelected("fleet")) clusters.push(["ingress", 30, ["fleet"]]);
 if (isSelected("small")) clusters.push(["ingress", 30, ["small", "memory"]]);
 if (isSelected("limits")) clusters.push([options.kind, options.sizes.at(-1), ["limits"]]);
 
-if (clusters.length > 0) execFileSync(process.execPath, [join(import.meta.dirname, "../../../tools/bundle.ts")]);
+if (clusters.length > 0) execFileSync(process.execPath, [join(options.checkout, "tools/bundle.ts")]);
 try {
   for (const cluster of clusters) {
     results.push(await measureCluster(...cluster));

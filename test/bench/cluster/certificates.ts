@@ -29,6 +29,9 @@ const intermediate = issueRsa("intermediate", "root");
 const leafExtensions = [`subjectAltName=DNS:${PLACEHOLDER}`, "basicConstraints=CA:FALSE"];
 
 export const rsaCertificate = copiesOf(issueRsa(PLACEHOLDER, "intermediate", leafExtensions), intermediate.certificate);
-export const ecdsaCertificate = copiesOf(
-  await authority.issue([PLACEHOLDER], "server", new Date(Date.now() + DAYS_LEFT * 86_400_000)),
-);
+const issueEcdsa = (names: string[]) => authority.issue(names, "server", new Date(Date.now() + DAYS_LEFT * 86_400_000));
+export const ecdsaCertificate = copiesOf(await issueEcdsa([PLACEHOLDER]));
+
+/** The subdomains of a ListenerSet, each with a route. */
+export const APPS = Array.from({ length: 16 }, (_, index) => `app${index}`);
+export const setCertificate = copiesOf(await issueEcdsa(APPS.map((app) => `${app}.${PLACEHOLDER}`)));

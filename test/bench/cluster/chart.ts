@@ -1,12 +1,14 @@
 /** Installs the Helm chart, which supplies the configuration, permissions, container arguments and limits of the benchmark. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { catalog, chart, helm } from "../../cluster/chart/render.ts";
+import { catalog, helm } from "../../cluster/chart/render.ts";
 import { TLS_GROUPS } from "../requests/peers.ts";
 import { createToken, kubeconfig, patch, read, remove } from "./api.ts";
 import { POD_IP } from "./objects.ts";
 import { isSelected, options } from "./options.ts";
 import { folder } from "./processes.ts";
+
+const chart = join(options.checkout, "charts/haptic");
 
 export const NAMESPACE = "haptic-system";
 

@@ -9,7 +9,7 @@ export function limitMiB({ resources }): number {
 }
 
 export const controllersByRole = ({ controllers: [leader, standby] }) =>
-  Object.entries({ leader, ...(standby && { standby }) });
+  Object.entries({ leader, standby }).filter(([, controller]) => controller !== undefined);
 
 export const containersOf = ({ pod, ...haptic }) => [
   ...controllersByRole(haptic).map(([name, { process, volume, container }]) => ({ name, process, volume, container })),

@@ -10,7 +10,8 @@ const PROXIES = {
   haptic: "HAPTIC",
   awsLc: "With AWS-LC",
   traefik: "Traefik",
-  haproxy: "HAProxy by hand",
+  equal: "HAProxy, equal",
+  haproxy: "HAProxy, minimal",
   nginx: "NGINX by hand",
 };
 const isOwn = (proxy: string): boolean => proxy === "haptic" || proxy === "awsLc";
@@ -19,6 +20,7 @@ const CHARTED_ROUTES = ["Plain", "Regex rewrite with TLS", "Basic auth", "Extern
 const digits = (value: number): string => Number(value.toPrecision(value < 100 ? 2 : 3)).toLocaleString("en-US");
 const time = (ms: number): string => (ms < 1000 ? `${digits(ms)} ms` : `${digits(ms / 1000)} s`);
 const mib = (value: number): string => `${Math.round(value).toLocaleString("en-US")} MiB`;
+const millicores = (value: number): string => `${Math.ceil(value)}m`;
 const micro = (value: number): string => `${digits(value)} µs`;
 
 /** The label, the name of the comparison in targets.ts, and its unit. */
@@ -80,8 +82,11 @@ function routeTable({ instructions, cpu }): string {
       traefik ? micro(traefik) : "–",
     ];
   });
-  const { haproxy, nginx } = cpu.Plain;
-  const byHand = `By hand, a plain request takes ${micro(haproxy)} in HAProxy and ${micro(nginx)} in NGINX.`;
+  const { equal, haproxy, nginx } = cpu.Plain;
+  const [{ value, equalBaseline }] = instructions;
+  const byHand =
+    `By hand, a plain request takes ${micro(equal)} in an HAProxy with equal behavior, ${micro(haproxy)} in a minimal one and ${micro(nginx)} in NGINX.\n` +
+    `The plain route has ${(value / equalBaseline).toFixed(2)} × the instructions of the first.`;
   return `${table(["Route", "Instructions", "Ratio", "Target", "CPU time", "Traefik"], rows)}\n\n${byHand}`;
 }
 
@@ -114,7 +119,7 @@ function sizingTable(results): string {
   const containers = { Leader: "leader", Standby: "standby", Agent: "agent", HAProxy: "HAProxy" };
   const cell = (name, { haptic }) =>
     [
-      `${Math.ceil(haptic[`at rest: ${name} container, millicores`])}m`,
+      millicores(haptic[`at rest: ${name} container, millicores`]),
       mib(haptic[`at rest: ${name} container, MiB`]),
       `peak ${mib(haptic[`memory: ${name} container peak, MiB`])}`,
     ].join(", ");
@@ -122,6 +127,37 @@ function sizingTable(results): string {
     ["Container", ...results.map((result) => `${sizeOf(result)} Ingresses`)],
     Object.entries(containers).map(([label, name]) => [label, ...results.map((result) => cell(name, result))]),
   );
+}
+
+/** The kind of cluster, the label, the figure and its unit. */
+const SCALE_ROWS = [
+  ["httproute", "cold start", "cold start", time],
+  ["httproute", "leader's CPU under churn", "churn: leader, millicores", millicores],
+  ["httproute", "a pod's CPU under churn", "churn: agent and HAProxy, millicores", millicores],
+  ["httproute", "sent to each pod under churn", "churn: sent to a pod, kB/s", (value) => `${digits(value)} kB/s`],
+  ["listener-sets", "cold start", "cold start", time],
+  ["listener-sets", "a new set with its routes", "sets: new set", time],
+  ["listener-sets", "endpoint change", "sets: endpoint change", time],
+  ["listener-sets", "leader at rest", "sets: leader container, MiB", mib],
+  ["listener-sets", "leader's peak in an edit and a failover", "limits: leader container peak, MiB", mib],
+  ["listener-sets", "HAProxy at rest", "sets: HAProxy container, MiB", mib],
+  ["listener-sets", "HAProxy's peak in a reload", "limits: HAProxy container peak, MiB", mib],
+  ["fleet", "leader's CPU time for an endpoint change", "fleet: leader's CPU time for an endpoint change", time],
+  ["fleet", "writes while all are replaced one by one", "fleet: writes of a rollout", digits],
+];
+
+function scaleTable(results): string | undefined {
+  const rows = SCALE_ROWS.map(([kind, label, figure, unit]) => {
+    const result = results.findLast((each) => each.kind === kind);
+    if (result?.haptic[figure] === undefined) return undefined;
+    const shapes = {
+      httproute: `${sizeOf(result)} HTTPRoutes`,
+      "listener-sets": `${sizeOf(result)} ListenerSets`,
+      fleet: `${result.haptic["fleet: pods"]} pods`,
+    };
+    return [shapes[kind], label, unit(result.haptic[figure])];
+  });
+  return rows.includes(undefined) ? undefined : table(["Cluster", "Measurement", "Result"], rows);
 }
 
 /** `read` returns a proxy's figure, if it has one. */
@@ -188,6 +224,7 @@ export function updateDocs(requests, all): void {
     routes: requests.instructions && requests.cpu && routeTable(requests),
     installation: results.length > 0 && controlPlaneTable(results),
     "data-plane": dataPlane && dataPlaneTable(dataPlane),
+    scale: scaleTable(all),
     sizing: hasSizing && sizingTable(sized),
   };
   const image = requests.cpu && dataPlane && chart(requests, dataPlane, largest);

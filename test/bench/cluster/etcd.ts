@@ -23,24 +23,24 @@ async function call(method: string, request: object) {
   return body.json();
 }
 
-/** The stored objects of routes 0 and 1, by kind. Their certificates differ in type. */
+/** The stored objects of routes 0 and 1, in the order of `routeObjects`. Their certificates differ in type. */
 let originals;
 
 async function createOriginals(id: number) {
   const created = await Promise.all(routeObjects(id).map(create));
   const { kvs } = await call("range", { key: btoa("/registry/"), range_end: btoa("/registry0"), keys_only: true });
   const entries = [];
-  for (const { key } of kvs.filter(({ key }) => atob(key).endsWith(`/${nameOf(id)}`))) {
+  for (const { key } of kvs.filter(({ key }) => atob(key).includes(`/${nameOf(id)}`))) {
     entries.push({ key: atob(key), value: atob((await call("range", { key })).kvs[0].value) });
   }
   const { certificate } = certificateFor(id);
   const stored = (uid) => ({ uid, certificate, ...entries.find(({ value }) => value.includes(uid)) });
-  return new Map(created.map(({ kind, metadata }) => [kind, stored(metadata.uid)]));
+  return created.map(({ kind, metadata }) => ({ kind, ...stored(metadata.uid) }));
 }
 
-function copy(kind: string, id: number, address = addressOf(id)) {
+function copy(position: number, id: number, address = addressOf(id)) {
   const source = id % 2;
-  const { key, value, uid, certificate } = originals[source].get(kind);
+  const { key, value, uid, certificate } = originals[source][position];
   const changed = value
     .replace(certificate, () => certificateFor(id).certificate)
     .replaceAll(nameOf(source), nameOf(id))
@@ -53,14 +53,17 @@ function copy(kind: string, id: number, address = addressOf(id)) {
 export async function fillCluster(): Promise<void> {
   if (options.gateway) await create(gateway);
   originals = [await createOriginals(0), await createOriginals(1)];
-  for (const kind of originals[0].keys()) {
+  for (const position of originals[0].keys()) {
     for (let first = 2; first < SIZE; first += PUTS_PER_TRANSACTION) {
       const ids = range(Math.min(PUTS_PER_TRANSACTION, SIZE - first), first);
-      await call("txn", { success: ids.map((id) => ({ request_put: copy(kind, id) })) });
+      await call("txn", { success: ids.map((id) => ({ request_put: copy(position, id) })) });
     }
   }
   for (const object of routeObjects(SIZE - 1)) await timeUntil("the API server's cache", () => readCached(object));
 }
 
 /** Causes one watch event for the EndpointSlice of a route other than 0. */
-export const storeEndpoint = (id: number, address: string) => call("put", copy("EndpointSlice", id, address));
+export function storeEndpoint(id: number, address: string) {
+  const position = originals[0].findIndex(({ kind }) => kind === "EndpointSlice");
+  return call("put", copy(position, id, address));
+}

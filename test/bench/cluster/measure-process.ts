@@ -8,13 +8,16 @@ import { comparesWithTraefik, isSelected, options } from "./options.ts";
 import { startStaticHaproxy, stopAll } from "./processes.ts";
 import { measureAdmission } from "./rows/admission.ts";
 import { measureChanges } from "./rows/changes.ts";
+import { measureChurn } from "./rows/churn.ts";
 import { measureColdStart } from "./rows/cold-start.ts";
 import { measureDataPlane } from "./rows/data-plane.ts";
 import { measureEndpointBurst } from "./rows/endpoint-burst.ts";
 import { measureEndpoints, measureWriteToWatch } from "./rows/endpoints.ts";
 import { measureCrash, measureFailover } from "./rows/failover.ts";
+import { measureFleet } from "./rows/fleet.ts";
 import { measureIngressBurst } from "./rows/ingress-burst.ts";
-import { checkLimits } from "./rows/limits.ts";
+import { checkLimits, runWithinLimits } from "./rows/limits.ts";
+import { measureSets } from "./rows/listener-sets.ts";
 import { measurePeakMemory, measureSteadyMemory } from "./rows/memory.ts";
 import { measureNewPod } from "./rows/new-pod.ts";
 import { measureRestart } from "./rows/restart.ts";
@@ -36,7 +39,10 @@ const STEPS = [
   ["failover", (haptic) => measureFailover(haptic, "SIGTERM")],
   ["failover-kill", (haptic) => measureFailover(haptic, "SIGKILL")],
   ["failover-crash", measureCrash],
+  ["churn", measureChurn],
+  ["listener-sets", measureSets],
   ["limits", checkLimits],
+  ["fleet", measureFleet],
 ];
 
 let currentStep;
@@ -51,7 +57,7 @@ async function step(name: string, run) {
   return result;
 }
 
-const results = { haptic: {}, awsLc: {}, traefik: {}, haproxy: {}, nginx: {}, failed: [] };
+const results = { haptic: {}, awsLc: {}, traefik: {}, equal: {}, haproxy: {}, nginx: {}, failed: [] };
 
 // A container that dies ends this process, which must not discard the figures so far.
 process.on("exit", (code) => {
@@ -87,7 +93,10 @@ if (comparesWithTraefik && isSelected("cold-start", "memory", "changes")) {
   await record("Traefik", results.traefik, measureTraefik);
 }
 
-const coldStart = await step("starting HAPTIC", () => measureColdStart(haptic));
+let coldStart;
+const start = async () => (coldStart = await step("starting HAPTIC", () => measureColdStart(haptic)));
+if (isSelected("limits")) Object.assign(results.haptic, await runWithinLimits("start", haptic, start));
+else await start();
 if (isSelected("cold-start")) Object.assign(results.haptic, coldStart);
 for (const [row, measure] of STEPS.filter(([row]) => isSelected(row))) {
   await record(row, results.haptic, async () => {

@@ -1,18 +1,19 @@
 /** The benchmark's objects. Each route has its own Service, EndpointSlice and, with TLS, Secret. */
-import { ecdsaCertificate, rsaCertificate } from "./certificates.ts";
+import { APPS, ecdsaCertificate, rsaCertificate, setCertificate } from "./certificates.ts";
 import { ingressAnnotations, SERVICE_ANNOTATIONS } from "./features.ts";
 import { options } from "./options.ts";
 
-export const PORTS = { http: 8080, https: 8443, gateway: 20_080, backend: 9000 };
+export const PORTS = { http: 8080, https: 8443, gateway: 20_080, sets: 20_443, backend: 9000 };
 /** The address of the proxy under test: the first HAProxy pod, or Traefik. */
 export const POD_IP = "10.123.0.2";
 export const [SIZE] = options.sizes;
-export const routePort = options.gateway ? PORTS.gateway : PORTS.http;
+export const routePort = { ingress: PORTS.http, httproute: PORTS.gateway, listenerset: PORTS.sets }[options.kind];
 const GATEWAY_API = "gateway.networking.k8s.io/v1";
 
 export const range = (count, first = 0) => Array.from({ length: count }, (_, index) => first + index);
 export const nameOf = (id) => `r${String(id).padStart(6, "0")}`;
-export const hostOf = (id) => `${nameOf(id)}.example.com`;
+const domainOf = (id) => `${nameOf(id)}.example.com`;
+export const hostOf = (id) => (options.hasSets ? `${APPS[0]}.${domainOf(id)}` : domainOf(id));
 const object = (apiVersion, kind, name, { annotations, ...rest }) => ({
   apiVersion,
   kind,
@@ -20,7 +21,10 @@ const object = (apiVersion, kind, name, { annotations, ...rest }) => ({
   ...rest,
 });
 
-export const certificateFor = (id) => (id % 2 === 0 ? ecdsaCertificate : rsaCertificate)(hostOf(id));
+export function certificateFor(id) {
+  if (options.hasSets) return setCertificate(domainOf(id));
+  return (id % 2 === 0 ? ecdsaCertificate : rsaCertificate)(domainOf(id));
+}
 
 export const secret = (id, { certificate, key } = certificateFor(id)) =>
   object("v1", "Secret", nameOf(id), {
@@ -62,6 +66,8 @@ export const unchecked = (route) => ({ ...route, metadata: { ...route.metadata, 
 
 const annotated = (route, annotations) => ({ ...route, metadata: { ...route.metadata, annotations } });
 
+export const plainIngress = (id) => annotated(ingress(id, false), {});
+
 /** An Ingress that only HAProxy's check rejects. Each `variant` needs a check of its own. */
 export const invalidIngress = (id, variant) =>
   annotated(ingress(id, false), {
@@ -70,7 +76,11 @@ export const invalidIngress = (id, variant) =>
   });
 
 export const gateway = object(GATEWAY_API, "Gateway", "bench", {
-  spec: { gatewayClassName: "haptic", listeners: [{ name: "http", protocol: "HTTP", port: PORTS.gateway }] },
+  spec: {
+    gatewayClassName: "haptic",
+    listeners: [{ name: "http", protocol: "HTTP", port: PORTS.gateway }],
+    ...(options.hasSets && { allowedListeners: { namespaces: { from: "All" } } }),
+  },
 });
 
 export const httpRoute = (id) =>
@@ -82,12 +92,28 @@ export const httpRoute = (id) =>
     },
   });
 
-/** A route of the kind that fills the cluster. */
-export const route = (id) => (options.gateway ? httpRoute(id) : ingress(id, options.tls));
+function listenerSet(id) {
+  const tls = { certificateRefs: [{ name: nameOf(id) }] };
+  const listeners = [{ name: "https", protocol: "HTTPS", port: PORTS.sets, hostname: `*.${domainOf(id)}`, tls }];
+  return object(GATEWAY_API, "ListenerSet", nameOf(id), { spec: { parentRef: { name: "bench" }, listeners } });
+}
+
+function setRoute(id, app) {
+  const parentRefs = [{ kind: "ListenerSet", name: nameOf(id) }];
+  const spec = { ...httpRoute(id).spec, parentRefs, hostnames: [`${app}.${domainOf(id)}`] };
+  return object(GATEWAY_API, "HTTPRoute", `${nameOf(id)}-${app}`, { spec });
+}
+
+/** The routes of the kind that fills the cluster. Only a ListenerSet has several. */
+export function routesOf(id) {
+  if (options.hasSets) return APPS.map((app) => setRoute(id, app));
+  return [options.gateway ? httpRoute(id) : ingress(id, options.tls)];
+}
 
 export const routeObjects = (id) => [
   service(id),
   endpointSlice(id),
-  ...(options.tls && !options.gateway ? [secret(id)] : []),
-  route(id),
+  ...(options.hasSets || (options.tls && !options.gateway) ? [secret(id)] : []),
+  ...(options.hasSets ? [listenerSet(id)] : []),
+  ...routesOf(id),
 ];

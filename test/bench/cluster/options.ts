@@ -1,13 +1,13 @@
 /** The flags, which docs/development/benchmarking.md describes. */
 import { existsSync } from "node:fs";
-import { basename, isAbsolute } from "node:path";
+import { basename, isAbsolute, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { catalog } from "../../cluster/chart/render.ts";
 
 /** These need no cluster. */
 export const PROXY_ROWS = ["instructions", "requests"];
 
-const STANDBY_ROWS = ["restart", "failover", "failover-kill", "failover-crash", "limits"];
+const STANDBY_ROWS = ["restart", "failover", "failover-kill", "failover-crash", "limits", "listener-sets"];
 
 const ROWS = [
   ...PROXY_ROWS,
@@ -22,6 +22,8 @@ const ROWS = [
   "endpoint-burst",
   ...STANDBY_ROWS,
   "httproutes",
+  "churn",
+  "fleet",
   "small",
 ];
 
@@ -31,6 +33,9 @@ const FLAGS = {
   sizes: { type: "string", default: "30,1000,10000" },
   burst: { type: "string", default: "1000" },
   httproutes: { type: "string", default: "5000" },
+  sets: { type: "string", default: "2500" },
+  pods: { type: "string", default: "30" },
+  checkout: { type: "string", default: resolve(import.meta.dirname, "../../..") },
   kind: { type: "string", default: "ingress" },
   library: { type: "string", multiple: true, default: [] },
   rounds: { type: "string", default: "15" },
@@ -92,9 +97,12 @@ export const options = {
     .sort((a, b) => a - b),
   burst: parseCount("burst", values.burst, 10),
   httproutes: parseCount("httproutes", values.httproutes, 20),
+  sets: parseCount("sets", values.sets, 2),
+  pods: parseCount("pods"),
   rounds: parseCount("rounds"),
   replicas: parseCount("replicas"),
-  gateway: values.kind === "httproute",
+  gateway: values.kind !== "ingress",
+  hasSets: values.kind === "listenerset",
 };
 
 export const isSelected = (...rows: string[]): boolean => rows.some((row) => options.only.includes(row));
@@ -105,7 +113,13 @@ export const comparesWithTraefik =
 for (const row of [...requested, ...skipped]) {
   if (!ROWS.includes(row)) exitWith(`The row "${row}" is not one of ${ROWS.join(", ")}`);
 }
-if (!["ingress", "httproute"].includes(options.kind)) exitWith("--kind must be ingress or httproute");
+if (!["ingress", "httproute", "listenerset"].includes(options.kind)) {
+  exitWith("--kind must be ingress, httproute or listenerset");
+}
+if (options.pods > 100) exitWith("--pods must be at most 100");
+if (!isAbsolute(options.checkout) || !existsSync(join(options.checkout, "node_modules"))) {
+  exitWith(`--checkout: "${options.checkout}" must be the absolute path of a checkout in which npm ci has run`);
+}
 if (options.replicas < 2 && isSelected(...STANDBY_ROWS)) {
   exitWith(`The rows ${STANDBY_ROWS.join(", ")} need --replicas 2 or more`);
 }

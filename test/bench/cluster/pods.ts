@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { get } from "node:https";
-import { delimiter, dirname, join, resolve } from "node:path";
+import { delimiter, dirname, join } from "node:path";
 import { writeIdentity } from "../../../src/adapters/pki/authority.ts";
 import { haproxyCommand } from "../../support/haproxy.ts";
 import { GLIBC_MALLOC } from "../requests/peers.ts";
@@ -15,11 +15,11 @@ import { options } from "./options.ts";
 import { folder, haproxy, start, stop } from "./processes.ts";
 import { timeUntil } from "./timing.ts";
 
-const LAUNCHER = [process.execPath, resolve(import.meta.dirname, "../../../bin/haptic.mjs")];
+const LAUNCHER = [process.execPath, join(options.checkout, "bin/haptic.mjs")];
 /** Gives a controller its own /dev/shm, whose files count towards its memory limit. */
 const WITH_OWN_SHM = ["unshare", "--mount", "sh", "-c", 'mount -t tmpfs tmpfs /dev/shm && exec "$@"', "sh"];
 
-const DOCKERFILE = readFileSync(resolve(import.meta.dirname, "../../../Dockerfile"), "utf8");
+const DOCKERFILE = readFileSync(join(options.checkout, "Dockerfile"), "utf8");
 const IMAGE_ENVIRONMENT = Object.fromEntries(
   [...DOCKERFILE.matchAll(/^ENV (.+)/gm)].flatMap(([, pairs]) => pairs.split(" ").map((pair) => pair.split("="))),
 );
@@ -36,9 +36,12 @@ const environmentOf = (name: string, container, program = haproxy) => ({
   ...Object.fromEntries(container.env.filter(({ value }) => value).map((each) => [each.name, each.value])),
 });
 
-function nodeOptions(name: string, container): string {
-  // In a container, Node.js limits its heap to half of the container's memory.
-  const heapLimit = `--max-old-space-size=${limitMiB(container) / 2}`;
+/** In a container, Node.js limits its heap to half of the container's memory, unless the launcher says otherwise. */
+const halfOf = (limit: number): number => limit / 2;
+const { controllerHeapMiB = halfOf } = await import(join(options.checkout, "bin/node-flags.mjs"));
+
+function nodeOptions(name: string, container, heapMiB = halfOf): string {
+  const heapLimit = `--max-old-space-size=${heapMiB(limitMiB(container))}`;
   const profiling = `--cpu-prof --cpu-prof-interval=3000 --cpu-prof-dir="${options.logs}" --cpu-prof-name=${name}.cpuprofile`;
   return options.profile ? `${heapLimit} ${profiling}` : heapLimit;
 }
@@ -75,7 +78,7 @@ export class Controller {
     ];
     const env = {
       ...environmentOf(this.name, this.container),
-      NODE_OPTIONS: nodeOptions(this.name, this.container),
+      NODE_OPTIONS: nodeOptions(this.name, this.container, controllerHeapMiB),
       KUBECONFIG: this.release.kubeconfig,
       POD_NAME: this.name,
       POD_NAMESPACE: NAMESPACE,
@@ -103,6 +106,7 @@ export class HaproxyPod {
     this.address = `10.123.0.${index + 2}`;
     this.volume = join(folder, this.name);
     this.agentContainer = spec.initContainers.find(({ name }) => name === "agent");
+    this.agentPort = portOf(this.agentContainer, "agent");
     this.container = spec.containers.find(({ name }) => name === "haproxy");
     this.object = {
       apiVersion: "v1",
@@ -123,7 +127,7 @@ export class HaproxyPod {
       ...this.agentContainer.args,
       `--base-dir=${this.volume}`,
       `--tls-dir=${this.release.agentTls}`,
-      `--listen=${this.address}:${portOf(this.agentContainer, "agent")}`,
+      `--listen=${this.address}:${this.agentPort}`,
       `--metrics-listen=${this.address}:${portOf(this.agentContainer, "agent-metrics")}`,
     ];
     const env = {
@@ -134,7 +138,7 @@ export class HaproxyPod {
     await timeUntil(this.agentName, async () => existsSync(join(this.volume, "current/haproxy.cfg")));
     const script = this.container.args[0]
       .replaceAll("/etc/haproxy", this.volume)
-      .replace("/usr/local/libexec", resolve(import.meta.dirname, "../../../bin/launcher"))
+      .replace("/usr/local/libexec", join(options.checkout, "bin/launcher"))
       .replace("haptic agent prepare", `"$@" agent prepare --base-dir=${this.volume}`);
     this.#startHaproxy(this.name, [...this.container.command, script, "sh", ...LAUNCHER]);
     await timeUntil(this.name, () => this.metric("haptic_agent_ready"));
@@ -159,7 +163,7 @@ export class HaproxyPod {
 
   /** The agent's readiness probe. Like a kubelet, it does not verify the certificate. */
   isReady = async (): Promise<boolean> => {
-    const url = `https://${this.address}:${portOf(this.agentContainer, "agent")}/readyz`;
+    const url = `https://${this.address}:${this.agentPort}/readyz`;
     const [response] = await once(get(url, { rejectUnauthorized: false }), "response");
     return response.resume().statusCode === 200;
   };

@@ -65,7 +65,8 @@ export async function watchStatuses(example) {
     count: () => writtenAt.size,
     /** Resolves with the time at which the last of the named routes got its status. */
     async untilWritten(names: string[]): Promise<number> {
-      await timeUntil("the routes' status", async () => names.every((name) => writtenAt.has(name)));
+      // Each name has a time limit of its own, because many statuses take long.
+      for (const name of names) await timeUntil("the routes' status", async () => writtenAt.has(name));
       return names.reduce((latest, name) => Math.max(latest, writtenAt.get(name)), 0);
     },
   };

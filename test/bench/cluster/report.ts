@@ -1,16 +1,23 @@
 /** Prints the results. Each has a cluster's `kind` and `size`, the figures of each proxy, and the `failed` rows. */
 import { comparisons, isMet } from "./targets.ts";
 
-export const PROXY_KEYS = ["haptic", "awsLc", "traefik", "haproxy", "nginx"];
+export const PROXY_KEYS = ["haptic", "awsLc", "traefik", "equal", "haproxy", "nginx"];
 
 export const round = (value: number): number => (value >= 100 ? Math.round(value) : Number(value.toPrecision(3)));
-const TITLES = { httproute: "HTTPRoutes", small: "Ingresses with values-small.yaml" };
+const TITLES = {
+  httproute: "HTTPRoutes",
+  "listener-sets": "ListenerSets",
+  fleet: "Ingresses on many pods",
+  small: "Ingresses with values-small.yaml",
+};
 const titleOf = ({ kind, size }): string => `${size} ${TITLES[kind] ?? "Ingresses"}`;
 
 export function printFigures(result): void {
   const rows = {};
   for (const proxy of PROXY_KEYS) {
-    for (const [name, value] of Object.entries(result[proxy])) (rows[name] ??= {})[proxy] = round(value ?? Number.NaN);
+    for (const [name, value] of Object.entries(result[proxy] ?? {})) {
+      (rows[name] ??= {})[proxy] = round(value ?? Number.NaN);
+    }
   }
   const phases = "cold start" in rows ? ", and the phases of a cold start count from its beginning" : "";
   console.log(`\n${titleOf(result)}; times are in ms${phases}`);
@@ -42,10 +49,11 @@ export function printTargets(results): void {
 export function printRequests({ instructions, cpu }): void {
   if (instructions) {
     console.log("\nInstructions per request");
-    const rowOf = ({ value, against, baseline, atMost }) => ({
+    const rowOf = ({ value, against, baseline, atMost, equalBaseline }) => ({
       value: round(value),
       against,
       ratio: round(value / baseline),
+      ...(equalBaseline && { "to equal behavior": round(value / equalBaseline) }),
       ...(atMost && { target: `<= ${atMost}`, met: isMet({ value, baseline, atMost }) }),
     });
     console.table(Object.fromEntries(instructions.map((row) => [row.name, rowOf(row)])));

@@ -40,7 +40,7 @@ export function comparisons({ size, haptic, traefik }, smallest): Comparison[] {
     ].map(toTraefik),
     growth("per route: listed to first response", perRoute("listed", "first response")),
     growth("per route: first response to all statuses", perRoute("first response", "all statuses")),
-    ...CHANGES.map((name) => growth(name, (figures) => figures[name])),
+    ...[...CHANGES, "starting: endpoint change"].map((name) => growth(name, (figures) => figures[name])),
     ratio("starting: new Ingress", "new Ingress", "at rest"),
     ratio("new Ingress", "new Ingress, no webhook", "no webhook"),
     ratio("new TLS Ingress", "new TLS Ingress, no webhook", "no webhook"),
@@ -64,8 +64,8 @@ export function comparisons({ size, haptic, traefik }, smallest): Comparison[] {
       ...ratio(`memory: ${name} container peak, MiB`, `memory: ${name} container limit, MiB`, "limit"),
       atMost: 1,
     })),
-    ...["SIGTERM", "SIGKILL", "crash", "Ingress burst", "endpoint burst", "data plane", "changes"].map((row) =>
-      none(`${row}: reloads`),
+    ...["SIGTERM", "SIGKILL", "crash", "Ingress burst", "endpoint burst", "data plane", "changes", "churn", "sets"].map(
+      (row) => none(`${row}: reloads`),
     ),
     ...["Ingress burst: not admitted", "admission: writes not admitted", "data plane: failed requests"].map(none),
   ];

@@ -11,7 +11,7 @@ const TLS = { agent: false, rejectUnauthorized: false, secureContext: createSecu
 
 /** One request to the proxy. Resolves with the endpoint that responded, the headers and the certificate's names. */
 export function request(host, port, address = POD_IP) {
-  const isTls = port === PORTS.https;
+  const isTls = port === PORTS.https || port === PORTS.sets;
   return new Promise((resolve, reject) => {
     const target = {
       host: address,
@@ -35,7 +35,7 @@ export function request(host, port, address = POD_IP) {
 /** An Ingress is served when it has its certificate and the headers that its annotations ask for. */
 export async function isServed(host, port, address = POD_IP) {
   const { endpoint, headers, names = host } = await request(host, port, address);
-  const expected = port === PORTS.gateway ? [] : Object.entries(EXPECTED_HEADERS);
+  const expected = port === PORTS.gateway || port === PORTS.sets ? [] : Object.entries(EXPECTED_HEADERS);
   return endpoint !== undefined && names.includes(host) && expected.every(([name, value]) => headers[name] === value);
 }
 

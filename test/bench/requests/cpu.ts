@@ -24,7 +24,7 @@ import { haproxyCommand } from "../../support/haproxy.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { eventually } from "../../support/poll.ts";
 import { cpuMs } from "../cluster/usage.ts";
-import { GLIBC_MALLOC, LOG_FIELDS, nginxConfig, traefikFlags } from "./peers.ts";
+import { BASELINES, GLIBC_MALLOC, LOG_FIELDS, nginxConfig, traefikFlags } from "./peers.ts";
 import { type Route, ROUTES, USERS } from "./routes.ts";
 import { handWritten, identity, portOf, renderHaptic, requestFor, startPod, verify } from "./subjects.ts";
 
@@ -130,7 +130,7 @@ export async function measureCpu({ rounds, withTraefik }) {
     const [plain] = MEASURED;
     const certificate = save("site.pem", `${identity.certificate}\n${identity.key}`);
     startHaproxy("haptic", MEASURED, await renderHaptic(pod));
-    startHaproxy("haproxy", [plain], handWritten(pod));
+    for (const baseline of Object.keys(BASELINES)) startHaproxy(baseline, [plain], handWritten(baseline, pod));
     const nginx = findNginx();
     if (nginx) {
       start("nginx", [plain], (address) => {

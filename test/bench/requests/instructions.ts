@@ -60,17 +60,19 @@ async function count(config, routes: readonly Route[]): Promise<Record<string, n
   }
 }
 
-/** For each route, its instructions and those of its baseline. The plain route's baseline is a hand-written configuration. */
+/** For each route, its instructions and those of its baseline. The plain route has two hand-written ones. */
 export async function countInstructions() {
   const pod = await startPod();
   try {
     const own = await count(await renderHaptic(pod), ROUTES);
-    const byHand = await count(handWritten(pod), ROUTES.slice(0, 1));
+    const byHand = await count(handWritten("haproxy", pod), ROUTES.slice(0, 1));
+    const equal = await count(handWritten("equal", pod), ROUTES.slice(0, 1));
     return ROUTES.map(({ name, target: [against, atMost] = [] }) => ({
       name,
       value: own[name],
-      against: against ?? "HAProxy by hand",
+      against: against ?? "minimal HAProxy",
       baseline: against ? own[against] : byHand[name],
+      equalBaseline: equal[name],
       atMost,
     }));
   } finally {

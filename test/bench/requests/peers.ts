@@ -55,13 +55,37 @@ interface Site {
   readonly features?: string;
 }
 
+/** The hand-written HAProxy configurations by name. `equal` adds the documented behavior of a plain bundled route. */
+export const BASELINES = {
+  haproxy: { before: "http-request set-var(txn.id) uuid", after: "", backend: "" },
+  equal: {
+    before: String.raw`stick-table type integer size 100k store gpc0
+ http-request del-header '^((x[-_])?ssl[-_]client|x_forwarded|x-forwarded_|x_real[-_]ip|x-real_ip)' -m reg if { req.hdr_names -m reg _ ssl }
+ http-request del-header Forwarded
+ http-request deny deny_status 400 if { req.fhdr(host) -m reg '^[^:]*:\d*\D' } || { path_reg '[^!-$&-:<-~]|/[./]|\.\.' }
+ http-request set-var(txn.id) "uuid,regsub('-(....)-(....)-(....)-','\\1\\2\\3')"
+ http-request set-var(txn.id,ifnotempty) req.fhdr(x-request-id),bytes(0,128)`,
+    after: `http-response set-header Server haproxy unless { res.fhdr(server) -m found }
+ http-response track-sc0 var(txn.route),crc32
+ http-response sc-inc-gpc0(0) if { status lt 500 }`,
+    backend: `retry-on conn-failure empty-response
+ http-request disable-l7-retry unless { method GET HEAD OPTIONS }`,
+  },
+};
+export type Baseline = keyof typeof BASELINES;
+
 /** `map` is the path of a file that maps `HOST/` to a backend. Without a crt-list, the proxy has no TLS port. */
-export const haproxyFrontend = (address: string, map: string, crtList?: string): string => `frontend http
+export const haproxyFrontend = (
+  baseline: Baseline,
+  address: string,
+  map: string,
+  crtList?: string,
+): string => `frontend http
  bind "${address}:8080"
  ${crtList ? `bind "${address}:8443" ssl crt-list ${crtList} curves ${TLS_GROUPS}` : ""}
  log stdout len 65535 format raw local0 info
  log-format "%{+json}o ${HAPROXY_FIELDS.join(" ")}"
- http-request set-var(txn.id) uuid
+ ${BASELINES[baseline].before}
  http-request set-var(txn.agent) req.fhdr(user-agent)
  http-request set-var(txn.host) req.fhdr(host),host_only
  http-request set-var(txn.route) var(txn.host),concat(/),map_beg(${map})
@@ -70,11 +94,13 @@ export const haproxyFrontend = (address: string, map: string, crtList?: string):
  http-request set-header X-Forwarded-Host %[req.fhdr(host)]
  http-request set-header X-Forwarded-Port %[ssl_fc,iif(443,80)]
  http-request set-header X-Real-IP %[src]
+ ${BASELINES[baseline].after}
  use_backend %[var(txn.route)]
 `;
 
-export const haproxyBackend = (name: string, pod: string, features = ""): string => `backend ${name}
+export const haproxyBackend = (baseline: Baseline, name: string, pod: string, features = ""): string => `backend ${name}
  http-reuse safe
+ ${BASELINES[baseline].backend}
  ${features}
  server one ${pod}
 `;

@@ -5,7 +5,7 @@ import { issue, secret, send, workload } from "../../libraries/harness/index.ts"
 import { serve } from "../../libraries/harness/proxy.ts";
 import { signInContext } from "../../libraries/routes/sessions.ts";
 import { withEdge } from "../../libraries/routes/site.ts";
-import { BROWSER_HEADERS, haproxyBackend, haproxyFrontend, TLS_GROUPS } from "./peers.ts";
+import { type Baseline, BROWSER_HEADERS, haproxyBackend, haproxyFrontend, TLS_GROUPS } from "./peers.ts";
 import { IDENTITY, type Route, ROUTES, SECRETS, USERS } from "./routes.ts";
 
 const OWN_ADDRESS = "${HAPTIC_BIND_ADDRESS}";
@@ -54,8 +54,8 @@ export async function renderHaptic({ address, port }) {
   return { ...rendered, gatewayPort: podPort(rendered) };
 }
 
-export const handWritten = ({ endpoint }) =>
-  staticHaproxy(haproxyFrontend(OWN_ADDRESS, "routes.map") + haproxyBackend("app", endpoint), {
+export const handWritten = (baseline: Baseline, { endpoint }) =>
+  staticHaproxy(haproxyFrontend(baseline, OWN_ADDRESS, "routes.map") + haproxyBackend(baseline, "app", endpoint), {
     "routes.map": "plain.test/ app\n",
   });
 

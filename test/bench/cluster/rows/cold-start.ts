@@ -1,5 +1,5 @@
 /** From the start of the first controller to the first response for the last route, and to the status of all routes. */
-import { nameOf, range, route, SIZE } from "../objects.ts";
+import { range, routesOf, SIZE } from "../objects.ts";
 import { isSelected } from "../options.ts";
 import { watchStatuses } from "../probes.ts";
 import { readLog } from "../processes.ts";
@@ -37,7 +37,7 @@ export async function measureColdStart(haptic) {
   await haptic.pod.start();
   await haptic.pod.create();
   await haptic.pod.report(false);
-  const statuses = await watchStatuses(route(0));
+  const statuses = await watchStatuses(routesOf(0)[0]);
   await haptic.addController();
   const { startedAt } = haptic.leader;
   await timeUntil("the cold start", () => isLastRouteServed());
@@ -49,7 +49,11 @@ export async function measureColdStart(haptic) {
   await haptic.addStandbys();
   const firstChanges = isSelected("endpoints") && (await measureFirstChanges());
   const firstRoutes = isSelected("changes") && (await measureFirstRoutes(haptic));
-  const statusAt = await statuses.untilWritten(range(SIZE).map(nameOf));
+  const statusAt = await statuses.untilWritten(
+    range(SIZE)
+      .flatMap(routesOf)
+      .map(({ metadata }) => metadata.name),
+  );
   statuses.stop();
   const timeline = Object.entries({ ...phases, "first response": servedAt, "all statuses": statusAt })
     .sort(([, a], [, b]) => a - b)

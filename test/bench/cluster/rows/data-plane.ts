@@ -3,18 +3,18 @@ import { truncateSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { BROWSER_HEADERS } from "../../requests/peers.ts";
 import { create, remove } from "../api.ts";
-import { ORIGIN } from "../features.ts";
-import { hostOf, ingress, PORTS, range } from "../objects.ts";
+import { EXPECTED_HEADERS, ORIGIN } from "../features.ts";
+import { endpointSlice, hostOf, ingress, plainIngress, PORTS, range, service } from "../objects.ts";
 import { options } from "../options.ts";
 import { HaproxyPod } from "../pods.ts";
 import { endpointChange, prepareRoutes } from "../probes.ts";
 import { accessLogPath, stop } from "../processes.ts";
 import { startHandWrittenHaproxy, startNginx, startTraefik } from "../reference-proxies.ts";
 import { median, timeUntil } from "../timing.ts";
-import { isServed } from "../traffic.ts";
+import { isServed, request } from "../traffic.ts";
 import { cpuMs, pssMiB, untilIdle } from "../usage.ts";
 import { sendLoad } from "../vegeta.ts";
-import { ALONE, CHANGING, WORKLOADS } from "../workloads.ts";
+import { ALONE, CHANGING, PLAIN_ROUTE, WORKLOADS } from "../workloads.ts";
 
 const ROUNDS = Math.min(3, options.rounds);
 const SECONDS = 4;
@@ -35,9 +35,23 @@ async function keepChanging(id: number, signal: AbortSignal): Promise<void> {
   if (route) await remove(route);
 }
 
+function portFor({ plainPort = PORTS.http }, { route, tls }): number {
+  if (tls) return PORTS.https;
+  return route === PLAIN_ROUTE ? plainPort : PORTS.http;
+}
+
+async function isReady(subject, workload): Promise<boolean> {
+  const host = hostOf(workload.route);
+  if (workload.route !== PLAIN_ROUTE) return isServed(host, PORTS.https, subject.address);
+  const { endpoint, headers } = await request(host, portFor(subject, workload), subject.address);
+  return endpoint !== undefined && Object.keys(EXPECTED_HEADERS).every((name) => !(name in headers));
+}
+
 /** `changedId` is the route to create and delete meanwhile, if any. */
-async function run({ name, address, processes }, { route, tls, flags, rate }, changedId?: number) {
-  const port = tls ? PORTS.https : PORTS.http;
+async function run(subject, workload, changedId?: number) {
+  const { name, address, processes } = subject;
+  const { route, tls, flags, rate } = workload;
+  const port = portFor(subject, workload);
   const load = { host: hostOf(route), paths: PATHS, headers: HEADERS, address, port, tls, flags, seconds: SECONDS };
   const done = new AbortController();
   const changes = changedId !== undefined && keepChanging(changedId, done.signal);
@@ -82,7 +96,7 @@ async function measureWorkload(workload, subjects, { haptic, changedId, figures 
     for (const { subject, mode, runs } of round % 2 === 0 ? turns : turns.toReversed()) {
       // Traefik would take much of a core for the changes of another proxy's turn.
       traefik?.process.kill(subject === traefik ? "SIGCONT" : "SIGSTOP");
-      await timeUntil(subject.name, () => isServed(hostOf(workload.route), PORTS.https, subject.address));
+      await timeUntil(subject.name, () => isReady(subject, workload));
       await Promise.all([haptic.untilIdle(), untilIdle(...subject.processes)]);
       runs.push(await run(subject, workload, mode === CHANGING ? changedId : undefined));
     }
@@ -108,17 +122,18 @@ async function startAwsLcPod({ release }): Promise<HaproxyPod> {
 /** Returns the figures of each proxy. */
 export async function measureDataPlane(haptic) {
   const [changedId] = await prepareRoutes(1);
+  for (const build of [service, endpointSlice, plainIngress]) await create(build(PLAIN_ROUTE));
   await haptic.untilIdle();
   const reloads = await haptic.reloads();
   const figures = {};
   const awsLc = options["aws-lc"] && (await startAwsLcPod(haptic));
   const traefik = options.traefik && startTraefik("10.123.2.1");
-  const byHand = startHandWrittenHaproxy("10.123.2.2");
+  const byHand = [startHandWrittenHaproxy("equal", "10.123.2.4"), startHandWrittenHaproxy("haproxy", "10.123.2.2")];
   const subjects = [
     podSubject("haptic", haptic.pod, haptic.leader),
     awsLc && podSubject("awsLc", awsLc, haptic.leader),
     traefik && peerSubject(traefik),
-    peerSubject(byHand),
+    ...byHand.map(peerSubject),
   ].filter(Boolean);
   try {
     for (const workload of WORKLOADS) {
@@ -129,7 +144,7 @@ export async function measureDataPlane(haptic) {
     figures.haptic["data plane: reloads"] = (await haptic.reloads()) - reloads;
     return figures;
   } finally {
-    await stop(byHand.process);
+    for (const { process } of byHand) await stop(process);
     if (traefik) await stop(traefik.process, "SIGKILL");
     if (awsLc) await awsLc.delete();
   }

@@ -23,19 +23,22 @@ async function editAndFailOver(haptic): Promise<void> {
   await haptic.untilReady();
 }
 
+/** Returns each container's peak during `action`. Throws if one exceeds its limit. */
+export async function runWithinLimits(row: string, haptic, action: () => Promise<unknown>) {
+  const peaks = await samplePeaks(() => containersOf(haptic), action);
+  const problems = containersOf(haptic)
+    .filter(({ name, container }) => peaks[name] > limitMiB(container))
+    .map(({ name, container }) => `${name} took ${Math.round(peaks[name])} of ${limitMiB(container)} MiB`);
+  if (problems.length > 0) throw new Error(problems.join("; "));
+  return Object.fromEntries(Object.entries(peaks).map(([name, peak]) => [`${row}: ${name} container peak, MiB`, peak]));
+}
+
 export async function checkLimits(haptic) {
   const done = new AbortController();
   const [failedRequests, peaks] = await Promise.all([
     countFailedRequests(done.signal),
-    samplePeaks(
-      () => containersOf(haptic),
-      () => editAndFailOver(haptic).finally(() => done.abort()),
-    ),
+    runWithinLimits("limits", haptic, () => editAndFailOver(haptic).finally(() => done.abort())),
   ]);
-  const problems = containersOf(haptic)
-    .filter(({ name, container }) => peaks[name] > limitMiB(container))
-    .map(({ name, container }) => `${name} took ${Math.round(peaks[name])} of ${limitMiB(container)} MiB`);
-  if (failedRequests > 0) problems.push(`${failedRequests} requests failed`);
-  if (problems.length > 0) throw new Error(problems.join("; "));
-  return Object.fromEntries(Object.entries(peaks).map(([name, peak]) => [`limits: ${name} container peak, MiB`, peak]));
+  if (failedRequests > 0) throw new Error(`${failedRequests} requests failed`);
+  return peaks;
 }
