@@ -7,6 +7,27 @@ function processors() {
   return os.availableParallelism === undefined ? os.cpus().length : os.availableParallelism();
 }
 
+/** For the process's memory outside the heap, the validation tests, `haproxy -c` and the files that it checks. */
+const CONTROLLER_RESERVE_MIB = 512;
+
+/**
+ * The controller's heap in a container with this memory limit, both in MiB. Node would take half.
+ *
+ * @param {number} limit
+ * @returns {number}
+ */
+export function controllerHeapMiB(limit) {
+  return Math.floor(Math.max(limit / 2, Math.min((limit * 2) / 3, limit - CONTROLLER_RESERVE_MIB)));
+}
+
+/** None without a container's limit, or if the user has chosen a size. */
+function controllerHeapFlags() {
+  const limit = process.constrainedMemory === undefined ? 0 : process.constrainedMemory();
+  const isChosen = /--max[-_]old[-_]space[-_]size/.test(process.env.NODE_OPTIONS || "");
+  if (isChosen || !limit || limit >= os.totalmem()) return [];
+  return ["--max-old-space-size=" + controllerHeapMiB(limit / 2 ** 20)];
+}
+
 /**
  * Returns the Node flags for a command. Source maps stay off: Node would keep them in memory (18 MiB), and type
  * stripping preserves lines and columns anyway.
@@ -35,7 +56,7 @@ export function nodeFlags(command) {
   // which delays a change that arrives just then by up to 130 ms.
   else flags.push("--heap-growing-percent=40", "--no-memory-reducer");
   // The controller compacts its heap itself, rarely and only while it is idle.
-  if (command === "run") flags.push("--expose-gc");
+  if (command === "run") flags.push("--expose-gc", ...controllerHeapFlags());
   return flags;
 }
 

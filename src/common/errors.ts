@@ -35,6 +35,20 @@ export class StarvedError extends HapticError {
   }
 }
 
+/** A render was stopped because the process's heap is nearly full. No template or object is to blame. */
+export class OutOfMemoryError extends HapticError {
+  static readonly PROBLEM = "the render ran out of memory";
+
+  constructor(limitBytes: number) {
+    const mib = Math.round(limitBytes / 2 ** 20);
+    super(
+      "HAPTIC_E_MEMORY",
+      `${OutOfMemoryError.PROBLEM}, with a heap of ${mib} MiB. For a controller, raise the Helm value ` +
+        `controller.resources.limits.memory. For a command, set NODE_OPTIONS=--max-old-space-size=${2 * mib}`,
+    );
+  }
+}
+
 /** An unknown command. */
 export class UnknownCommandError extends HapticError {
   constructor(message: string, hint?: string) {

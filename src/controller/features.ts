@@ -13,6 +13,7 @@ import { httpContentFeature } from "./fetch/feature.ts";
 import { isolatorFeature } from "./isolation/isolator.ts";
 import { quarantineWriterFeature } from "./leader/quarantine-writer.ts";
 import { heapShrinkerFeature } from "./memory/feature.ts";
+import { lowMemoryFeature } from "./memory/low-memory.ts";
 import type { Feature } from "./actors/feature.ts";
 import { serverMonitorFeature } from "./report/traffic/feature.ts";
 import type { ControllerServices } from "./services.ts";
@@ -44,5 +45,6 @@ export const features: readonly ((services: ControllerServices) => Feature)[] = 
   serverMonitorFeature,
   writeBackFeature,
   heapShrinkerFeature,
+  lowMemoryFeature,
   ({ background }) => background.feature,
 ];

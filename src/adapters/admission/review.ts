@@ -3,7 +3,7 @@
  * group fails, it is split to find the invalid objects. A trial is a render that includes the proposed objects and is
  * never deployed.
  */
-import { ValidatorError } from "../../common/errors.ts";
+import { OutOfMemoryError, ValidatorError } from "../../common/errors.ts";
 import { findLocations, splitDiagnostics } from "../../engine/plan/index.ts";
 import type { CheckPlan } from "../../engine/render/index.ts";
 import type { RenderTransaction } from "../../engine/render/types.ts";
@@ -16,6 +16,7 @@ import type { Decision, PendingReview } from "./types.ts";
 
 const NOT_VALIDATED =
   "Not fully validated: the HAProxy configuration is invalid without this change too. See the Events of the HAProxyTemplateConfig.";
+const LOW_MEMORY = "Not validated: the controller is low on memory. Check this object's Events.";
 
 /**
  * Decides every request, each as soon as possible. Work on a group stops once all its requests are answered, timed out
@@ -50,6 +51,7 @@ export async function reviewBatch(batch: readonly PendingReview[], scope: Review
 }
 
 function failure(error: unknown): Decision {
+  if (error instanceof OutOfMemoryError) return { result: "allowed", warnings: [LOW_MEMORY] };
   const detail = String(error);
   return error instanceof ValidatorError
     ? { result: "unavailable", message: `Validator ${error.validator} is unavailable. Try again later.`, detail }

@@ -1,9 +1,14 @@
 /** The JavaScript heap of this process. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { constants, type PerformanceEntry, PerformanceObserver } from "node:perf_hooks";
 import { getHeapStatistics } from "node:v8";
+import { HEAP_LIMIT_BYTES, usedHeapBytes } from "../../common/heap-size.ts";
 
 export interface Heap {
+  readonly limitBytes: number;
+  /** Calls `listener` after each collection of the whole heap, until the returned function is called. */
+  watchCollections(listener: () => void): () => void;
   /** The size of all objects, including garbage. */
   usedBytes(): number;
   /** The size of the heap's pages in memory, and of its objects' buffers. */
@@ -45,12 +50,24 @@ export function readCpuLimit(cgroup = "/sys/fs/cgroup"): number {
   return Infinity;
 }
 
+function watchCollections(listener: () => void): () => void {
+  const isMajor = ({ detail }: PerformanceEntry & { detail?: unknown }): boolean =>
+    (detail as { kind: number }).kind === constants.NODE_PERFORMANCE_GC_MAJOR;
+  const observer = new PerformanceObserver((entries) => {
+    if (entries.getEntries().some(isMajor)) listener();
+  });
+  observer.observe({ type: "gc" });
+  return () => observer.disconnect();
+}
+
 /** Undefined without `--expose-gc`, which bin/node-flags.mjs sets. */
 export function findProcessHeap(): Heap | undefined {
   const { gc } = globalThis;
   if (gc === undefined) return undefined;
   return {
-    usedBytes: () => getHeapStatistics().used_heap_size,
+    limitBytes: HEAP_LIMIT_BYTES,
+    watchCollections,
+    usedBytes: usedHeapBytes,
     residentBytes() {
       const statistics = getHeapStatistics();
       return statistics.total_physical_size + statistics.external_memory;

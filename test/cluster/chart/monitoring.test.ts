@@ -59,6 +59,7 @@ const FAULTS = {
   HAProxyAgentCertificateExpiring: { "haproxy-a haptic_transport_certificate_expiry_timestamp_seconds": 86_400 },
   HAProxyWebhookCertificateExpiring: { "controller-b haptic_webhook_cert_expiry_timestamp_seconds": 86_400 },
   HAProxyControllerObjectUnreadable: { 'controller-a haptic_faults ,reason="ObjectUnreadable"': 1 },
+  HAProxyControllerMemoryLow: { 'controller-b haptic_faults ,reason="MemoryLow"': 1 },
   HAProxyClassDeleted: { 'controller-a haptic_faults ,reason="IngressClassDeleted"': 3 },
   HAProxyGatewayParametersInvalid: { 'controller-a haptic_faults ,reason="InvalidParameters"': 1 },
   HAProxyGatewayNotProgrammed: {

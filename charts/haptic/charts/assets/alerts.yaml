@@ -139,6 +139,13 @@
   annotations:
     summary: A controller cannot read a Secret or ConfigMap, so its routes are closed or use earlier content.
     description: Run haptic doctor, and check the API server and the controller's permissions.
+- alert: HAProxyControllerMemoryLow
+  expr: max(haptic_faults{RELEASE,reason="MemoryLow"}) > 0
+  for: 5m
+  labels: {severity: warning}
+  annotations:
+    summary: A controller's heap is nearly full, so more routes or an edit of the configuration may not fit.
+    description: Raise controller.resources.limits.memory.
 - alert: HAProxyClassDeleted
   expr: max by (reason) (haptic_faults{RELEASE,reason=~"(Ingress|Gateway)ClassDeleted"}) > 0
   for: 5m

@@ -2,6 +2,7 @@
 
 import { StarvedError } from "../../../common/errors.ts";
 import { isWatchdogTimeout, watched } from "../../templating/index.ts";
+import { HeapGuard } from "./heap-guard.ts";
 
 export interface SliceOptions {
   /** Length of a slice, in ms. */
@@ -36,6 +37,7 @@ export class Slices {
   #sliceMs: number;
   readonly #options: SliceOptions;
   readonly #signal: AbortSignal;
+  readonly #heapGuard = new HeapGuard();
   #started: number;
 
   constructor(options: SliceOptions, signal: AbortSignal) {
@@ -84,9 +86,10 @@ export class Slices {
     return this.wait(() => this.#options.pause());
   }
 
-  /** Ends the slice and starts the next one when `work` is done. */
+  /** Ends the slice and starts the next one when `work` is done. Rejects with OutOfMemoryError. */
   async wait(work: (signal: AbortSignal) => Promise<void>): Promise<void> {
     this.end();
+    this.#heapGuard.check();
     await work(this.#signal);
     this.#signal.throwIfAborted();
     this.#started = this.#options.now();

@@ -1,4 +1,5 @@
 /** Template functions for nested lookups, defaults and conversions. */
+import { intern } from "../../../common/intern.ts";
 import { FailFault, TemplateFault } from "../runtime/faults.ts";
 import { setMember } from "../runtime/guards.ts";
 import { isMap } from "../runtime/matching.ts";
@@ -89,7 +90,8 @@ export function plainJson(v: unknown): unknown {
 /** The same as parsing `jsonText`, but several times faster for the usual values. */
 function copyJson(v: unknown, depth: number): unknown {
   if (depth > MAX_JSON_DEPTH) throw new TemplateFault(TOO_DEEP);
-  if (v === null || typeof v === "string" || typeof v === "boolean") return v;
+  if (typeof v === "string") return intern(v);
+  if (v === null || typeof v === "boolean") return v;
   if (typeof v === "number" && Number.isSafeInteger(v)) return v + 0;
   if (isTypedNil(v)) return null;
   if (PointerValue.is(v)) return copyJson(PointerValue.target(v), depth + 1);

@@ -3,7 +3,7 @@
  *
  * One unit of fuel is about one loop iteration.
  */
-import { getHeapStatistics } from "node:v8";
+import { HEAP_LIMIT_BYTES, usedHeapBytes } from "../../../common/heap-size.ts";
 import type { RunEnvironment, Suspension } from "../types.ts";
 import { LimitFault, MemoryFault } from "./faults.ts";
 import {
@@ -13,6 +13,7 @@ import {
   DEFAULT_OUTPUT,
   LOOKS_PER_HEAP_CHECK,
   MAX_HEAP,
+  MAX_OWN_HEAP,
   MAX_STRETCH,
   MAX_TEXT,
   TICKS_PER_LOOK,
@@ -41,6 +42,7 @@ export abstract class Budget {
   /** Fuel used since the run last had a chance to yield. */
   #stretch = 0;
   #looks = 0;
+  #leastHeapBytes = Infinity;
   /** The part of `fuel` that `charge` has used since the last `due`. */
   #charged = 0;
 
@@ -139,8 +141,9 @@ export abstract class Budget {
 
   #checkHeap(): void {
     this.#looks = 0;
-    const heap = getHeapStatistics();
-    if (heap.used_heap_size > heap.heap_size_limit * MAX_HEAP) {
+    const used = usedHeapBytes();
+    this.#leastHeapBytes = Math.min(this.#leastHeapBytes, used);
+    if (used > HEAP_LIMIT_BYTES * MAX_HEAP && used - this.#leastHeapBytes > HEAP_LIMIT_BYTES * MAX_OWN_HEAP) {
       throw new MemoryFault("the template exceeded the memory limit");
     }
   }

@@ -32,5 +32,5 @@ export class LimitFault extends Error {
   }
 }
 
-/** The process is short of memory, which need not be this run's fault. */
+/** The run took much of the heap. It may fit once the process needs less for other work. */
 export class MemoryFault extends LimitFault {}

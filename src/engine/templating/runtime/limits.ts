@@ -29,7 +29,11 @@ export const MAX_MAP = 500_000;
 export const MAX_ENTRIES = 5_000_000;
 /** The maximum length of a string in UTF-16 units, because V8 flattens a string in one step. */
 export const MAX_TEXT = 32 * 1024 * 1024;
-/** A run fails when the process uses more than this fraction of its heap limit, before V8 would abort the process. */
-export const MAX_HEAP = 0.9;
+/**
+ * A run fails when the process uses more than `MAX_HEAP` of its heap limit, and has added `MAX_OWN_HEAP` during that
+ * run. Garbage alone never adds that much. If the heap fills otherwise, the whole render fails a little later.
+ */
+export const MAX_HEAP = 0.8;
+export const MAX_OWN_HEAP = 0.3;
 /** The heap is checked once per this many checks of the clock. */
 export const LOOKS_PER_HEAP_CHECK = 128;

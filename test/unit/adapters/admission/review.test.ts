@@ -10,7 +10,7 @@ import { assembleAndCheck, EMPTY_CONFIG, toTemplateSources, watchSpecs } from ".
 import { ChangeChecker } from "../../../../src/controller/validate/change-checker.ts";
 import { AcceptedInputs } from "../../../../src/controller/isolation/accepted-inputs.ts";
 import { InputCatalog } from "../../../../src/controller/isolation/inputs.ts";
-import { ValidatorError } from "../../../../src/common/errors.ts";
+import { OutOfMemoryError, ValidatorError } from "../../../../src/common/errors.ts";
 import { createChecker, createSpawner } from "../../../../src/adapters/haproxy/index.ts";
 import { compileConfiguration } from "../../../../src/engine/render/index.ts";
 import { createStoreSet, ObjectStore } from "../../../../src/engine/stores/index.ts";
@@ -258,6 +258,13 @@ test("a validation shared by several admission requests is cancelled only when a
   });
   await world.review(route("a"), route("b"));
   assert.equal(aborted, [false, true]);
+});
+
+test("a render that runs out of memory denies nothing, and warns that it has not validated the object", async () => {
+  const service = { begin: () => Promise.reject(new OutOfMemoryError(2 ** 28)) };
+  const decisions = await setUp([], { service }).review(...many(2));
+  assert.equal(results(decisions), ["allowed", "allowed"]);
+  assert.match(decisions[0].warnings.join(), "Not validated: the controller is low on memory");
 });
 
 test.run();

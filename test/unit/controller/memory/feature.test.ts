@@ -16,7 +16,7 @@ function start() {
   const actors = new RunningActors(() => {});
   const review = Promise.withResolvers();
   const admission = createActor(admissionMachine.provide({ actors: { review: fromPromise(() => review.promise) } }), {
-    input: { maxQueued: 1, maxBatch: 1 },
+    input: { maxQueued: 1, maxBatch: 1, largeBytes: 1, maxLargeBatchBytes: 1 },
   });
   actors.add("admission", admission.start());
   const state = { mib: 100, cpuMs: 0, waitMs: 0, shrinks: 0, cpuLimit: Infinity, pauseMs: 0 };

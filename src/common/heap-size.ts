@@ -1,0 +1,11 @@
+/** The size of this process's JavaScript heap. */
+import { getHeapStatistics } from "node:v8";
+
+/** V8's limit includes three semi-spaces, which hold no lasting objects. bin/node-flags.mjs sets their size. */
+const YOUNG_GENERATION_BYTES = 3 * 4 * 2 ** 20;
+
+/** V8 aborts the process when its live objects near this size. */
+export const HEAP_LIMIT_BYTES: number = getHeapStatistics().heap_size_limit - YOUNG_GENERATION_BYTES;
+
+/** Includes garbage. */
+export const usedHeapBytes = (): number => getHeapStatistics().used_heap_size;
