@@ -1,9 +1,8 @@
 /** The JavaScript heap of this process. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { constants, type PerformanceEntry, PerformanceObserver } from "node:perf_hooks";
 import { getHeapStatistics } from "node:v8";
-import { HEAP_LIMIT_BYTES, usedHeapBytes } from "../../common/heap-size.ts";
+import { HEAP_LIMIT_BYTES, usedHeapBytes, watchCollections } from "../../common/heap-size.ts";
 
 export interface Heap {
   readonly limitBytes: number;
@@ -48,16 +47,6 @@ export function readCpuLimit(cgroup = "/sys/fs/cgroup"): number {
     }
   }
   return Infinity;
-}
-
-function watchCollections(listener: () => void): () => void {
-  const isMajor = ({ detail }: PerformanceEntry & { detail?: unknown }): boolean =>
-    (detail as { kind: number }).kind === constants.NODE_PERFORMANCE_GC_MAJOR;
-  const observer = new PerformanceObserver((entries) => {
-    if (entries.getEntries().some(isMajor)) listener();
-  });
-  observer.observe({ type: "gc" });
-  return () => observer.disconnect();
 }
 
 /** Undefined without `--expose-gc`, which bin/node-flags.mjs sets. */
