@@ -559,7 +559,12 @@ export function makeWorld(seed: number, toPlan = planOf): World {
         readsOf: () => [],
       });
       return {
-        service: { begin, render: (context) => Promise.resolve(render(template, context)), profile },
+        service: {
+          begin,
+          render: (context) => Promise.resolve(render(template, context)),
+          profile,
+          shareMemoryWith() {},
+        },
         problems: [],
       };
     },

@@ -24,8 +24,8 @@ async function renderNewRoute(state: string) {
 }
 
 async function problemsOf({ plan, effects }) {
-  const render = { plan, faults: [], settings: {}, loadEffects: async () => effects };
-  const { routes, waiting } = await findProblems(render, Date.now());
+  const render = { plan, faults: [], settings: {} };
+  const { routes, waiting } = await findProblems(render, effects, Date.now(), async () => {});
   return [routes, waiting].map((problems) => problems.map(({ object, reason }) => `${object} ${reason}`));
 }
 

@@ -45,6 +45,10 @@ templateSnippets:
           policy["unresolved"] = problem
           return
         }
+        isAddress := func(entry any) bool {
+          address, isText := entry.(string)
+          return isText and IsCIDR(trimPrefix(address, "!"))
+        }
         document, _ := parse_yaml(text)
         lists, isUsable := document.(map[string]any)
         for name, value := range lists {
@@ -52,7 +56,7 @@ templateSnippets:
           hasUsableSize := len(entries) > 0 and len(entries) <= maxAddresses
           isUsable = isUsable and isList and hasUsableSize and (name == "allow" or name == "deny")
           if isUsable {
-            isUsable = not (toStringSlice(value) | reject(each => IsCIDR(trimPrefix(each, "!"))))
+            isUsable = not (entries | reject(each => isAddress(each)))
             policy.guards[name + "list-source-range"] = value
           }
         }
