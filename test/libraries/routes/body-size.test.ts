@@ -43,6 +43,8 @@ const ruleTo = (service: string, more = {}) => [{ backendRefs: [backendRef(servi
 const pods = [workload(web), workload(mirror), workload(rpc, { appProtocol: "grpc" })];
 const objects = [
   site("limited", limit),
+  workload(await startBackend("reader")),
+  site("reader", limit, "reader.test/", "reader"),
   site("in-lua", { ...limit, "allowed-methods": "GET, POST, DELETE" }),
   site("small", { "max-request-body-size": "1k", "mirror-target": "http://mirror.default.svc" }),
   site("pages", { ...limit, "custom-errors": "404", "default-backend": "mirror" }),
@@ -175,7 +177,8 @@ trafficSuite(
         ["limited", chunked(GRPC)],
         ["limited", { method: "POST", http2: true, headers: GRPC, body }],
         ["rpc", chunked({ "content-type": "application/grpc-web" })],
-        ["limited", chunked({ connection: "upgrade", upgrade: "other" })],
+        // The WebSocket server of `web` would refuse this upgrade, sometimes before the body has arrived.
+        ["reader", chunked({ connection: "upgrade", upgrade: "other" })],
         ["limited", chunked({ "x-haptic-limit": String(2 * LIMIT) })],
       ];
       for (const [name, request] of attempts) {
