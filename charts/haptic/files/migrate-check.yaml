@@ -37,7 +37,9 @@ events:
      UnsupportedService]
   # These say nothing about the migration.
   ignoredReasons:
-    [IngressClassNotFound, CertificateExpiring, CertificateExpired, CertificateHostMismatch, AnnotationUnused]
+    [IngressClassNotFound, CertificateExpiring, CertificateExpired, CertificateHostMismatch, AnnotationUnused,
+     CAExpiring, CAExpired, IntermediateExpiring, IntermediateExpired, RevocationListExpiring, RevocationListExpired,
+     RevocationListMissing]
   # The old controller treats the value alike.
   sharedReasons: [AnnotationValueSkipped, ConstantHashKey]
   # Requests go to another route, which may lack this one's access rules.

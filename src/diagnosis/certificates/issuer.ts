@@ -1,7 +1,7 @@
 /** Notices a certificate that is served without the intermediate that issued it. */
 import type { X509Certificate } from "node:crypto";
-import { rootCertificates } from "node:tls";
 import { parseCertificates } from "../../common/pem.ts";
+import { readPublicRoots } from "../../common/public-roots.ts";
 import type { KubeObject } from "../../engine/stores/index.ts";
 import type { Finding } from "../findings/index.ts";
 
@@ -17,7 +17,7 @@ export function findMissingIssuer({ issuer, subject }: X509Certificate, chain: s
   if (issuer === subject || listSubjects(chain.slice(chain.indexOf("-----END CERTIFICATE"))).includes(issuer)) {
     return undefined;
   }
-  publicRoots ??= new Set(rootCertificates.flatMap(listSubjects));
+  publicRoots ??= new Set(listSubjects(readPublicRoots()));
   return publicRoots.has(issuer) ? undefined : issuer;
 }
 

@@ -13,6 +13,9 @@ const PROVIDE_CA =
   "Refer to an existing ConfigMap or Secret whose ca.crt holds PEM certificates, or to a ClusterTrustBundle.";
 const SEE_LISTENERS = "Correct the listeners whose conditions fail.";
 const RENEW = "Renew the certificate in the Secret.";
+const REPLACE_INTERMEDIATE = "Put the CA's current intermediate into tls.crt.";
+const REPLACE_CA = "Add the renewed CA to the bundle, or remove a CA that is no longer used.";
+const RENEW_LIST = "Have the CA issue a new list, and put it into ca.crl.";
 const CORRECT_OBJECT = "Correct or undo the object's last change. `haptic validate` reproduces the failure.";
 const ALLOW_WRITE = "Check the controller's RBAC, quotas and other admission webhooks. The write is retried.";
 
@@ -110,6 +113,13 @@ const CERTIFICATES = {
   ),
   CertificateSelfSigned: warns("Put a certificate from a CA that the clients trust into the Secret."),
   CertificateExpiring: warns(RENEW),
+  IntermediateExpired: fails(REPLACE_INTERMEDIATE),
+  IntermediateExpiring: warns(REPLACE_INTERMEDIATE),
+  CAExpired: fails(REPLACE_CA),
+  CAExpiring: warns(REPLACE_CA),
+  RevocationListExpired: fails(RENEW_LIST),
+  RevocationListExpiring: warns(RENEW_LIST),
+  RevocationListMissing: fails("Put a list of each CA into ca.crl, the root's too."),
   CertificateConflict: warns("List one certificate for each host and key algorithm."),
   CiphersUnsupported: fails("Set the ciphers for all hosts instead of on the Ingress, or use the OpenSSL image."),
   OCSPNotStapled: warns("Allow the certificate's OCSP responder, and include its issuer in the chain."),

@@ -2,11 +2,20 @@
 import type { DeployedRender, Problem, Problems } from "../../controller/index.ts";
 import type { Pause } from "../../engine/plan/index.ts";
 import type { RenderEffects } from "../../engine/render/types.ts";
-import { checkOffered } from "../routes/certificates.ts";
+import { type Finding, formatObject } from "../findings/index.ts";
+import { checkCertificateFiles } from "../routes/certificates.ts";
 import { pausingWith } from "../routes/plan-text.ts";
 import { buildTable } from "../routes/table.ts";
 import { withoutIdleBackends } from "./idle-backends.ts";
 import { assessRow, type RouteRow } from "./routes.ts";
+
+/** The Events of the libraries' ssl/expiry.yaml, except those for a leaf certificate. */
+const TLS_INPUT_REASON = /^(CA|Intermediate|RevocationList)(Expiring|Expired|Missing)$/;
+
+const listExpiring = (findings: readonly Finding[]): Problem[] =>
+  findings
+    .filter(({ code }) => code === "CertificateExpired" || code === "CertificateExpiring")
+    .map(({ object, code }) => ({ object, reason: code, count: 1 }));
 
 const namespaceOf = (object: string): string | undefined => /^\S+ ([^/]+)\//.exec(object)?.[1];
 
@@ -41,13 +50,16 @@ export async function findProblems(
     const known = problems.get(row.object);
     problems.set(row.object, known === undefined ? describe(route) : { ...known, count: known.count + 1 });
   });
-  const certificates = (await checkOffered(render.plan, render.settings, now, forEach))
-    .filter(({ code }) => code === "CertificateExpired" || code === "CertificateExpiring")
-    .map(({ object, code }) => ({ object, reason: code, count: 1 }));
+  const { offered, forPods } = await checkCertificateFiles(render.plan, render.settings, now, forEach);
+  const tlsInputs = listExpiring(forPods);
+  await forEach(effects?.events.values() ?? [], ({ object, reason }) => {
+    if (TLS_INPUT_REASON.test(reason)) tlsInputs.push({ object: formatObject(object), reason, count: 1 });
+  });
   return {
     routes: [...routes.values()],
     waiting: [...waiting.values()].filter(({ object }) => !routes.has(object)),
-    certificates,
+    certificates: listExpiring(offered),
+    tlsInputs,
     assessed: rows.length,
   };
 }

@@ -1,5 +1,5 @@
 /** Finds the certificate that the rendered crt-lists offer for a host. */
-import { baseName, joinBlocks, type PlanFile, type RenderPlan } from "../../engine/plan/index.ts";
+import { baseName, joinBlocks, namedByServers, type PlanFile, type RenderPlan } from "../../engine/plan/index.ts";
 import type { KubeObject, StoreSnapshot } from "../../engine/stores/index.ts";
 import {
   type CertificateDetails,
@@ -78,20 +78,26 @@ async function listOffered(plan: RenderPlan, forEach: ForEach): Promise<Map<stri
   return offered;
 }
 
-/** The problems of all certificates that a client can get, whatever the host. */
-export async function checkOffered(
+/** The problems of all certificates that a client can get, whatever the host, and of those that HAProxy shows to pods. */
+export async function checkCertificateFiles(
   plan: RenderPlan,
   settings: CertificateSettings,
   now: number,
   forEach: ForEach,
-): Promise<Finding[]> {
-  const findings: Finding[] = [];
-  await forEach(new Set((await listOffered(plan, forEach)).values()), (file) => {
-    const details = detailsOf(file);
-    const finding = file && details && checkCertificate(details, { object: sourceOf(file, settings).object, now });
-    if (finding !== undefined) findings.push(finding);
-  });
-  return findings;
+): Promise<Record<"offered" | "forPods", Finding[]>> {
+  const check = async (files: Iterable<PlanFile | undefined>): Promise<Finding[]> => {
+    const findings: Finding[] = [];
+    await forEach(files, (file) => {
+      const details = file?.kind === "cert" ? detailsOf(file) : undefined;
+      const finding = file && details && checkCertificate(details, { object: sourceOf(file, settings).object, now });
+      if (finding !== undefined) findings.push(finding);
+    });
+    return findings;
+  };
+  return {
+    offered: await check(new Set((await listOffered(plan, forEach)).values())),
+    forPods: await check(Array.from(namedByServers(plan), (path) => plan.files.get(path))),
+  };
 }
 
 export async function indexCertificates(

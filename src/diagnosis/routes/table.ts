@@ -100,6 +100,14 @@ function findDestination(
   return { backends, answers: backends.length === 0 ? ERROR_BACKENDS.get(backend) : undefined };
 }
 
+/** The render warns of a chain's intermediates. Clients may have their own copy, so the route does not count as failing. */
+function withChainWarning(certificate: HostCertificate, { byObject }: ObjectWarnings): HostCertificate {
+  const { object, finding, isFallback } = certificate;
+  const warning = byObject.get(object)?.find(({ reason }) => reason.startsWith("Intermediate"));
+  if (warning === undefined || finding !== undefined || isFallback) return certificate;
+  return { ...certificate, finding: { ...fromWarning({ ...warning, object }), severity: "warning" } };
+}
+
 /** A default certificate that lacks the host is a problem only if the object asks for TLS on that host. */
 function withUnusableSecret(
   certificate: HostCertificate,
@@ -153,7 +161,7 @@ export async function buildTable(
     const steps = [...data.steps(listener?.filters?.chain ?? ""), ...data.steps(chain)];
     const object = ownerOf(id, warnings) ?? plan.backends.get(backend)?.origin ?? "";
     const offered = findCertificate(host, listener?.podPort);
-    const found = offered && withUnusableSecret(offered, host, object, warnings);
+    const found = offered && withUnusableSecret(withChainWarning(offered, warnings), host, object, warnings);
     const destination = findDestination(plan, data, backend, steps, host);
     // Nobody wrote an implicit route, so it is listed only if it redirects.
     if (isImplicitRoute(value) && Math.floor((destination.answers ?? 0) / 100) !== 3) return;

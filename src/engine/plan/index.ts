@@ -97,3 +97,4 @@ export { pemBlocks, withoutEmptyLines } from "./files/pem.ts";
 export { annotateAlerts, findLocations, type Location, splitDiagnostics } from "./diagnostics.ts";
 export { redactOperations } from "./redaction.ts";
 export { startsServer } from "./ops.ts";
+export { namedByServers } from "./servers/server-files.ts";

@@ -70,7 +70,7 @@ const FAULTS = {
   },
   HAProxyRouteFailing: { 'controller-a haptic_failing_routes ,resource_name="web",reason="PodErrors"': 1 },
   HAProxyCertificateExpiring: { 'controller-a haptic_expiring_certificates ,reason="CertificateExpiring"': 1 },
-  HAProxyCertificateExpired: { 'controller-a haptic_expiring_certificates ,reason="CertificateExpired"': 1 },
+  HAProxyCertificateExpired: { 'controller-a haptic_expiring_tls_inputs ,reason="RevocationListMissing"': 1 },
   HAProxyConnectionsNearLimit: { "haproxy-a haproxy_frontend_current_sessions": 90 },
   HAProxyRequestsNearLimit: {
     "haproxy-a haproxy_backend_current_sessions": 90,

@@ -4,7 +4,7 @@
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { Release } from "../../../src/toolkit/doctor/release.ts";
-import { checkBackends } from "../../../src/toolkit/doctor/checks/reported.ts";
+import { checkBackends, checkObjects } from "../../../src/toolkit/doctor/checks/reported.ts";
 import { findProblems } from "../../../src/diagnosis/routes/index.ts";
 import { issue, send, startBackend } from "../../libraries/harness/index.ts";
 import { missingHaproxy } from "../../support/parts.ts";
@@ -148,6 +148,22 @@ test("an application that is scaled to zero is reported once a request fails, or
   assert.is((await send(system.pods[0].address, { host: "works.test", port: 8080 })).status, 503);
   await awaitSeries(["Ingress,expiring,site,NoEndpoints 1", "Ingress,works,site,NoEndpoints 1"]);
   await eventually("the Event for the failed request", () => hasEvent("works"));
+});
+
+test("an expired client CA raises the alert, and doctor names it", async () => {
+  const { ca } = await issue(["old.test"], new Date(Date.now() - 4_000 * 86_400_000));
+  system.put(secret("fixed", "clients", { "ca.crt": ca }), await certificate("fixed", 1));
+  system.put(site("fixed", { "auth-tls-secret": "clients" }, WITH_TLS));
+  const metrics = await eventually("the series", async () => {
+    const text = await scrape(await system.leader());
+    return /^haptic_expiring_tls_inputs\{.*"clients".*"CAExpired"\} 1$/m.test(text) && text;
+  });
+  await checkAlerts(system.root, metrics, "HAProxyCertificateExpir.*", ["HAProxyCertificateExpired"]);
+  await eventually("doctor names the Secret", async () => {
+    const release = new Release({ kube: system.client, namespace: "default" }, {}, AbortSignal.timeout(scaled(60_000)));
+    const findings = await Array.fromAsync(checkObjects(release));
+    return findings.some(({ cause }) => cause.includes("Secret fixed/clients: CAExpired"));
+  });
 });
 
 test.run();

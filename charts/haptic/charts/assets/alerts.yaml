@@ -183,18 +183,18 @@
     summary: A route has been failing for five minutes.
     description: Read the Events of the object that the labels name, or run haptic live.
 - alert: HAProxyCertificateExpiring
-  expr: max by (resource_namespace, resource_name) (haptic_expiring_certificates{RELEASE,reason="CertificateExpiring"}) > 0
+  expr: max by (resource_namespace, resource_name) (haptic_expiring_certificates{RELEASE,reason="CertificateExpiring"} or haptic_expiring_tls_inputs{RELEASE,reason=~".*Expiring"}) > 0
   for: 5m
   labels: {severity: warning}
   annotations:
-    summary: A served certificate expires within 14 days, and within a quarter of its lifetime.
-    description: Renew the certificate in the Secret that the labels name.
+    summary: A certificate, CA or revocation list expires within 14 days, and within a quarter of its lifetime.
+    description: Renew it in the object that the labels name. That object's Events name the part.
 - alert: HAProxyCertificateExpired
-  expr: max by (resource_namespace, resource_name) (haptic_expiring_certificates{RELEASE,reason="CertificateExpired"}) > 0
+  expr: max by (resource_namespace, resource_name) (haptic_expiring_certificates{RELEASE,reason="CertificateExpired"} or haptic_expiring_tls_inputs{RELEASE,reason=~".*(Expired|Missing)"}) > 0
   labels: {severity: warning}
   annotations:
-    summary: A served certificate has expired, so clients reject it.
-    description: Renew the certificate in the Secret that the labels name.
+    summary: A certificate, CA or revocation list has expired or is missing, so handshakes fail.
+    description: Renew it in the object that the labels name. That object's Events name the part.
 - alert: HAProxyConnectionsNearLimit
   expr: sum by (pod) (haproxy_frontend_current_sessions{RELEASE}) / max by (pod) (haproxy_frontend_limit_sessions{RELEASE}) > 0.8
   for: 5m

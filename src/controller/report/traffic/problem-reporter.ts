@@ -20,6 +20,8 @@ export interface Problems {
   /** The objects without a failing route, but with one that waits for its policies. */
   readonly waiting: readonly Problem[];
   readonly certificates: readonly Problem[];
+  /** The CAs, revocation lists, intermediates and client certificates that have expired or soon will. */
+  readonly tlsInputs: readonly Problem[];
   /** The number of routes that were looked at. */
   readonly assessed: number;
 }
@@ -52,6 +54,7 @@ const MAX_SERIES = 200;
 /** One tenant's outage must leave series for the others. */
 const MAX_SERIES_PER_NAMESPACE = 20;
 const LABELS = ["resource_kind", "resource_namespace", "resource_name", "reason"] as const;
+const NO_PROBLEMS: Omit<Problems, "waiting" | "assessed"> = { routes: [], certificates: [], tlsInputs: [] };
 const OVERFLOW = { resource_kind: "", resource_namespace: "", resource_name: "" };
 
 /** The longest-standing come first, so that a new problem never takes the series of an alert that is pending. */
@@ -87,7 +90,7 @@ function exportProblems(registry: Registry, name: string, help: string, list: ()
 
 export class ProblemReporter {
   readonly #deps: ProblemReporterDeps;
-  #problems: Pick<Problems, "routes" | "certificates"> = { routes: [], certificates: [] };
+  #problems = NO_PROBLEMS;
   /** What the last assessment read. */
   #basis: (RenderOutput & { readonly inputs: unknown; readonly observations: readonly unknown[] }) | undefined;
   #dueAt = -Infinity;
@@ -103,6 +106,8 @@ export class ProblemReporter {
     exportProblems(registry, "haptic_failing_routes", "Failing routes, by object", () => this.#problems.routes);
     const help = "Served certificates that have expired or soon will";
     exportProblems(registry, "haptic_expiring_certificates", help, () => this.#problems.certificates);
+    const inputsHelp = "CAs, revocation lists, intermediates and client certificates that have expired or soon will";
+    exportProblems(registry, "haptic_expiring_tls_inputs", inputsHelp, () => this.#problems.tlsInputs);
   }
 
   /** Returns the objects that get an Event now. */
@@ -124,7 +129,7 @@ export class ProblemReporter {
 
   /** Only the leader reports problems. */
   reset(): void {
-    this.#problems = { routes: [], certificates: [] };
+    this.#problems = NO_PROBLEMS;
     this.#basis = undefined;
     this.#waitingSince.clear();
     this.#dueAt = -Infinity;
@@ -157,6 +162,7 @@ export class ProblemReporter {
     this.#problems = {
       routes: inOrderOfAge(this.#problems.routes, [...found.routes, ...overdue]),
       certificates: inOrderOfAge(this.#problems.certificates, found.certificates),
+      tlsInputs: inOrderOfAge(this.#problems.tlsInputs, found.tlsInputs),
     };
     this.#basis = { plan, effects, inputs, observations };
     this.#dueAt = startedAt + Math.min(MAX_PAUSE_MS, found.assessed * PAUSE_MS_PER_ROUTE);

@@ -20,6 +20,7 @@ import { stringFunctions } from "./text/strings.ts";
 import { timeFunctions } from "./time/times.ts";
 import { valueFunctions } from "./values.ts";
 import { urlFunctions } from "./codecs/urls.ts";
+import { expiryFunctions } from "./codecs/expiry.ts";
 import { jwtFunctions } from "./codecs/jwt.ts";
 import { revocationListFunctions } from "./codecs/revocation-lists.ts";
 import { verificationKeyFunctions } from "./codecs/verification-keys.ts";
@@ -39,7 +40,13 @@ export const families: readonly { readonly title: string; readonly functions: re
   { title: "Networks", functions: [...networkFunctions, ...urlFunctions] },
   {
     title: "Certificates and keys",
-    functions: [...certificateFunctions, ...jwtFunctions, ...revocationListFunctions, ...verificationKeyFunctions],
+    functions: [
+      ...certificateFunctions,
+      ...expiryFunctions,
+      ...jwtFunctions,
+      ...revocationListFunctions,
+      ...verificationKeyFunctions,
+    ],
   },
   { title: "Conditions", functions: conditionFunctions },
 ];

@@ -110,11 +110,12 @@ templateSnippets:
         }
       %%}
 
-  # Returns the `bundle` of the Secret `secret`, its `members` and the text of its `revoked` lists, or nil.
+  # Returns the `bundle` of `secret`, its `members`, the text of its `revoked` lists and its `expiries`, or nil.
   route-data-400-ca:
     incremental: {mode: function}
     template: |
       {%- import "util-ca-bundle" for CABundle, CAMembers -%}
+      {%- import "util-expiry-events" for WarningDays -%}
       {%- import "util-pem" for PemBlocks -%}
       {%- import "util-read-secret" for ReadSecret -%}
       {%%-
@@ -122,7 +123,9 @@ templateSnippets:
         bundle := CABundle(data["ca.crt"] + data[props.otherKey])
         revoked := join(PemBlocks(data["ca.crl"], "X509 CRL"), "")
         if bundle != "" and (data["ca.crl"] == "" or revoked != "") {
-          shared.Return(map[string]any{"bundle": bundle, "members": CAMembers(bundle), "revoked": revoked})
+          ca := map[string]any{"bundle": bundle, "members": CAMembers(bundle), "revoked": revoked}
+          ca["expiries"] = ca_expiries(bundle, revoked, WarningDays())
+          shared.Return(ca)
         }
       -%%}
 
@@ -149,6 +152,7 @@ templateSnippets:
   util-annotation-references:
     template: |
       {%- import "util-annotations" for Unresolved -%}
+      {%- import "util-ca-expiry" for CASource, WarnOfCAs -%}
       {%- import "util-route-filters" for IsHeaderValue, IsModifiableHeader -%}
       {%- import "util-readable" for CurrentObject, ReadProblem -%}
       {%%
@@ -188,6 +192,8 @@ templateSnippets:
             UnusableSecret(a, setting, "ca.crt or ca.crl")
             return ""
           }
+          id := split(a.settings[setting], "/")
+          WarnOfCAs([]CASource{CASource{"Secret", id[0], id[1], ca.expiries}})
           words, revoked := "ca-file " + register(ca.bundle), tostring(ca.revoked)
           if revoked != "" {
             name := "crl-" + sha256(revoked)[:32] + ".pem"

@@ -4,6 +4,7 @@ templateSnippets:
     template: |
       {%- import "util-ca-bundle" for RegisterCABundle -%}
       {%- import "util-escape" for Quote -%}
+      {%- import "util-expiry-events" for IsDue, RecordExpiry -%}
       {%- import "util-service-summaries" for SummarizePort -%}
       {%%
         // HAProxy 3.4 reads this variable itself, but older versions do not.
@@ -31,7 +32,13 @@ templateSnippets:
           case IsExempt(own):
             return ""
           case not isNil(own.ca):
-            return RegisterCABundle(shared.Call("route-data-420-url-host-ca", map[string]any{"host": host}))
+            ca := shared.Call("route-data-420-url-host-ca", map[string]any{"host": host})
+            for expiry in ca.expiries {
+              if IsDue(expiry) {
+                RecordExpiry(a.object, "the operator's urlHosts entry for " + host, expiry)
+              }
+            }
+            return RegisterCABundle(ca.bundle)
           case tostring(extraContext.annotations.caFile) != "":
             return Quote(extraContext.annotations.caFile)
           case isNil(own) and (isInCluster or a.sources[setting].skipsVerification == true):
@@ -55,7 +62,11 @@ templateSnippets:
     incremental: {mode: function}
     template: |
       {%- import "util-ca-bundle" for CABundle -%}
-      {%- shared.Return(CABundle(tostring(extraContext.annotations.urlHosts[props.host].ca))) -%}
+      {%- import "util-expiry-events" for WarningDays -%}
+      {%%-
+        bundle := CABundle(tostring(extraContext.annotations.urlHosts[props.host].ca))
+        shared.Return(map[string]any{"bundle": bundle, "expiries": ca_expiries(bundle, "", WarningDays())})
+      -%%}
 
   features-030-check-url-hosts:
     template: |

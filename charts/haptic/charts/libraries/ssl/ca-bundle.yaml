@@ -17,6 +17,12 @@ templateSnippets:
           return bundle
         }
 
+        // The distinct certificates in a result of CABundle.
+        var BundleBlocks = func(bundle string) []string {
+          const begin = "-----BEGIN"
+          return split(bundle, begin)[1:] | map(rest => begin + rest) | unique()
+        }
+
         // Named by content, so that connections and sessions verified against an older bundle are not reused.
         var RegisterCABundle = func(bundle string) string {
           path := fileRegistry.Register("ca-file", "ca-" + sha256(bundle)[:32] + ".pem", bundle)
@@ -26,7 +32,7 @@ templateSnippets:
         // Lists a bundle's certificates as DIGEST.NAME_ each, for route-client-cas.lua. NAME is a digest of the common
         // name. It is empty unless the certificate is a root with one plain common name. A large bundle is one member.
         var CAMembers = func(bundle string) string {
-          blocks := PemBlocks(bundle, "CERTIFICATE")
+          blocks := BundleBlocks(bundle)
           if len(blocks) > 64 {
             return sha256(bundle)[:32] + "._"
           }

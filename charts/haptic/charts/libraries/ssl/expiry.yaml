@@ -1,17 +1,114 @@
+# Records Events for certificates, CAs and revocation lists that have expired or soon will. Nothing else changes.
 templateSnippets:
+  util-expiry-events:
+    template: |
+      {%%
+        var WarningDays = func() int {
+          return toint(extraContext.certificateWarningDays)
+        }
+
+        // Both take an entry of ca_expiries or chain_expiries.
+        var IsDue = func(expiry any) bool {
+          if expiry.warnUntil and timeHasPassed(expiry.warnUntil) {
+            return false
+          }
+          return expiry.part == "missing list" or timeHasPassed(expiry.warnAt)
+        }
+
+        var RecordExpiry = func(object any, location string, expiry any) {
+          name := toJSON(expiry.name)
+          reason, subject, effect := "CA", "The CA " + name, "No certificate below it passes"
+          switch expiry.part {
+          case "missing list":
+            const message = "%s has no list of the CA %s, so no certificate below that CA passes. Add its list."
+            recordEvent(object, "RevocationListMissing", sprintf(message, location, name))
+            return
+          case "list":
+            reason, subject = "RevocationList", "The revocation list of " + name
+            effect = "No certificate of that CA passes"
+          case "intermediate":
+            reason, subject, effect = "Intermediate", "The intermediate " + name, "Clients reject the chain"
+          }
+          state, verb := "Expiring", "expires"
+          if timeHasPassed(expiry.notAfter) {
+            state, verb = "Expired", "expired"
+          }
+          const message = "%s in %s %s at %s. %s after that. Replace it."
+          recordEvent(object, reason + state, sprintf(message, subject, location, verb, expiry.notAfter, effect))
+        }
+      %%}
+
+  util-ca-expiry:
+    template: |
+      {%- import "util-expiry-events" for IsDue, RecordExpiry -%}
+      {%- import "util-readable" for LastKnownObject -%}
+      {%%
+        // An object with CAs. Kind is Secret, ConfigMap or ClusterTrustBundle. Expiries come from ca_expiries.
+        type CASource struct {
+          Kind, Namespace, Name string
+          Expiries any
+        }
+
+        // The sources form one bundle, so a CA in one of them can replace that of another.
+        var isReplaced = func(expiry any, own CASource, sources []CASource) bool {
+          for source in sources | reject(each => each.Kind == own.Kind and each.Name == own.Name) {
+            for other in source.Expiries {
+              if other.name == expiry.name and tostring(other.notAfter) > tostring(expiry.notAfter) {
+                return true
+              }
+            }
+          }
+          return false
+        }
+
+        var WarnOfCAs = func(sources []CASource) {
+          for source in sources {
+            for expiry in source.Expiries {
+              if not IsDue(expiry) or isReplaced(expiry, source, sources) {
+                continue
+              }
+              alias := toLower(source.Kind[:1]) + source.Kind[1:] + "s"
+              location := "ca.crl"
+              if expiry.part == "CA" {
+                location = "the bundle"
+              }
+              if object := LastKnownObject(alias, source.Namespace, source.Name); not isNil(object) {
+                RecordExpiry(object, location, expiry)
+              }
+            }
+          }
+        }
+      %%}
+
   util-certificate-expiry:
     template: |
       {%- import "util-certificates" for Certificate -%}
+      {%- import "util-expiry-events" for IsDue, RecordExpiry, WarningDays -%}
       {%%
-        // Records an Event on the Secret of a certificate that has expired or soon will.
+        // The hosts of one object mostly share a certificate.
+        var checked = map[string]bool{}
+
+        // Records Events on the Secret of a certificate.
         var WarnOfExpiry = func(certificate Certificate) {
+          secret := certificate.Secret
+          key := sprint(secret.metadata.namespace, "/", secret.metadata.name)
+          if checked[key] {
+            return
+          }
+          checked[key] = true
           notAfter := tostring(certificate.Info.notAfter)
           if timeHasPassed(notAfter) {
-            message := "The certificate expired at " + notAfter + ". Renew it."
-            recordEvent(certificate.Secret, "CertificateExpired", message)
-          } else if timeHasPassed(notAfter, -86400 * toint(extraContext.certificateWarningDays)) {
-            message := "The certificate expires at " + notAfter + ". Renew it."
-            recordEvent(certificate.Secret, "CertificateExpiring", message)
+            recordEvent(secret, "CertificateExpired", "The certificate expired at " + notAfter + ". Renew it.")
+          } else if timeHasPassed(notAfter, -86400 * WarningDays()) {
+            recordEvent(secret, "CertificateExpiring", "The certificate expires at " + notAfter + ". Renew it.")
+          }
+          if certificate.Info.hasIssuer {
+            cas, _ := b64decode(secret | dig_string("", "data", "ca.crt"))
+            for expiry in chain_expiries(certificate.PEM, cas, WarningDays()) {
+              if IsDue(expiry) {
+                RecordExpiry(secret, "tls.crt", expiry)
+              }
+            }
           }
         }
       %%}

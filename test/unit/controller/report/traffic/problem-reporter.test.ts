@@ -25,7 +25,7 @@ function start() {
   };
   async function findProblems() {
     run.assessments += 1;
-    return { routes: run.routes, waiting: run.waiting, certificates: [], assessed: run.assessed };
+    return { routes: run.routes, waiting: run.waiting, certificates: [], tlsInputs: [], assessed: run.assessed };
   }
   const reporter = new ProblemReporter({ findProblems, registry, now: () => run.now, wallClock: () => run.now });
   return run;

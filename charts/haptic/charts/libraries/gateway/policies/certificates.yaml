@@ -4,8 +4,8 @@ templateSnippets:
   route-data-420-gateway-ca:
     incremental: {mode: function}
     template: |
-      {%- import "util-ca-bundle" for CABundle -%}
-      {%- import "util-pem" for PemBlocks -%}
+      {%- import "util-ca-bundle" for BundleBlocks, CABundle -%}
+      {%- import "util-expiry-events" for WarningDays -%}
       {%- import "util-readable" for CurrentObject -%}
       {%%-
         text := ""
@@ -20,10 +20,11 @@ templateSnippets:
           text = CurrentObject("configMaps", props.namespace, props.name) | dig_string("", "data", "ca.crt")
         }
         bundle, hasRoot := CABundle(text), false
-        for block in PemBlocks(bundle, "CERTIFICATE") {
+        for block in BundleBlocks(bundle) {
           hasRoot = hasRoot or certificate_info(block, "").selfSigned == true
         }
-        shared.Return(map[string]any{"bundle": bundle, "hasRoot": hasRoot})
+        expiries := ca_expiries(bundle, "", WarningDays())
+        shared.Return(map[string]any{"bundle": bundle, "hasRoot": hasRoot, "expiries": expiries})
       -%%}
 
   util-gateway-certificates:
@@ -31,6 +32,7 @@ templateSnippets:
       {%- import "util-certificates" for Certificate, LoadCertificate -%}
       {%- import "util-gateway" -%}
       {%- import "util-ca-bundle" for RegisterCABundle -%}
+      {%- import "util-ca-expiry" for CASource, WarnOfCAs -%}
       {%- import "util-gateway-records" -%}
       {%%
         // Returns the certificate that a reference names, or a problem.
@@ -52,7 +54,7 @@ templateSnippets:
 
         var readCA = func(target Reference) any {
           reference := map[string]any{"kind": target.Kind, "namespace": target.Namespace, "name": target.Name}
-          return shared.Call("route-data-420-gateway-ca", reference)
+          return merge(shared.Call("route-data-420-gateway-ca", reference), reference)
         }
 
         var resolveTrustBundle = func(ref any, kindReason string) (any, Fault) {
@@ -87,14 +89,17 @@ templateSnippets:
         // problem.
         var RegisterCAs = func(from KubeObject, refs any, kindReason string) (string, string, Fault) {
           bundle, hasRoot := "", false
+          sources := []CASource{}
           var problem any
           for _, ref := range refs {
             if ca, invalid := resolveCA(from, ref, kindReason); invalid {
               problem = fallback(problem, invalid)
             } else {
               bundle, hasRoot = bundle + ca.bundle, hasRoot or ca.hasRoot
+              sources = append(sources, CASource{ca.kind, ca.namespace, ca.name, ca.expiries})
             }
           }
+          WarnOfCAs(sources)
           if bundle == "" {
             return "", "", problem
           }

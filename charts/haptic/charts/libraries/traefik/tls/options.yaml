@@ -3,6 +3,7 @@ templateSnippets:
   util-traefik-tls-options:
     template: |
       {%- import "util-ca-bundle" for CAMembers -%}
+      {%- import "util-ca-expiry" for CASource, WarnOfCAs -%}
       {%- import "util-names" for AgeRank -%}
       {%- import "util-read-annotations" for ReadAnnotations -%}
       {%- import "util-traefik-entry-points" for PortsOf -%}
@@ -104,14 +105,15 @@ templateSnippets:
             return "clientAuth must verify certificates. Give it secretNames, and RequireAndVerifyClientCert or " +
               "VerifyClientCertIfGiven"
           }
-          bundle := ""
+          bundle, sources := "", []CASource{}
           for name in secrets {
-            found := ReadAuthorities("Secret", object.metadata.namespace, name)
+            found, source := ReadAuthorities("Secret", object.metadata.namespace, name)
             if found == "" {
               return sprintf("clientAuth: the Secret %q is missing or has no usable tls.ca or ca.crt. Add one", name)
             }
-            bundle += found
+            bundle, sources = bundle + found, append(sources, source)
           }
+          WarnOfCAs(sources)
           option.Settings["auth-tls-secret"] = object.metadata.namespace + "/" + secrets[0]
           option.Settings["auth-tls-verify-client"] = modes[mode]
           option.Source["ca"] = map[string]any{"bundle": bundle, "members": CAMembers(bundle)}

@@ -3,7 +3,9 @@ templateSnippets:
   util-traefik-transports:
     template: |
       {%- import "util-ca-bundle" for CABundle, RegisterCABundle -%}
+      {%- import "util-ca-expiry" for CASource, WarnOfCAs -%}
       {%- import "util-certificates" for LoadCertificate -%}
+      {%- import "util-expiry-events" for WarningDays -%}
       {%- import "util-names" for IsHostname, IsIP -%}
       {%- import "util-serve-certificate" for RegisterCertificate -%}
       {%- import "util-traefik-fields" for CheckFields, ReportIgnored -%}
@@ -11,8 +13,8 @@ templateSnippets:
       {%%
         const longestTimeout = 24 * 24 * 3600 * 1000
 
-        // The certificates in a Secret or ConfigMap, or "".
-        var ReadAuthorities = func(kind string, namespace string, name string) string {
+        // The certificates in a Secret or ConfigMap, or "". The second result is for WarnOfCAs.
+        var ReadAuthorities = func(kind string, namespace string, name string) (string, CASource) {
           reference := map[string]any{"kind": kind, "reference": namespace + "/" + name}
           data := to_str_map(shared.Call("route-data-020-object-data", reference))
           text := data["tls.ca"]
@@ -25,7 +27,8 @@ templateSnippets:
           if kind == "Secret" {
             text = text | b64decode()
           }
-          return CABundle(text)
+          bundle := CABundle(text)
+          return bundle, CASource{kind, namespace, name, ca_expiries(bundle, "", WarningDays())}
         }
 
         // Reads a number of seconds or a duration such as 1m30s. Zero means no limit. Returns -1 for any other text.
@@ -64,18 +67,19 @@ templateSnippets:
 
         var caFile = func(transport any) (string, string) {
           secrets := toSlice(transport.spec.rootCAsSecrets) | map(name => map[string]any{"secret": name})
-          bundle := ""
+          bundle, sources := "", []CASource{}
           for entry in append(toSlice(secrets), toSlice(transport.spec.rootCAs)...) {
             kind, name := "Secret", tostring(entry.secret)
             if name == "" {
               kind, name = "ConfigMap", tostring(entry.configMap)
             }
-            found := ReadAuthorities(kind, transport.metadata.namespace, name)
+            found, source := ReadAuthorities(kind, transport.metadata.namespace, name)
             if found == "" {
               return "", sprintf("the %s %q of rootCAs is missing or has no usable ca.crt. Add one", kind, name)
             }
-            bundle += found
+            bundle, sources = bundle + found, append(sources, source)
           }
+          WarnOfCAs(sources)
           if bundle == "" {
             return "@system-ca", ""
           }

@@ -3,6 +3,7 @@ templateSnippets:
     template: |
       {%- import "util-annotation-urls" for ParseURL, URL -%}
       {%- import "util-ca-bundle" for RegisterCABundle -%}
+      {%- import "util-ca-expiry" for CASource, WarnOfCAs -%}
       {%- import "util-names" for IsHostname -%}
       {%- import "util-route-access" for AuthorizeStep -%}
       {%- import "util-route-filters" for Filter -%}
@@ -60,6 +61,9 @@ templateSnippets:
             if not ca {
               return "", "spec.forwardAuth.tls.caSecret: Secret " + secret + " needs a certificate in tls.ca or ca.crt"
             }
+            // Revocation lists do not apply here.
+            expiries := toSlice(ca.expiries) | filter(each => each.part == "CA")
+            WarnOfCAs([]CASource{CASource{"Secret", m.namespace, tls.caSecret, expiries}})
             file = RegisterCABundle(ca.bundle)
           }
           return flags + "required ca-file " + file + " verifyhost " + host, ""
