@@ -41,7 +41,13 @@ export {
   lowestVersion,
   parseHaproxyVersion,
 } from "./binary/version.ts";
-export { countIdleConnections, hasOnlyIdleConnections, oldWorkerDescriptors } from "./runtime/connections.ts";
+export { unload } from "./runtime/certs.ts";
+export {
+  countIdleConnections,
+  countOldWorkerConnections,
+  hasOnlyIdleConnections,
+  oldWorkerDescriptors,
+} from "./runtime/connections.ts";
 export { masterProcesses, masterReload, type ReloadVerdict } from "./runtime/master.ts";
 export { checkConfig } from "./binary/process.ts";
 export { getEntry } from "./runtime/maps.ts";

@@ -20,8 +20,16 @@ import {
 import type { Op } from "../../engine/plan/ops.ts";
 import type { ApplyResult, WorkerRecord } from "../api.ts";
 import { ensureSet } from "../lifecycle/bootstrap.ts";
-import { emptyInventory, nameResolver, readInventory, recordOps, type Inventory } from "../worker/inventory.ts";
+import {
+  emptyInventory,
+  nameResolver,
+  readInventory,
+  recordOps,
+  withCreations,
+  type Inventory,
+} from "../worker/inventory.ts";
 import { RemovalSchedule } from "../worker/removal-queue.ts";
+import { UnusedFiles } from "../worker/unused-files.ts";
 import { weighCommands } from "../worker/weights.ts";
 import { Journal, type EntryRecord, type JournalRecord } from "./journal.ts";
 import { RejectionCache } from "../reload/rejection-cache.ts";
@@ -60,6 +68,7 @@ export class StateStore {
   /** Operations that the worker accepted, and whose effect has not been read back from it and verified yet. */
   operated: Op[] = [];
   readonly removals: RemovalSchedule;
+  readonly unusedFiles = new UnusedFiles();
   /** Called when the current worker connection closes or its worker is stopping. */
   onWorkerLost: (() => void) | undefined;
   /** Maps a manifest path to the name under which the worker loaded the file. */
@@ -259,6 +268,7 @@ export class StateStore {
       this.#noteRemovals("superseded", this.model.pendingServers.size, this.model.pendingBackends.size);
       // The unverified operations ran on the previous worker.
       this.operated = [];
+      this.unusedFiles.clear();
     }
     applyRecord(this.model, record);
     if (record.type === "done") this.#done.set(record.entry, record.worker);
@@ -305,6 +315,7 @@ export class StateStore {
     const { pendingServers: servers, pendingBackends: backends } = this.model;
     const former = servers.size;
     const formerBackends = backends.size;
+    this.unusedFiles.note(this.model, changes);
     applyEntry(this.model, entry, changes, this.tree.lastCheckpoint?.name ?? null);
     this.#noteRemovals("deferred", servers.size - former, backends.size - formerBackends);
   }
@@ -377,13 +388,14 @@ export class StateStore {
 
   /** Runs operations on the connected worker. `changes` = files that are not in the model yet. */
   async operate(
-    ops: readonly Op[],
+    requested: readonly Op[],
     changes: ReadonlyMap<string, StoredFile | null> | undefined,
     redo: boolean,
     isInPlace = false,
   ): Promise<OpOutcome[]> {
-    if (ops.length === 0) return [];
+    if (requested.length === 0) return [];
     void this.worker;
+    const ops = withCreations(this.inventory, requested, this.nameOf);
     const content = (path: string): Promise<Buffer | undefined> => this.contentOf(path, changes);
     const session = this.session!;
     const { revived, lingering } = this.removals;

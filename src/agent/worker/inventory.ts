@@ -78,6 +78,19 @@ const MOVES: Partial<Record<OpKind, Omit<InventoryChange, "path">>> = {
   ca_del: { list: "ca_files", loaded: false },
 };
 
+/** Whether the worker has the certificate or CA file of this operation. */
+export const isLoaded = (inventory: Inventory, { kind, path = "" }: Op, nameOf: (path: string) => string): boolean =>
+  (kind.startsWith("cert_") ? inventory.certs : inventory.caFiles).has(nameOf(path));
+
+/** The controller may not know yet that the agent has unloaded a file. An update of such a file has to create it. */
+export function withCreations(inventory: Inventory, ops: readonly Op[], nameOf: (path: string) => string): Op[] {
+  return ops.map((op) => {
+    const isUpdate = op.kind === "cert_set" || op.kind === "ca_set";
+    if (!isUpdate || isLoaded(inventory, op, nameOf)) return op;
+    return { ...op, kind: op.kind === "cert_set" ? "cert_new" : "ca_new" };
+  });
+}
+
 /** Records the files that these operations loaded and unloaded. */
 export function recordOps(
   inventory: Inventory,
@@ -141,16 +154,8 @@ export function nameResolver(baseDir: string, inventory: Inventory): (path: stri
   const known = new Set([...maps, ...acls, ...certs, ...caFiles, ...crlFiles, ...crtLists]);
   const prefixes = ["", `${join(baseDir, CURRENT_LINK)}/`, `${baseDir}/`, `${CURRENT_LINK}/`];
   const usual = prefixes.find((prefix) => prefix !== "" && [...known].some((name) => name.startsWith(prefix))) ?? "";
-  const resolved = new Map<string, string>();
   return (path) => {
-    let name = resolved.get(path);
-    if (name === undefined) {
-      const prefix = prefixes.find(
-        (candidate) => known.has(`${candidate}${path}`) || known.has(`opt@${candidate}${path}`),
-      );
-      name = prefix === undefined ? `${usual}${path}` : `${prefix}${path}`;
-      resolved.set(path, name);
-    }
-    return name;
+    const isKnown = (prefix: string): boolean => known.has(`${prefix}${path}`) || known.has(`opt@${prefix}${path}`);
+    return `${prefixes.find(isKnown) ?? usual}${path}`;
   };
 }

@@ -1,6 +1,6 @@
 /**
- * Deletes drained servers and backends from the worker. It shares its runtime API connection with the controller's
- * updates (applies), so a deletion cannot overtake an operation that takes the same name back into service.
+ * Deletes drained servers and backends from the worker, and then their files. It shares its runtime API connection with
+ * the controller's updates (applies), so a deletion cannot overtake an operation that takes the same name back.
  */
 import {
   type Removal,
@@ -14,9 +14,11 @@ import type { Op } from "../../engine/plan/ops.ts";
 import type { Manifest } from "../api.ts";
 import type { StateStore } from "../state/state-store.ts";
 import { backendOf, isPending, isServerName, subjectOf } from "./removal-queue.ts";
+import { unloadFiles } from "./unused-files.ts";
 
 /** The number of deletions sent at once. An apply that arrives meanwhile waits for at most this many. */
 const BATCH = 32;
+const RETRY_MS = 100;
 
 /** Tries the deletions that are due. Returns the milliseconds until the next one, or undefined if none is left. */
 export async function removePending(store: StateStore, signal: AbortSignal): Promise<number | undefined> {
@@ -35,8 +37,12 @@ export async function removePending(store: StateStore, signal: AbortSignal): Pro
     if (store.session !== session) break;
     record(store, names, results, "done");
   }
+  if (session !== undefined && store.session === session && !store.isOperating) {
+    await unloadFiles(store.unusedFiles.takeDue(store.model), session, store);
+  }
   removals.sync(store.model);
-  return removals.delayMs;
+  const isInterrupted = store.isOperating && store.unusedFiles.size > 0;
+  return removals.delayMs ?? (isInterrupted ? RETRY_MS : undefined);
 }
 
 /**
@@ -68,6 +74,8 @@ function record(
 ): void {
   const ended = names.filter((_, index) => results[index] !== "busy");
   if (ended.length > 0) store.append({ type: "deleted", seq: store.nextSeq(), names: ended });
+  // A server that stays may still refer to any of these files.
+  if (results.some((result) => result !== "busy" && result !== "gone")) store.unusedFiles.clear();
   for (const [index, name] of names.entries()) {
     if (results[index] !== "busy") noteRemoval(store, name, results[index] === "gone" ? success : "abandoned");
   }

@@ -125,8 +125,8 @@ async function runTransaction(
 }
 
 /**
- * Unloads a file that the configuration no longer uses. If it is still in use, as by a draining server, it stays until
- * the next reload; that is harmless and counts as success.
+ * Unloads a file that the configuration no longer uses. If it is still in use, it stays loaded; that is harmless and
+ * counts as success.
  */
 export async function unload(session: RuntimeSession, noun: Noun, name: string): Promise<OpOutcome> {
   const { text } = await session.command(`del ssl ${noun} ${name}`);

@@ -25,6 +25,19 @@ export async function oldWorkerDescriptors(masterSocket: string): Promise<string
   return Promise.all(old.map(({ pid }) => masterCommand(masterSocket, `@!${pid} show fd`, TIMEOUT_MS)));
 }
 
+/** The client connections of all workers but the active one, which HAProxy lists as old after a failed reload. */
+export async function countOldWorkerConnections(masterSocket: string, activePid: number | undefined): Promise<number> {
+  const processes = await masterProcesses(masterSocket, TIMEOUT_MS);
+  let count = 0;
+  for (const { type, pid } of processes) {
+    if (type !== "old-worker" || pid === activePid) continue;
+    const info = await masterCommand(masterSocket, `@!${pid} show info`, TIMEOUT_MS);
+    // A worker that has just exited has no such line.
+    count += Number(/^CurrConns: (\d+)$/m.exec(info)?.[1] ?? 0);
+  }
+  return count;
+}
+
 /** Whether a worker has stopped listening, and all its client connections are idle. */
 export async function hasOnlyIdleConnections(masterSocket: string, pid: number): Promise<boolean> {
   const info = await masterCommand(masterSocket, `@!${pid} show info`, TIMEOUT_MS);

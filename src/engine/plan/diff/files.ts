@@ -71,7 +71,7 @@ function removedFile(file: PlanFile, sources: ChangeSources, builder: DiffBuilde
 
 /**
  * Unloads removed certificates and CA files, if the worker has them. HAProxy would unload a CA file that a server still
- * uses, so a file that any server refers to stays until the next reload.
+ * uses, so a file that any server refers to is left to the agent, which knows when that server has drained.
  */
 function unload(files: readonly PlanFile[], next: RenderPlan, baseline: RenderPlan, builder: DiffBuilder): void {
   let named: ReadonlySet<string> | undefined;
