@@ -169,7 +169,7 @@ export class ObjectStore {
     const admitted = this.admit(object);
     if (admitted === undefined) {
       this.#unindexed.delete(id);
-      return this.#drop(id);
+      return this.drop(id);
     }
     const old = this.#objects.get(id);
     const kept = this.toStored(admitted, old);
@@ -178,7 +178,7 @@ export class ObjectStore {
     const lacking = keys.indexOf(undefined);
     if (lacking >= 0) {
       this.#unindexed.set(id, this.#index[lacking]!.text);
-      return this.#drop(id);
+      return this.drop(id);
     }
     if (this.#unindexed.size > 0) this.#unindexed.delete(id);
     const after = keys as readonly string[];
@@ -211,7 +211,7 @@ export class ObjectStore {
   remove(object: { readonly metadata: { readonly name: string; readonly namespace?: string } }): boolean {
     const id = objectId(object);
     this.#unindexed.delete(id);
-    return this.#drop(id);
+    return this.drop(id);
   }
 
   /** Begins a full relist. Existing objects stay visible. Call it again to restart an interrupted list. */
@@ -233,7 +233,7 @@ export class ObjectStore {
     if (seen === undefined) return 0;
     let changes = 0;
     for (const id of this.#unindexed.keys()) if (!seen.has(id)) this.#unindexed.delete(id);
-    for (const id of this.#objects.keys()) if (!seen.has(id) && this.#drop(id)) changes++;
+    for (const id of this.#objects.keys()) if (!seen.has(id) && this.drop(id)) changes++;
     return changes;
   }
 
@@ -251,7 +251,7 @@ export class ObjectStore {
     return this.#index.map((path) => scalarText(firstValue(path, object)));
   }
 
-  #drop(id: string): boolean {
+  protected drop(id: string): boolean {
     const old = this.#objects.get(id);
     if (old === undefined) return false;
     const keys = this.keysOf(old) as readonly string[];

@@ -57,8 +57,13 @@ export class OnDemandStore extends ObjectStore {
   readonly #revisions = new WeakMap<KubeObject, Revision>();
   /** The newest content that was read, by ID. */
   readonly #newest: LRUCache<string, { readonly revision: Revision; readonly object: KubeObject }>;
-  /** For older snapshots. It is separate, so that frequent edits of one object evict no other's newest content. */
-  readonly #earlier: LRUCache<Revision, KubeObject>;
+  /**
+   * For older snapshots. It is separate, so that frequent edits of one object evict no other's newest content. It is
+   * weak, so that a deleted credential goes with the last snapshot that has its stub.
+   */
+  readonly #earlier = new WeakMap<Revision, KubeObject>();
+  /** Limits the size of `#earlier`. The keys are a revision's digest and order. */
+  readonly #earlierLimit: LRUCache<string, WeakRef<Revision>>;
   /** By stub, so that a snapshot renders the same after the read has succeeded. */
   readonly #failed = new WeakMap<KubeObject, Reading>();
 
@@ -72,12 +77,18 @@ export class OnDemandStore extends ObjectStore {
     this.#source = source;
     this.#getsContent = !needsOnlyMetadata({ ...options, onDemand: true });
     this.#paths = [...STUB_PATHS, ...options.indexBy].map((path) => parseJsonPath(path).segments);
-    this.#earlier = new LRUCache({ maxSize: cacheBytes / 2, sizeCalculation: sizeOf });
+    this.#earlierLimit = new LRUCache({
+      maxSize: cacheBytes / 2,
+      dispose: (reference) => {
+        const revision = reference.deref();
+        if (revision !== undefined) this.#earlier.delete(revision);
+      },
+    });
     this.#newest = new LRUCache({
       maxSize: cacheBytes,
       sizeCalculation: ({ object }) => sizeOf(object),
       dispose: ({ revision, object }, _id, reason) => {
-        if (reason !== "evict") this.#earlier.set(revision, object);
+        if (reason !== "evict") this.#keepEarlier(revision, object);
       },
     });
     this.loader = {
@@ -128,9 +139,9 @@ export class OnDemandStore extends ObjectStore {
     return stub !== undefined;
   }
 
-  override remove(object: Parameters<ObjectStore["remove"]>[0]): boolean {
-    this.#newest.delete(objectId(object));
-    return super.remove(object);
+  protected override drop(id: string): boolean {
+    this.#newest.delete(id);
+    return super.drop(id);
   }
 
   override upsert(object: KubeObject): boolean {
@@ -159,8 +170,14 @@ export class OnDemandStore extends ObjectStore {
 
   #cache(revision: Revision, object: KubeObject): void {
     const id = objectId(object);
-    if (revision.order < (this.#newest.peek(id)?.revision.order ?? 0)) this.#earlier.set(revision, object);
+    if (revision.order < (this.#newest.peek(id)?.revision.order ?? 0)) this.#keepEarlier(revision, object);
     else this.#newest.set(id, { revision, object });
+  }
+
+  #keepEarlier(revision: Revision, object: KubeObject): void {
+    const key = `${revision.digest} ${revision.order}`;
+    this.#earlierLimit.set(key, new WeakRef(revision), { size: sizeOf(object) });
+    if (this.#earlierLimit.has(key)) this.#earlier.set(revision, object);
   }
 }
 

@@ -1,3 +1,6 @@
+import { setImmediate } from "node:timers/promises";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { OnDemandStore } from "../../../../src/engine/stores/index.ts";
@@ -73,5 +76,26 @@ test("frequent edits of one on-demand object do not evict another's content", as
   for (let edit = 0; edit < 20; edit++) store.upsert(secret("b", `edit ${edit}`));
   assert.is(loader.peek(stubs[0]).data.value, "hidden");
 });
+
+const DELETIONS = {
+  "a watch event": (store) => store.remove(secret("a", "hidden")),
+  "a new list": (store) => [store.beginReplace(), store.endReplace()],
+};
+
+for (const [cause, remove] of Object.entries(DELETIONS)) {
+  test(`after ${cause} has removed a Secret, its content stays as long as a snapshot has it, and no longer`, async () => {
+    setFlagsFromString("--expose-gc");
+    const collect = () => setImmediate().then(() => runInNewContext("gc")());
+    const { store, loader, stubs } = setUp();
+    const watchContent = async () => new WeakRef((await loader.load(stubs))[0].object);
+    const content = await watchContent();
+    remove(store);
+    await collect();
+    assert.ok(stubs.every((stub) => loader.peek(stub) !== undefined));
+    stubs.length = 0;
+    await collect();
+    assert.is(content.deref(), undefined);
+  });
+}
 
 test.run();
