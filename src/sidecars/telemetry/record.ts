@@ -27,6 +27,11 @@ const ROUTE = /^[\w.-]+\/[\w.-]*\/[\w.-]+/;
 /** The libraries name a backend NAMESPACE_SERVICE_PORT, with an optional suffix. A deadline's relay adds a prefix. */
 const SERVICE = /^(?:gateway-relay-\w+\.)?[a-z\d-]+_([a-z\d-]+)_/;
 const REASON = /^\w{1,64}$/;
+/**
+ * A gRPC server resets the stream with NO_ERROR after it has ended a call whose client may still send (RFC 9113, 8.1).
+ * HAProxy takes that for an abort. The record appends the reset's code and the gRPC flag to the termination state.
+ */
+const FINISHED_GRPC_CALL = "SD0+1";
 
 /** Whether this is one of HAProxy's own messages, such as "Proxy http stopped", which have no structured data. */
 export const isNotice = (datagram: string): boolean => /^<\d+>1 (?:\S+ ){5}- /.test(datagram);
@@ -37,7 +42,8 @@ export function parseRecord(datagram: string): RequestRecord | undefined {
   const [prefix, routeField = "", backendField = "", reason = "", ...numbers] = fields;
   const [statusField, durationField, requestBytes, responseBytes] = numbers;
   const route = ROUTE.exec(routeField)?.[0] ?? "";
-  const [backend = "", state = "--", bodyMs = "-1", body = "-", behindRelay = "-"] = backendField.split("|");
+  const [backend = "", ending = "--", bodyMs = "-1", body = "-", behindRelay = "-"] = backendField.split("|");
+  const state = ending === FINISHED_GRPC_CALL ? "--" : ending.slice(0, 2);
   const status = Number(statusField);
   const durationMs = Math.max(0, Number(durationField));
   // txn.haptic_body is 0 for a known stream, and 1 for another body without a length. With a reason, it is not set.

@@ -21,6 +21,7 @@ export const PARTS = [
   "xds-protos",
   "spop",
   "coraza",
+  "grpc-server",
   "policy-engine",
   "valkey",
   "argocd",

@@ -5,6 +5,7 @@
 import { installableVersions, locateHaproxy } from "../../../src/adapters/haproxy/index.ts";
 import { provideAioquic } from "../../parts/aioquic.ts";
 import { provideCoraza } from "../../parts/coraza.ts";
+import { provideGrpcServer } from "../../parts/grpc-server.ts";
 import { provideDocker } from "../../parts/docker.ts";
 import { provideKeycloak } from "../../parts/keycloak.ts";
 import { provideNginx } from "../../parts/nginx.ts";
@@ -71,6 +72,7 @@ export async function provideParts(needed: ReadonlySet<Part>, tier: Tier): Promi
     valkey: () => providePrograms(["valkey-server", "valkey-cli"]),
     postgres: () => providePrograms(["postgres"]),
     spop: () => provideSpop(console.log),
+    "grpc-server": () => provideGrpcServer(console.log),
     coraza: () => provideCoraza(console.log),
     "policy-engine": () => providePolicyEngine(console.log),
     varnish: () => provideVarnish(console.log),

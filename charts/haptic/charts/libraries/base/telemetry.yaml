@@ -33,7 +33,10 @@ templateSnippets:
         // src/sidecars/telemetry/record.ts reads it. Client input comes last, where it cannot shift another field.
         // Older sidecars skip what follows the backend's name.
         var Record = func() string {
-          backend := "%[var(txn.backend_name)]|%ts|%Td|%[var(txn.haptic_body)]" + strip(render_glob "telemetry-relay-*")
+          // The code with which the pod has reset an HTTP/2 stream, and 1 for gRPC.
+          const reset = "%{-M}[bs.rst_code,concat(+,txn.grpc)]"
+          backend := "%[var(txn.backend_name)]|%ts" + reset + "|%Td|%[var(txn.haptic_body)]"
+          backend += strip(render_glob "telemetry-relay-*")
           fields := "%[var(txn.route_id)] " + backend + " %[var(txn.reason)] %ST %Ta %U %B"
           counter, trace := strip(render "outcomes-log-item"), strip(render "telemetry-trace-fields")
           return sprintf(`"%shaptic1 %s %s"`, counter, fields, trace)
