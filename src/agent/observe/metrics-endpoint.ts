@@ -1,5 +1,6 @@
 /** Serves the agent's metrics. Imported only if metrics are enabled, to save memory. */
 import type { Logger } from "pino";
+import { countOldWorkerConnections } from "../../adapters/haproxy/index.ts";
 import { exportCertificateExpiry } from "../../common/certificate-metric.ts";
 import { startMetricsServer } from "../../common/metrics-server.ts";
 import type { StateStore } from "../state/state-store.ts";
@@ -39,6 +40,8 @@ export async function exposeMetrics(options: MetricsEndpointOptions): Promise<Me
     }),
     reloadIntervalMs: () => pacer.intervalMs,
     oldWorkers: () => readOldWorkers(store.options.masterSocket, store.session?.info.pid).catch(() => undefined),
+    oldWorkerConnections: () =>
+      countOldWorkerConnections(store.options.masterSocket, store.session?.info.pid).catch(() => undefined),
     degraded: async () => (store.session === undefined ? [] : readDegraded(store.session).catch(() => [])),
   });
   metrics.addProcess();

@@ -20,6 +20,7 @@ export interface AgentMetricSources {
   readonly reloadIntervalMs: () => number;
   /** Queries HAProxy's master; undefined if it does not respond. */
   readonly oldWorkers: () => Promise<OldWorkers | undefined>;
+  readonly oldWorkerConnections?: () => Promise<number | undefined>;
   /** Queries the worker; empty if it does not respond. */
   readonly degraded?: () => Promise<readonly DegradedCount[]>;
 }
@@ -105,19 +106,26 @@ export class AgentMetrics {
       },
       ["kind"],
     );
-    const ofOldWorkers = (name: string, help: string, choose: (old: OldWorkers) => number | undefined): Gauge =>
+    const gaugeIfKnown = (name: string, help: string, read: () => Promise<number | undefined> | undefined): Gauge =>
       gauge(name, help, async (to) => {
-        const old = await sources.oldWorkers();
-        const value = old === undefined ? undefined : choose(old);
-        // Omit the sample if the value is unknown.
+        const value = await read();
         if (value === undefined) to.remove();
         else to.set(value);
       });
-    ofOldWorkers("haptic_agent_old_workers", "Old HAProxy workers still running", ({ count }) => count);
-    ofOldWorkers(
+    gaugeIfKnown(
+      "haptic_agent_old_workers",
+      "Old HAProxy workers still running",
+      async () => (await sources.oldWorkers())?.count,
+    );
+    gaugeIfKnown(
       "haptic_agent_old_workers_memory_bytes",
       "Memory of old workers, if their processes are visible",
-      ({ bytes }) => bytes,
+      async () => (await sources.oldWorkers())?.bytes,
+    );
+    gaugeIfKnown(
+      "haptic_agent_old_workers_connections",
+      "Client connections of old workers, which HAProxy's own metrics lack",
+      () => sources.oldWorkerConnections?.(),
     );
     const labelNames = ["feature", "mode"] as const;
     this.registry.registerMetric(

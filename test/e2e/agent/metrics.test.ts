@@ -147,6 +147,7 @@ check("the agent reloads less often while old HAProxy workers still have open co
     async () => (await pod.client.state()).running_plan_id === controller.planId,
   );
   assert.is((await figures()).get("haptic_agent_old_workers"), 1);
+  assert.is((await figures()).get("haptic_agent_old_workers_connections"), held.length);
   assert.ok((await figures()).get("haptic_agent_old_workers_memory_bytes")! > 0);
   const interval = async (): Promise<number> => (await figures()).get("haptic_agent_reload_interval_seconds")!;
   await until("it is weighed", async () => (await interval()) === 60, 30_000);

@@ -7,6 +7,7 @@
 - title: Connections, share of the limit
   unit: percentunit
   queries:
+    "{{pod}}, old workers": max by (pod) (haptic_agent_old_workers_connections{RELEASE}) / max by (pod) (haproxy_frontend_limit_sessions{RELEASE})
     "{{pod}}": sum by (pod) (haproxy_frontend_current_sessions{RELEASE}) / max by (pod) (haproxy_frontend_limit_sessions{RELEASE})
 # The relay for subjectAltNames, whose name has no dot, stays: the backend behind it counts no HTTP responses.
 - title: Backends with the most 5xx responses
