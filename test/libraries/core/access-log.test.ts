@@ -131,6 +131,14 @@ trafficSuite("access log", build({ sslRedirect: { enabled: true } }), (test) => 
     assert.match(manual, "SSL handshake failure");
   });
 
+  onBothApis(test)("a long URL is logged with its protocol", async (get, { proxy, api }) => {
+    for (const protocol of ["HTTP/1.1", "HTTP/2.0"]) {
+      const path = `/long-${api}-${protocol}`;
+      await get(`web${path}?${"a".repeat(3000)}`, { http2: protocol === "HTTP/2.0" });
+      assert.is(JSON.parse(await proxy.logLine(path)).protocol, protocol);
+    }
+  });
+
   test("the manual's sample line and table have exactly the fields of a real line", async ({ proxy }) => {
     await proxy.request({ host: "web.test", path: "/sample" });
     const fields = Object.keys(JSON.parse(await proxy.logLine("/sample")));

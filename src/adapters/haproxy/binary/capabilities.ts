@@ -17,6 +17,7 @@ const SINCE: Readonly<Record<string, string>> = {
   supports_log_profiles: "3.2",
   supports_compression_min_size: "3.2",
   supports_automatic_sni: "3.3",
+  supports_captured_version: "3.4",
 };
 
 /** Features of the enterprise edition, which is not supported. They are always false. */

@@ -36,7 +36,14 @@ templateSnippets:
   # The query string is left out: it often carries credentials.
   log-fields-100-request:
     template: |
-      %(time)tr %(client_ip)ci %(method)HM %(host)[var(txn.host)] %(path)HPO %(protocol)HV %(status)ST %(bytes)B
+      {%%
+        // %HV would say HTTP/0.9 for a URL above 1 kB.
+        protocol := "%(protocol)[capture.req.ver]"
+        if not capabilities.supports_captured_version {
+          protocol = "%(protocol)[var(txn.haptic_protocol)]"
+        }
+      %%}
+      %(time)tr %(client_ip)ci %(method)HM %(host)[var(txn.host)] %(path)HPO {{ protocol }} %(status)ST %(bytes)B
 
   # A log format cannot read request headers. Routes send txn.request_id to pods as $request_id.
   frontend-extra-010-access-log:
@@ -50,6 +57,9 @@ templateSnippets:
           http-request set-var(txn.logged_id) uuid,sha1,bytes(0,16),hex,lower,set-var(txn.request_id)
           .endif
           http-request set-var(txn.user_agent) req.fhdr(user-agent,1),bytes(0,512)
+          {% if not capabilities.supports_captured_version %}
+          http-request set-var-fmt(txn.haptic_protocol) HTTP/%[req.ver]
+          {% end %}
       {% end %}
 
   # If the pod gets an X-Request-ID, the log has the same one.
