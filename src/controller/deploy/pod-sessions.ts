@@ -64,6 +64,8 @@ interface Session {
    * read.
    */
   lastSeenReloadAt: string | undefined;
+  /** The last apply, if it needed a reload and got no response. */
+  unanswered?: Pick<ApplyRecord, "planId" | "reasons"> | undefined;
   /** The possible states of a worker that waits for a reload, in case its agent has no record of it. */
   workers: readonly KnownWorker[];
 }
@@ -270,7 +272,16 @@ export class PodSessions {
     const state = podStateOf(agentState);
     this.#storeState(session, state);
     this.#recordOwnReload(session, agentState.own_reload);
+    this.#recordUnansweredReload(session, state);
     return state;
+  }
+
+  #recordUnansweredReload(session: Session, { applied, running }: PodState): void {
+    const { unanswered, pod } = session;
+    if (unanswered?.planId !== applied) return;
+    session.unanswered = undefined;
+    const mode = running === applied ? "reload" : "scheduled";
+    this.#deps.onApply({ ...unanswered, pod: pod.id, mode, ok: true, message: "", tookMs: 0 });
   }
 
   /**
@@ -370,10 +381,12 @@ export class PodSessions {
     blob?: Uint8Array,
   ): Promise<ApplyReply | { kind: "missing" }> {
     const started = this.#deps.now();
+    const isReload = reasons.length > 0 && session.state?.applied !== manifest.plan_id;
     const response = await session.port.apply(manifest, parts, signal, blob).catch((error: unknown) => {
       // Record the epoch although the request failed. The agent may have applied it, and this epoch on the pod is then
       // no sign of a second leader.
       this.#lastWrittenEpoch = Math.max(this.#lastWrittenEpoch, manifest.token.leader_epoch);
+      if (isReload) session.unanswered = { planId: manifest.plan_id, reasons };
       throw error;
     });
     if (response.kind === "missing") return { kind: "missing" };
@@ -390,6 +403,7 @@ export class PodSessions {
       return { kind: conflict.reason === "unknown_baseline" ? "baseline_unknown" : "moved" };
     }
     const { result } = response;
+    session.unanswered = undefined;
     if (blob !== undefined && manifest.plan_is_delta === true) session.record.noteDelta(blob);
     else if (blob !== undefined) session.record.noteSnapshot();
     const ownReloadReasons = result.own_reload === undefined ? [] : this.#recordOwnReload(session, result.own_reload);

@@ -12,14 +12,14 @@ const plan = planOf("global", []);
 const { signal } = new AbortController();
 
 /** The sessions of a leader with this epoch, for the pod "a". */
-function connect(port, epoch, plans = new PlanCache(), pauseBackground = async () => {}) {
+function connect(port, epoch, plans = new PlanCache(), pauseBackground = async () => {}, onApply = () => {}) {
   const sessions = new PodSessions({
     connect: () => port,
     plans,
     epoch: () => epoch,
     seq: () => 1,
     now: () => 0,
-    onApply: () => {},
+    onApply,
     pause: async () => {},
     pauseBackground,
   });
@@ -47,6 +47,21 @@ const throwing = (status) => () => {
 test("a failed reload counts as a rejected configuration, even if the worker crashed without an alert", async () => {
   const output = "[WARNING] Failed to load worker (2) exited with code 139";
   assert.is((await send(rejecting(output, { performed: true, ok: false, output }))).cause, "configRejected");
+});
+
+test("a reload whose response is lost is reported once, unless the pod never got the request", async () => {
+  for (const hasArrived of [true, false]) {
+    const port = new FakeAgent().port();
+    const apply = async (...request) => {
+      if (hasArrived) await port.apply(...request);
+      throw new Error("connection reset");
+    };
+    const modes = [];
+    const sessions = connect({ ...port, apply }, 1, undefined, undefined, ({ mode }) => modes.push(mode));
+    assert.instance(await sessions.send("a", plan.id, 1, "delta", signal).catch((error) => error), Error);
+    for (let read = 0; read < 2; read++) await sessions.readState("a", false, signal);
+    assert.equal(modes, hasArrived ? ["reload"] : []);
+  }
 });
 
 test("a file write error on a pod does not count as HAProxy rejecting the configuration, even if the error contains [ALERT]", async () => {
