@@ -11,6 +11,7 @@ export interface HaproxySockets {
 }
 
 const MASTER_TIMEOUT_MS = 5_000;
+const FIRST_ATTEMPT_MS = 250;
 
 /**
  * Prefers the worker's socket, because the master relays one command at a time.
@@ -25,12 +26,13 @@ export async function connectWorker(sockets: HaproxySockets, timeoutMs?: number)
     // After a failed reload the serving worker is listed as an old one; the newest has seen the fewest reloads.
     const [worker] = processes.filter(({ type }) => type !== "master").sort((a, b) => a.reloads - b.reloads);
     if (worker === undefined) throw new RuntimeError("HAProxy has no worker process");
-    // The master lists a worker that is still loading its configuration, but does not relay to it.
-    const version = await masterCommand(
-      sockets.masterSocket,
-      `@!${worker.pid} show version`,
-      timeoutMs ?? MASTER_TIMEOUT_MS,
-    );
+    // The master lists a worker that is still loading its configuration, but does not relay to it. It sometimes never
+    // answers such a command, so the first attempts are short.
+    const askVersion = (ms: number): Promise<string> =>
+      masterCommand(sockets.masterSocket, `@!${worker.pid} show version`, ms);
+    const version = await askVersion(FIRST_ATTEMPT_MS)
+      .catch(() => askVersion(2 * FIRST_ATTEMPT_MS))
+      .catch(() => askVersion(timeoutMs ?? MASTER_TIMEOUT_MS));
     if (!/^\d/.test(version)) throw new RuntimeError("the HAProxy worker is still starting");
     // The first attempt may have come before the worker had bound its socket.
     return direct().catch(() => RuntimeSession.connect(sockets.masterSocket, timeoutMs, worker.pid));
