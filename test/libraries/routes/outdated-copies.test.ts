@@ -95,6 +95,17 @@ trafficSuite("an older JWT check", build(olderCheck), (each) => {
   );
 });
 
+test("a copy that ignores jwt-leeway closes no route, and each gets a warning", async () => {
+  const routes = guarded("leeway", { ...secret, "jwt-leeway": "0s" }, { secretRef, leeway: "0s" });
+  const libraries = build({ "route-jwt-check": check5.replace('s["jwt-leeway"]', '""') })("3.4").put(routes);
+  const warnings = (await libraries.render()).events.filter((event) => event.includes("default/leeway"));
+  assert.equal(warnings.map((event) => /^OutdatedSnippet (\w+) .* It is ignored\.$/.exec(event)?.[1] ?? event).sort(), [
+    "HAProxyRoutePolicy",
+    "HTTPRoute",
+    "Ingress",
+  ]);
+});
+
 test("admission accepts a route that an outdated copy closes, and a cluster default closes it too", async () => {
   const routeDefaults = { "jwt-providers": "corp", "jwt-audience": "shop" };
   const options = { ...withKeySet, extraContext: { ...withKeySet.extraContext, routeDefaults }, snippets: v3(JWT) };

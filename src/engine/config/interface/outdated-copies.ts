@@ -25,6 +25,8 @@ export interface OutdatedCopy {
   readonly closes: readonly string[];
   /** The lacking settings that are newer than the copy, and that no guard needs. */
   readonly ignores: readonly string[];
+  /** The lacking settings of a guard that close no route. Their routes get a warning. */
+  readonly warns: readonly string[];
 }
 
 function releaseOf(setting: string): number {
@@ -99,7 +101,7 @@ export function findOutdatedCopies(
     // Code that names no route setting is a copy only if the snippet had none at first.
     const isEmpty = !copy.nodes.some(({ kind }) => kind === "name");
     if (named.size === 0 && (isEmpty || newer.length < lacking.length)) {
-      return { name, lacks: paths, closes: [], ignores: [] };
+      return { name, lacks: paths, closes: [], ignores: [], warns: [] };
     }
     const guards = features
       .filter(({ isGuard }) => isGuard)
@@ -111,8 +113,13 @@ export function findOutdatedCopies(
         enforcedBy,
       }))
       .filter(({ lost }) => lost.length > 0);
+    const warns = features
+      .filter(({ settings, enforcedBy }) => settings.some((each) => named.has(each.name)) && enforces(name, enforcedBy))
+      .flatMap(({ settings }) => settings.filter((each) => each.restricts === false && lacking.includes(each.name)))
+      .map((each) => each.name);
     return {
       name,
+      warns,
       lacks: [...lacking, ...paths],
       closes: guards.flatMap(({ lost, isCopied, enforcedBy }) => (isCopied && enforces(name, enforcedBy) ? lost : [])),
       ignores: newer.filter((setting) => !guards.some(({ lost }) => lost.includes(setting))),

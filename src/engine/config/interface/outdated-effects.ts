@@ -13,12 +13,15 @@ export interface CopyComparison {
   readonly lacking: JsonMap;
 }
 
-/** The libraries close the routes that have a setting in `extraContext.unenforcedSettings`, and name its snippet. */
+/**
+ * The libraries close the routes that have a setting in `extraContext.unenforcedSettings`, and name its snippet. For a
+ * setting with `restricts: false`, they only warn.
+ */
 export function withClosedRoutes(
   spec: HAProxyTemplateConfigSpec,
   copies: readonly OutdatedCopy[],
 ): HAProxyTemplateConfigSpec {
-  const entries = copies.flatMap(({ name, closes }) => closes.map((setting) => [setting, name]));
+  const entries = copies.flatMap(({ name, closes, warns }) => [...closes, ...warns].map((setting) => [setting, name]));
   if (entries.length === 0) return spec;
   const extraContext = { unenforcedSettings: Object.fromEntries(entries) as JsonMap };
   const forTests = spec.templatingSettings?.testExtraContext !== undefined && { testExtraContext: extraContext };

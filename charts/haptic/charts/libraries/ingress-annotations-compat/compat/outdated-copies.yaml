@@ -8,6 +8,10 @@ templateSnippets:
           return keys(extraContext.unenforcedSettings) | filter(name => s[name])
         }
 
+        var ClosesRoute = func(setting string) bool {
+          return toJSON(extraContext.annotationSettings[setting].restricts) != "false"
+        }
+
         var DescribeOutdatedCopy = func(setting string) string {
           const format = "the operator's copy of the snippet %s does not read it. Have that copy updated"
           return sprintf(format, extraContext.unenforcedSettings[setting])
@@ -28,11 +32,11 @@ templateSnippets:
   annotation-outdated-copies:
     template: |
       {%- import "util-annotations" for Report -%}
-      {%- import "util-outdated-copies" for DescribeOutdatedCopy, UnenforcedSettings -%}
+      {%- import "util-outdated-copies" for ClosesRoute, DescribeOutdatedCopy, UnenforcedSettings -%}
       {%%-
         for setting in UnenforcedSettings(s) {
           origin := merge(map[string]any{"key": setting}, a.sources[setting])
-          origin["security"] = true
+          origin["security"] = ClosesRoute(setting)
           Report(a, origin, "OutdatedSnippet", DescribeOutdatedCopy(setting), true)
           // Bundled code that the copy calls may fail on this setting.
           delete(s, setting)
@@ -44,10 +48,14 @@ templateSnippets:
     requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
     template: |
       {%- import "util-gateway" for Problem -%}
-      {%- import "util-outdated-copies" for DescribeOutdatedCopy, UnenforcedSettings -%}
+      {%- import "util-outdated-copies" for ClosesRoute, DescribeOutdatedCopy, UnenforcedSettings -%}
       {%%-
-        if lost := UnenforcedSettings(policy.guards); lost {
-          field := tostring(extraContext.annotationSettings[lost[0]].field)
-          policy["unresolved"] = Problem("OutdatedSnippet", "spec." + field + ": " + DescribeOutdatedCopy(lost[0]))
+        for setting in UnenforcedSettings(policy.guards) {
+          message := "spec." + extraContext.annotationSettings[setting].field + ": " + DescribeOutdatedCopy(setting)
+          if ClosesRoute(setting) {
+            policy["unresolved"] = Problem("OutdatedSnippet", message)
+            break
+          }
+          recordEvent(item, "OutdatedSnippet", message + ". It is ignored.")
         }
       -%%}
