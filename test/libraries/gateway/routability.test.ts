@@ -70,7 +70,7 @@ test("an unsupported routability does not make a cluster IP public", async () =>
   await edit(cluster);
   const result = await edit({ routability: "example.com/VPC" });
   assert.equal(result.reported, ["10.96.0.1 Cluster"]);
-  assert.match(result.problems, "UnsupportedAddress");
+  assert.match(result.problems, "Accepted=False/UnsupportedAddress Programmed=False/AddressNotAssigned");
 });
 
 test("a value becomes the cluster IP of a new Service, but not of an existing one", async () => {

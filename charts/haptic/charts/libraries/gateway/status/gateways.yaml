@@ -227,7 +227,9 @@ templateSnippets:
         if own.gateway.isShared and not own.gateway.rejected {
           addresses, unusable = SharedAddresses()
         }
-        if rejected {
+        if rejected.reason == "UnsupportedAddress" and rejected.message contains ".routability" {
+          unusable = Problem("AddressNotAssigned", rejected.message)
+        } else if rejected {
           unusable = Problem("Invalid", rejected.message)
         }
         unresolved := own.gateway.unresolved
