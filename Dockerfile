@@ -13,12 +13,14 @@ ARG NODE_IMAGE=
 FROM docker.io/library/haproxy:3.4.7 AS default-haproxy
 FROM docker.io/haproxytech/haproxy-debian:3.4.7 AS aws-lc
 FROM docker.io/library/node:24.23.0-bookworm-slim AS default-runtime
-FROM --platform=$BUILDPLATFORM docker.io/library/node:24.23.0-bookworm-slim AS default-builder
 
+# These come before any --platform, which buildah before 1.40 keeps for later stages.
+FROM ${HAPROXY_IMAGE:-default-haproxy} AS base
 FROM ${NODE_IMAGE:-default-runtime} AS runtime
 RUN node --version | grep '^v24\.' || { echo "NODE_IMAGE must have Node.js 24" >&2; exit 1; }
 
 # The bundle is the same on every architecture, so it needs no emulation.
+FROM --platform=$BUILDPLATFORM docker.io/library/node:24.23.0-bookworm-slim AS default-builder
 FROM --platform=$BUILDPLATFORM ${NODE_IMAGE:-default-builder} AS packages
 WORKDIR /src
 COPY package.json package-lock.json .npmrc ./
@@ -46,7 +48,7 @@ RUN node tools/bundle.ts \
  && sed -i "1s|/usr/bin|$capable|; s|\"haproxy\"|\"$capable/sbin/haproxy\"|" /image/libexec/net-bind/haproxy \
  && chmod -R a+rX /image
 
-FROM ${HAPROXY_IMAGE:-default-haproxy}
+FROM base
 USER root
 # HAProxy Technologies' image has an API server that HAPTIC does not use, and a link where the pods mount a volume.
 RUN rm -f /usr/local/bin/dataplaneapi && if [ -L /etc/haproxy ]; then rm /etc/haproxy; fi
