@@ -377,8 +377,9 @@ export class Cluster {
     return this.pods[pod]!.pod.spec.address;
   }
 
-  async #haproxySays(pod: number, socketName: string, command: string): Promise<string> {
-    const socket = connect(join(this.pods[pod]!.pod.baseDir, socketName));
+  /** Sends a command to the current HAProxy worker. */
+  async runtime(pod: number, command: string): Promise<string> {
+    const socket = connect(join(this.pods[pod]!.pod.baseDir, "haproxy-worker.sock"));
     socket.end(`${command}\n`);
     let text = "";
     for await (const chunk of socket) text += String(chunk);
@@ -387,7 +388,7 @@ export class Cluster {
 
   /** The PID of the current HAProxy worker. */
   async workerPid(pod: number): Promise<number> {
-    const info = await this.#haproxySays(pod, "haproxy-worker.sock", "show info");
+    const info = await this.runtime(pod, "show info");
     return Number(/^Pid: (\d+)$/m.exec(info)?.[1]);
   }
 

@@ -54,7 +54,7 @@ export async function gatewayObjects(authority: Authority): Promise<object[]> {
       spec: {
         gatewayClassName: "haptic",
         listeners: [
-          { name: "http", protocol: "HTTP", port: 80 },
+          { name: "http", protocol: "HTTP", port: 80, allowedRoutes: { namespaces: { from: "All" } } },
           { name: "https", protocol: "HTTPS", port: 443, tls: { certificateRefs: [{ name: secretName }] } },
         ],
       },

@@ -4,12 +4,13 @@ import { tlsSecret } from "../../unit/examples/objects.ts";
 import type { Cluster } from "../harness/cluster.ts";
 import { hostObjects } from "../harness/hosts.ts";
 import { ROUTE_KINDS } from "../harness/routes.ts";
+import { BACKEND_TLS_POLICIES, KIND_COUNT, Previews } from "./previews.ts";
 
 /** Milliseconds between two changes of a kind. */
 export const PACE = {
   endpoints: 100,
   loaded: 1_500,
-  hosts: 3_000,
+  previews: 1_000,
   certificates: 4_000,
   broken: 15_000,
   mended: 5_000,
@@ -22,7 +23,6 @@ const REMOVAL_MS = 150;
 /** A controller cannot see a removal before its watch has reopened, so a pod removed during a cut lasts longer. */
 const REOPEN_MS = 1_000;
 const MOST_ENDPOINTS = 5;
-const EXTRA_HOSTS = 20;
 /** Every nth Service has a host with its own certificate. */
 const TLS_EVERY = 5;
 
@@ -36,8 +36,7 @@ const TARGETS: Readonly<Record<string, { apiVersion: string; resource: string }>
 
 export interface Tally {
   endpointChanges: number;
-  hostsAdded: number;
-  hostsRemoved: number;
+  previews: number;
   rotations: number;
   broken: number;
   drops: number;
@@ -52,8 +51,7 @@ const kindOf = (index: number) => (index % TLS_EVERY === 0 ? "plain" : ROUTE_KIN
 export class Churn {
   readonly tally: Tally = {
     endpointChanges: 0,
-    hostsAdded: 0,
-    hostsRemoved: 0,
+    previews: 0,
     rotations: 0,
     broken: 0,
     drops: 0,
@@ -61,12 +59,11 @@ export class Churn {
   };
   /** When the watches were cut, in milliseconds since 1970. */
   readonly cuts: number[] = [];
+  readonly previews: Previews;
   readonly #cluster: Cluster;
   readonly #services: readonly string[];
   readonly #random: () => number;
-  readonly #extra: string[] = [];
   readonly #changing = new Set<string>();
-  #number = 0;
   #stopping = false;
   #loops: Promise<void>[] = [];
   readonly #pauses = new Set<() => void>();
@@ -75,6 +72,7 @@ export class Churn {
     this.#cluster = cluster;
     this.#services = services;
     this.#random = random;
+    this.previews = new Previews(cluster);
   }
 
   /** Creates the initial Services and routes. */
@@ -90,6 +88,12 @@ export class Churn {
     }
   }
 
+  /** The first route of a kind may cause a reload. */
+  async addFirstPreviews(): Promise<void> {
+    await this.#cluster.apply(BACKEND_TLS_POLICIES);
+    while (this.previews.created < KIND_COUNT) await this.previews.add();
+  }
+
   /**
    * Starts the changes. `loaded` lists the Services under load, which get additional endpoint changes at a slower pace.
    */
@@ -98,7 +102,10 @@ export class Churn {
     this.#loops = [
       this.#every(PACE.endpoints, () => this.#changeEndpoints(this.#services)),
       this.#every(PACE.loaded, () => this.#changeEndpoints(loaded)),
-      this.#every(PACE.hosts, () => this.#changeHosts()),
+      this.#every(PACE.previews, async () => {
+        await this.previews.add();
+        this.tally.previews += 1;
+      }),
       this.#every(PACE.certificates, () => this.#rotate()),
       this.#every(PACE.broken, () => this.#breakSecret()),
       this.#every(PACE.drops, async () => {
@@ -130,7 +137,7 @@ export class Churn {
 
   /** Hosts that must be served now. */
   hosts(): string[] {
-    return [...this.#services, ...this.#extra].map((name) => hostOf(name));
+    return this.#services.map((name) => hostOf(name));
   }
 
   async #every(paceMs: number, change: () => Promise<void>): Promise<void> {
@@ -183,35 +190,6 @@ export class Churn {
       await this.#cluster.setEndpoints(service, next, REOPEN_MS);
       this.tally.endpointChanges += 1;
     });
-  }
-
-  async #changeHosts(): Promise<void> {
-    this.#number += 1;
-    const name = `new-${this.#number}`;
-    await this.#write(
-      await hostObjects(this.#cluster, name, hostOf(name), {
-        tls: this.#number % 2 === 0,
-        kinds: [ROUTE_KINDS[this.#number % ROUTE_KINDS.length]!],
-      }),
-    );
-    this.#extra.push(name);
-    this.tally.hostsAdded += 1;
-    if (this.#extra.length <= EXTRA_HOSTS) return;
-    const gone = this.#extra.shift()!;
-    for (const [kind, object] of [
-      ["Ingress", gone],
-      ["Ingress", `${gone}-annotated`],
-      ["HTTPRoute", gone],
-      ["Service", gone],
-      ["EndpointSlice", `${gone}-1`],
-      ["Secret", `${gone}-tls`],
-      ["Secret", `${gone}-annotated-tls`],
-    ] as const) {
-      await this.#cluster.client.delete({ ...TARGETS[kind]!, namespace: "default" }, object).catch(() => undefined);
-    }
-    await this.#cluster.backends.remove(this.#cluster.endpointsOf(gone).map(({ address }) => address));
-    this.#cluster.noteEndpoints(gone, []);
-    this.tally.hostsRemoved += 1;
   }
 
   #tlsServices(): readonly string[] {

@@ -71,7 +71,7 @@ function complaintOf(text: string): string | undefined {
   } catch {
     // HAProxy's own warnings and alerts are not JSON.
     return /^\[(WARNING|ALERT)\]/.test(text)
-      ? text.replaceAll(/default_[^\s']+/g, "NAME").replaceAll(/\d+/g, "N")
+      ? text.replaceAll(/(default_|preview-)[^\s']+/g, "NAME").replaceAll(/\d+/g, "N")
       : undefined;
   }
   const { level = 0, msg = "", reason, what, err } = parsed;

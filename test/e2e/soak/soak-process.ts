@@ -2,7 +2,7 @@
  * `npm run stress soak -- [--minutes 10] [--services 150] [--seed N] [--json FILE] [--snapshots DIR]` runs the controller
  * and agents as separate processes under constant changes and traffic. It reports memory after garbage collection, the
  * longest event loop turns, reloads, failed requests and logged warnings. It exits with 1 after growth, a
- * reload, a failed request or a logged error. Timings are only reported.
+ * reload, a failed request, a logged error or leftovers of deleted routes. Timings are only reported.
  */
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
@@ -18,6 +18,7 @@ import { isolated } from "../harness/isolation.ts";
 import { underLoad } from "../harness/load.ts";
 import { apiServers } from "../harness/planes.ts";
 import { Churn, hostOf } from "./churn.ts";
+import { compareWithPlan, countRemembered } from "./leftovers.ts";
 import type { ProbeReport, Turn } from "./probe.ts";
 import { blame, complaints, longestOf, type Pause, type Sample, trends } from "./samples.ts";
 
@@ -62,6 +63,8 @@ function settings(): Settings {
 
 const PODS = 2;
 const MAX_GROWTH = 0.05;
+/** Recent plans and change records name the previews that were deleted last. */
+const MAX_REMEMBERED = 50;
 /** Compiled code, maps and buffers reach their final size during warm-up. A short run uses its first half instead. */
 const WARM_UP_SECONDS = 300;
 const SAMPLE_SECONDS = 15;
@@ -154,6 +157,26 @@ function watchMachine(): { readonly pauses: Pause[]; stop(): void } {
   return { pauses, stop: () => clearInterval(timer) };
 }
 
+/** Returns what HAProxy and the heaps still have of deleted previews, beyond the bounds. */
+async function findLeftovers(deleted: number): Promise<string[]> {
+  const leftovers: string[] = [];
+  for (const pod of cluster.pods.keys()) {
+    // Deleted servers drain first.
+    const isExact = async (): Promise<boolean> => (await compareWithPlan(cluster, pod)).length === 0;
+    await eventually("HAProxy has only what the plan names", isExact, 30_000).catch(() => {});
+    leftovers.push(...(await compareWithPlan(cluster, pod)));
+  }
+  for (const [name, pid] of processes()) {
+    const snapshot = join(wanted.snapshots || probes, `${name.replace("/", "-")}-end.heapsnapshot`);
+    await ask(pid, snapshot);
+    const { names, credentials } = countRemembered(snapshot, deleted);
+    const text = `${name} has the names of ${names} and the credentials of ${credentials} of ${deleted} deleted previews`;
+    process.stdout.write(`${text}\n`);
+    if (credentials > MAX_REMEMBERED || names > MAX_REMEMBERED) leftovers.push(text);
+  }
+  return leftovers;
+}
+
 async function soak(): Promise<boolean> {
   mkdirSync(probes, { recursive: true });
   const names = Array.from({ length: wanted.services }, (_, index) => `app-${index}`);
@@ -162,6 +185,7 @@ async function soak(): Promise<boolean> {
   await churn.populate();
   await served(cluster, hostOf(names[0]!), { tls: true, limitMs: 60_000 });
   await served(cluster, hostOf(names.at(-1)!), { limitMs: 60_000 });
+  await churn.addFirstPreviews();
   await cluster.settled();
   const reloadsBefore = await Promise.all(cluster.pods.map((_, pod) => cluster.reloadsOf(pod)));
   const startUp = new Map<string, Turn[]>();
@@ -190,12 +214,18 @@ async function soak(): Promise<boolean> {
   machine.stop();
   await cluster.settled();
   for (const host of churn.hosts()) await served(cluster, host, { limitMs: 20_000 });
-  await eventually("no fault is left", async () => (await cluster.faults()).length === 0);
+  await eventually("no fault is left", async () => {
+    // One preview lacks its Secret on purpose.
+    const faults = (await cluster.faults()).filter(({ message }) => !message.includes("/absent does not exist"));
+    if (faults.length > 0) throw new Error(JSON.stringify(faults));
+    return true;
+  });
   const reloads = (await Promise.all(cluster.pods.map((_, pod) => cluster.reloadsOf(pod)))).map(
     (count, pod) => count - reloadsBefore[pod]!,
   );
   const { late } = await cluster.backends.report();
   const after = await cluster.counters();
+  const leftovers = await findLeftovers(churn.previews.deleted);
 
   const warmUp = Math.min(WARM_UP_SECONDS, (wanted.minutes * 60) / 2);
   const rss = trends(samples, warmUp, (memory) => memory.rss);
@@ -252,6 +282,7 @@ async function soak(): Promise<boolean> {
     ...rss
       .filter(({ growth }) => growth > MAX_GROWTH)
       .map(({ process, growth }) => `${process} grew by ${percent(growth)}`),
+    ...leftovers,
     ...(total > 0 ? [`${total} reloads`] : []),
     ...(load.failed > failures.machine.length ? [`${load.failed - failures.machine.length} failed requests`] : []),
     ...told.filter(([text]) => / error /.test(text)).map(([text, count]) => `${count} × ${text}`),

@@ -74,7 +74,7 @@ const HAPROXY_PODS = {
   },
 };
 
-const pluralOf = (kind: string) => `${kind.toLowerCase().replace(/s$/, "se").replace(/cy$/, "cie")}s`;
+export const pluralOf = (kind: string) => `${kind.toLowerCase().replace(/s$/, "se").replace(/cy$/, "cie")}s`;
 
 function schemasWith(crds: readonly KubeObject[] | undefined): typeof schemas {
   return crds ? loadOfflineApi({}, crds).schemas : schemas;
