@@ -1,5 +1,10 @@
 # For a cluster with a few dozen routes and light traffic. See docs/guides/sizing.md.
 controller:
+  config:
+    templatingSettings:
+      extraContext:
+        # HAProxy's Lua caches fill over months, and must fit its request.
+        budgets: {cacheBytes: 16777216}
   resources:
     requests: {cpu: 50m, memory: 128Mi}
     limits: {memory: 512Mi}

@@ -17,7 +17,7 @@ haptic-annotations:
   health-checks: {health-check-uri: /healthz, health-check-interval: 5s}
   hosts: {host-alias: store.example.com, apex-www-redirect: "true"}
   jwt: {jwt-secret: shop-credentials, jwt-algorithm: ES256, jwt-issuer: "https://id.example.com", jwt-audience: shop}
-  load-balancing: {load-balance: leastconn, slow-start: 30s}
+  load-balancing: {load-balance: random, slow-start: 30s}
   logging: {request-capture: hdr(X-Tenant)}
   mirrors: {mirror-target: "http://shadow.default.svc.cluster.local$request_uri"}
   paths: {path-type: regex}
