@@ -4,7 +4,6 @@
  */
 import { execFile, spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
-import { hash } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -110,12 +109,6 @@ export async function provideGoProgram(
   } catch (error) {
     return { reason: `${name} could not be built: ${error instanceof Error ? error.message.split("\n")[0] : ""}` };
   }
-}
-
-/** For a program whose source is in node/tools, so that a change causes a new build. */
-export function goSourceVersion(source: string): string {
-  const files = ["main.go", "go.mod"].map((file) => readFileSync(join(here, "node/tools", source, file)));
-  return hash("sha256", Buffer.concat(files)).slice(0, 12);
 }
 
 const provideCoreDns = () => provideGoProgram("coredns", COREDNS, "coredns", "github.com/coredns/coredns");

@@ -10,7 +10,7 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { parse, stringify } from "yaml";
 import { Folder } from "../../e2e/cli/harness.ts";
-import { corazaAgent, missingCoraza } from "../../parts/coraza.ts";
+import { goProgram, missingGoProgram } from "../../parts/go-programs.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { haproxyVersions } from "../../support/tier.ts";
@@ -105,7 +105,10 @@ const objects = [
 ];
 
 for (const version of haproxyVersions) {
-  const test = needing(suite(`Coraza on HAProxy ${version}`), missingCoraza() ?? missingHaproxy(version));
+  const test = needing(
+    suite(`Coraza on HAProxy ${version}`),
+    missingGoProgram("coraza-agent") ?? missingHaproxy(version),
+  );
   let address, agent, folder, proxy, rendered;
   const send = (policy, request, framing = "HTTP/1.1") =>
     sendFramed(proxy, framing, { host: `${policy}.test`, ...request });
@@ -136,7 +139,7 @@ for (const version of haproxyVersions) {
   test("Coraza starts with the documented WAF configuration, and HAProxy logs no configuration warning", async () => {
     folder = new Folder();
     folder.write({ "config.yaml": agentConfig() });
-    agent = spawn(corazaAgent(), [join(folder.path, "config.yaml")]);
+    agent = spawn(goProgram("coraza-agent"), [join(folder.path, "config.yaml")]);
     let errors = "";
     agent.stderr.on("data", (chunk) => (errors += chunk));
     const [port] = await Promise.race([once(agent.stdout, "data"), once(agent, "close")]);

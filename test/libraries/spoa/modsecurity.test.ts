@@ -9,7 +9,7 @@ import { mergeAll } from "../../../src/engine/config/index.ts";
 import { formatReport } from "../../../src/toolkit/migration/check/format.ts";
 import { settingsOf } from "../../../src/toolkit/migration/check/values.ts";
 import { Folder } from "../../e2e/cli/harness.ts";
-import { corazaAgent, missingCoraza } from "../../parts/coraza.ts";
+import { goProgram, missingGoProgram } from "../../parts/go-programs.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { nginx, site } from "../annotations/fixtures.ts";
@@ -19,7 +19,7 @@ import { check, contextOf } from "../migration/controller.ts";
 import { defaultCertificate } from "../nginx/oracle.ts";
 import { recipeValues } from "./recipe.ts";
 
-const test = needing(base, missingCoraza() ?? missingHaproxy("3.4"));
+const test = needing(base, missingGoProgram("coraza-agent") ?? missingHaproxy("3.4"));
 const SQL = `/?id=${encodeURIComponent("7' OR '1'='1")}`;
 const SCRIPT = `/?q=${encodeURIComponent("<script>go()</script>")}`;
 const OWN_RULE = `SecRuleEngine On
@@ -58,7 +58,9 @@ test("the rules apply once the operator has bound their text, and any other text
   );
 
   const folder = new Folder().write({ "config.yaml": report.optInValues.extraObjects.at(-1).data["config.yaml"] });
-  const agent = spawn(corazaAgent(), [`${folder.path}/config.yaml`], { stdio: ["ignore", "pipe", "inherit"] });
+  const agent = spawn(goProgram("coraza-agent"), [`${folder.path}/config.yaml`], {
+    stdio: ["ignore", "pipe", "inherit"],
+  });
   let proxy;
   try {
     const [port] = await once(agent.stdout, "data");

@@ -5,7 +5,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { connect } from "node:http2";
 import * as assert from "uvu/assert";
-import { grpcServer, missingGrpcServer } from "../../parts/grpc-server.ts";
+import { goProgram, missingGoProgram } from "../../parts/go-programs.ts";
 import { backendRef, route } from "../gateway/objects.ts";
 import { workload } from "../harness/index.ts";
 import { podSuite } from "../lifecycle/pod.ts";
@@ -38,12 +38,15 @@ const ROUTES = {
   "grpc.gateway.test": grpcRoute("grpc"),
   "deadline.gateway.test": route("deadline", [deadline], { hostnames: ["deadline.gateway.test"] }),
 };
-const options = { missing: missingGrpcServer(), extraContext: { telemetry: { enabled: true, port: PORT } } };
+const options = {
+  missing: missingGoProgram("grpc-server"),
+  extraContext: { telemetry: { enabled: true, port: PORT } },
+};
 
 podSuite("gRPC endings", options, (test) => {
   for (const [host, object] of Object.entries(ROUTES)) {
     test(`on ${host}, calls that the server ends are complete, and one that it breaks off is not`, async (pod) => {
-      const server = spawn(grpcServer(), ["127.0.0.1:0"], { stdio: ["ignore", "pipe", "inherit"] });
+      const server = spawn(goProgram("grpc-server"), ["127.0.0.1:0"], { stdio: ["ignore", "pipe", "inherit"] });
       const sidecar = await startSidecar(PORT);
       try {
         const [address, port] = String(await once(server.stdout, "data")).split(":");

@@ -5,8 +5,7 @@
 import { locateHaproxy } from "../../../src/adapters/haproxy/index.ts";
 import { installableVersions } from "../../../src/adapters/haproxy/binary/locate.ts";
 import { provideAioquic } from "../../parts/aioquic.ts";
-import { provideCoraza } from "../../parts/coraza.ts";
-import { provideGrpcServer } from "../../parts/grpc-server.ts";
+import { provideGoPrograms } from "../../parts/go-programs.ts";
 import { provideDocker } from "../../parts/docker.ts";
 import { provideKeycloak } from "../../parts/keycloak.ts";
 import { provideNginx } from "../../parts/nginx.ts";
@@ -73,8 +72,11 @@ export async function provideParts(needed: ReadonlySet<Part>, tier: Tier): Promi
     valkey: () => providePrograms(["valkey-server", "valkey-cli"]),
     postgres: () => providePrograms(["postgres"]),
     spop: () => provideSpop(console.log),
-    "grpc-server": () => provideGrpcServer(console.log),
-    coraza: () => provideCoraza(console.log),
+    "grpc-server": () => provideGoPrograms(["grpc-server"], console.log),
+    coraza: () => provideGoPrograms(["coraza-agent"], console.log),
+    "cert-manager": () => provideGoPrograms(["cert-manager"], console.log),
+    "external-dns": () => provideGoPrograms(["external-dns"], console.log),
+    flux: () => provideGoPrograms(["source-controller", "helm-controller"], console.log),
     "policy-engine": () => providePolicyEngine(console.log),
     varnish: () => provideVarnish(console.log),
     keycloak: () => provideKeycloak(console.log),

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test as base } from "uvu";
 import { crdFiles } from "../../../conformance/cluster.ts";
-import { corazaAgent, missingCoraza } from "../../../parts/coraza.ts";
+import { goProgram, missingGoProgram } from "../../../parts/go-programs.ts";
 import { buildRelease, programImage, servicesImage } from "../../../parts/images.ts";
 import { provideNode } from "../../../parts/real-node.ts";
 import { timeoutFlag } from "../../../parts/timeout-flag.ts";
@@ -29,7 +29,7 @@ const POLICY = {
   spec: { request: { allowedMethods: ["GET"] } },
 };
 
-const test = needing(base, (await provideNode())?.reason ?? missingCoraza());
+const test = needing(base, (await provideNode())?.reason ?? missingGoProgram("coraza-agent"));
 const folder = mkdtempSync(join(tmpdir(), "haptic-lifecycle-"));
 const release = new Release();
 const features = new Features(release);
@@ -126,7 +126,7 @@ test.before(async () => {
   const images = [
     previous,
     await servicesImage(),
-    await programImage(folder, "localhost/coraza-agent:1", corazaAgent()),
+    await programImage(folder, "localhost/coraza-agent:1", goProgram("coraza-agent")),
   ];
   await release.start(
     images.map(({ archive }) => archive),
