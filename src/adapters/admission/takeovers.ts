@@ -91,7 +91,13 @@ export function listLostClaims(trial: Trial): Claim[] {
     if (before?.value === after?.value) return [];
     return { ...(after ?? before)!, isProtected: after?.isProtected === true && before?.isProtected !== true };
   });
-  return [...replaced, ...narrowed, ...handshakes].filter(({ yields }) => yields !== true);
+  const passthroughs = transaction.changedKeys("takeovers", "passthroughs").flatMap((key) => {
+    const [before, after] = [base, transaction].map(
+      (state) => state.published("takeovers", "passthroughs", key) as Claim | undefined,
+    );
+    return before?.isTLSOnly === false && after?.isTLSOnly === true ? after : [];
+  });
+  return [...replaced, ...narrowed, ...passthroughs, ...handshakes].filter(({ yields }) => yields !== true);
 }
 
 function abridge(items: readonly string[], limit: number): string {

@@ -78,6 +78,18 @@ const TAKEOVERS = {
     takes("the TLS connections for /raw"),
     "RouteTakenOver",
   ],
+  "older passthrough on the path of a duplicate with passthrough": [
+    [older(site("bob/docs", `${SHOP}/docs`)), site("ann/raw", `${SHOP}/docs`, passthrough)],
+    older(site("bob/docs", `${SHOP}/docs`, passthrough)),
+    takes("the TLS connections for /docs"),
+    "RouteConflict",
+  ],
+  "a root path that ends the passthrough of a duplicate": [
+    [older(site("bob/docs", `${SHOP}/docs`)), site("ann/raw", `${SHOP}/docs`, passthrough)],
+    older(site("bob/docs", `${SHOP}/`)),
+    takes("the TLS connections for /docs"),
+    "RouteTakenOver",
+  ],
   "an older Ingress that gains the host": [
     [older(site("bob/staging", "staging.corp.test/")), site("ann/shop", `${SHOP}/`, officeOnly)],
     older(site("bob/staging", `${SHOP}/`)),

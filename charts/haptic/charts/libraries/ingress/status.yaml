@@ -120,8 +120,10 @@ templateSnippets:
     template: |
       {%- import "ingress-conflicts" for ReportConflict -%}
       {%- import "util-handshake-sources" for PublishHandshakeSources -%}
+      {%- import "util-host-tls-cells" for SelectHostTLS -%}
       {%- import "util-ingress-addresses" for IngressAddresses -%}
       {%- import "util-names" for IsIP -%}
+      {%- import "util-route-owner" for OwnerID -%}
       {%- import "util-takeovers" for CheckClaims -%}
       {%%-
         claims, served := shared.Select("routes", "ingress-claims", item.metadata.namespace + "/" + item.metadata.name)
@@ -135,6 +137,12 @@ templateSnippets:
         }
         for claim in CheckClaims(item) | filter(each => each.host) | unique_by("host") {
           PublishHandshakeSources(claim)
+        }
+        // Passthrough gets a host's connections even if it wins none of its paths.
+        for claim in shared.SelectValues("routes", "passthrough-claims/" + OwnerID(item.kind, item)) {
+          isLost := SelectHostTLS(claim.host).passthrough.namespace != claim.namespace
+          key := sprintf("%s %s", claim.namespace, claim.host)
+          shared.Publish("passthroughs", key, merge(claim, map[string]any{"isTLSOnly": isLost}))
         }
 
         entries := []any{}

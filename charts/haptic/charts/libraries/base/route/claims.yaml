@@ -3,8 +3,10 @@
 #   routes: request-claims  each match, with the route that wins it
 #   takeovers: losses       the requests of a winning match that go elsewhere
 #   takeovers: handshakes   what other namespaces contribute to a host's TLS
+#   takeovers: passthroughs each namespace's passthrough for a host, with isTLSOnly if it gets no connections
 # These cells of the group `routes` let a route find the claims that it affects, without reading the others:
 #   claim-keys/OWNER                     the keys of an object's claims
+#   passthrough-claims/OWNER             an object's claim for each host that it passes through
 #   conditional-claims                   for each path, the key of the oldest claim with conditions
 #   guarded-listeners/ADDRESS WILDCARD   the listeners on which the wildcard has guards
 #   guard-groups/SCOPE WILDCARD/PREFIX   the GuardGroups with a claim at or below the prefix
@@ -180,6 +182,9 @@ templateSnippets:
             key := ClaimKey(claim)
             shared.PublishRanked("request-claims", key, rank, claim)
             shared.Publish(ownKeys, key, key)
+            if claim.passesThrough {
+              shared.PublishRanked("passthrough-claims/" + OwnerID(object.kind, object), host, rank, claim)
+            }
             place := claim.scope + " " + host
             if hostRank := dig(claim, "hostRank"); hostRank {
               group := sprintf("%s %s %s %t", hostRank, claim.namespace, claim.exactPath, claim.conditions == "")
