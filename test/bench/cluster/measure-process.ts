@@ -97,7 +97,8 @@ let coldStart;
 const start = async () => (coldStart = await step("starting HAPTIC", () => measureColdStart(haptic)));
 if (isSelected("limits")) Object.assign(results.haptic, await runWithinLimits("start", haptic, start));
 else await start();
-if (isSelected("cold-start")) Object.assign(results.haptic, coldStart);
+// The first changes after the start belong to the rows of such changes.
+if (isSelected("cold-start", "endpoints", "changes")) Object.assign(results.haptic, coldStart);
 for (const [row, measure] of STEPS.filter(([row]) => isSelected(row))) {
   await record(row, results.haptic, async () => {
     await haptic.untilReady();
