@@ -8,13 +8,15 @@ const IDENTIFIER = `(?:${NUMBER}|\\d*[A-Za-z-][\\dA-Za-z-]*)`;
 const VERSION = new RegExp(`^${NUMBER}\\.${NUMBER}\\.${NUMBER}(?:-${IDENTIFIER}(?:\\.${IDENTIFIER})*)?$`);
 
 const PACKAGE_VERSION = /(?<="name": "haptic",\s+"version": ")[^"]+/g;
+const IMAGE_TAG = /(?<=REGISTRY\/haptic:)[\w.-]+/g;
 /** Each pattern matches only the version, so that formatting and comments stay. */
 export const VERSION_PATTERNS: Readonly<Record<string, RegExp>> = {
   "package.json": PACKAGE_VERSION,
   "package-lock.json": PACKAGE_VERSION,
   "charts/haptic/Chart.yaml": /(?<=^(?:version|appVersion): )\S+/gm,
   Dockerfile: /(?<=^ARG VERSION=)\S+/gm,
-  "docs/guides/install.md": /(?<=REGISTRY\/haptic:)[\w.-]+/g,
+  "docs/guides/install.md": IMAGE_TAG,
+  "docs/guides/migrate-from-traefik.md": IMAGE_TAG,
 };
 
 /** Returns the files that changed. Writes nothing if the version is invalid or a file does not state one. */

@@ -20,6 +20,7 @@ const CATALOGS = new Set([
   "migrationCoverage",
   "routeFeatures",
   "routeSteps",
+  "unreadGuards",
 ]);
 
 interface Dialect {

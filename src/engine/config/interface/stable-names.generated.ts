@@ -39,4 +39,8 @@ export const NAMES_BY_RELEASE: readonly Readonly<Record<string, string>>[] = [
     "snippet": "",
     "route-setting": "skip-host-login",
   },
+  { release: "0.8.0",
+    "snippet": "",
+    "route-setting": "client-lists",
+  },
 ];
