@@ -39,7 +39,7 @@ async function picture(name) {
   const pictures = process.env["HAPTIC_PICTURES"];
   if (pictures === undefined) return;
   // Playwright scrolls sideways to the line that it clicks.
-  await page.locator("#viewer .cm-scroller").evaluate((scroller) => (scroller.scrollLeft = 0));
+  await page.locator(".cm-scroller").evaluateAll((scrollers) => scrollers.forEach((each) => (each.scrollLeft = 0)));
   await page.screenshot({ path: join(pictures, `${name}.png`) });
 }
 
@@ -111,7 +111,6 @@ test("clicking a line of rendered output in the playground opens the template li
   await page.locator("#viewer .cm-line", { hasText: "X-Region EU-WEST" }).first().click();
   await shows("#editor .cm-activeLine", "toUpper(extraContext.region)");
   await shows("#origin", "frontend-filters-300-region (config.yaml:13)");
-  await picture("playground");
   // The viewer draws only the lines near the visible ones, so take a library's line next to the user's.
   await page.locator("#viewer .cm-line", { hasText: "lua.route_access" }).first().click();
   await shows("#files [aria-selected=true]", /^base\/.*\(read-only\)$/);
@@ -168,6 +167,11 @@ test("the playground shows 'No reload' after the user changes a hostname in the 
   await badge("reload", "No reload");
   await page.selectOption("#outputs", { index: 1 });
   await shows("#viewer .cm-line", "edited.localhost");
+  await page.selectOption("#outputs", { index: 0 });
+  await page.locator("#viewer .cm-line", { hasText: "use_backend" }).click();
+  await shows("#editor .cm-activeLine", "use_backend");
+  await page.click("#reload-badge");
+  await picture("playground");
   assert.equal(complaints, []);
 });
 
