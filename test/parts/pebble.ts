@@ -12,6 +12,8 @@ export const missingPebble = (): string | undefined => missingDebianPackage("peb
 interface Options {
   /** `ADDRESS:PORT` of the ACME API. */
   readonly listenAddress: string;
+  /** `ADDRESS:PORT` of the API that serves Pebble's root certificate at /roots/0. */
+  readonly managementListenAddress?: string;
   readonly identity: { readonly certificate: string; readonly key: string };
   /** `ADDRESS:PORT` of the only DNS server that Pebble uses. */
   readonly resolver: string;
@@ -20,9 +22,9 @@ interface Options {
 }
 
 /** Returns the function that stops it. */
-export async function startPebble({ listenAddress, identity, resolver, httpPort }: Options) {
+export async function startPebble({ identity, resolver, ...settings }: Options) {
   const cwd = mkdtempSync(join(tmpdir(), "haptic-pebble-"));
-  const pebble = { listenAddress, httpPort, certificate: "tls.pem", privateKey: "tls.pem" };
+  const pebble = { ...settings, certificate: "tls.pem", privateKey: "tls.pem" };
   writeFileSync(join(cwd, "tls.pem"), `${identity.certificate}\n${identity.key}`);
   writeFileSync(join(cwd, "config.json"), JSON.stringify({ pebble }));
   const env = { PEBBLE_VA_NOSLEEP: "1", PEBBLE_WFE_NONCEREJECT: "0", PEBBLE_AUTHZREUSE: "0" };
