@@ -66,7 +66,6 @@ func controllerOptions(solverImage, nameserver string) controller.ContextOptions
 	options.HTTP01SolverNameservers = []string{nameserver}
 	options.HTTP01SolverResourceLimitsCPU = resource.MustParse("1")
 	options.HTTP01SolverResourceLimitsMemory = resource.MustParse("256Mi")
-	options.ACMEHTTP01SolverRunAsNonRoot = true
 	// This is also the pause between the self checks of an HTTP-01 challenge.
 	options.DNS01CheckRetryPeriod = time.Second
 	return options
@@ -91,7 +90,10 @@ func startControllers(ctx context.Context, options controller.ContextOptions) {
 
 func runInjector(ctx context.Context) {
 	ctrl.SetLogger(klog.Background())
-	manager, err := ctrl.NewManager(ctrl.GetConfigOrDie(), ctrl.Options{Metrics: metrics.Options{BindAddress: "0"}})
+	config := ctrl.GetConfigOrDie()
+	// The injector takes the name of its field manager from this.
+	config.UserAgent = "cert-manager-cainjector"
+	manager, err := ctrl.NewManager(config, ctrl.Options{Metrics: metrics.Options{BindAddress: "0"}})
 	check(err)
 	check(certmanagerv1.AddToScheme(manager.GetScheme()))
 	check(cainjector.RegisterAllInjectors(ctx, manager, cainjector.SetupOptions{
