@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "uvu";
+import { Existing } from "../../../src/toolkit/migration/convert/existing.ts";
 import { Renewals } from "../../../src/toolkit/migration/convert/move/certificates.ts";
 import { kubectl } from "../../../src/toolkit/migration/convert/move/commands.ts";
-import { routeAnnotationsOf } from "../../../src/toolkit/migration/convert/move/dns.ts";
+import { chooseDNSTarget, routeAnnotationsOf } from "../../../src/toolkit/migration/convert/move/dns.ts";
 import { HAND_OVER, planConsents, planMove } from "../../../src/toolkit/migration/convert/move/hosts.ts";
-import { parentSelectors } from "../../../src/toolkit/migration/convert/move/procedure.ts";
+import { parentSelectors, planSteps } from "../../../src/toolkit/migration/convert/move/procedure.ts";
 import { ingress } from "../../libraries/harness/objects.ts";
 
 const state = (id: string, host: string, { isComplete = true, state = "converted" } = {}) => ({
@@ -92,6 +93,37 @@ test("external-dns's choice of hostnames gets its name for routes", () => {
   assert.deepEqual(routeAnnotationsOf(source), {
     "external-dns.kubernetes.io/gateway-hostname-source": "annotation-only",
   });
+});
+
+const OLD_DNS = "external-dns.alpha.kubernetes.io/";
+const DNS = "external-dns.kubernetes.io/";
+const edge = { namespace: "infra", name: "edge" };
+
+test("the Gateway gets the target under each prefix in use, and a host that differs under one is reported", () => {
+  const member = (host: string, annotations: object) => ({
+    ingress: ingress(host, {}, {}, annotations),
+    hosts: [host],
+  });
+  const both = { [`${OLD_DNS}target`]: "cdn.test", [`${DNS}target`]: "cdn.test" };
+  const members = [
+    member("old", { [`${OLD_DNS}target`]: "cdn.test" }),
+    member("both", both),
+    member("other", { ...both, [`${DNS}target`]: "tunnel.test" }),
+  ];
+  const { annotations, problems } = chooseDNSTarget(members, new Existing([], edge));
+  assert.deepEqual(annotations, both);
+  assert.deepEqual(
+    problems.map(({ member: { hosts } }) => hosts),
+    [["other"]],
+  );
+});
+
+test("the step that moves a record names both prefixes, whichever the Ingress has", () => {
+  const old = ingress("a", {}, {}, { [`${OLD_DNS}ttl`]: "60" });
+  const situation = { target: edge, existing: new Existing([], edge), objects: [], ingresses: [] };
+  const steps = planSteps(situation, { hosts: ["a.test"], deleted: [old] });
+  const [command] = steps.find(({ name }) => name === "move-records").commands;
+  assert.deepEqual(command.match(/\S+(?=controller=none)/g), [OLD_DNS, DNS]);
 });
 
 test("a shell passes each word of a command on unchanged", () => {

@@ -2,6 +2,8 @@
 import type { KubeObject } from "../../../../engine/stores/index.ts";
 import type { Existing } from "../existing.ts";
 
+/** external-dns reads one of these, which depends on its version and its flags. */
+export const DNS_PREFIXES = ["external-dns.alpha.kubernetes.io/", "external-dns.kubernetes.io/"] as const;
 const PREFIX = /^external-dns\.(alpha\.)?kubernetes\.io\//;
 
 type Annotation = readonly [key: string, value: string];
@@ -10,20 +12,19 @@ export const isDNSAnnotation = (key: string): boolean => PREFIX.test(key);
 const isTarget = ([key]: Annotation): boolean => key.replace(PREFIX, "") === "target";
 const annotationsOf = ({ metadata }: KubeObject): Annotation[] =>
   Object.entries(metadata.annotations ?? {}).filter(([key]) => isDNSAnnotation(key));
+const targetAnnotationsOf = (object: KubeObject): Annotation[] => annotationsOf(object).filter(isTarget);
 
-export const targetOf = (object: KubeObject): Annotation | undefined => annotationsOf(object).find(isTarget);
+/** The quoted target, or both if the two prefixes disagree. */
+export function targetOf(object: KubeObject): string | undefined {
+  const values = new Set(targetAnnotationsOf(object).map(([, value]) => JSON.stringify(value)));
+  return values.size === 0 ? undefined : [...values].join(" or ");
+}
 
 export function routeAnnotationsOf(ingress: KubeObject): Record<string, string> {
   const own = annotationsOf(ingress).filter((each) => !isTarget(each));
   return Object.fromEntries(
     own.map(([key, value]) => [key.replace(/\/ingress-(?=hostname-source$)/, "/gateway-"), value]),
   );
-}
-
-/** The prefixes in use. external-dns reads one, which depends on its version. */
-export function prefixesOf(ingresses: readonly KubeObject[]): string[] {
-  const used = new Set(ingresses.flatMap(annotationsOf).map(([key]) => PREFIX.exec(key)![0]));
-  return used.size > 0 ? [...used] : ["external-dns.alpha.kubernetes.io/", "external-dns.kubernetes.io/"];
 }
 
 interface Member {
@@ -36,21 +37,21 @@ interface Member {
  * Returns the annotations to add to it, and the problem of each member whose record would change.
  */
 export function chooseDNSTarget<T extends Member>(members: readonly T[], { gateway, routes }: Existing) {
-  const byHost = new Map<string, Annotation | undefined>();
+  const byHost = new Map<string, string | undefined>();
   for (const { ingress, hosts } of members) {
     for (const host of hosts) if (host !== "") byHost.set(host, byHost.get(host) ?? targetOf(ingress));
   }
-  const [[common] = []] = [...Map.groupBy(byHost.values(), (each) => each?.[1]).values()].sort(
+  const [[common] = []] = [...Map.groupBy(byHost.values(), (each) => each).values()].sort(
     (a, b) => b.length - a.length,
   );
   const current = gateway && targetOf(gateway);
   const chosen = current ?? (routes.length > 0 ? undefined : common);
-  const show = (target: Annotation | undefined): string => (target ? JSON.stringify(target[1]) : "none");
   const problems = members.flatMap((member) => {
-    const host = member.hosts.find((each) => byHost.has(each) && byHost.get(each)?.[1] !== chosen?.[1]);
+    const host = member.hosts.find((each) => byHost.has(each) && byHost.get(each) !== chosen);
     if (host === undefined) return [];
-    const problem = `The external-dns target of ${host} is ${show(byHost.get(host))}, but the Gateway's is ${show(chosen)}, so its record would change.`;
+    const problem = `The external-dns target of ${host} is ${byHost.get(host) ?? "none"}, but the Gateway's is ${chosen ?? "none"}, so its record would change.`;
     return { member, problem };
   });
-  return { annotations: Object.fromEntries(chosen === undefined || current ? [] : [chosen]), problems };
+  const sources = current === undefined ? members.filter(({ ingress }) => targetOf(ingress) === chosen) : [];
+  return { annotations: Object.fromEntries(sources.flatMap(({ ingress }) => targetAnnotationsOf(ingress))), problems };
 }

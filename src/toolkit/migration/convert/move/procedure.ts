@@ -5,7 +5,7 @@ import type { Target } from "../target.ts";
 import type { MoveStep } from "../types.ts";
 import { Renewals } from "./certificates.ts";
 import { forObjects, kubectl } from "./commands.ts";
-import { prefixesOf, targetOf } from "./dns.ts";
+import { DNS_PREFIXES, targetOf } from "./dns.ts";
 import { HAND_OVER, type IngressState, type Move, planConsents } from "./hosts.ts";
 
 const TIMEOUT = "--timeout=5m";
@@ -88,7 +88,7 @@ function handOver({ ingresses }: Situation, { hosts }: Move, routes: readonly Ku
 }
 
 function moveRecords({ target }: Situation, { hosts, deleted }: Move): MoveStep {
-  const ignored = prefixesOf(deleted).map((prefix) => `${prefix}controller=none`);
+  const ignored = DNS_PREFIXES.map((prefix) => `${prefix}controller=none`);
   const hasTarget = deleted.some((each) => targetOf(each) !== undefined);
   const text = [
     `Point DNS at the Gateway for ${hosts.map((host) => host || "all other hosts").join(", ")}.`,
