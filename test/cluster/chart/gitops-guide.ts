@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { parse, parseAllDocuments } from "yaml";
 import { chart } from "./render.ts";
 
-function readManifests(guide) {
+export function readManifests(guide) {
   const page = readFileSync(join(chart, `../../docs/guides/${guide}.md`), "utf8");
   return [...page.matchAll(/^```yaml\n([^]*?)^```/gm)].flatMap(([, text]) =>
     parseAllDocuments(text).map((each) => each.toJS()),
