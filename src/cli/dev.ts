@@ -85,7 +85,7 @@ const flagSpecs = {
 
 /** The smoke test's time limit since process start. `--once` must exit within 50 s, including the shutdown. */
 const ONCE_LIMIT_MS = 46_000;
-/** The time that the smoke test still gets after a slow start. */
+/** The time that the smoke test still gets after a slow start. If the start took longer, it gets that long. */
 const SMOKE_TEST_MS = 30_000;
 
 function manifestFolder(wanted: string | undefined): string {
@@ -140,11 +140,10 @@ function explain({ reporter, session }: DevCluster): void {
 async function smokeTest(cluster: DevCluster, sink: OutputSink, stopped: Promise<unknown>): Promise<number> {
   const startMs = age();
   sink.line(`live after ${Math.round(startMs)} ms; running the smoke test`, { type: "live", startMs });
+  const ownStartMs = startMs - cluster.session.downloadMs;
+  const limitMs = Math.max(SMOKE_TEST_MS, ONCE_LIMIT_MS - ownStartMs, ownStartMs);
   const late = new Promise<string>((done) => {
-    setTimeout(
-      () => done("the smoke test timed out"),
-      Math.max(SMOKE_TEST_MS, ONCE_LIMIT_MS + cluster.session.downloadMs - age()),
-    ).unref();
+    setTimeout(() => done("the smoke test timed out"), limitMs).unref();
   });
   const interrupted = Promise.race([late, stopped.then(() => "stopped")]);
   const outcome = await Promise.race([runSmokeTest(cluster, startMs), interrupted]);
