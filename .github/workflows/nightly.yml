@@ -45,7 +45,8 @@ jobs:
         run: |
           apt-get update
           apt-get install -y --no-install-recommends chromium maven lua-check iproute2 wrk nghttp2-client containerd runc \
-            containernetworking-plugins nftables iptables conntrack socat buildah podman skopeo debootstrap patchelf python3-venv python3-pip kmod
+            containernetworking-plugins nftables iptables conntrack socat buildah podman skopeo debootstrap patchelf python3-venv python3-pip kmod \
+            qemu-system-x86 qemu-user-static e2fsprogs
       - name: Let the real node filter the traffic on its pods' bridge
         run: test -e /proc/sys/net/bridge || modprobe br_netfilter
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"

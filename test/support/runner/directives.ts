@@ -41,6 +41,8 @@ export const PARTS = [
   "crowdsec",
   "docker",
   "oldest-kubernetes",
+  "arm64",
+  "guest-kernel",
 ] as const;
 export type Part = (typeof PARTS)[number];
 

@@ -5,6 +5,8 @@
 import { locateHaproxy } from "../../../src/adapters/haproxy/index.ts";
 import { installableVersions } from "../../../src/adapters/haproxy/binary/locate.ts";
 import { provideAioquic } from "../../parts/aioquic.ts";
+import { provideArm64 } from "../../parts/arm64.ts";
+import { provideGuestKernel } from "../../parts/emulated-node/index.ts";
 import { provideGoPrograms } from "../../parts/go-programs.ts";
 import { provideDocker } from "../../parts/docker.ts";
 import { provideKeycloak } from "../../parts/keycloak.ts";
@@ -86,6 +88,8 @@ export async function provideParts(needed: ReadonlySet<Part>, tier: Tier): Promi
     registry: () => provideRegistry(console.log),
     aioquic: () => provideAioquic(console.log),
     "xds-protos": () => provideXdsProtos(console.log),
+    arm64: () => provideArm64(console.log),
+    "guest-kernel": () => provideGuestKernel(console.log),
   };
   for (const part of PARTS) if (needed.has(part)) await providers[part]();
 }
