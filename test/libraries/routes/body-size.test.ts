@@ -8,7 +8,7 @@ import { until } from "../../support/poll.ts";
 import { scaled } from "../../support/time-factor.ts";
 import { haproxyIngress, native, nginx, site as ingressSite } from "../annotations/fixtures.ts";
 import { backendRef, caBundle, podPort, resource, route } from "../gateway/objects.ts";
-import { startBackend, trafficSuite, workload } from "../harness/index.ts";
+import { service, startBackend, trafficSuite, workload } from "../harness/index.ts";
 import { policy, routeTarget, uses } from "../policies/fixtures.ts";
 import { clientOf, httpRoute, onBothApis, site, withEdge } from "./site.ts";
 
@@ -49,6 +49,8 @@ const objects = [
   site("small", { "max-request-body-size": "1k", "mirror-target": "http://mirror.default.svc" }),
   site("pages", { ...limit, "custom-errors": "404", "default-backend": "mirror" }),
   site("rpc", limit, "rpc.test/", "rpc"),
+  service("idle"),
+  site("idle", limit, "idle.test/", "idle"),
   workload(dialog, { appProtocol: "grpc" }),
   site("dialog", { "max-request-body-size": "1k" }, "dialog.test/", "dialog"),
   policy("filter", { request: { maxBodySize: "64k" } }),
@@ -168,6 +170,12 @@ trafficSuite(
         body: "b".repeat(LIMIT + 1),
       });
       assert.match(headers["grpc-message"], "413");
+    });
+
+    onBothApis(test)("a counted gRPC-Web call to a Service without pods gets UNAVAILABLE", async (get, { proxy }) => {
+      const call = { ...FRAMINGS["HTTP/2"], headers: { "content-type": "application/grpc-web" }, body: "call" };
+      const { status, headers, body, tookHop } = await observe(get, proxy, "idle", call);
+      assert.equal([status, headers["grpc-status"], body, tookHop], [200, "14", "", true]);
     });
 
     onBothApis(test)("a header alone exempts no body", async (get) => {

@@ -71,6 +71,8 @@ templateSnippets:
             restore := RestoreVariable(name, "req.fhdr(x-haptic-" + name + ")")
             lines = append(lines, restore, "http-request del-header x-haptic-" + name)
           }
+          // The number arrives as bytes, which read as empty text. HAProxy's errors would then get a page.
+          lines = append(lines, "http-request set-var(txn.grpc,ifset) int(1)")
           return join(lines | filter(line => line != ""), "\n    ")
         }
       %%}
