@@ -11,6 +11,19 @@ import type { Plane } from "./plane.ts";
 const run = promisify(execFile);
 const script = new URL("../../parts/kube/start.sh", import.meta.url).pathname;
 
+const scriptEnvironment = (env: Record<string, string>): NodeJS.ProcessEnv => ({
+  ...process.env,
+  KUBE_BIN: kubernetesFolder(),
+  KUBE_OWNER: String(process.pid),
+  KUBE_PARTS: "",
+  ...env,
+});
+
+/** Runs start.sh. The programs that it starts end with this process. */
+export async function runPlaneScript(args: readonly string[], env: Record<string, string> = {}): Promise<void> {
+  await run(script, args, { env: scriptEnvironment(env) });
+}
+
 export interface RealPlane extends Plane {
   /** The command that runs a program in the plane's network namespace. Empty if it has none. */
   readonly prefix: readonly string[];
@@ -61,15 +74,8 @@ export async function startRealPlane(
   };
   const start = async (): Promise<void> => {
     await run(...withPrefix(script, "start", directory, address), {
-      env: {
-        ...process.env,
-        KUBE_BIN: kubernetesFolder(),
-        KUBE_OWNER: String(process.pid),
-        KUBE_PARTS: "",
-        // Without its cache a watch of ConfigMaps gets 410 as soon as etcd is compacted.
-        KUBE_APISERVER_ARGS: "--watch-cache-sizes=configmaps#0",
-        ...env,
-      },
+      // Without its cache a watch of ConfigMaps gets 410 as soon as etcd is compacted.
+      env: scriptEnvironment({ KUBE_APISERVER_ARGS: "--watch-cache-sizes=configmaps#0", ...env }),
     });
   };
   const close = async (): Promise<void> => {
@@ -140,7 +146,7 @@ export async function startIsolatedPlane(address: string, controllers = ""): Pro
 
 /** Stops etcd and kube-apiserver but keeps their data, which `restart` reuses. */
 export async function stopRealPlane(directory: string): Promise<void> {
-  await run(script, ["stop", directory]);
+  await runPlaneScript(["stop", directory]);
 }
 
 /** A kubeconfig for a user with a client certificate of its own. */

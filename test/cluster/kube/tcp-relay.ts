@@ -19,8 +19,11 @@ export interface TcpRelay {
   close(): Promise<void>;
 }
 
-/** Listens on 127.0.0.1 (API servers' certificates name it). */
-export async function tcpRelay(host: string, port: number): Promise<TcpRelay> {
+/**
+ * `port` may be a function that chooses one for each connection. The relay listens on 127.0.0.1 by default, because
+ * API servers' certificates name it.
+ */
+export async function tcpRelay(host: string, port: number | (() => number), ownHost = "127.0.0.1"): Promise<TcpRelay> {
   const pairs = new Set<[Socket, Socket]>();
   const forgotten = new Set<[Socket, Socket]>();
   let reachable = true;
@@ -42,7 +45,7 @@ export async function tcpRelay(host: string, port: number): Promise<TcpRelay> {
       near.destroy();
       return;
     }
-    const far = connect({ host, port, noDelay: true });
+    const far = connect({ host, port: typeof port === "number" ? port : port(), noDelay: true });
     const pair: [Socket, Socket] = [near, far];
     pairs.add(pair);
     far.on("data", (chunk) => (received += chunk.length));
@@ -60,7 +63,7 @@ export async function tcpRelay(host: string, port: number): Promise<TcpRelay> {
     }
     apply();
   });
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  await new Promise<void>((resolve) => server.listen(0, ownHost, resolve));
   return {
     port: (server.address() as AddressInfo).port,
     received: () => received,
