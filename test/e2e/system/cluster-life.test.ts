@@ -16,7 +16,6 @@ import { config, Installation } from "./api-faults/installation.ts";
 import { Team } from "./api-faults/team.ts";
 import { Traffic } from "./api-faults/traffic.ts";
 import * as objects from "./objects.ts";
-import { eventually } from "./system.ts";
 
 const isLong = process.env["HAPTIC_SCENARIOS"] !== undefined;
 const selection = new RegExp(process.env["HAPTIC_CASES"] ?? "");
@@ -24,7 +23,6 @@ const incidents = Object.entries({ ...INCIDENTS, ...(isLong && SLOW_INCIDENTS) }
   selection.test(name),
 );
 const TEAMS = ["ann", "bob"];
-const SERVICES = { apiVersion: "v1", resource: "services", namespace: "default" };
 
 /** What the chart renders for `controller.watchNamespaces`. */
 function watching(namespaces: readonly string[]): object {
@@ -44,10 +42,7 @@ async function install(cluster: Installation, limitsNamespaces: boolean): Promis
     objects.gateway(all),
     ...(await Promise.all(all.map((name) => Team.initialObjects(name)))).flat(),
   ]);
-  const { spec } = await eventually("the Gateway has its Service", async () =>
-    (await cluster.admin.list(SERVICES)).items.find(({ metadata }) => metadata.name.startsWith("gateway-")),
-  );
-  return spec.ports[0].targetPort;
+  return cluster.gatewayPort();
 }
 
 const test = needing(base, missingRealPlane());

@@ -7,6 +7,7 @@ import { EMPTY_CONFIG, withBundledLibraries } from "../../../../src/engine/confi
 import { type AddressBlock, takeAddresses } from "../../../../src/toolkit/devcluster/host/addresses.ts";
 import { Release } from "../../../../src/toolkit/doctor/release.ts";
 import { diagnose } from "../../../../src/toolkit/doctor/report.ts";
+import type { Plane } from "../../../cluster/kube/plane.ts";
 import { startRealPlane } from "../../../cluster/kube/real-plane.ts";
 import { send } from "../../../libraries/harness/index.ts";
 import type { Pod } from "../../agent/harness.ts";
@@ -43,6 +44,7 @@ export const gatewayCrds = [
   crdOf("BackendTLSPolicy", "backendtlspolicies"),
 ];
 
+const SERVICES = { apiVersion: "v1", resource: "services", namespace: NAMESPACE };
 const CRDS = { apiVersion: "apiextensions.k8s.io/v1", resource: "customresourcedefinitions" };
 /** Shorter than the defaults, so that a case takes seconds. */
 const LEASE_TIMES = { leaseDuration: "5s", renewDeadline: "4s", retryPeriod: "500ms" };
@@ -72,7 +74,7 @@ export class Installation extends InProcessCluster {
 
   async start(objects: readonly object[]): Promise<void> {
     this.#addresses = await takeAddresses();
-    await this.open(await startRealPlane(this.#addresses.api));
+    await this.open(await this.startPlane(this.#addresses.api));
     await this.define(...gatewayCrds);
     if (this.#version !== undefined) {
       const modules = globSync("src/{,adapters/,engine/}{config,controller,kube}/index.ts", {
@@ -90,6 +92,10 @@ export class Installation extends InProcessCluster {
     await this.startControllers();
     this.pods.push(...(await Promise.all([this.#startServingPod(), this.#startServingPod()])));
     await this.recover();
+  }
+
+  protected startPlane(address: string): Promise<Plane> {
+    return startRealPlane(address);
   }
 
   /** Starts those that do not run, without waiting until they are ready. */
@@ -110,6 +116,14 @@ export class Installation extends InProcessCluster {
 
   leader(): Promise<Controller> {
     return eventually("a controller leads", () => this.controllers.find(({ replica }) => replica?.leads()));
+  }
+
+  /** The pod port of the Gateway's first listener. */
+  async gatewayPort(): Promise<number> {
+    const { spec } = await eventually("the Gateway has its Service", async () =>
+      (await this.admin.list(SERVICES)).items.find(({ metadata }) => metadata.name.startsWith("gateway-")),
+    );
+    return spec.ports[0].targetPort;
   }
 
   async stop(controller: Controller): Promise<void> {
@@ -163,6 +177,20 @@ export class Installation extends InProcessCluster {
 
   async remove({ apiVersion, kind, metadata }): Promise<void> {
     await this.admin.delete(await this.targetOf(apiVersion, kind, metadata.namespace), metadata.name);
+  }
+
+  /** Repeats each write while the API server is away. */
+  async applyRetrying(...objects: readonly object[]): Promise<void> {
+    for (const object of objects) await eventually("the edit is stored", () => this.apply(object).then(() => true));
+  }
+
+  async removeRetrying(object: object): Promise<void> {
+    await eventually("the object is deleted", () =>
+      this.remove(object).then(
+        () => true,
+        (error) => error.status === 404,
+      ),
+    );
   }
 
   /** Waits until the leader's metrics fire exactly these of the alerts that match `pattern`. */

@@ -23,6 +23,14 @@ export interface Congestion {
   readonly lagMs?: Readonly<Record<string, number>>;
 }
 
+/** Sends the requests whose URL matches to one API server of several, as a load balancer may do by chance. */
+export interface Detour {
+  readonly port: number;
+  readonly pattern: RegExp;
+  /** The responses to those requests, including unfinished ones. */
+  readonly responses: ServerResponse[];
+}
+
 const PATH = /^\/(?:api|apis\/[^/]+)\/[^/?]+(?:\/(?:namespaces\/[^/]+\/)?([^/?]+))?/;
 
 /** kube-apiserver rejects loopback endpoints, so they are stored in this form, and the proxy translates them back. */
@@ -51,6 +59,7 @@ function refuse(response: ServerResponse, code: number, message: string): void {
 export class FaultProxy {
   url = "";
   congestion: Congestion = {};
+  detour: Detour | undefined;
   /** Namespaces in which the controller has lost its Role. New requests get 403, also after `heal`. */
   readonly forbidden = new Set<string>();
   readonly #plane: Plane;
@@ -95,6 +104,7 @@ export class FaultProxy {
 
   heal(): void {
     this.congestion = {};
+    this.detour = undefined;
     for (const [resource, fault] of this.#faults) {
       if (fault === "silent" || fault === "frozen") this.#disconnect(resource);
     }
@@ -147,7 +157,10 @@ export class FaultProxy {
   }
 
   #forward(incoming: IncomingMessage, response: ServerResponse, change: (line: string) => string | undefined): void {
-    const { host, port, adminToken } = this.#plane;
+    const { host, adminToken } = this.#plane;
+    const detour = this.detour?.pattern.test(incoming.url!) ? this.detour : undefined;
+    detour?.responses.push(response);
+    const { port } = detour ?? this.#plane;
     const headers = { ...incoming.headers, authorization: `Bearer ${adminToken}`, "accept-encoding": "identity" };
     const upstream = request({ host, port, headers, method: incoming.method, path: incoming.url, agent: this.#agent });
     upstream.on("error", () => response.destroy());

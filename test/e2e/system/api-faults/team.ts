@@ -1,7 +1,6 @@
 /** A team that edits the routes of its namespace, and tells the traffic which answers each edit allows. */
 import { sampleOf } from "../../../support/random.ts";
 import * as objects from "../objects.ts";
-import { eventually } from "../system.ts";
 import type { Installation } from "./installation.ts";
 import { routable } from "./proxy.ts";
 import type { Traffic } from "./traffic.ts";
@@ -12,13 +11,13 @@ type Color = objects.Color;
 const NOT_YET = [404, 503];
 const other = (color: Color): Color => (color === "blue" ? "green" : "blue");
 
-const slice = (namespace: string, service: string, color: Color) => ({
+export const slice = (namespace: string, service: string, color: Color) => ({
   ...objects.endpoints(namespace, color, service),
   endpoints: [{ addresses: [routable(objects.backends[color].address)] }],
 });
 
 /** An HTTPRoute with a named rule for each path. */
-function route(namespace: string, name: string, service: string, paths = [name], filters: object[] = []) {
+export function route(namespace: string, name: string, service: string, paths = [name], filters: object[] = []) {
   const object = objects.httpRoute(namespace, name, []);
   const rules = paths.map((path) => ({
     name: path,
@@ -29,7 +28,7 @@ function route(namespace: string, name: string, service: string, paths = [name],
   return { ...object, spec: { ...object.spec, rules } };
 }
 
-const guard = (namespace: string, name: string) =>
+export const guard = (namespace: string, name: string) =>
   objects.routePolicy(namespace, name, {
     targetRefs: [objects.routeRef(name)],
     sourceAddress: { allow: ["192.0.2.1"] },
@@ -118,13 +117,13 @@ export class Team {
     this.#vault = { color: other(this.#vault.color), extra: `safe-${this.#serial++}` };
     const { color, extra } = this.#vault;
     this.#expect(extra, 403, ...NOT_YET);
-    return this.#apply(route(this.#name, "vault", color, ["vault", extra]));
+    return this.#cluster.applyRetrying(route(this.#name, "vault", color, ["vault", extra]));
   }
 
   #movePods(): Promise<void> {
     this.#pods = other(this.#pods);
     this.#expect("moving", this.#pods);
-    return this.#apply(slice(this.#name, "moving", this.#pods));
+    return this.#cluster.applyRetrying(slice(this.#name, "moving", this.#pods));
   }
 
   /** The policy is stored before its route, so it guards the first request. */
@@ -134,15 +133,8 @@ export class Team {
     this.#guarded = name;
     this.#forget(old);
     this.#expect(name, 403, ...NOT_YET);
-    await this.#apply(guard(this.#name, name), route(this.#name, name, "blue"));
-    if (old !== undefined) {
-      await eventually("the route is deleted", () =>
-        this.#cluster.remove(route(this.#name, old, "blue")).then(
-          () => true,
-          (error) => error.status === 404,
-        ),
-      );
-    }
+    await this.#cluster.applyRetrying(guard(this.#name, name), route(this.#name, name, "blue"));
+    if (old !== undefined) await this.#cluster.removeRetrying(route(this.#name, old, "blue"));
   }
 
   async #createOrGuardRoute(): Promise<void> {
@@ -151,19 +143,12 @@ export class Team {
     this.#open = isNew ? name : undefined;
     if (isNew) this.#expect(name, "blue", ...NOT_YET);
     else this.#expect(name, 403, 503);
-    await this.#apply(isNew ? route(this.#name, name, "blue") : guard(this.#name, name));
+    await this.#cluster.applyRetrying(isNew ? route(this.#name, name, "blue") : guard(this.#name, name));
   }
 
   #applyShop(): Promise<void> {
     const { color, filters, extra } = this.#shop;
-    return this.#apply(route(this.#name, "shop", color, ["shop", extra ?? []].flat(), filters));
-  }
-
-  /** Repeats each write while the API server is away. */
-  async #apply(...edited: object[]): Promise<void> {
-    for (const object of edited) {
-      await eventually("the edit is stored", () => this.#cluster.apply(object).then(() => true));
-    }
+    return this.#cluster.applyRetrying(route(this.#name, "shop", color, ["shop", extra ?? []].flat(), filters));
   }
 
   #expect(path: string, ...answers: [string | number, ...number[]]): void {

@@ -7,7 +7,7 @@ interface Expectation {
   readonly final: Answer;
   /** Also allowed until the pods have settled. */
   readonly meanwhile: readonly Answer[];
-  /** The pods that have enforced the guard. They must never serve the request again. */
+  /** The pods that have enforced the guard or the deletion. They must never serve the request again. */
   readonly guarding: Set<string>;
 }
 
@@ -72,7 +72,7 @@ export class Traffic {
     this.responses += 1;
     const { final, meanwhile, guarding } = expected;
     const allowed = [final, ...meanwhile].filter((each) => !(guarding.has(pod) && isServed(each)));
-    if (answer === 403) guarding.add(pod);
+    if (answer === 403 || (answer === 404 && final === 404)) guarding.add(pod);
     if (allowed.includes(answer)) return;
     const text = `${incident}: ${request} got ${answer} instead of ${[...new Set(allowed)].join(" or ")}`;
     this.#violations.set(text, (this.#violations.get(text) ?? 0) + 1);
