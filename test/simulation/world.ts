@@ -114,9 +114,10 @@ export class FakeApi implements KubeClient {
     { labelSelector = "" }: { labelSelector?: string } = {},
   ): Promise<{ items: KubeObject[]; resourceVersion: string }> {
     this.#refuseWhenDown();
-    const [label = "", value] = labelSelector.split("=");
-    const items = [...this.#of(target.resource).values()].filter(
-      ({ metadata }) => label === "" || metadata.labels?.[label] === value,
+    // The terms are `KEY=VALUE` and `!KEY`.
+    const terms = labelSelector.split(",").map((term) => term.replace(/^!/, "").split("="));
+    const items = [...this.#of(target.resource).values()].filter(({ metadata }) =>
+      terms.every(([label = "", value]) => metadata.labels?.[label] === value),
     );
     return { items, resourceVersion: String(this.#version) };
   }

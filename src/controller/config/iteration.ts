@@ -23,6 +23,7 @@ import type { PlanChecker } from "../validate/plan-checker.ts";
 import type { WatchHealth } from "../../../machines/controller/watcher.ts";
 import type { Clock } from "../../adapters/kube/index.ts";
 import { UnconfirmedChanges } from "../watch/unconfirmed-changes.ts";
+import { findLagging } from "../watch/lagging-watches.ts";
 import type { StaleScope } from "../watch/watch-record.ts";
 import type { Acquired, WatchPool, WatchRequest } from "../watch/watch-pool.ts";
 import { type DeployedStateSource, mentionsDeployedState } from "../plans/deployed-state.ts";
@@ -187,6 +188,10 @@ export class Iteration {
         })),
       );
     });
+  }
+
+  findLagging(confirmed: Set<string>): Promise<string[]> {
+    return findLagging(this.#watches, confirmed);
   }
 
   get driftIntervalMs(): number {

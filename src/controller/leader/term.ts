@@ -11,6 +11,8 @@ export class Term {
   highestSeen = 0;
   epoch = 0;
   seq = 0;
+  /** The streams that a list has confirmed in this term, as `WATCH_ID/NAMESPACE`. */
+  confirmedStreams = new Set<string>();
   /** The result of this replica's last catch-up. It outlives the `coordinator` actor that made it. */
   #catchUp: { readonly epoch: number; readonly unreadable: ReadonlySet<string> } | undefined;
   #output: RenderOutput | undefined;
@@ -55,5 +57,6 @@ export class Term {
   begin(epoch: number): void {
     this.epoch = epoch;
     this.seq = 0;
+    this.confirmedStreams = new Set();
   }
 }

@@ -9,6 +9,7 @@ import type { FaultReporter } from "../faults/fault-reporter.ts";
 import type { HttpSources } from "../fetch/sources.ts";
 import { restoreContent } from "../fetch/stored-content.ts";
 import type { AddressListStore } from "../fetch/address-list-store.ts";
+import type { Term } from "../leader/term.ts";
 import type { QuarantineStore } from "../isolation/quarantine-store.ts";
 import { findOutdated } from "../watch/watch-record.ts";
 
@@ -21,6 +22,7 @@ const DEPLOYED_PLAN_MS = 4_000;
 
 export interface CatchUpDeps {
   readonly pause: () => Promise<void>;
+  readonly term: Term;
   readonly iterations: IterationManager;
   readonly quarantineStore: QuarantineStore;
   readonly addressListStore: AddressListStore;
@@ -51,13 +53,20 @@ export async function restore(deps: CatchUpDeps, signal: AbortSignal): Promise<H
   return { stale: stored.watches?.stale ?? {}, unreadable: stored.unreadable ?? [] };
 }
 
-/** Returns and reports the stale aliases of which the pods may have newer objects. */
+/** Returns and reports the stale or lagging aliases of which the pods may have newer objects. */
 export async function compareWatches(
-  { iterations, pause, faultReporter }: CatchUpDeps,
+  { term, iterations, pause, faultReporter }: CatchUpDeps,
   handover: Handover | undefined,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const aliases = await findOutdated(requireServing(iterations), handover, pause);
+  const serving = requireServing(iterations);
+  const hasPredecessor = term.epoch > 1;
+  // Both start in one turn, so that each watch is either stale for the first, or compared by the second.
+  const checks = [
+    findOutdated(serving, handover, pause),
+    hasPredecessor ? serving.findLagging(term.confirmedStreams) : [],
+  ];
+  const aliases = (await unlessAborted(Promise.all(checks), signal)).flat();
   signal.throwIfAborted();
   const message = `the new leader cannot watch ${aliases.join(", ")}, and the pods may have newer objects. No change is deployed until it can`;
   faultReporter.term.warnOnConfig("deferred", "DeploymentsPaused", aliases.length > 0 ? message : undefined);

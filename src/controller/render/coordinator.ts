@@ -13,7 +13,6 @@ import type { RunningActors } from "../actors/actor-registry.ts";
 import { findAwaited, settleReads } from "../watch/awaited-reads.ts";
 import type { PlanCache } from "../plans/plan-cache.ts";
 import type { Log } from "../ports.ts";
-import type { Term } from "../leader/term.ts";
 import type { RenderMetrics } from "../../adapters/observe/index.ts";
 import { type CatchUpDeps, compareWatches, confirmEdits, requireServing, restore } from "./catch-up.ts";
 
@@ -29,7 +28,6 @@ const MAX_WAIT_MS = 3_600_000;
 
 export interface CoordinatorDeps extends CatchUpDeps {
   readonly wallClock: () => number;
-  readonly term: Term;
   readonly actors: RunningActors;
   readonly plans: PlanCache;
   readonly observation: { renderStarted(): void; renderMeasured(figures: RenderMetrics): void };

@@ -148,6 +148,7 @@ export class WatchPool {
       otherVersions,
       options: { labelSelector, namespaces },
       isUninstalled: () => Promise.resolve(true),
+      listStored: () => [],
       onProblem: () => undefined,
     });
     reads.setAbsent(true);
@@ -280,6 +281,7 @@ function openWatch(
     options,
     isUninstalled: async (signal) =>
       stores.every(({ size }) => size === 0) && !(await isDiscovered(qualifiedResource(target), signal)),
+    listStored: () => stores.flatMap((store) => store.version().list()),
     onProblem: (message) =>
       actor.send(
         message === undefined ? { type: "READS.RECOVERED" } : { type: "READS.FAILED", message, isRejected: false },

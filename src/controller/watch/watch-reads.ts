@@ -5,7 +5,7 @@ import pLimit from "p-limit";
 import { confirmationMachine, type Listing, type ReadFailure } from "../../../machines/controller/confirmation.ts";
 import { KubeError } from "../../common/errors.ts";
 import type { Clock, KubeClient, ResourceTarget, StreamStatus, WatchOptions } from "../../adapters/kube/index.ts";
-import { isOlderVersion } from "../../engine/stores/index.ts";
+import { isOlderVersion, type KubeObject, objectId } from "../../engine/stores/index.ts";
 import { type ActorRegistry, registered } from "../actors/component.ts";
 
 export interface ReadRequest {
@@ -13,6 +13,10 @@ export interface ReadRequest {
   readonly namespace: string;
   /** Whether an open watch is enough while the API server throttles reads. */
   readonly trustsWatch: boolean;
+  /** Whether the watch must also have removed the objects that the list lacks. */
+  readonly awaitsDeletions?: boolean;
+  /** Called if the watch ends before it is confirmed. */
+  readonly onStop?: () => void;
   /** Called when reads start to fail, and once when one has confirmed the watch. */
   readonly onResult: (isConfirmed: boolean) => void;
 }
@@ -28,6 +32,7 @@ export interface WatchReadsDeps {
   readonly options: WatchOptions;
   /** Whether the kind had no objects, and discovery lists none of its versions. */
   readonly isUninstalled: (signal: AbortSignal) => Promise<boolean>;
+  readonly listStored: () => readonly KubeObject[];
   /** Called with the problem while reads fail, and with undefined when none does. */
   readonly onProblem: (problem: string | undefined) => void;
 }
@@ -36,6 +41,7 @@ interface Scope {
   readonly requests: Set<ReadRequest>;
   actor?: AnyActorRef;
   failure?: ReadFailure | undefined;
+  lastList?: { readonly ids: ReadonlySet<string>; readonly version: string };
 }
 
 /** Limits concurrent lists. For more namespaces, the whole cluster is listed once if the watch covers it. */
@@ -110,7 +116,10 @@ export class WatchReads {
   }
 
   stop(): void {
-    for (const { actor } of this.#scopes.values()) actor?.stop();
+    for (const { actor, requests } of this.#scopes.values()) {
+      actor?.stop();
+      for (const request of requests) request.onStop?.();
+    }
     this.#scopes.clear();
   }
 
@@ -123,19 +132,32 @@ export class WatchReads {
     return phase === "open" || phase === "gone";
   }
 
+  /** Whether a store has an object that the last list lacks, and that was not created after it. */
+  #storesDeleted(namespace: string, { lastList }: Scope): boolean {
+    if (lastList === undefined) return false;
+    return this.#deps
+      .listStored()
+      .filter(
+        (object) =>
+          (namespace === "" || object.metadata.namespace === namespace) && !lastList.ids.has(objectId(object)),
+      )
+      .some(({ metadata }) => !isOlderVersion(lastList.version, metadata.resourceVersion));
+  }
+
   #start(namespace: string, scope: Scope): void {
     const { alias, clock, registry } = this.#deps;
     const stream = this.#streamOf(namespace);
     let batch: ReadRequest[] = [];
     const list = fromPromise<Listing>(({ signal }) => {
       batch = [...scope.requests];
-      return this.#limit(() => this.#list(namespace, signal));
+      return this.#limit(() => this.#list(namespace, scope, signal));
     });
     const catchUp = fromPromise<void, { version: string | undefined }>(({ input: { version }, signal }) => {
       const hasCaughtUp = (): boolean => {
         const status = this.#streams.get(stream);
         if (this.#isAbsent || status?.phase === "gone") return version === undefined;
-        return this.#isConnected(stream) && !isOlderVersion(status?.version, version);
+        if (!this.#isConnected(stream) || isOlderVersion(status?.version, version)) return false;
+        return !batch.some(({ awaitsDeletions }) => awaitsDeletions) || !this.#storesDeleted(namespace, scope);
       };
       return firstValueFrom(this.#progress.pipe(filter(hasCaughtUp), takeUntil(fromEvent(signal, "abort"))));
     });
@@ -159,7 +181,7 @@ export class WatchReads {
     actor.start();
   }
 
-  async #list(namespace: string, signal: AbortSignal, attempt = 0): Promise<Listing> {
+  async #list(namespace: string, scope: Scope, signal: AbortSignal, attempt = 0): Promise<Listing> {
     const { kube, otherVersions = [], options, isUninstalled } = this.#deps;
     const target = { ...this.#deps.target, apiVersion: otherVersions[attempt - 1] ?? this.#deps.target.apiVersion };
     const where = options.namespaces === undefined ? { ...target, ...(namespace !== "" && { namespace }) } : target;
@@ -167,15 +189,16 @@ export class WatchReads {
     // The watch may have dropped a field selector that the server does not support.
     const read = (selected: WatchOptions) => kube.list(where, { ...selected, ...LIST_OPTIONS, namespaces }, signal);
     try {
-      const { items } = await read(options).catch((error: unknown) => {
+      const { items, resourceVersion } = await read(options).catch((error: unknown) => {
         if (!(error instanceof KubeError) || error.status !== 400) throw error;
         return read({ labelSelector: options.labelSelector ?? "" });
       });
+      scope.lastList = { ids: new Set(items.map(objectId)), version: resourceVersion };
       const versions = items.map(({ metadata }) => metadata.resourceVersion);
       return { version: versions.reduce((a, b) => (isOlderVersion(a, b) ? b : a), versions[0]) };
     } catch (error) {
       const isNotFound = error instanceof KubeError && error.status === 404;
-      if (isNotFound && attempt < otherVersions.length) return this.#list(namespace, signal, attempt + 1);
+      if (isNotFound && attempt < otherVersions.length) return this.#list(namespace, scope, signal, attempt + 1);
       if (this.#isAbsent || (isNotFound && (await isUninstalled(signal)))) return { isUninstalled: true };
       throw error;
     }

@@ -73,10 +73,11 @@ async function recover(): Promise<void> {
   await cluster.recover();
 }
 
-/** The pods follow the edits, but the member misses them. */
-async function closeBehind(member: Member): Promise<void> {
+/** The pods follow the edits, but the member misses them. `moveWatches` runs before the edits. */
+async function closeBehind(member: Member, moveWatches = async (): Promise<unknown> => {}): Promise<void> {
   await underTraffic(`edits that port ${member.port} misses`, async () => {
     cluster.lag(member);
+    await moveWatches();
     await closings.close();
   });
   await closings.assertMissedBy(member);
@@ -173,6 +174,25 @@ scenario("restarted controllers list and watch at a member that lags", async () 
     await recover();
   });
 });
+
+for (const resource of [ROUTES, POLICIES]) {
+  scenario(`a standby whose watch of ${resource} lags takes over`, async () => {
+    const [, member] = cluster.plane.members;
+    const { leader, standby } = await cluster.roles();
+    await closeBehind(member, () => cluster.moveWatches(standby, member, [resource]));
+    await underTraffic(`the takeover without ${resource}`, async () => {
+      const epoch = await newestEpoch(cluster.pods);
+      await cluster.failOver();
+      assert.is.not(await cluster.leader(), leader);
+      await cluster.awaitFault(standby, "DeploymentsPaused");
+      await awaitResponses();
+      // The watch may now reconnect to another member, while this one still lags.
+      standby.proxy.heal();
+      await closings.awaitDeployment();
+      await awaitEpochAfter(cluster.pods, epoch);
+    });
+  });
+}
 
 scenario("the pods reject a former leader that a lagging member has not told of its successor", async () => {
   const [, , member] = cluster.plane.members;

@@ -3,20 +3,23 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { SimulatedClock } from "xstate";
 import { KubeError } from "../../../../src/common/errors.ts";
+import { findLagging } from "../../../../src/controller/watch/lagging-watches.ts";
 import { WatchReads } from "../../../../src/controller/watch/watch-reads.ts";
 import { findOutdated, recordWatches } from "../../../../src/controller/watch/watch-record.ts";
 
 const ignore = async (): Promise<void> => {};
+const objectAt = (resourceVersion: string) => ({ metadata: { name: `at-${resourceVersion}`, resourceVersion } });
 
 /** `answers` has, by namespace, the versions of its policies or the status of an error. */
 function start(answers: Record<string, string[] | number>, namespaces?: string[], otherVersions?: string[]) {
   const seen = [];
+  const stored = [];
   const list = async (target, options) => {
     const namespace = target.namespace ?? options.namespaces?.join() ?? "everywhere";
     seen.push(`list ${namespace}`);
     const answer = answers[`${namespace} ${target.apiVersion}`] ?? answers[namespace] ?? [];
     if (typeof answer === "number") throw new KubeError("HAPTIC_E_KUBE_UNAVAILABLE", "failed", { status: answer });
-    return { items: answer.map((resourceVersion) => ({ metadata: { resourceVersion } })) };
+    return { items: answer.map(objectAt), resourceVersion: "20" };
   };
   const clock = new SimulatedClock();
   const reads = new WatchReads({
@@ -27,6 +30,7 @@ function start(answers: Record<string, string[] | number>, namespaces?: string[]
     otherVersions,
     options: { namespaces },
     isUninstalled: async () => false,
+    listStored: () => stored,
     onProblem: ignore,
   });
   reads.reopens.subscribe((stream) => seen.push(`reopen ${stream}`));
@@ -43,7 +47,15 @@ function start(answers: Record<string, string[] | number>, namespaces?: string[]
     await turn();
     return seen.splice(0);
   };
-  return { reads, request, clock };
+  const watch = {
+    id: "w",
+    alias: "policies",
+    reads,
+    health: () => "current",
+    announceProgress: () => seen.push("render"),
+  };
+  const watches = [{ watch: { value: watch }, requests: [{ namespaces }] }];
+  return { reads, request, clock, stored, watches };
 }
 
 test("a batch lists each of its namespaces once, or the cluster if they are many", async () => {
@@ -112,6 +124,36 @@ test("an absent kind holds an edit if it has got objects in any of its versions"
   reads.setAbsent(true);
   assert.equal(await request("none"), ["list none", "list none", "list none", "none confirmed"]);
   assert.equal(await request("old"), ["list old", "list old", "list old"]);
+});
+
+for (const [missed, listed, versions] of [
+  ["an edit", ["5", "12"], ["5"]],
+  ["a deletion", ["5"], ["5", "7"]],
+]) {
+  test(`a new leader waits for an open watch that has missed ${missed}, and lists no more once it has arrived`, async () => {
+    const { reads, request, clock, stored, watches } = start({ everywhere: listed });
+    stored.push(...versions.map(objectAt));
+    const confirmed = new Set();
+    const lagging = findLagging(watches, confirmed);
+    assert.equal(await request(), ["list everywhere"]);
+    clock.increment(2_000);
+    clock.increment(2_000);
+    assert.equal(await lagging, ["policies"]);
+    reads.noteStatus("", { phase: "connecting", version: "9" });
+    // The last object is newer than the list.
+    stored.splice(0, Infinity, ...[...listed, "21"].map(objectAt));
+    reads.noteStatus("", { phase: "open", version: "21" });
+    assert.equal(await request(), ["reopen ", "list everywhere", "render"]);
+    assert.equal(await findLagging(watches, confirmed), []);
+    assert.equal(await request(), []);
+  });
+}
+
+test("a new leader does not wait for a watch that has ended", async () => {
+  const { reads, watches } = start({ everywhere: ["12"] });
+  const lagging = findLagging(watches, new Set());
+  reads.stop();
+  assert.equal(await lagging, []);
 });
 
 test.run();
