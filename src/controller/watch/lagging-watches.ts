@@ -11,13 +11,15 @@ export async function findLagging(watches: readonly Acquired[], confirmed: Set<s
     const stream = `${watch.id}/${namespace}`;
     if (confirmed.has(stream) || watch.health() === "stale" || watch.health() === "absent") return Promise.resolve();
     return new Promise((resolve) => {
-      const onResult = (isConfirmed: boolean): void => {
-        if (isConfirmed) confirmed.add(stream);
-        else lagging.add(watch.alias);
-        if (isConfirmed && lagging.delete(watch.alias)) watch.announceProgress();
+      const onFailure = (): void => {
+        lagging.add(watch.alias);
         resolve();
       };
-      watch.reads.request([{ namespace, trustsWatch: true, awaitsDeletions: true, onResult, onStop: resolve }]);
+      void watch.reads.awaitCurrent(namespace, onFailure).then(() => {
+        confirmed.add(stream);
+        if (lagging.delete(watch.alias)) watch.announceProgress();
+        resolve();
+      });
     });
   };
   await Promise.all(

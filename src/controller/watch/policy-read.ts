@@ -2,7 +2,7 @@
 import { type Actor, createActor } from "xstate";
 import { policyReadMachine } from "../../../machines/controller/policyRead.ts";
 import type { Clock } from "../../adapters/kube/index.ts";
-import type { AliasView, ChangeState, StoreSnapshot } from "../../engine/stores/types.ts";
+import type { AliasView, ChangeState, StoreChange, StoreSnapshot } from "../../engine/stores/types.ts";
 import { type ActorRegistry, registered } from "../actors/component.ts";
 import type { ReadRequest, WatchReads } from "./watch-reads.ts";
 
@@ -11,6 +11,8 @@ export interface PolicyReadOptions {
   readonly alias: string;
   readonly namespace: string;
   readonly trustsWatch: boolean;
+  /** True if the watch is that of a changed policy's targets, whose deletions count too. */
+  readonly awaitsDeletions: boolean;
   readonly clock: Clock;
   readonly registry: ActorRegistry;
   /** The policies that the watch has now. Undefined if their kind is not installed. */
@@ -24,6 +26,7 @@ export class PolicyRead implements ReadRequest {
   readonly reads: WatchReads;
   readonly namespace: string;
   readonly trustsWatch: boolean;
+  readonly awaitsDeletions: boolean;
   readonly #currentPolicies: PolicyReadOptions["currentPolicies"];
   readonly #actor: Actor<typeof policyReadMachine>;
   readonly #answer = Promise.withResolvers<void>();
@@ -36,6 +39,7 @@ export class PolicyRead implements ReadRequest {
     this.reads = options.reads;
     this.namespace = namespace;
     this.trustsWatch = options.trustsWatch;
+    this.awaitsDeletions = options.awaitsDeletions;
     this.#currentPolicies = options.currentPolicies;
     const id = `${policyReadMachine.id}:${alias}/${namespace}/${++serial}`;
     this.#actor = createActor(registered(policyReadMachine.provide({}), registry), { id, clock }).start();
@@ -69,7 +73,8 @@ export class PolicyRead implements ReadRequest {
     const confirmed = this.#confirmedPolicies;
     const rendered = confirmed && snapshot.alias(confirmed.alias);
     if (confirmed === undefined || rendered === undefined || rendered.revision >= confirmed.revision) return this.state;
-    const outdated = findOutdatedNamespaces(rendered, confirmed);
+    const { written, changed } = findOutdatedNamespaces(rendered, confirmed);
+    const outdated = this.awaitsDeletions ? changed : written;
     // Cluster-scoped policies have the namespace "".
     const lacksPolicy = this.namespace === "" ? outdated.size > 0 : outdated.has(this.namespace) || outdated.has("");
     return lacksPolicy ? "pending" : "confirmed";
@@ -102,16 +107,22 @@ export class PolicyRead implements ReadRequest {
   }
 }
 
-/** All reads of a batch compare the same two views. */
-const outdatedNamespaces = new WeakMap<AliasView, WeakMap<AliasView, ReadonlySet<string>>>();
+/** The namespaces in which an object was created or edited between two views, and those with any change. */
+type Outdated = Readonly<Record<"written" | "changed", ReadonlySet<string>>>;
 
-/** The namespaces in which a policy was created or edited between two views. */
-function findOutdatedNamespaces(older: AliasView, newer: AliasView): ReadonlySet<string> {
-  const known = outdatedNamespaces.get(older) ?? new WeakMap<AliasView, ReadonlySet<string>>();
+/** All reads of a batch compare the same two views. */
+const outdatedNamespaces = new WeakMap<AliasView, WeakMap<AliasView, Outdated>>();
+
+const namespacesOf = (changes: readonly StoreChange[]): Set<string> =>
+  new Set(changes.map(({ id }) => id.slice(0, id.indexOf("/"))));
+
+function findOutdatedNamespaces(older: AliasView, newer: AliasView): Outdated {
+  const known = outdatedNamespaces.get(older) ?? new WeakMap<AliasView, Outdated>();
   outdatedNamespaces.set(older, known);
   if (!known.has(newer)) {
-    const written = newer.changesSince(older).filter(({ after }) => after !== undefined);
-    known.set(newer, new Set(written.map(({ id }) => id.slice(0, id.indexOf("/")))));
+    const changes = newer.changesSince(older);
+    const written = changes.filter(({ after }) => after !== undefined);
+    known.set(newer, { written: namespacesOf(written), changed: namespacesOf(changes) });
   }
   return known.get(newer)!;
 }

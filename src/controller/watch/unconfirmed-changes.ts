@@ -7,6 +7,7 @@ import { findChange, type KubeObject, originalOf } from "../../engine/stores/ind
 import type { ChangeQuery, ChangeState, StoreSnapshot } from "../../engine/stores/types.ts";
 import type { ActorRegistry } from "../actors/component.ts";
 import type { ChangeHold } from "./change-hold.ts";
+import { DeletedPolicies } from "./deleted-policies.ts";
 import { type HeldRender, listNewPolicies } from "./new-policies.ts";
 import { PolicyRead } from "./policy-read.ts";
 import { advanceServed, type Served, Tracker } from "./tracker.ts";
@@ -56,6 +57,7 @@ export class UnconfirmedChanges {
   readonly #sources: ReadonlyMap<string, Source>;
   readonly #deps: UnconfirmedChangesDeps;
   readonly #changes = new Map<KubeObject, Change>();
+  readonly #deletedPolicies: DeletedPolicies;
   /** Until this configuration is active, the active one goes on serving changes. */
   #served: () => Served | undefined = () => undefined;
   #isStopped = false;
@@ -68,6 +70,15 @@ export class UnconfirmedChanges {
       requests.map((request): Source => ({ request, watch, reads: watch.reads })),
     );
     this.#sources = new Map([...watched, ...deps.uninstalled].map((source) => [source.request.alias, source]));
+    this.#deletedPolicies = new DeletedPolicies({
+      attachesTo: deps.attachesTo,
+      confirm: (alias, namespace) => {
+        const { reads, request } = this.#sources.get(alias)!;
+        const namespaces = namespace === "" ? (request.namespaces ?? [""]) : [namespace];
+        return Promise.all(namespaces.map((each) => reads.awaitCurrent(each)));
+      },
+      requestRender: (alias) => this.#sources.get(alias)!.watch?.announceProgress(),
+    });
   }
 
   tracks(watch: Watch): boolean {
@@ -76,9 +87,10 @@ export class UnconfirmedChanges {
 
   /** Call it once every watch is up to date, or was used by the previous configuration. */
   start(previous: UnconfirmedChanges | undefined): void {
+    if (previous !== undefined) this.#deletedPolicies.continueFrom(previous.snapshot());
     this.#served =
       previous === undefined
-        ? constant({ snapshot: this.#deps.snapshot(), peers: new Map() })
+        ? constant({ snapshot: this.#deletedPolicies.addTo(this.#deps.snapshot()), peers: new Map() })
         : () => previous.#served();
   }
 
@@ -89,7 +101,7 @@ export class UnconfirmedChanges {
 
   /** The stores, with the tracker that templates ask. The result stays the same object while neither changes. */
   snapshot(): StoreSnapshot {
-    const plain = this.#deps.snapshot();
+    const plain = this.#deletedPolicies.addTo(this.#deps.snapshot());
     const served = this.#served();
     if (served === undefined) return plain;
     if (this.#last?.plain !== plain || this.#last.tracked.tracker?.served !== served.snapshot) {
@@ -107,7 +119,18 @@ export class UnconfirmedChanges {
   async inOrder<T>(render: (awaitPolicies: AwaitPolicies) => Promise<T>, signal: AbortSignal): Promise<T> {
     const { hold, attachesTo } = this.#deps;
     const heldFor = new Set<PolicyRead>();
+    let hasHeld = false;
     this.#joined = [];
+    // A deleted policy that is still kept would close its routes if its Secret was deleted next.
+    const awaitDeletions = async (): Promise<void> => {
+      this.snapshot();
+      const reads = this.#deletedPolicies.takeNewReads();
+      if (reads.length === 0 || this.#sources.values().some(({ watch }) => watch?.health() === "stale")) return;
+      hasHeld = true;
+      hold.begin();
+      await hold.until(Promise.all(reads), signal);
+      return awaitDeletions();
+    };
     const awaitPolicies: AwaitPolicies = async (pass, accept, observe) => {
       const { watched } = pass;
       if (this.#reads().some((read) => read.isFailing)) hold.noteFailingRead();
@@ -115,6 +138,7 @@ export class UnconfirmedChanges {
       if (missed.size === 0) return undefined;
       hold.begin();
       if (!hold.isHolding) return undefined;
+      hasHeld = true;
       for (const read of missed) heldFor.add(read);
       await hold.until(Promise.all(missed.values().map(({ answered }) => answered)), signal);
 
@@ -123,6 +147,7 @@ export class UnconfirmedChanges {
         return heldFor.values().every((read) => read.stateIn(accepted) === read.state);
       };
       if (hasPolicies(watched)) return watched;
+      await awaitDeletions();
       // The newest snapshot can bring further edits to wait for, so first try without its routes.
       const newest = observe();
       const namespaces = new Set(heldFor.values().map(({ namespace }) => namespace));
@@ -135,9 +160,10 @@ export class UnconfirmedChanges {
       return hold.isHolding ? newest : watched;
     };
     try {
+      await awaitDeletions();
       return await render(awaitPolicies);
     } finally {
-      if (heldFor.size > 0) hold.end();
+      if (hasHeld) hold.end();
     }
   }
 
@@ -253,6 +279,7 @@ export class UnconfirmedChanges {
       alias,
       namespace,
       trustsWatch,
+      awaitsDeletions: this.#deps.attachesTo(target).includes(alias),
       clock,
       registry,
       currentPolicies: () => snapshot().alias(alias),

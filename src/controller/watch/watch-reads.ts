@@ -99,6 +99,14 @@ export class WatchReads {
     }
   }
 
+  /** Resolves when the watch has every change in the namespace, including deletions, or has ended. */
+  awaitCurrent(namespace: string, onFailure?: () => void): Promise<void> {
+    return new Promise((resolve) => {
+      const onResult = (isConfirmed: boolean): void => (isConfirmed ? resolve() : onFailure?.());
+      this.request([{ namespace, trustsWatch: true, awaitsDeletions: true, onResult, onStop: resolve }]);
+    });
+  }
+
   withdraw(request: ReadRequest): void {
     for (const namespace of [request.namespace, ""]) {
       const scope = this.#scopes.get(namespace);

@@ -217,4 +217,20 @@ scenario("the pods reject a former leader that a lagging member has not told of 
   });
 });
 
+for (const policy of ["deleted", "retargeted"] as const) {
+  scenario(`a deleted route keeps its guard while its watch lags and its policy is ${policy}`, async () => {
+    const [member] = cluster.plane.members;
+    await closeBehind(member);
+    await underTraffic(`the ${policy} policy`, async () => {
+      await recover();
+      cluster.lag(member);
+      await cluster.moveWatches(await cluster.leader(), member, [ROUTES]);
+      await closings.deleteGuarded(policy);
+      await closings.awaitDeployment();
+      await awaitResponses();
+      await recover();
+    });
+  });
+}
+
 test.run();

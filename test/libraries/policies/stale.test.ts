@@ -16,7 +16,7 @@ import {
 } from "../gateway/objects.ts";
 import { reasons, type Rendered } from "../harness/index.ts";
 import { serve } from "../harness/proxy.ts";
-import { serviceOf, startPod } from "./fixtures.ts";
+import { policy as routePolicy, routeTarget, serviceOf, startPod } from "./fixtures.ts";
 
 const test = needing(base, missingHaproxy("3.4"));
 const web = await startPod("web");
@@ -314,6 +314,21 @@ test("an edited Gateway keeps its listeners' auth services, and a new one waits 
   await assertAnswers({ "kept/filtered": "web", "moved/filtered": 500 });
   recover();
   await assertAnswers({ "moved/filtered": "web" });
+});
+
+test("a policy guards a target that it has dropped until the watch of routes is current", async () => {
+  const guard = (name: string) =>
+    routePolicy("guard", {
+      ...routeTarget(name),
+      sourceAddress: { allow: ["192.0.2.1"] },
+    });
+  libraries.put(site("first"), site("second"), guard("first"));
+  await interrupt("httpRoutes");
+  libraries.put(guard("second"));
+  await assertAnswers({ "a/first": 403, "a/second": 403 });
+  assert.equal([...asked], ["httpRoutes default"]);
+  recover();
+  await assertAnswers({ "a/first": "web", "a/second": 403 });
 });
 
 test.run();

@@ -54,6 +54,17 @@ export class Closings {
     await this.#cluster.applyRetrying(guard(NAMESPACE, this.#guarded));
   }
 
+  /** Deletes the guarded route, and then removes its guard. No state of the cluster serves its requests. */
+  async deleteGuarded(policy: "deleted" | "retargeted"): Promise<void> {
+    this.#traffic.expect(`${this.#host}/${this.#guarded}`, 404);
+    await this.#cluster.removeRetrying(route(NAMESPACE, this.#guarded, "web"));
+    const stored = guard(NAMESPACE, this.#guarded);
+    const spec = { ...stored.spec, targetRefs: [objects.routeRef("other")] };
+    await (policy === "deleted"
+      ? this.#cluster.removeRetrying(stored)
+      : this.#cluster.applyRetrying({ ...stored, spec }));
+  }
+
   /** Requires that the member's cache still has the deleted route, and lacks the guard. */
   async assertMissedBy(member: Member): Promise<void> {
     const readCache = async (apiVersion: string, resource: string): Promise<string[]> => {

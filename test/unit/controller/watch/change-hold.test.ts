@@ -28,11 +28,19 @@ function start(api, trustsWatch = false) {
     if (api.status) throw Object.assign(new Error("refused"), { status: api.status });
     return { items: api.items ?? [] };
   };
-  const reads = new WatchReads({ kube: { list }, clock, registry, target: {}, options: {}, onProblem: ignore });
+  const reads = new WatchReads({
+    kube: { list },
+    clock,
+    registry,
+    target: {},
+    options: {},
+    listStored: () => [],
+    onProblem: ignore,
+  });
   reads.noteStatus("", { phase: "open", version: "1" });
   const changes = new UnconfirmedChanges([], {
     snapshot: () => stores.snapshot(),
-    uninstalled: [{ request: { alias: "policies" }, reads }],
+    uninstalled: ["policies", "routes"].map((alias) => ({ request: { alias }, reads })),
     clock,
     registry,
     hold: new ChangeHold(clock, registry),
@@ -116,6 +124,7 @@ test("a policy that arrives during the hold joins the render if it is in the edi
     const { render, editRoute, addPolicy } = start({ latencyMs: 400 });
     editRoute();
     const rendering = render();
+    await turn();
     addPolicy(namespace);
     assert.equal(await rendering, { ...WHOLE, policies });
   }
@@ -132,7 +141,11 @@ const MEANWHILE = {
     ({ addPolicy }) => addPolicy("shop", "old"),
     800,
   ],
-  "a deleted policy needs the newest snapshot too": [({ deletePolicy }) => deletePolicy("shop", "old"), 800, 2],
+  "a deleted policy needs the newest snapshot too, and a read of its targets": [
+    ({ deletePolicy }) => deletePolicy("shop", "old"),
+    1_200,
+    2,
+  ],
   "a policy that an older route names needs the newest snapshot, because it would open that route": [
     ({ addPolicy }) => addPolicy("shop", "named"),
     800,

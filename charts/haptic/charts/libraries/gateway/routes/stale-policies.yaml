@@ -2,22 +2,10 @@
 # that serves something new therefore waits until a read has confirmed the policies. See waiting-rules.yaml.
 requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
-  util-gateway-waits:
+  util-gateway-aliases:
     template: |
-      {%- import "util-gateway" -%}
-      {%- import "util-gateway-attach" for Attachment -%}
-      {%- import "util-gateway-hostnames" for Covers -%}
-      {%- import "util-gateway-records" -%}
-      {%- import "util-label-selectors" for Selects -%}
-      {%- import "util-route-port" for RoutePort -%}
       {%%
-        // State is "confirmed", "pending" or "failed". Earlier is the revision that the listener served, or nil.
-        type Wait struct {
-          State string
-          Earlier RouteObject
-        }
-
-        var aliasOf = func(kind string) string {
+        var AliasOf = func(kind string) string {
           switch kind {
           case "Gateway":
             return "gateways"
@@ -30,11 +18,28 @@ templateSnippets:
           }
           return toLower(replace(kind, "Route", "")) + "Routes"
         }
+      %%}
+
+  util-gateway-waits:
+    template: |
+      {%- import "util-gateway" -%}
+      {%- import "util-gateway-aliases" for AliasOf -%}
+      {%- import "util-gateway-attach" for Attachment -%}
+      {%- import "util-gateway-hostnames" for Covers -%}
+      {%- import "util-gateway-records" -%}
+      {%- import "util-label-selectors" for Selects -%}
+      {%- import "util-route-port" for RoutePort -%}
+      {%%
+        // State is "confirmed", "pending" or "failed". Earlier is the revision that the listener served, or nil.
+        type Wait struct {
+          State string
+          Earlier RouteObject
+        }
 
         // Whether the object with this key has changed since it was last served, and what it was then.
         var earlierOf = func(key string) (any, bool) {
           parts := split(key, "/")
-          earlier, changed := servedRevision(aliasOf(parts[0]), parts[1], parts[2])
+          earlier, changed := servedRevision(AliasOf(parts[0]), parts[1], parts[2])
           return earlier, changed
         }
 
@@ -47,7 +52,7 @@ templateSnippets:
           state := "confirmed"
           for key in causes {
             parts := split(key, "/")
-            state = worst(state, confirmPolicies(watch, namespace, aliasOf(parts[0]), parts[1], parts[2], trustsWatch))
+            state = worst(state, confirmPolicies(watch, namespace, AliasOf(parts[0]), parts[1], parts[2], trustsWatch))
           }
           return state
         }

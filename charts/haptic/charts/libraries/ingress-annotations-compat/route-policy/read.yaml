@@ -34,6 +34,7 @@ templateSnippets:
       runsWhenRejected: true
     template: |
       {%- import "util-gateway" for Problem -%}
+      {%- import "util-gateway-aliases" for AliasOf -%}
       {%- import "util-names" for AgeRank -%}
       {%- import "util-route-policy-checks" for CombinationError -%}
       {%- import "util-route-policy-fields" for ReadSections -%}
@@ -80,7 +81,17 @@ templateSnippets:
           }
         }
         shared.Publish("route-policies", policy.id, policy)
-        for _, ref := range object.spec.targetRefs {
+
+        // A watch that lags may still have a route that was deleted before the policy dropped it.
+        refs := toSlice(object.spec.targetRefs)
+        namespace, name := object.metadata.namespace, object.metadata.name
+        earlier, _ := servedRevision("routePolicies", namespace, name)
+        for ref in toSlice(dig(earlier, "spec", "targetRefs")) | reject(each => toJSON(refs) contains toJSON(each)) {
+          if confirmPolicies(AliasOf(ref.kind), namespace, "routePolicies", namespace, name, true) != "confirmed" {
+            refs = append(refs, ref)
+          }
+        }
+        for _, ref := range refs {
           target := map[string]any{"id": policy.id, "age": policy.age, "section": tostring(ref.sectionName)}
           key := ref.kind + "/" + object.metadata.namespace + "/" + ref.name
           shared.Publish("route-policies-of/" + key, policy.id + " " + target.section, target)
