@@ -142,7 +142,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
   const quarantineStore = new QuarantineStore(ports);
   const addressListStore = new AddressListStore(ports);
   const term = new Term();
-  const lease: LeaseLock = new LeaseLock(ports, term, () => iterations.serving !== undefined);
+  const lease: LeaseLock = new LeaseLock(ports, term, () => iterations.serving);
   const preloader = new Preloader(ports);
   const sessions = new PodSessions({
     connect: withTimings(

@@ -16,6 +16,8 @@ const INSTANCE_ANNOTATION = "haproxy-haptic.org/leader-instance";
  * value that an earlier holder left has no effect, because it does not match the current instance.
  */
 const YIELDING_ANNOTATION = "haproxy-haptic.org/leader-yielding";
+/** `EPOCH ALIAS=VERSION …`: the newest resourceVersion in each watch of a leader that has released the Lease. */
+const VERSIONS_ANNOTATION = "haproxy-haptic.org/leader-watch-versions";
 
 const API_VERSION = "coordination.k8s.io/v1";
 /** The number of attempts to claim a Lease when other writers cause conflicts. */
@@ -41,6 +43,8 @@ export interface LeaseRecord extends LeaseRef {
   readonly instance: string;
   /** The holder cannot serve, and a replica that can may take the Lease at once. */
   readonly isYielding: boolean;
+  /** By alias, if the leader of the previous epoch has left them. */
+  readonly previousVersions: ReadonlyMap<string, string>;
   /** The whole object, so that updates preserve fields that others set. */
   readonly object: KubeObject;
 }
@@ -57,6 +61,8 @@ export interface LeaseFields {
   readonly instance?: string;
   /** Written together with `instance`. */
   readonly isYielding?: boolean;
+  /** The value of the annotation for the watches' versions. */
+  readonly versions?: string;
 }
 
 /** A time as the API takes it in Leases and Events: RFC 3339 with exactly six decimals. */
@@ -106,6 +112,7 @@ export async function writeLease(
     ...others,
     ...(fields.isYielding === true && { [YIELDING_ANNOTATION]: fields.instance ?? "" }),
     ...(fields.epoch !== undefined && { [EPOCH_ANNOTATION]: String(fields.epoch) }),
+    ...(fields.versions !== undefined && { [VERSIONS_ANNOTATION]: fields.versions }),
     ...(fields.instance !== undefined && { [INSTANCE_ANNOTATION]: fields.instance }),
   };
   const { managedFields: _serverKeeps, ...metadata } = read?.object.metadata ?? {
@@ -131,6 +138,8 @@ export interface Candidate extends LeaseRef {
   readonly now: () => number;
   /** Called on each write. True if the holder cannot serve and another replica may take over. */
   readonly isYielding?: () => boolean;
+  /** Called on release. The newest resourceVersion that the holder may have deployed, by alias. */
+  readonly watchVersions?: () => ReadonlyMap<string, string>;
 }
 
 export interface ClaimRules {
@@ -221,7 +230,9 @@ const NO_HOLDER = { holder: "", instance: "" };
 export async function releaseLease(client: KubeClient, candidate: Candidate, signal?: AbortSignal): Promise<void> {
   const read = await readLease(client, candidate, signal);
   if (read === undefined || !isHeldBy(read, candidate)) return;
-  await writeLease(client, candidate, read, { ...NO_HOLDER, renewTimeMs: candidate.now() }, signal);
+  const entries = [...(candidate.watchVersions?.() ?? [])].map((entry) => entry.join("="));
+  const versions = [read.epoch, ...entries].join(" ");
+  await writeLease(client, candidate, read, { ...NO_HOLDER, renewTimeMs: candidate.now(), versions }, signal);
 }
 
 /**
@@ -282,6 +293,8 @@ function recordOf(object: KubeObject): LeaseRecord {
   };
   const instance = object.metadata.annotations?.[INSTANCE_ANNOTATION] ?? "";
   const epoch = object.metadata.annotations?.[EPOCH_ANNOTATION] ?? "";
+  const [writer, ...entries] = object.metadata.annotations?.[VERSIONS_ANNOTATION]?.split(" ") ?? [];
+  const versions = Number(writer) + 1 === Number(epoch) ? entries : [];
   return {
     namespace: object.metadata.namespace ?? "",
     name: object.metadata.name,
@@ -294,6 +307,7 @@ function recordOf(object: KubeObject): LeaseRecord {
     epoch: /^\d{1,15}$/.test(epoch) ? Number(epoch) : 0,
     instance,
     isYielding: instance !== "" && object.metadata.annotations?.[YIELDING_ANNOTATION] === instance,
+    previousVersions: new Map(versions.map((entry) => entry.split("=") as [string, string])),
     object,
   };
 }

@@ -12,6 +12,7 @@ import { ValidatorSet } from "../../adapters/validation/index.ts";
 import { AcceptedContent } from "../fetch/accepted-content.ts";
 import type { HttpSources } from "../fetch/sources.ts";
 import { AcceptedInputs } from "../isolation/accepted-inputs.ts";
+import type { Term } from "../leader/term.ts";
 import { createCatalog } from "../isolation/policy.ts";
 import type { AddressListStore } from "../fetch/address-list-store.ts";
 import type { QuarantineStore } from "../isolation/quarantine-store.ts";
@@ -190,8 +191,12 @@ export class Iteration {
     });
   }
 
-  findLagging(confirmed: Set<string>): Promise<string[]> {
-    return findLagging(this.#watches, confirmed);
+  watchVersions(): ReadonlyMap<string, string> {
+    return new Map(this.#watches.map(({ watch: { value } }) => [value.alias, value.newestChange()]));
+  }
+
+  findLagging(term: Term): Promise<string[]> {
+    return findLagging(this.#watches, term);
   }
 
   get driftIntervalMs(): number {

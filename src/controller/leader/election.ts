@@ -27,6 +27,7 @@ import type { Candidate, LeaseRecord } from "../../adapters/kube/index.ts";
 import type { Bus } from "../actors/bus.ts";
 import { onBus } from "../actors/component.ts";
 import type { ActorRegistry } from "../actors/component.ts";
+import type { Iteration } from "../config/iteration.ts";
 import type { ConfigSource } from "../config/source.ts";
 import type { ControllerPorts } from "../ports.ts";
 import { createLeaseTimesCheck } from "./lease-times.ts";
@@ -62,14 +63,14 @@ export class LeaseLock {
   readonly #ports: Pick<ControllerPorts, "kube" | "namespace" | "identity" | "wallClock" | "clock" | "log">;
   readonly #term: Term;
   readonly #instance: string;
-  readonly #isServing: () => boolean;
+  readonly #serving: () => Pick<Iteration, "watchVersions"> | undefined;
   #candidate: Candidate | undefined;
   #settings: ElectionSettings | undefined;
   #held: LeaseRecord | undefined;
   #seen: LeaseRecord | undefined;
 
-  constructor(ports: ControllerPorts, term: Term, isServing: () => boolean) {
-    this.#isServing = isServing;
+  constructor(ports: ControllerPorts, term: Term, serving: () => Pick<Iteration, "watchVersions"> | undefined) {
+    this.#serving = serving;
     this.#ports = ports;
     this.#term = term;
     this.#instance = `${ports.identity}-${Math.floor(ports.random() * 2 ** 48).toString(36)}`;
@@ -135,7 +136,7 @@ export class LeaseLock {
     this.#note(claim.lease);
     if (claim.kind === "taken") {
       this.#held = claim.lease;
-      this.#term.begin(claim.lease.epoch);
+      this.#term.begin(claim.lease.epoch, claim.lease.previousVersions);
     }
     return { kind: claim.kind, lease: this.#view(claim.lease), tookMs };
   }
@@ -176,7 +177,8 @@ export class LeaseLock {
       instance: this.#instance,
       durationSeconds: Math.max(1, Math.ceil(settings.leaseDurationMs / 1_000)),
       now: wallClock,
-      isYielding: () => settings.enabled && !this.#isServing(),
+      isYielding: () => settings.enabled && this.#serving() === undefined,
+      watchVersions: () => (this.#term.hasCaughtUp ? this.#serving()?.watchVersions() : undefined) ?? new Map(),
     };
   }
 

@@ -13,6 +13,8 @@ export class Term {
   seq = 0;
   /** The streams that a list has confirmed in this term, as `WATCH_ID/NAMESPACE`. */
   confirmedStreams = new Set<string>();
+  /** The newest resourceVersion that the previous leader may have deployed, by alias. Empty after its crash. */
+  previousVersions: ReadonlyMap<string, string> = new Map();
   /** The result of this replica's last catch-up. It outlives the `coordinator` actor that made it. */
   #catchUp: { readonly epoch: number; readonly unreadable: ReadonlySet<string> } | undefined;
   #output: RenderOutput | undefined;
@@ -54,8 +56,9 @@ export class Term {
     return output;
   }
 
-  begin(epoch: number): void {
+  begin(epoch: number, previousVersions: Term["previousVersions"] = new Map()): void {
     this.epoch = epoch;
+    this.previousVersions = previousVersions;
     this.seq = 0;
     this.confirmedStreams = new Set();
   }

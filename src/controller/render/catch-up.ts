@@ -64,7 +64,7 @@ export async function compareWatches(
   // Both start in one turn, so that each watch is either stale for the first, or compared by the second.
   const checks = [
     findOutdated(serving, handover, pause),
-    hasPredecessor ? serving.findLagging(term.confirmedStreams) : Promise.resolve([]),
+    hasPredecessor ? serving.findLagging(term) : Promise.resolve([]),
   ];
   const aliases = (await unlessAborted(Promise.all(checks), signal)).flat();
   signal.throwIfAborted();

@@ -1,14 +1,21 @@
-/** An API server that has lost etcd keeps its watches open without events, so a new leader compares each with a list. */
+/**
+ * An API server that has lost etcd keeps its watches open without events. So a new leader compares each watch with the
+ * version that its predecessor has left in the Lease, or else with a list.
+ */
+import type { Term } from "../leader/term.ts";
 import type { Acquired, Watch } from "./watch-pool.ts";
 
 /**
  * Returns the aliases whose watch looks healthy, but is not confirmed in time. Their reads go on, and ask for a render
- * when they succeed. The streams in `confirmed` are skipped, and newly confirmed ones are added.
+ * when they succeed. Each stream is confirmed once in a term.
  */
-export async function findLagging(watches: readonly Acquired[], confirmed: Set<string>): Promise<string[]> {
+export async function findLagging(watches: readonly Acquired[], term: Term): Promise<string[]> {
+  const { confirmedStreams: confirmed, previousVersions } = term;
   const lagging = new Set<string>();
   const confirm = (watch: Watch, namespace: string): Promise<void> => {
     const stream = `${watch.id}/${namespace}`;
+    const previous = previousVersions.get(watch.alias);
+    if (previous !== undefined && watch.reads.hasReached(namespace, previous)) confirmed.add(stream);
     if (confirmed.has(stream) || watch.health() === "stale" || watch.health() === "absent") return Promise.resolve();
     return new Promise((resolve) => {
       const onFailure = (): void => {

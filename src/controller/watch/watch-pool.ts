@@ -14,6 +14,7 @@ import { qualifiedResource } from "../../engine/config/index.ts";
 import type { KubeClient, StreamStatus, WatchOptions } from "../../adapters/kube/types.ts";
 import { CFG_LABEL } from "../../adapters/publish/index.ts";
 import {
+  isOlderVersion,
   type KubeObject,
   needsOnlyMetadata,
   objectId,
@@ -57,6 +58,8 @@ export interface Watch {
   /** Whether it is stale because a request failed or timed out, and not only because a connection was dropped. */
   isFailing(): boolean;
   readonly reads: WatchReads;
+  /** The resourceVersion of the newest list or change. Bookmarks do not count, as each replica gets them at other times. */
+  newestChange(): string;
   /** Asks for a render, because a read has ended. */
   announceProgress(): void;
   /** The last fault, until the stream recovers. */
@@ -261,6 +264,7 @@ function openWatch(
   let isDirtyReported = false;
   let health: WatchHealth = "listing";
   let isFailing = false;
+  let newestChange = "0";
   let fault: Error | undefined;
   const listeners = new Set<() => void>();
   const take = (): Tally => {
@@ -328,6 +332,9 @@ function openWatch(
           fault = undefined;
           reportIfOpen();
         }
+        const listedAt = signal.type === "SYNCED" ? signal.resourceVersion : undefined;
+        const version = "object" in signal ? signal.object.metadata.resourceVersion : listedAt;
+        if (isOlderVersion(newestChange, version)) newestChange = version!;
         switch (signal.type) {
           case "RELIST":
             for (const store of stores) store.beginReplace();
@@ -422,6 +429,7 @@ function openWatch(
     health: () => health,
     isFailing: () => isFailing,
     reads,
+    newestChange: () => newestChange,
     announceProgress: () => actor.send({ type: "FRESHNESS.CHANGED" }),
     fault: () => fault,
     onStatus: (listener) => {

@@ -85,6 +85,11 @@ export class WatchReads {
     return this.#streams.keys().every((stream) => this.#isConnected(stream));
   }
 
+  hasReached(namespace: string, version: string): boolean {
+    const own = this.#streams.get(this.#streamOf(namespace))?.version;
+    return own !== undefined && !isOlderVersion(own, version);
+  }
+
   /** Starts reads for one batch. A namespace must be watched, and may be "" only if the whole cluster is. */
   request(batch: readonly ReadRequest[]): void {
     const byNamespace = Map.groupBy(batch, ({ namespace }) => namespace);

@@ -454,9 +454,15 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
       assert.is(lost.lease.epoch, 2);
       await releaseLease(client, as("a"));
       assert.is((await readLease(client, ref))?.holder, "a", "it is not the former life's to give back");
-      await releaseLease(client, as("a", "a-2"));
+      await releaseLease(client, { ...as("a", "a-2"), watchVersions: () => new Map([["routes", "7"]]) });
       assert.is((await readLease(client, ref))?.holder, "");
       await untilHeldBy("");
+
+      // Only the next leader gets the versions of the watches.
+      const versionsOfNext = async (holder) => [
+        ...(await claimLease(client, as(holder), only(true))).lease.previousVersions,
+      ];
+      assert.equal([await versionsOfNext("b"), await versionsOfNext("c")], [[["routes", "7"]], []]);
     } finally {
       watch.unsubscribe();
     }

@@ -3,6 +3,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { SimulatedClock } from "xstate";
 import { KubeError } from "../../../../src/common/errors.ts";
+import { Term } from "../../../../src/controller/leader/term.ts";
 import { findLagging } from "../../../../src/controller/watch/lagging-watches.ts";
 import { WatchReads } from "../../../../src/controller/watch/watch-reads.ts";
 import { findOutdated, recordWatches } from "../../../../src/controller/watch/watch-record.ts";
@@ -133,8 +134,8 @@ for (const [missed, listed, versions] of [
   test(`a new leader waits for an open watch that has missed ${missed}, and lists no more once it has arrived`, async () => {
     const { reads, request, clock, stored, watches } = start({ everywhere: listed });
     stored.push(...versions.map(objectAt));
-    const confirmed = new Set();
-    const lagging = findLagging(watches, confirmed);
+    const term = new Term();
+    const lagging = findLagging(watches, term);
     assert.equal(await request(), ["list everywhere"]);
     clock.increment(2_000);
     clock.increment(2_000);
@@ -144,14 +145,25 @@ for (const [missed, listed, versions] of [
     stored.splice(0, Infinity, ...[...listed, "21"].map(objectAt));
     reads.noteStatus("", { phase: "open", version: "21" });
     assert.equal(await request(), ["reopen ", "list everywhere", "render"]);
-    assert.equal(await findLagging(watches, confirmed), []);
+    assert.equal(await findLagging(watches, term), []);
     assert.equal(await request(), []);
   });
 }
 
+test("a new leader lists only if its watch is behind the version that the previous leader has left", async () => {
+  for (const [version, requests] of Object.entries({ 9: [], 10: ["list everywhere"] })) {
+    const { reads, request, watches } = start({ everywhere: ["5"] });
+    reads.noteStatus("", { phase: "open", version: "9" });
+    const term = new Term();
+    term.begin(2, new Map([["policies", version]]));
+    const lagging = findLagging(watches, term);
+    assert.equal([await request(), await lagging], [requests, []]);
+  }
+});
+
 test("a new leader does not wait for a watch that has ended", async () => {
   const { reads, watches } = start({ everywhere: ["12"] });
-  const lagging = findLagging(watches, new Set());
+  const lagging = findLagging(watches, new Term());
   reads.stop();
   assert.equal(await lagging, []);
 });
