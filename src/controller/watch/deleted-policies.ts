@@ -2,7 +2,7 @@
  * Keeps a deleted policy until the watches of its targets have caught up. One that lags may still have a route that
  * was deleted first, which would be served without its guard. See docs/adr/0060-stale-is-not-absent.md.
  */
-import type { OverlayEntry, StoreSnapshot } from "../../engine/stores/types.ts";
+import type { KubeObject, OverlayEntry, StoreSnapshot } from "../../engine/stores/types.ts";
 
 export interface DeletedPoliciesDeps {
   readonly attachesTo: (alias: string) => readonly string[];
@@ -51,7 +51,7 @@ export class DeletedPolicies {
     const deleted = changes
       .filter(({ after }) => after === undefined)
       .map(({ id }) => ({ alias, id, object: previous.alias(alias)!.get(id)!, stored: true }));
-    for (const [namespace, entries] of Map.groupBy(deleted, ({ object }) => object.metadata.namespace ?? "")) {
+    for (const [namespace, entries] of Map.groupBy(deleted, ({ object }) => scopeOf(object))) {
       const targets = this.#deps.attachesTo(alias).filter((target) => hasObjectsIn(watched, target, namespace));
       if (targets.length === 0) continue;
       for (const entry of entries) this.#kept.set(`${alias} ${entry.id}`, entry);
@@ -65,6 +65,12 @@ export class DeletedPolicies {
     this.#result = undefined;
     this.#deps.requestRender(alias);
   }
+}
+
+/** The namespace of the routes that a policy can guard. For a Gateway or ListenerSet it is "", which stands for all. */
+function scopeOf({ metadata, spec }: KubeObject): string {
+  const { targetRefs = [] } = (spec ?? {}) as { targetRefs?: { kind?: string }[] };
+  return targetRefs.some(({ kind }) => kind === "Gateway" || kind === "ListenerSet") ? "" : (metadata.namespace ?? "");
 }
 
 function hasObjectsIn(snapshot: StoreSnapshot, alias: string, namespace: string): boolean {

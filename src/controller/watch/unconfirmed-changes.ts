@@ -125,7 +125,8 @@ export class UnconfirmedChanges {
     const awaitDeletions = async (): Promise<void> => {
       this.snapshot();
       const reads = this.#deletedPolicies.takeNewReads();
-      if (reads.length === 0 || this.#sources.values().some(({ watch }) => watch?.health() === "stale")) return;
+      const targets = this.#sources.keys().flatMap(attachesTo);
+      if (reads.length === 0 || targets.some((each) => this.#sources.get(each)?.watch?.health() === "stale")) return;
       hasHeld = true;
       hold.begin();
       await hold.until(Promise.all(reads), signal);

@@ -75,7 +75,12 @@ export function findChange(
   if (stored === undefined || earlier === undefined) return undefined;
   const current = originalOf(stored);
   const served = earlier.get(id);
-  if (served === undefined || served.metadata.uid !== current.metadata.uid) return { current, served: undefined };
+  if (served === undefined) return { current, served };
+  if (served.metadata.uid !== current.metadata.uid) {
+    // A recreated policy is compared with its predecessor, to find the targets that it has dropped.
+    const isPolicy = (served["spec"] as { targetRefs?: unknown } | undefined)?.targetRefs !== undefined;
+    return { current, served: isPolicy ? served : undefined };
+  }
   // The quarantine goes back to revisions that were served before.
   const isRestored = isOlderVersion(current.metadata.resourceVersion, served.metadata.resourceVersion);
   if (isRestored || sameContent(originalOf(served), current)) return undefined;

@@ -16,7 +16,7 @@ import {
 } from "../gateway/objects.ts";
 import { reasons, type Rendered } from "../harness/index.ts";
 import { serve } from "../harness/proxy.ts";
-import { policy as routePolicy, routeTarget, serviceOf, startPod } from "./fixtures.ts";
+import { policy as routePolicy, routeTarget, serviceOf, startPod, target } from "./fixtures.ts";
 
 const test = needing(base, missingHaproxy("3.4"));
 const web = await startPod("web");
@@ -316,19 +316,26 @@ test("an edited Gateway keeps its listeners' auth services, and a new one waits 
   await assertAnswers({ "moved/filtered": "web" });
 });
 
-test("a policy guards a target that it has dropped until the watch of routes is current", async () => {
-  const guard = (name: string) =>
-    routePolicy("guard", {
-      ...routeTarget(name),
-      sourceAddress: { allow: ["192.0.2.1"] },
-    });
-  libraries.put(site("first"), site("second"), guard("first"));
-  await interrupt("httpRoutes");
-  libraries.put(guard("second"));
-  await assertAnswers({ "a/first": 403, "a/second": 403 });
-  assert.equal([...asked], ["httpRoutes default"]);
-  recover();
-  await assertAnswers({ "a/first": "web", "a/second": 403 });
-});
+const guard = (targets: object, uid = "first") => {
+  const policy = routePolicy("guard", { ...targets, sourceAddress: { allow: ["192.0.2.1"] } });
+  return { ...policy, metadata: { ...policy.metadata, uid } };
+};
+const DROPPED = {
+  "a route that it has dropped": [routeTarget("first"), guard(routeTarget("second")), "default"],
+  "the route of its predecessor": [routeTarget("first"), guard(routeTarget("second"), "recreated"), "default"],
+  "the routes of a listener that it has dropped": [target("edge", "a"), guard(routeTarget("second")), ""],
+};
+
+for (const [what, [before, after, namespace]] of Object.entries(DROPPED)) {
+  test(`a policy guards ${what} until the watch of routes is current`, async () => {
+    libraries.put(site("first"), site("second"), guard(before));
+    await interrupt("httpRoutes");
+    libraries.put(after);
+    await assertAnswers({ "a/first": 403, "a/second": 403 });
+    assert.ok(asked.has(`httpRoutes ${namespace}`));
+    recover();
+    await assertAnswers({ "a/first": "web", "a/second": 403 });
+  });
+}
 
 test.run();

@@ -17,7 +17,7 @@ const uidsIn = (snapshot) =>
     .map(({ metadata }) => metadata.uid);
 
 /** A route in `shop`, and a policy in this namespace that has just been deleted. */
-function start(namespace = "shop", health = "current") {
+function start(namespace = "shop", health = "current", kind = "HTTPRoute") {
   const routes = createStore();
   const policies = createStore();
   const stores = createStoreSet(Object.entries({ routes, policies }));
@@ -42,7 +42,7 @@ function start(namespace = "shop", health = "current") {
     return changes;
   };
   routes.upsert(object("shop", "web"));
-  policies.upsert(object(namespace, "guard"));
+  policies.upsert({ ...object(namespace, "guard"), spec: { targetRefs: [{ kind }] } });
   const changes = follow(undefined);
   policies.remove(object(namespace, "guard"));
   const render = () => changes.inOrder(async () => uidsIn(changes.snapshot()), new AbortController().signal);
@@ -75,6 +75,11 @@ test("a stale watch keeps the policy and holds no render", async () => {
 test("a policy in a namespace without targets goes at once, without a read", async () => {
   const { seen, render } = start("empty");
   assert.equal([await render(), seen.reads], [[], []]);
+});
+
+test("a Gateway's policy waits for the routes of all namespaces", () => {
+  const { changes, seen } = start("infra", "current", "Gateway");
+  assert.equal([uidsIn(changes.snapshot()), seen.reads.map(({ within }) => within)], [["1"], [""]]);
 });
 
 test("a new policy of the same name replaces the kept one", () => {

@@ -87,7 +87,12 @@ templateSnippets:
         namespace, name := object.metadata.namespace, object.metadata.name
         earlier, _ := servedRevision("routePolicies", namespace, name)
         for ref in toSlice(dig(earlier, "spec", "targetRefs")) | reject(each => toJSON(refs) contains toJSON(each)) {
-          if confirmPolicies(AliasOf(ref.kind), namespace, "routePolicies", namespace, name, true) != "confirmed" {
+          kinds, within := []string{tostring(ref.kind)}, namespace
+          if not hasSuffix(ref.kind, "Route") {
+            kinds, within = append(kinds, "ListenerSet", "HTTPRoute", "GRPCRoute", "TLSRoute", "TCPRoute"), ""
+          }
+          states := kinds | map(kind => confirmPolicies(AliasOf(kind), within, "routePolicies", namespace, name, true))
+          if states | reject(state => state == "confirmed") {
             refs = append(refs, ref)
           }
         }
