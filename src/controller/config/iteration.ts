@@ -12,7 +12,6 @@ import { ValidatorSet } from "../../adapters/validation/index.ts";
 import { AcceptedContent } from "../fetch/accepted-content.ts";
 import type { HttpSources } from "../fetch/sources.ts";
 import { AcceptedInputs } from "../isolation/accepted-inputs.ts";
-import type { Term } from "../leader/term.ts";
 import { createCatalog } from "../isolation/policy.ts";
 import type { AddressListStore } from "../fetch/address-list-store.ts";
 import type { QuarantineStore } from "../isolation/quarantine-store.ts";
@@ -24,7 +23,7 @@ import type { PlanChecker } from "../validate/plan-checker.ts";
 import type { WatchHealth } from "../../../machines/controller/watcher.ts";
 import type { Clock } from "../../adapters/kube/index.ts";
 import { UnconfirmedChanges } from "../watch/unconfirmed-changes.ts";
-import { findLagging } from "../watch/lagging-watches.ts";
+import { findLagging, type TermWatches } from "../watch/lagging-watches.ts";
 import type { StaleScope } from "../watch/watch-record.ts";
 import type { Acquired, WatchPool, WatchRequest } from "../watch/watch-pool.ts";
 import { type DeployedStateSource, mentionsDeployedState } from "../plans/deployed-state.ts";
@@ -195,7 +194,7 @@ export class Iteration {
     return new Map(this.#watches.map(({ watch: { value } }) => [value.alias, value.newestChange()]));
   }
 
-  findLagging(term: Term): Promise<string[]> {
+  findLagging(term: TermWatches): Promise<string[]> {
     return findLagging(this.#watches, term);
   }
 

@@ -2,14 +2,19 @@
  * An API server that has lost etcd keeps its watches open without events. So a new leader compares each watch with the
  * version that its predecessor has left in the Lease, or else with a list.
  */
-import type { Term } from "../leader/term.ts";
 import type { Acquired, Watch } from "./watch-pool.ts";
+
+/** What a leadership term knows about its watches. */
+export interface TermWatches {
+  readonly confirmedStreams: Set<string>;
+  readonly previousVersions: ReadonlyMap<string, string>;
+}
 
 /**
  * Returns the aliases whose watch looks healthy, but is not confirmed in time. Their reads go on, and ask for a render
  * when they succeed. Each stream is confirmed once in a term.
  */
-export async function findLagging(watches: readonly Acquired[], term: Term): Promise<string[]> {
+export async function findLagging(watches: readonly Acquired[], term: TermWatches): Promise<string[]> {
   const { confirmedStreams: confirmed, previousVersions } = term;
   const lagging = new Set<string>();
   const confirm = (watch: Watch, namespace: string): Promise<void> => {
