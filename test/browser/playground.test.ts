@@ -81,7 +81,6 @@ test("the playground sends a request through the edited files, and offers it as 
   await send({ url: "http://demo.localhost/api/cart", headers: "X-A: <b>" }, "200 from default/api");
   await shows("#request-result", /Rule: +Ingress default\/demo[^]*x-a: <b>[^]*x-region: eu-west/);
   await shows("#request-result .test", "backend: default/api");
-  await picture("playground-request");
   await send({ now: "tomorrow" }, "not sent: write the time with its zone");
   await page.getByRole("tab", { name: "Problems" }).click();
 });
