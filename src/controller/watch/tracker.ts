@@ -32,6 +32,7 @@ export class Tracker implements ChangeTracker {
   readonly served: StoreSnapshot;
   readonly peers: Served["peers"];
   readonly confirm: ChangeTracker["confirm"];
+  readonly isPolicyKind: ChangeTracker["isPolicyKind"];
   hasWaited = false;
   readonly #currentState: ChangeTracker["stateOf"];
   readonly #answers = new Map<string, { readonly object: KubeObject | undefined; readonly state: ChangeState }>();
@@ -39,11 +40,12 @@ export class Tracker implements ChangeTracker {
   readonly #laterAnswers = new WeakMap<KubeObject, Map<string, ChangeState>>();
   #isCommitted = false;
 
-  constructor(served: Served, currentState: ChangeTracker["stateOf"], confirm: ChangeTracker["confirm"]) {
+  constructor(served: Served, source: Pick<ChangeTracker, "stateOf" | "confirm" | "isPolicyKind">) {
     this.served = served.snapshot;
     this.peers = served.peers;
-    this.#currentState = currentState;
-    this.confirm = confirm;
+    this.#currentState = source.stateOf;
+    this.confirm = source.confirm;
+    this.isPolicyKind = source.isPolicyKind;
   }
 
   /** Freezes the answers. The fast lane renders a committed snapshot again, and needs the same routes from it. */

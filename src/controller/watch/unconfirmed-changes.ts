@@ -105,11 +105,11 @@ export class UnconfirmedChanges {
     const served = this.#served();
     if (served === undefined) return plain;
     if (this.#last?.plain !== plain || this.#last.tracked.tracker?.served !== served.snapshot) {
-      const tracker = new Tracker(
-        served,
-        (query, snapshot) => this.#stateOf(query, snapshot),
-        (queries, snapshot) => this.#confirm(queries, snapshot),
-      );
+      const tracker = new Tracker(served, {
+        stateOf: (query, snapshot) => this.#stateOf(query, snapshot),
+        confirm: (queries, snapshot) => this.#confirm(queries, snapshot),
+        isPolicyKind: (alias) => this.#deps.attachesTo(alias).length > 0,
+      });
       this.#last = { plain, tracked: plain.withTracker(tracker) };
     }
     return this.#last.tracked;

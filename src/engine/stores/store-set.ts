@@ -78,8 +78,7 @@ export function findChange(
   if (served === undefined) return { current, served };
   if (served.metadata.uid !== current.metadata.uid) {
     // A recreated policy is compared with its predecessor, to find the targets that it has dropped.
-    const isPolicy = (served["spec"] as { targetRefs?: unknown } | undefined)?.targetRefs !== undefined;
-    return { current, served: isPolicy ? served : undefined };
+    return { current, served: snapshot.tracker?.isPolicyKind(alias) ? served : undefined };
   }
   // The quarantine goes back to revisions that were served before.
   const isRestored = isOlderVersion(current.metadata.resourceVersion, served.metadata.resourceVersion);

@@ -128,6 +128,8 @@ export interface ChangeTracker {
   readonly peers?: ReadonlyMap<KubeObject, AliasView>;
   /** Whether a render of this snapshot has gone on without a confirmation. */
   readonly hasWaited: boolean;
+  /** Whether the watched resource declares `attachesTo`. */
+  readonly isPolicyKind: (alias: string) => boolean;
   /** Undefined until `confirm` was called for the query. */
   stateOf(query: ChangeQuery, snapshot: StoreSnapshot): ChangeState | undefined;
   /** Starts the reads, and waits briefly for their results. */

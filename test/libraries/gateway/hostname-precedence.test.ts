@@ -90,7 +90,7 @@ withHaproxy("an edit that waits for policies does not open a rule that a narrowe
   const rival = http("exact", HOST, "/admin");
   const libraries = withGatewayClass({ extraContext: enabled }).put(...backends.map((backend) => workload(backend)));
   await libraries.put(certificate, edge, rival, http("any", "", "/admin/users", "/docs")).render();
-  libraries.tracker = { served: libraries.snapshot(), stateOf: () => "failed" };
+  libraries.tracker = { served: libraries.snapshot(), stateOf: () => "failed", isPolicyKind: () => false };
   const edited = route("any", [rule("/admin/users", "wide"), rule("/docs", "wide")]);
   const rendered = await libraries.put(edited).remove(rival).render();
   const proxy = await serve(rendered);

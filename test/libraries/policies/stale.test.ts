@@ -51,7 +51,7 @@ async function interrupt(alias: string, state = "failed"): Promise<void> {
   await libraries.render();
   asked.clear();
   const stateOf = ({ watch, namespace }) => (asked.add(`${watch} ${namespace}`), watch === alias ? state : "confirmed");
-  libraries.tracker = { served: libraries.snapshot(), stateOf };
+  libraries.tracker = { served: libraries.snapshot(), stateOf, isPolicyKind: (alias) => alias === "routePolicies" };
 }
 
 const asked = new Set<string>();

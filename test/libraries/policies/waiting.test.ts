@@ -19,7 +19,7 @@ async function renderNewRoute(state: string) {
   const added = route("new", [rule("/new", "web")]);
   libraries.remove(added).tracker = undefined;
   await libraries.render();
-  libraries.tracker = { served: libraries.snapshot(), stateOf: () => state };
+  libraries.tracker = { served: libraries.snapshot(), stateOf: () => state, isPolicyKind: () => false };
   return (await libraries.put(added).render()).result;
 }
 

@@ -3,7 +3,7 @@ import * as assert from "uvu/assert";
 import { SimulatedClock } from "xstate";
 import { ChangeHold } from "../../../../src/controller/watch/change-hold.ts";
 import { UnconfirmedChanges } from "../../../../src/controller/watch/unconfirmed-changes.ts";
-import { createStoreSet, ObjectStore } from "../../../../src/engine/stores/index.ts";
+import { createStoreSet, findChange, ObjectStore } from "../../../../src/engine/stores/index.ts";
 
 const query = { watch: "policies", namespace: "shop", alias: "routes", id: "shop/web", trustsWatch: false };
 
@@ -12,7 +12,7 @@ const stateIn = (snapshot) => snapshot.tracker.stateOf(query, snapshot);
 /** A configuration that has started, and a route that was created afterwards. */
 const registry = { add: () => {}, remove: () => {} };
 
-function start() {
+function start(attachesTo = () => ["routes"]) {
   const routes = new ObjectStore({ indexBy: ["metadata.name"], ignoreFields: [], fieldSelector: "" }, "test/v1");
   const stores = createStoreSet([["routes", routes]]);
   const requests = [];
@@ -21,7 +21,7 @@ function start() {
   const follow = (previous) => {
     const changes = new UnconfirmedChanges([], {
       snapshot: () => stores.snapshot(),
-      attachesTo: () => ["routes"],
+      attachesTo,
       uninstalled: [{ request: { alias: "policies" }, reads }],
       clock,
       registry,
@@ -79,6 +79,17 @@ test("a route still waits under a new configuration if the old one's last render
   clock.increment(100);
   await askedAgain;
   assert.is(stateIn(snapshot), "pending");
+});
+
+test("a recreated object is compared with its predecessor only if its kind attaches to others", () => {
+  const object = { kind: "Route", metadata: { namespace: "shop", name: "web", uid: "2", resourceVersion: "2" } };
+  const predecessors = [["gateways"], []].map((targets) => {
+    const { changes } = start(() => targets);
+    changes.noteRendered(changes.snapshot());
+    const recreated = changes.snapshot().overlay([{ alias: "routes", id: "shop/web", object }]);
+    return findChange(recreated, query).served?.metadata.uid;
+  });
+  assert.equal(predecessors, ["1", undefined]);
 });
 
 test.run();

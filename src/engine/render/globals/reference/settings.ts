@@ -19,7 +19,7 @@ export const SETTINGS: readonly Provided[] = [
   {
     name: "servedRevision",
     where: "both",
-    doc: "Whether an object of `alias` has changed since it was last rendered without [waiting for policies](../concepts/lost-inputs.md#edits-that-wait-for-policies). If so, the first result is the object as it was then, or nil if it is new. Use it only to decide whether to call `confirmPolicies`, and what to serve until that confirms: a snippet does not run again when this result changes. It is false during admission.",
+    doc: "Whether an object of `alias` has changed since it was last rendered without [waiting for policies](../concepts/lost-inputs.md#edits-that-wait-for-policies). If so, the first result is the object as it was then, or nil if it is new. A recreated object is new, unless its kind has `attachesTo`. Use it only to decide whether to call `confirmPolicies`, and what to serve until that confirms: a snippet does not run again when this result changes. It is false during admission.",
     examples: [['{% _, changed := servedRevision("routes", "default", "web") %}{{ changed }}', "false\n"]],
   },
   {
