@@ -16,7 +16,7 @@ import { eventually, System } from "./system.ts";
 
 const test = needing(base, missingHaproxy("3.4"));
 const controller = { haproxyBinary: "", leaseTimes: { leaseDuration: "12s", renewDeadline: "10s", retryPeriod: "1s" } };
-const system = new System({ size: 1, controller });
+const system = new System({ size: 1, hasIdleChecks: true, controller });
 const log = join(system.root, "niceness");
 const lastNiceness = () => readFileSync(log, "utf8").trim().split("\n").at(-1);
 const loops: ChildProcess[] = [];

@@ -20,6 +20,7 @@ import { writeScript } from "../../support/scripts.ts";
 import type { Pod } from "../agent/harness.ts";
 import { ADMISSION_MS, CONFIG, WEBHOOK_SECONDS } from "../harness/configuration.ts";
 import { InProcessCluster, readObjects } from "../harness/in-process.ts";
+import { keepNormalCheckPriority } from "./check-priority.ts";
 import { JWT_SETTINGS, provider } from "./issuer.ts";
 import { POISON_SNIPPET } from "./objects.ts";
 
@@ -41,6 +42,8 @@ export interface SystemOptions {
   readonly reloadIntervalMs?: number;
   /** How long `withChecksHeld` blocks one check at most. */
   readonly holdSeconds?: number;
+  /** Lets background checks run at idle priority, as in production. */
+  readonly hasIdleChecks?: boolean;
   /** Bundled libraries besides the default ones. */
   readonly libraries?: readonly string[];
   readonly extraContext?: object;
@@ -78,6 +81,7 @@ export class System {
 
   /** `objects` exist before the controllers start. `snippets` are the user's own. */
   async start(objects: readonly object[], snippets: object = {}): Promise<void> {
+    if (this.#options.hasIdleChecks !== true) keepNormalCheckPriority();
     this.#addresses = await takeAddresses();
     await this.#cluster.open(this.#addresses.api, { now: this.#options.now });
     this.api = this.#cluster.api;
@@ -285,10 +289,7 @@ export class System {
     const isHeld = `[ -e ${this.root}/hold-all ] || [ -e "${this.root}/hold-${kind}" ] && [ ! -e ${this.root}/release ]`;
     const hold = `timeout ${this.#options.holdSeconds ?? 120} sh -c 'while ${isHeld}; do sleep 0.1; done'`;
     const wait = `case "$*" in *.pipe) ;; *) ${hold} ;; esac`;
-    // In a session of its own, a background check gets CPU time although the test's clients never rest.
-    // busy-cpu.test.ts runs without this.
-    const interpreter = "#!/usr/bin/env -S setsid --wait sh";
-    return writeScript("haproxy", `${interpreter}\n${wait}\nexec ${this.#binary} "$@"\n`);
+    return writeScript("haproxy", `#!/bin/sh\n${wait}\nexec ${this.#binary} "$@"\n`);
   }
 
   #setWebhookReady(url: string, isReady: boolean): void {
