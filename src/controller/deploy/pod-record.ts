@@ -88,7 +88,7 @@ export class PodRecord {
     const { applied: checksum } = state.checksums;
     // The id alone is not enough: the pod's checksum must match too.
     if (plan === undefined || (checksum !== "" && planChecksum(plan) !== checksum)) return undefined;
-    if (!this.#plans.has(plan.id)) this.#plans.put(plan);
+    this.#plans.putFromAgent(plan);
     return plan;
   }
 

@@ -66,7 +66,7 @@ export class FastLanePlanner {
     const render = fastLaneBase(state);
     // Use only the active configuration's inputs. Those of another come from other stores, and its templates are gone.
     const context = render?.iteration === iterations.count ? render.inputs : undefined;
-    const base = render && plans.get(render.planId);
+    const base = render && plans.getDeployable(render.planId);
     if (this.#isLaneChecked !== state.mustCheckExpedited) this.discardLane();
     this.#isLaneChecked = state.mustCheckExpedited;
     if (base === undefined || context === undefined) return this.#takeOver(serving, target, signal);
@@ -201,7 +201,7 @@ export class FastLanePlanner {
     const { plans, planState, planChecker } = this.#deps;
     if (plan.id === planState().desired?.planId || planChecker.of(plan.id)?.passed === false) return NO_OFFER;
     // Keep a rendered plan with the same id, because fetched content is confirmed by that object.
-    plans.put(plans.get(plan.id) ?? plan);
+    plans.put(plans.getDeployable(plan.id) ?? plan);
     return { ...NO_OFFER, planId: plan.id, seq: candidateOf(planState())?.seq ?? 0 };
   }
 }

@@ -7,6 +7,7 @@ import type { RenderPlan } from "../../engine/plan/types.ts";
 
 export class PlanCache {
   readonly #plans = new Map<string, RenderPlan>();
+  readonly #fromAgents = new WeakSet<RenderPlan>();
   readonly #retainers: (() => Iterable<string>)[] = [];
   readonly #limit: number;
 
@@ -22,6 +23,13 @@ export class PlanCache {
     for (const id of unused.slice(0, -this.#limit)) this.#plans.delete(id);
   }
 
+  /** A plan that an agent has recorded lacks the content of most files, so it replaces no other. */
+  putFromAgent(plan: RenderPlan): void {
+    if (this.has(plan.id)) return;
+    this.#fromAgents.add(plan);
+    this.put(plan);
+  }
+
   has(id: string): boolean {
     return this.#plans.has(id);
   }
@@ -33,6 +41,11 @@ export class PlanCache {
       this.#plans.set(id, plan);
     }
     return plan;
+  }
+
+  getDeployable(id: string): RenderPlan | undefined {
+    const plan = this.get(id);
+    return plan === undefined || this.#fromAgents.has(plan) ? undefined : plan;
   }
 
   require(id: string): RenderPlan {

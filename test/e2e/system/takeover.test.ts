@@ -57,6 +57,32 @@ for (const how of ["terminate", "kill"] as const) {
   });
 }
 
+test("a new leader can return to the plan that it has read from the pods, while it searches", async () => {
+  const system = new System();
+  const moveTo = async (color: string) => {
+    system.put(endpoints("other", color));
+    await awaitAnswers(system, { "other.test/": color });
+  };
+  try {
+    const tenants = await Promise.all([...NOISY, "other"].map(tenant));
+    await system.start([...(await clusterObjects()), ...tenants.flat()]);
+    const weak = await Promise.all(NOISY.map((name) => tlsSecret(name, "weak", { isWeak: true })));
+    await system.withChecksHeld(async () => {
+      system.put(...weak);
+      await eventually("the search has started", () => system.isSearching());
+      // Only the first leader's fast lane makes this plan, so the standby does not have it.
+      await moveTo("green");
+      await system.stopReplica((await system.leader()).name);
+      await eventually("the new leader searches", () => system.isSearching());
+      await moveTo("blue");
+      await moveTo("green");
+      assert.equal(await system.quarantined(), []);
+    }, "reduced");
+  } finally {
+    await system.close();
+  }
+});
+
 test("a quarantined Ingress keeps serving if its IngressClass gets a label just before a failover", async () => {
   // With the cache, a snippet adds a rule to the backend, so the loaded backend cannot stand in for the rejected one.
   const system = new System({ extraContext: { annotations: { allowSnippets: true }, sharedCache: { enabled: true } } });

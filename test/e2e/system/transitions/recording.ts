@@ -69,7 +69,11 @@ export class TestedSystem extends System {
   async catchUp(): Promise<void> {
     const color = ++this.#marks % 2 === 0 ? "blue" : "green";
     this.put(endpoints("marker", color));
-    await poll("the marker has reached every pod", () => readAnswers(this, { "marker.test/": color }), 60_000, 20);
+    try {
+      await poll("the marker has reached every pod", () => readAnswers(this, { "marker.test/": color }), 60_000, 20);
+    } catch (error) {
+      throw new Error(`${error.message}: ${await this.describe()}`, { cause: error });
+    }
   }
 }
 
