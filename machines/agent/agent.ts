@@ -11,6 +11,7 @@ import { assign, fromPromise, raise, sendTo, setup, stateIn } from "xstate";
 import { agentApplyMachine, type NextStep } from "./agentApply.ts";
 import { agentReloadMachine } from "./agentReload.ts";
 import { agentRemovalsMachine } from "./agentRemovals.ts";
+import { notProvided } from "../actors.ts";
 
 export type AgentEvent =
   | { readonly type: "APPLY.REQUESTED"; readonly id: number }
@@ -55,8 +56,6 @@ interface ById {
   readonly id: number;
 }
 
-const missing = <O, I>() => fromPromise<O, I>(() => Promise.reject(new Error("this actor is provided by the wiring")));
-
 export const agentMachine = setup({
   types: {
     context: {} as AgentContext,
@@ -64,30 +63,30 @@ export const agentMachine = setup({
     input: {} as AgentInput,
   },
   actors: {
-    recover: missing<void, undefined>(),
-    attach: missing<void, undefined>(),
+    recover: fromPromise<void, undefined>(notProvided),
+    attach: fromPromise<void, undefined>(notProvided),
     /**
      * Repeats the runtime operations that the worker may have missed. Resolves to true if only a reload can bring it in
      * line with the files.
      */
-    reconcile: missing<boolean, undefined>(),
+    reconcile: fromPromise<boolean, undefined>(notProvided),
     apply: agentApplyMachine,
     /** Accepts the new files but postpones their reload. Runs the operations that work without it, and responds. */
-    acceptApplyAndPostponeReload: missing<void, ById>(),
+    acceptApplyAndPostponeReload: fromPromise<void, ById>(notProvided),
     reload: agentReloadMachine,
     /** Verifies the effect of runtime operations on the worker, then writes the journaled changes to the files. */
-    verifyWorkerAndWriteFiles: missing<CheckpointResult, undefined>(),
+    verifyWorkerAndWriteFiles: fromPromise<CheckpointResult, undefined>(notProvided),
     /**
      * Writes the journaled changes, restores the last good files if requested, and responds to the command that starts
      * HAProxy.
      */
-    writeFilesForHAProxyStart: missing<void, ById>(),
+    writeFilesForHAProxyStart: fromPromise<void, ById>(notProvided),
     removals: agentRemovalsMachine,
     /**
      * Inspects the old workers of earlier reloads. Resolves to the time that the next reload must still wait, in
      * milliseconds.
      */
-    computeReloadDelayForOldWorkers: missing<number, undefined>(),
+    computeReloadDelayForOldWorkers: fromPromise<number, undefined>(notProvided),
   },
   actions: {
     enqueueApply: assign({

@@ -6,6 +6,7 @@
  * already been sent.
  */
 import { assign, fromPromise, setup } from "xstate";
+import { notProvided } from "../actors.ts";
 
 /** `answered` means that the response (conflict, missing, noop or failed) has already been sent. */
 export type StageDecision = "answered" | "operate" | "reload";
@@ -33,9 +34,6 @@ interface ApplyContext {
   readonly next: NextStep;
 }
 
-const missing = <O>() =>
-  fromPromise<O, ApplyInput>(() => Promise.reject(new Error("this actor is provided by the wiring")));
-
 export const agentApplyMachine = setup({
   types: {
     context: {} as ApplyContext,
@@ -47,18 +45,18 @@ export const agentApplyMachine = setup({
      * Makes a validated configuration the rollback target if requested, rejects requests from a controller that is no
      * longer the leader, and validates the request. Responds itself if there is nothing to apply.
      */
-    stage: missing<StageDecision>(),
+    stage: fromPromise<StageDecision, ApplyInput>(notProvided),
     /** Writes the journal entry. A large change is written directly to the files. */
-    write: missing<void>(),
+    write: fromPromise<void, ApplyInput>(notProvided),
     /** Runs the runtime operations. Resolves to true if HAProxy accepted all of them. */
-    operate: missing<boolean>(),
+    operate: fromPromise<boolean, ApplyInput>(notProvided),
     /** Writes the journal's `done` record, makes the new files the current set, and responds. */
-    commit: missing<void>(),
+    commit: fromPromise<void, ApplyInput>(notProvided),
     /**
      * Makes the new files the current set although an operation failed, and marks a reload as pending. Resolves to true
      * if a rejected certificate has held up other changes. HAProxy would probably reject their reload too.
      */
-    acceptFilesAndRequireReload: missing<boolean>(),
+    acceptFilesAndRequireReload: fromPromise<boolean, ApplyInput>(notProvided),
   },
   actions: {
     /** Responds with the error. The previous files stay in place. */

@@ -11,6 +11,7 @@
  * Reads and emits no events. `reportDrainResult` reports how the drain ended.
  */
 import { assign, fromPromise, setup } from "xstate";
+import { notProvided } from "../actors.ts";
 
 /** The number of connections that the monitored frontends have accepted. `worker` changes after a reload. */
 export interface DrainReading {
@@ -42,11 +43,9 @@ export const agentDrainMachine = setup({
   types: { context: {} as DrainContext, input: {} as DrainInput },
   actors: {
     /** Makes HAProxy report "not ready", and reads its count of accepted connections. */
-    setNotReadyAndCountConnections: fromPromise<DrainReading, DrainSettings>(() =>
-      Promise.reject(new Error("this actor is provided by the wiring")),
-    ),
+    setNotReadyAndCountConnections: fromPromise<DrainReading, DrainSettings>(notProvided),
     /** Makes every response close its connection, and counts the idle ones. */
-    countIdle: fromPromise<number>(() => Promise.reject(new Error("this actor is provided by the wiring"))),
+    countIdle: fromPromise<number>(notProvided),
   },
   actions: {
     countNewConnections: assign(({ context }, params: { reading: DrainReading }) => ({

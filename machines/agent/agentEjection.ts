@@ -5,17 +5,16 @@
  * Reads: nothing. Emits: nothing.
  */
 import { fromPromise, setup } from "xstate";
-
-const missing = <O>() => fromPromise<O>(() => Promise.reject(new Error("this actor is provided by the wiring")));
+import { notProvided } from "../actors.ts";
 
 export const agentEjectionMachine = setup({
   actors: {
     /** Reads the counters of the backends that had a failure or have an ejected server. True if there are any. */
-    inspect: missing<boolean>(),
+    inspect: fromPromise<boolean>(notProvided),
     /** Connects to the servers that had failures or are ejected, to see whether they respond. */
-    probe: missing<void>(),
+    probe: fromPromise<void>(notProvided),
     /** Ejects servers, lets ejected ones try single requests, restores servers, and ends requests to dead nodes. */
-    apply: missing<void>(),
+    apply: fromPromise<void>(notProvided),
   },
   actions: {
     logFailure: (_args, _params: { readonly error: unknown }) => {},

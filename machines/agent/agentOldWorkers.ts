@@ -5,6 +5,7 @@
  * Reads: WORKER.REPLACED (a reload, or a newly found worker). Emits: nothing.
  */
 import { assign, fromPromise, setup } from "xstate";
+import { notProvided } from "../actors.ts";
 
 export type AgentOldWorkersEvent = { readonly type: "WORKER.REPLACED" };
 
@@ -24,7 +25,7 @@ interface Context {
 export const agentOldWorkersMachine = setup({
   types: { context: {} as Context, events: {} as AgentOldWorkersEvent },
   actors: {
-    inspect: fromPromise<OldWorkerReading>(() => Promise.reject(new Error("this actor is provided by the wiring"))),
+    inspect: fromPromise<OldWorkerReading>(notProvided),
   },
   actions: {
     stopIdleWorkers: (_args, _params: { readonly pids: readonly number[] }) => {},

@@ -6,6 +6,7 @@
  * Reads and emits no events. Its output is the result of the reload.
  */
 import { assign, fromPromise, setup } from "xstate";
+import { notProvided } from "../actors.ts";
 
 /** `lost` means that HAProxy did not respond. The reload stays pending until the agent reconnects to a worker. */
 export type ReloadEnd = "loaded" | "refused" | "lost";
@@ -30,10 +31,7 @@ interface ReloadContext {
   readonly restored: boolean;
 }
 
-const missing = <O>() =>
-  fromPromise<O, { readonly id: number | undefined }>(() =>
-    Promise.reject(new Error("this actor is provided by the wiring")),
-  );
+const missing = <O>() => fromPromise<O, { readonly id: number | undefined }>(notProvided);
 
 export const agentReloadMachine = setup({
   types: {
@@ -54,7 +52,7 @@ export const agentReloadMachine = setup({
     /** Restores the previous files. Resolves to true if they must be reloaded. */
     restore: missing<boolean>(),
     /** Sends the result to the requester. */
-    answer: fromPromise<void, ReloadOutput>(() => Promise.reject(new Error("this actor is provided by the wiring"))),
+    answer: fromPromise<void, ReloadOutput>(notProvided),
   },
   actions: {
     countAttempt: assign({ attempts: ({ context }) => context.attempts + 1 }),

@@ -5,6 +5,7 @@
  * Reads: REMOVALS.QUEUED (an update removed more servers or backends). Emits: nothing.
  */
 import { assign, fromPromise, setup } from "xstate";
+import { notProvided } from "../actors.ts";
 
 export type AgentRemovalsEvent = { readonly type: "REMOVALS.QUEUED" };
 
@@ -12,7 +13,7 @@ export const agentRemovalsMachine = setup({
   types: { context: {} as { readonly delayMs: number }, events: {} as AgentRemovalsEvent },
   actors: {
     /** Tries the deletions that are due. Returns the milliseconds until the next one, or undefined if none is left. */
-    remove: fromPromise<number | undefined>(() => Promise.reject(new Error("this actor is provided by the wiring"))),
+    remove: fromPromise<number | undefined>(notProvided),
   },
   actions: {
     setRetryDelay: assign({ delayMs: (_args, params: { delayMs: number }) => params.delayMs }),

@@ -14,6 +14,7 @@
  * continues in the background.
  */
 import { assign, fromCallback, fromPromise, setup } from "xstate";
+import { notProvided } from "../actors.ts";
 
 interface QueuedRequest {
   readonly id: number;
@@ -63,10 +64,8 @@ export const admissionMachine = setup({
   },
   actors: {
     requests: fromCallback<AdmissionEvent>(() => {}),
-    review: fromPromise<void, Batch>(() => Promise.reject(new Error("the review actor is provided by the wiring"))),
-    quarantineInvalidStoredObjects: fromPromise<void>(() =>
-      Promise.reject(new Error("the quarantineInvalidStoredObjects actor is provided by the wiring")),
-    ),
+    review: fromPromise<void, Batch>(notProvided),
+    quarantineInvalidStoredObjects: fromPromise<void>(notProvided),
   },
   actions: {
     enqueue: assign(({ context }, request: QueuedRequest) => ({ queue: [...context.queue, request] })),

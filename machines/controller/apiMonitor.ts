@@ -8,6 +8,7 @@
  * which also covers aggregated APIs and a controller that may not watch CRDs.
  */
 import { assign, fromCallback, fromPromise, setup } from "xstate";
+import { notProvided } from "../actors.ts";
 
 export type ApiMonitorEvent = { readonly type: "CRD.CHANGED"; readonly deleted?: string | undefined };
 
@@ -25,7 +26,7 @@ export const apiMonitorMachine = setup({
   types: { context: {} as CrdNews & { readonly intervalMs: number }, events: {} as ApiMonitorEvent },
   actors: {
     crds: fromCallback(() => {}),
-    check: fromPromise<boolean, CrdNews>(() => Promise.reject(new Error("the check actor is provided by the wiring"))),
+    check: fromPromise<boolean, CrdNews>(notProvided),
   },
   actions: {
     storeCrdChange: assign(({ context: { deletedCrds }, event: { deleted } }) => ({

@@ -11,6 +11,7 @@
  */
 import { emit, fromCallback, fromPromise, setup } from "xstate";
 import type { ConfigLoaderEmitted } from "./events.ts";
+import { callbackNotProvided, notProvided } from "../actors.ts";
 
 export type AssembleReply =
   | { readonly kind: "assembled"; readonly version: string; readonly generation: number }
@@ -25,12 +26,8 @@ export const configLoaderMachine = setup({
     emitted: {} as ConfigLoaderEmitted,
   },
   actors: {
-    source: fromCallback<{ type: "unused" }>(() => {
-      throw new Error("the source actor is provided by the wiring");
-    }),
-    assemble: fromPromise<AssembleReply>(() =>
-      Promise.reject(new Error("the assemble actor is provided by the wiring")),
-    ),
+    source: fromCallback<{ type: "unused" }>(callbackNotProvided),
+    assemble: fromPromise<AssembleReply>(notProvided),
   },
   actions: {
     announceLoaded: emit((_, params: { version: string; generation: number }) => ({

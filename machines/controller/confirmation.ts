@@ -8,6 +8,7 @@
  * A dead connection looks like a quiet one, so a watch is reopened only after a read has shown that it is behind.
  */
 import { assign, fromPromise, setup } from "xstate";
+import { notProvided } from "../actors.ts";
 
 export interface ReadFailure {
   readonly message: string;
@@ -38,10 +39,8 @@ const errorOf = ({ event }: { event: { error: unknown } }): ReadFailure => event
 export const confirmationMachine = setup({
   types: { context: {} as ConfirmationContext, events: {} as { readonly type: "STREAM.OPENED" } },
   actors: {
-    list: fromPromise<Listing>(() => Promise.reject(new Error("the list actor is provided by the wiring"))),
-    catchUp: fromPromise<void, { version: string | undefined }>(() =>
-      Promise.reject(new Error("the catchUp actor is provided by the wiring")),
-    ),
+    list: fromPromise<Listing>(notProvided),
+    catchUp: fromPromise<void, { version: string | undefined }>(notProvided),
   },
   actions: {
     storeVersion: assign((_, { version }: Listing) => ({ version })),

@@ -30,6 +30,7 @@ import { planStoreMachine, type PlanStorePorts } from "./leader/planStore.ts";
 import type { PlanState } from "./plans/state.ts";
 import { schedulerMachine } from "./leader/scheduler.ts";
 import { warmerMachine } from "./warmer.ts";
+import { notProvided } from "../actors.ts";
 
 export type TrialReply =
   | {
@@ -117,10 +118,8 @@ export const controllerMachine = setup({
     configLoader: configLoaderMachine,
     discovery: discoveryMachine,
     leaderElection: leaderElectionMachine,
-    trial: fromPromise<TrialReply, { version: string; generation: number }>(() =>
-      Promise.reject(new Error("the trial actor is provided by the wiring")),
-    ),
-    rebuild: fromPromise<TrialReply>(() => Promise.reject(new Error("the rebuild actor is provided by the wiring"))),
+    trial: fromPromise<TrialReply, { version: string; generation: number }>(notProvided),
+    rebuild: fromPromise<TrialReply>(notProvided),
     reconciler: reconcilerMachine,
     planStore: planStoreMachine,
     coordinator: coordinatorMachine,

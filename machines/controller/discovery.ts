@@ -11,15 +11,9 @@ import { assign, emit, enqueueActions, setup } from "xstate";
 import type { DiscoveryEmitted, PodCandidate, PodRef, PodsListed } from "./events.ts";
 import { podProbeMachine } from "./podProbe.ts";
 import type { PodProbeReport } from "./podProbe.ts";
+import { type ChildFailed } from "../actors.ts";
 
 export type DiscoveryEvent = PodsListed | PodProbeReport | ChildFailed;
-
-/** The event that XState sends when a child actor ends with an error. */
-interface ChildFailed {
-  readonly type: `xstate.error.actor.${string}`;
-  readonly error: unknown;
-  readonly actorId: string;
-}
 
 export const discoveryReads = ["PODS.LISTED"] as const;
 

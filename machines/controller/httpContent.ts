@@ -12,6 +12,7 @@
  */
 import { assign, fromCallback, fromPromise, setup } from "xstate";
 import type { BusEventOf } from "./events.ts";
+import { notProvided } from "../actors.ts";
 
 export const httpContentReads = ["PLAN.RENDERED", "GRAPH.WARMED", "ITERATION.ACCEPTED", "TERM.ENDED"] as const;
 
@@ -22,7 +23,6 @@ interface HttpContentInput {
   readonly usesKeySets: () => boolean;
 }
 
-const providedByWiring = fromPromise<number>(() => Promise.reject(new Error("this actor is provided by the wiring")));
 const outputMs = ({ event }: { event: { output: number } }) => ({ ms: event.output });
 const logError = { type: "logError", params: ({ event }: { event: { error: unknown } }) => event } as const;
 
@@ -36,9 +36,9 @@ export const httpContentMachine = setup({
     /** Sends SOURCES.CHANGED. */
     sources: fromCallback(() => {}),
     /** Starts the downloads that are due. Resolves to the milliseconds until the next one, or Infinity. */
-    schedule: providedByWiring,
+    schedule: fromPromise<number>(notProvided),
     /** Validates new content, and accepts it if it passes. Resolves to the milliseconds that this took. */
-    promote: providedByWiring,
+    promote: fromPromise<number>(notProvided),
   },
   actions: {
     // Wait at most a day, because timers overflow after 24 days.

@@ -16,6 +16,7 @@
  */
 import { assign, emit, enqueueActions, fromPromise, setup } from "xstate";
 import type { BusEventOf, IsolatorEmitted, PodFailure } from "./events.ts";
+import { notProvided } from "../actors.ts";
 
 export const isolatorReads = [
   "RENDER.FAILED",
@@ -47,9 +48,6 @@ interface IsolatorContext extends IsolatorInput {
   readonly tookMs: number;
 }
 
-const provided = <Input>() =>
-  fromPromise<IsolationReport, Input>(() => Promise.reject(new Error("this actor is provided by the wiring")));
-
 const noteDuration = {
   type: "storeDuration",
   params: ({ event }: { event: { output: IsolationReport } }) => event.output,
@@ -66,7 +64,10 @@ export const isolatorMachine = setup({
     input: {} as IsolatorInput,
     emitted: {} as IsolatorEmitted,
   },
-  actors: { isolate: provided<undefined>(), retry: provided<{ all: boolean }>() },
+  actors: {
+    isolate: fromPromise<IsolationReport, undefined>(notProvided),
+    retry: fromPromise<IsolationReport, { all: boolean }>(notProvided),
+  },
   actions: {
     requestSearch: assign({ isSearchRequested: true }),
     requestRetry: assign({ isRetryRequested: true }),

@@ -35,6 +35,7 @@ import type {
   LeaderElectionEmitted,
   PublisherEmitted,
 } from "./events.ts";
+import { callbackNotProvided, notProvided } from "../actors.ts";
 
 /** The Lease as this replica last observed it. */
 export interface LeaseView {
@@ -147,19 +148,13 @@ export const leaderElectionMachine = setup({
   },
   actors: {
     /** Sends LEASE.SEEN at each change of the Lease. */
-    watchLease: fromCallback<LeaderElectionEvent, ElectionSettings>(() => {
-      throw new Error("the watchLease actor is provided by the wiring");
-    }),
-    claim: fromPromise<ClaimReply, ClaimRequest>(() =>
-      Promise.reject(new Error("the claim actor is provided by the wiring")),
-    ),
-    renew: fromPromise<RenewReply>(() => Promise.reject(new Error("the renew actor is provided by the wiring"))),
+    watchLease: fromCallback<LeaderElectionEvent, ElectionSettings>(callbackNotProvided),
+    claim: fromPromise<ClaimReply, ClaimRequest>(notProvided),
+    renew: fromPromise<RenewReply>(notProvided),
     /** Releases the Lease if this process holds it. */
-    release: fromPromise<void>(() => Promise.reject(new Error("the release actor is provided by the wiring"))),
+    release: fromPromise<void>(notProvided),
     /** Releases the Lease if an earlier process with this replica's identity holds it. */
-    releasePredecessor: fromPromise<void, ElectionSettings>(() =>
-      Promise.reject(new Error("the releasePredecessor actor is provided by the wiring")),
-    ),
+    releasePredecessor: fromPromise<void, ElectionSettings>(notProvided),
   },
   actions: {
     storeSettings: assign(

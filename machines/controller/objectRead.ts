@@ -7,6 +7,7 @@
  * Reads: OBJECT.MISSED, from its store. Emits: nothing.
  */
 import { assign, fromPromise, setup } from "xstate";
+import { notProvided } from "../actors.ts";
 
 export interface ObjectReadInput {
   /** `namespace/name`. */
@@ -43,9 +44,7 @@ export const objectReadMachine = setup({
   },
   actors: {
     /** The first attempt is already under way when the machine starts. */
-    read: fromPromise<ReadReply, { object: string; isRetry: boolean }>(() =>
-      Promise.reject(new Error("the read actor is provided by the wiring")),
-    ),
+    read: fromPromise<ReadReply, { object: string; isRetry: boolean }>(notProvided),
   },
   actions: {
     storeFailure: assign((_, reply: ReadReply) =>

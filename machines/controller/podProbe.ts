@@ -6,6 +6,7 @@
  * Reports to its parent: POD.ADMITTED, POD.REJECTED.
  */
 import { assign, fromPromise, sendParent, setup } from "xstate";
+import { notProvided } from "../actors.ts";
 
 export interface ProbeReply {
   /** HAProxy's version; "" = HAProxy is not up yet. */
@@ -32,9 +33,7 @@ export const podProbeMachine = setup({
     input: {} as PodProbeInput,
   },
   actors: {
-    probe: fromPromise<ProbeReply, { pod: string; address: string }>(() =>
-      Promise.reject(new Error("the probe actor is provided by the wiring")),
-    ),
+    probe: fromPromise<ProbeReply, { pod: string; address: string }>(notProvided),
   },
   actions: {
     reportAdmitted: sendParent(({ context }, params: ProbeReply) => ({

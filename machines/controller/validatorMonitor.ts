@@ -9,6 +9,7 @@
  */
 import { assign, emit, fromPromise, setup } from "xstate";
 import type { BusEventOf, ValidatorMonitorEmitted } from "./events.ts";
+import { notProvided } from "../actors.ts";
 
 export const validatorMonitorReads = ["ITERATION.ACCEPTED", "RENDER.FAILED", "PLAN.RENDERED"] as const;
 
@@ -29,7 +30,7 @@ export const validatorMonitorMachine = setup({
     emitted: {} as ValidatorMonitorEmitted,
   },
   actors: {
-    probe: fromPromise<ValidatorHealth>(() => Promise.reject(new Error("the probe actor is provided by the wiring"))),
+    probe: fromPromise<ValidatorHealth>(notProvided),
   },
   actions: {
     requestRender: assign({ isRenderWaitingForValidators: true }),

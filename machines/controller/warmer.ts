@@ -12,6 +12,7 @@
  */
 import { assign, emit, fromPromise, setup } from "xstate";
 import type { BusEventOf, WarmerEmitted } from "./events.ts";
+import { notProvided } from "../actors.ts";
 
 export interface WarmReply {
   /** "" if the render failed. */
@@ -28,7 +29,7 @@ export const warmerMachine = setup({
     emitted: {} as WarmerEmitted,
   },
   actors: {
-    render: fromPromise<WarmReply>(() => Promise.reject(new Error("the render actor is provided by the wiring"))),
+    render: fromPromise<WarmReply>(notProvided),
   },
   actions: {
     markGraphStale: assign({ stale: true }),

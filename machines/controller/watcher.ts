@@ -14,6 +14,7 @@
  */
 import { emit, fromCallback, raise, setup, stateIn } from "xstate";
 import type { WatcherEmitted } from "./events.ts";
+import { callbackNotProvided } from "../actors.ts";
 
 /** The changes since the last `take`. Taking them resets the count and allows the next STREAM.DIRTY. */
 export interface Tally {
@@ -70,9 +71,7 @@ export const watcherMachine = setup({
     emitted: {} as WatcherEmitted,
   },
   actors: {
-    stream: fromCallback<{ type: "unused" }, { watch: string }>(() => {
-      throw new Error("the stream actor is provided by the wiring");
-    }),
+    stream: fromCallback<{ type: "unused" }, { watch: string }>(callbackNotProvided),
   },
   actions: {
     announceSynced: emit(({ context }) => ({ type: "WATCH.SYNCED", watch: context.watch, alias: context.alias })),

@@ -13,6 +13,7 @@ import { assign, emit, enqueueActions, fromCallback, fromPromise, setup } from "
 import { type ContainerChanged, devContainerMachine, type DevContainerInput } from "./devContainer.ts";
 import { devPodMachine, type PodChanged } from "./devPod.ts";
 import { devWorkloadsMachine } from "./devWorkloads.ts";
+import { callbackNotProvided, type ChildFailed, notProvided } from "../actors.ts";
 
 export type DevStep = "prepared" | "api" | "objects";
 
@@ -59,17 +60,6 @@ interface DevClusterContext extends DevClusterInput {
   readonly hasConfigFault: boolean;
 }
 
-/** The event that XState sends when a child actor ends with an error. */
-interface ChildFailed {
-  readonly type: `xstate.error.actor.${string}`;
-  readonly error: unknown;
-  readonly actorId: string;
-}
-
-const notProvided = (): never => {
-  throw new Error("the actor is provided by the wiring");
-};
-
 function causeOfDelay(restarts: number, isConfigured: boolean): LatePart["cause"] {
   if (restarts > 1) return "exiting";
   return isConfigured ? "portClosed" : "starting";
@@ -104,7 +94,7 @@ export const devClusterMachine = setup({
     /** Starts the embedded Kubernetes API; resolves when it serves. */
     startApi: fromPromise<void>(notProvided),
     /** Closes the embedded API server when this actor is stopped. */
-    api: fromCallback<DevClusterEvent>(notProvided),
+    api: fromCallback<DevClusterEvent>(callbackNotProvided),
     /** Creates the CRDs, the Pods and the manifests' objects, and starts watching the manifest files. */
     createObjects: fromPromise<void>(notProvided),
     workloads: devWorkloadsMachine,

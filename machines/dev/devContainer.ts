@@ -7,6 +7,7 @@
  * Reports (to its parent): CONTAINER.CHANGED.
  */
 import { assign, fromCallback, fromPromise, sendParent, setup } from "xstate";
+import { callbackNotProvided, notProvided } from "../actors.ts";
 
 export type ContainerPhase = "starting" | "ready" | "unready" | "waiting" | "stopped";
 
@@ -44,10 +45,6 @@ interface DevContainerContext extends DevContainerInput {
   readonly lastExit: string;
 }
 
-const notProvided = (): never => {
-  throw new Error("the actor is provided by the wiring");
-};
-
 export const devContainerMachine = setup({
   types: {
     context: {} as DevContainerContext,
@@ -58,7 +55,7 @@ export const devContainerMachine = setup({
     /** Runs the process, and resolves to its exit reason. */
     process: fromPromise<string, ContainerRef>(notProvided),
     /** Sends PROBE.PASSED or PROBE.FAILED when the probe's result changes. */
-    probe: fromCallback<DevContainerEvent, ContainerRef>(notProvided),
+    probe: fromCallback<DevContainerEvent, ContainerRef>(callbackNotProvided),
     /** Stops the process, by force after a grace period. Resolves when it has exited. */
     terminate: fromPromise<void, ContainerRef>(notProvided),
   },

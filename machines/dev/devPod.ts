@@ -9,6 +9,7 @@
  */
 import { assign, enqueueActions, fromPromise, sendParent, setup } from "xstate";
 import { type ContainerChanged, devContainerMachine, type DevContainerInput } from "./devContainer.ts";
+import { notProvided } from "../actors.ts";
 
 export interface PodChanged {
   readonly type: "POD.CHANGED";
@@ -26,9 +27,6 @@ export interface DevPodInput extends Omit<DevContainerInput, "container"> {}
 
 export type DevPodEvent = ContainerChanged | { readonly type: "POD.STOP" };
 
-const notProvided = (): never => {
-  throw new Error("the actor is provided by the wiring");
-};
 const all = (containers: ContainerStates, phase: ContainerChanged["phase"]): boolean =>
   Object.values(containers).every((container) => container.phase === phase);
 

@@ -6,18 +6,15 @@
  * Reads: WORKLOADS.CHANGED (from its watches, and when pods start or stop).
  */
 import { fromCallback, fromPromise, setup, stateIn } from "xstate";
+import { callbackNotProvided, notProvided } from "../actors.ts";
 
 export type DevWorkloadsEvent = { readonly type: "WORKLOADS.CHANGED" };
-
-const notProvided = (): never => {
-  throw new Error("the actor is provided by the wiring");
-};
 
 export const devWorkloadsMachine = setup({
   types: { events: {} as DevWorkloadsEvent },
   actors: {
     /** Watches workloads and Services; sends WORKLOADS.CHANGED. */
-    watches: fromCallback<DevWorkloadsEvent>(notProvided),
+    watches: fromCallback<DevWorkloadsEvent>(callbackNotProvided),
     /** Brings the sample backends, Pods and EndpointSlices up to date once. */
     reconcile: fromPromise<void>(notProvided),
   },

@@ -6,6 +6,7 @@
  */
 import { assertEvent, assign, fromPromise, setup } from "xstate";
 import type { Address } from "../../src/common/valkey-sentinel.ts";
+import { notProvided } from "../actors.ts";
 
 type StoreEvent =
   | { readonly type: "COMMAND.FAILED" }
@@ -22,11 +23,11 @@ export const rateLimitStoreMachine = setup({
   types: { context: {} as StoreContext, events: {} as StoreEvent, input: {} as Pick<StoreContext, "backoffMs"> },
   actors: {
     /** Opens a connection to the primary, through Sentinel if there is one. */
-    connect: fromPromise<void>(() => Promise.reject(new Error("this actor is provided by the wiring"))),
+    connect: fromPromise<void>(notProvided),
     /** Tests that the store accepts writes, on a key that no rate limit uses. */
-    probe: fromPromise<void>(() => Promise.reject(new Error("this actor is provided by the wiring"))),
+    probe: fromPromise<void>(notProvided),
     /** Connects to a new primary, and replaces the connection once that one accepts writes. */
-    switchPrimary: fromPromise<void, Address>(() => Promise.reject(new Error("this actor is provided by the wiring"))),
+    switchPrimary: fromPromise<void, Address>(notProvided),
   },
   actions: {
     countFailure: assign({ failures: ({ context }) => context.failures + 1 }),

@@ -7,6 +7,7 @@
  */
 import type { ServerMetadata } from "openid-client";
 import { assign, fromPromise, setup } from "xstate";
+import { notProvided } from "../actors.ts";
 
 type ProviderEvent = { readonly type: "PROVIDER.NEEDED" } | { readonly type: "CALL.FAILED" };
 
@@ -26,7 +27,7 @@ export const signInProviderMachine = setup({
   },
   actors: {
     /** Fetches and checks the discovery document, within the sidecar's timeout. */
-    discover: fromPromise<ServerMetadata>(() => Promise.reject(new Error("this actor is provided by the wiring"))),
+    discover: fromPromise<ServerMetadata>(notProvided),
   },
   actions: {
     storeMetadata: assign((_, metadata: ServerMetadata) => ({ metadata, failures: 0 })),

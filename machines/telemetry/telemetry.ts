@@ -6,18 +6,17 @@
  * Reads: nothing. Emits: nothing.
  */
 import { fromPromise, setup } from "xstate";
-
-const provided = () => fromPromise<void>(() => Promise.reject(new Error("this actor is provided by the wiring")));
+import { notProvided } from "../actors.ts";
 
 export const telemetryMachine = setup({
   types: { events: {} as { readonly type: "STOP.REQUESTED" } },
   actors: {
     /** Opens both the port for HAProxy's request records and the metrics port, or neither. */
-    listen: provided(),
+    listen: fromPromise<void>(notProvided),
     /** Removes the series of deleted routes. */
-    removeMetricsOfDeletedRoutes: provided(),
+    removeMetricsOfDeletedRoutes: fromPromise<void>(notProvided),
     /** Closes the ports and exports the remaining spans. */
-    flush: provided(),
+    flush: fromPromise<void>(notProvided),
   },
   actions: {
     reportFailure: (_args, _params: { readonly step: string; readonly error: unknown }) => {},

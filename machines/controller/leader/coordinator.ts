@@ -19,6 +19,7 @@
  */
 import { assign, emit, enqueueActions, fromPromise, setup, stateIn } from "xstate";
 import type { BusEventOf, CoordinatorEmitted, TriggerReason } from "../events.ts";
+import { notProvided } from "../../actors.ts";
 
 export interface RenderRequest {
   readonly reasons: readonly TriggerReason[];
@@ -80,9 +81,7 @@ const pauseIfBehind = {
 } as const;
 
 /** A step of the catch-up that resolves with the aliases whose watches may be behind the pods. */
-const watchCheck = fromPromise<readonly string[], Pick<CoordinatorContext, "handover">>(() =>
-  Promise.reject(new Error("the actors of the catch-up are provided by the wiring")),
-);
+const watchCheck = fromPromise<readonly string[], Pick<CoordinatorContext, "handover">>(notProvided);
 
 export const coordinatorMachine = setup({
   types: {
@@ -92,14 +91,12 @@ export const coordinatorMachine = setup({
     emitted: {} as CoordinatorEmitted,
   },
   actors: {
-    restore: fromPromise<Handover>(() => Promise.reject(new Error("the restore actor is provided by the wiring"))),
+    restore: fromPromise<Handover>(notProvided),
     compareWatches: watchCheck,
     confirmEdits: watchCheck,
-    render: fromPromise<RenderReply, RenderRequest>(() =>
-      Promise.reject(new Error("the render actor is provided by the wiring")),
-    ),
+    render: fromPromise<RenderReply, RenderRequest>(notProvided),
     /** Resolves once a render misses no such object. */
-    awaitReads: fromPromise<void>(() => Promise.reject(new Error("the awaitReads actor is provided by the wiring"))),
+    awaitReads: fromPromise<void>(notProvided),
   },
   actions: {
     /** Adds the reason to those of the next render, without duplicates. */

@@ -14,6 +14,7 @@ import { assign, emit, enqueueActions, setup } from "xstate";
 import type { BusEventOf, DeployerEmitted, PodRef } from "../events.ts";
 import { podApplyMachine } from "./podApply.ts";
 import type { PodApplyReport } from "./podApply.ts";
+import { type ChildFailed } from "../../actors.ts";
 
 export const deployerReads = [
   "DEPLOYMENT.SCHEDULED",
@@ -37,13 +38,6 @@ interface DeployerContext {
 
 const childId = (pod: string): string => `podApply:${pod}`;
 type Settled = Extract<PodApplyReport, { type: "POD.SETTLED" }>;
-/** The event that XState sends when a child actor ends with an error. */
-interface ChildFailed {
-  readonly type: `xstate.error.actor.${string}`;
-  readonly error: unknown;
-  readonly actorId: string;
-}
-
 export interface DeployerInput {
   /** The pods that were discovered before this replica became leader. */
   readonly admitted: readonly PodRef[];

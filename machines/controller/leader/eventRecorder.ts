@@ -7,6 +7,7 @@
  */
 import { assign, emit, fromCallback, fromPromise, setup } from "xstate";
 import type { EventRecorderEmitted } from "../events.ts";
+import { notProvided } from "../../actors.ts";
 
 export interface Batch {
   /** Number of Events written. */
@@ -30,7 +31,7 @@ export const eventRecorderMachine = setup({
   actors: {
     /** Sends EVENTS.QUEUED when the empty queue gets work. */
     queue: fromCallback<{ type: "unused" }, undefined>(() => {}),
-    record: fromPromise<Batch>(() => Promise.reject(new Error("the record actor is provided by the wiring"))),
+    record: fromPromise<Batch>(notProvided),
   },
   actions: {
     announceRecorded: emit((_, params: { count: number }) => ({ type: "EVENTS.RECORDED", count: params.count })),

@@ -8,6 +8,7 @@
  */
 import { assign, emit, enqueueActions, fromPromise, setup } from "xstate";
 import type { BusEventOf, FastLaneEmitted, PodFailure } from "../events.ts";
+import { notProvided } from "../../actors.ts";
 
 export const fastLaneReads = [
   "PLAN.RENDERED",
@@ -37,9 +38,7 @@ export const fastLaneMachine = setup({
     emitted: {} as FastLaneEmitted,
   },
   actors: {
-    expedite: fromPromise<FastLaneResult>(() =>
-      Promise.reject(new Error("the expedite actor is provided by the wiring")),
-    ),
+    expedite: fromPromise<FastLaneResult>(notProvided),
   },
   actions: {
     requestExpedite: assign({ isDue: true }),

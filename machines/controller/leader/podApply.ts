@@ -18,6 +18,7 @@
  */
 import { assign, enqueueActions, fromPromise, sendParent, setup } from "xstate";
 import type { PodApplied, PodFailure, PodReadied } from "../events.ts";
+import { notProvided } from "../../actors.ts";
 
 /** The state that the pod last reported. The strings are plan ids; "" if unknown. */
 export interface KnownState {
@@ -139,8 +140,6 @@ const retryOnNewConnections = {
 const isUpToDate = ({ form, known, wanted }: PodApplyContext): boolean =>
   form === "delta" && known?.applied === wanted && !known.needsRepeat;
 
-const unprovided = (name: string) => () => Promise.reject(new Error(`the ${name} actor is provided by the wiring`));
-
 export const podApplyMachine = setup({
   types: {
     context: {} as PodApplyContext,
@@ -148,11 +147,11 @@ export const podApplyMachine = setup({
     input: {} as PodApplyInput,
   },
   actors: {
-    readState: fromPromise<KnownState, ReadRequest>(unprovided("readState")),
-    send: fromPromise<ApplyReply, SendRequest>(unprovided("send")),
-    promote: fromPromise<ApplyReply, { pod: string; planId: string }>(unprovided("promote")),
-    revert: fromPromise<ApplyReply, { pod: string; planId: string }>(unprovided("revert")),
-    storeBlob: fromPromise<void, { pod: string; planId: string }>(unprovided("storeBlob")),
+    readState: fromPromise<KnownState, ReadRequest>(notProvided),
+    send: fromPromise<ApplyReply, SendRequest>(notProvided),
+    promote: fromPromise<ApplyReply, { pod: string; planId: string }>(notProvided),
+    revert: fromPromise<ApplyReply, { pod: string; planId: string }>(notProvided),
+    storeBlob: fromPromise<void, { pod: string; planId: string }>(notProvided),
   },
   actions: {
     setDesiredPlan: assign(({ context }, params: { planId: string; seq: number; verify: boolean }) => ({

@@ -15,6 +15,7 @@
  */
 import { assign, emit, fromPromise, setup } from "xstate";
 import type { BusEventOf, PublisherEmitted } from "../events.ts";
+import { notProvided } from "../../actors.ts";
 
 export interface PublicationReport {
   /** The plan that is published; "" = none. */
@@ -63,7 +64,6 @@ const failure = ({ context, event }: { context: PublisherContext; event: { error
   reason: context.reasonOf(event.error),
   message: event.error instanceof Error ? event.error.message : String(event.error),
 });
-const unprovided = (name: string) => () => Promise.reject(new Error(`the ${name} actor is provided by the wiring`));
 /** Uses the same transition for every event in `publishedChanges`. */
 const onEvery = <const T>(transition: T) =>
   Object.fromEntries(publishedChanges.map((type) => [type, transition])) as Record<
@@ -79,8 +79,8 @@ export const publisherMachine = setup({
     emitted: {} as PublisherEmitted,
   },
   actors: {
-    read: fromPromise<void>(unprovided("read")),
-    publish: fromPromise<PublicationReport>(unprovided("publish")),
+    read: fromPromise<void>(notProvided),
+    publish: fromPromise<PublicationReport>(notProvided),
   },
   actions: {
     markUrgent: assign({ isUrgent: true }),

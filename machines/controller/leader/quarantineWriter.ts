@@ -9,6 +9,7 @@
  */
 import { assign, fromPromise, setup } from "xstate";
 import type { BusEventOf } from "../events.ts";
+import { notProvided } from "../../actors.ts";
 
 export const quarantineWriterReads = ["PLAN.RENDERED", "RENDER.FAILED", "WATCH.FAULTED", "HTTP.FETCHED"] as const;
 
@@ -23,7 +24,7 @@ export const quarantineWriterMachine = setup({
     events: {} as BusEventOf<(typeof quarantineWriterReads)[number]>,
     input: {} as QuarantineWriterInput,
   },
-  actors: { write: fromPromise<void>(() => Promise.reject(new Error("the write actor is provided by the wiring"))) },
+  actors: { write: fromPromise<void>(notProvided) },
   actions: {
     countFailure: assign(({ context }) => ({ failures: context.failures + 1 })),
     resetFailures: assign({ failures: 0 }),

@@ -11,6 +11,7 @@
  */
 import { assign, emit, fromPromise, setup } from "xstate";
 import type { BusEventOf, CheckSelection, RenderGateEmitted, Verdict } from "../events.ts";
+import { notProvided } from "../../actors.ts";
 
 export interface CheckVerdict extends Verdict {
   /** `message` with the input that HAProxy quotes. It must not be reported. */
@@ -69,9 +70,7 @@ export const renderGateMachine = setup({
     emitted: {} as RenderGateEmitted,
   },
   actors: {
-    check: fromPromise<CheckVerdict, CheckSelection>(() =>
-      Promise.reject(new Error("the check actor is provided by the wiring")),
-    ),
+    check: fromPromise<CheckVerdict, CheckSelection>(notProvided),
   },
   actions: {
     storeSelection: assign((_, { planId }: CheckSelection) => ({ selected: planId })),

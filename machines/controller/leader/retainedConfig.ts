@@ -9,6 +9,7 @@
  */
 import { emit, fromPromise, setup } from "xstate";
 import type { BusEventOf, RetainedConfigEmitted } from "../events.ts";
+import { notProvided } from "../../actors.ts";
 
 export const retainedConfigReads = [
   "CONFIG.INVALID",
@@ -34,7 +35,7 @@ export const retainedConfigMachine = setup({
   },
   actors: {
     /** Resolves with the number of pods that it configured. */
-    restore: fromPromise<number>(() => Promise.reject(new Error("the restore actor is provided by the wiring"))),
+    restore: fromPromise<number>(notProvided),
   },
   actions: {
     announceRetainedState: emit((_, params: Omit<RetainedConfigEmitted, "type">) => ({

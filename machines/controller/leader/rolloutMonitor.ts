@@ -8,6 +8,7 @@
  */
 import { assign, emit, fromPromise, setup } from "xstate";
 import type { BusEventOf, RolloutMonitorEmitted } from "../events.ts";
+import { notProvided } from "../../actors.ts";
 
 export const rolloutMonitorReads = ["PLAN.RELEASED", "DEPLOYMENT.SCHEDULED", "PODS.CHANGED", "PODS.LISTED"] as const;
 
@@ -33,7 +34,7 @@ export const rolloutMonitorMachine = setup({
   },
   actors: {
     /** Asks the agents with a pending reload which plan their worker serves. */
-    probe: fromPromise<void>(() => Promise.reject(new Error("the probe actor is provided by the wiring"))),
+    probe: fromPromise<void>(notProvided),
   },
   actions: {
     storeRolloutState: assign(({ context }) => ({ announced: context.read() })),

@@ -8,14 +8,15 @@
  */
 import { emit, fromPromise, setup } from "xstate";
 import type { ServerMonitorEmitted } from "../events.ts";
+import { notProvided } from "../../actors.ts";
 
 export const serverMonitorMachine = setup({
   types: { emitted: {} as ServerMonitorEmitted },
   actors: {
     /** Reads the failing servers and request outcomes of all pods. True if the result differs from the previous one. */
-    poll: fromPromise<boolean>(() => Promise.reject(new Error("the poll actor is provided by the wiring"))),
+    poll: fromPromise<boolean>(notProvided),
     /** Updates the metrics and Events of failing routes and expiring certificates. */
-    assess: fromPromise<void>(() => Promise.reject(new Error("the assess actor is provided by the wiring"))),
+    assess: fromPromise<void>(notProvided),
   },
   actions: { announceServersChanged: emit({ type: "SERVERS.CHANGED" }) },
   guards: { haveFailingServersChanged: (_, params: { readonly value: boolean }) => params.value },

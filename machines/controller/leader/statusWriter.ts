@@ -8,6 +8,7 @@
  */
 import { assign, emit, enqueueActions, fromPromise, setup } from "xstate";
 import type { BusEventOf, StatusWriterEmitted } from "../events.ts";
+import { notProvided } from "../../actors.ts";
 
 export const statusWriterReads = [
   "CONFIG.LOADED",
@@ -43,7 +44,7 @@ export const statusWriterMachine = setup({
     emitted: {} as StatusWriterEmitted,
   },
   actors: {
-    write: fromPromise<void>(() => Promise.reject(new Error("the write actor is provided by the wiring"))),
+    write: fromPromise<void>(notProvided),
   },
   actions: {
     announceWritten: emit({ type: "STATUS.WRITTEN" }),

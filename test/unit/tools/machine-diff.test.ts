@@ -99,7 +99,7 @@ test("the state machine diff command compares the working tree with a Git revisi
   const folder = mkdtempSync(join(tmpdir(), "haptic-machine-diff-"));
   try {
     symlinkSync(join(root, "node_modules"), join(folder, "node_modules"));
-    for (const path of ["package.json", "tools", "machines/controller/podProbe.ts"]) {
+    for (const path of ["package.json", "tools", "machines/actors.ts", "machines/controller/podProbe.ts"]) {
       mkdirSync(join(folder, path, ".."), { recursive: true });
       cpSync(join(root, path), join(folder, path), { recursive: true });
     }
