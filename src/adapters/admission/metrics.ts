@@ -1,6 +1,7 @@
 /** Prometheus metrics of the webhook. */
-import { Counter, Gauge, Histogram, type Registry } from "@prometheus-io/client";
+import { Counter, Histogram, type Registry } from "@prometheus-io/client";
 import type { Decision } from "./types.ts";
+import { createScrapedMetrics } from "../../common/scraped-metrics.ts";
 
 interface Sources {
   readonly pending: () => number;
@@ -24,21 +25,14 @@ export class AdmissionMetrics {
     this.#requests = new Counter({ ...named("requests_total", "Creates and updates, by outcome"), labelNames });
     this.#validations = new Counter({ ...named("validation_total", "Requests that reached a verdict"), labelNames });
     this.#duration = new Histogram(named("request_duration_seconds", "Time to a decision, including the queue"));
-    const waiting: Gauge = new Gauge({
-      ...named("pending_requests", "Requests that are queued or under review"),
-      collect: () => waiting.set(pending()),
-    });
-    const expiry: Gauge = new Gauge({
-      ...named("cert_expiry_timestamp_seconds", "When the serving certificate expires, in Unix time"),
-      collect: () => expiry.set(certificate().expiresAt),
-    });
-    const rotations: Counter = new Counter({
-      ...named("cert_rotations_total", "Reloads of the TLS files"),
-      collect: () => {
-        rotations.reset();
-        rotations.inc(certificate().loads - 1);
-      },
-    });
+    const { gauge, counter } = createScrapedMetrics(registry);
+    gauge("haptic_webhook_pending_requests", "Requests that are queued or under review", pending);
+    gauge(
+      "haptic_webhook_cert_expiry_timestamp_seconds",
+      "When the serving certificate expires, in Unix time",
+      () => certificate().expiresAt,
+    );
+    counter("haptic_webhook_cert_rotations_total", "Reloads of the TLS files", () => certificate().loads - 1);
   }
 
   /** `kind` is `group/version.Kind`, or undefined for a resource that is not watched. */

@@ -8,6 +8,7 @@ import type { BusEvent } from "../../../machines/controller/events.ts";
 import { DeploymentOutcome } from "./deployment-outcome.ts";
 import { addProcessMetrics } from "./process-metrics.ts";
 import type { ApplyNote, RenderTrace } from "./tracing/render-traces.ts";
+import { createScrapedMetrics } from "../../common/scraped-metrics.ts";
 
 const VALIDATOR_LABELS = {
   ConfigInvalid: "template",
@@ -66,23 +67,7 @@ export class ControllerMetrics {
       new Counter({ name, help, labelNames, registers });
     const histogram = (name: string, help: string): Histogram =>
       new Histogram({ name, help, buckets: SECONDS, registers });
-    const gauge = <L extends string = never>(
-      name: string,
-      help: string,
-      collect: ((gauge: Gauge<L>) => void) | undefined,
-      labelNames: readonly L[] = [],
-    ): Gauge<L> =>
-      new Gauge<L>({
-        name,
-        help,
-        labelNames,
-        registers,
-        ...(collect !== undefined && {
-          collect() {
-            collect(this);
-          },
-        }),
-      });
+    const gauge = (name: string, help: string): Gauge => new Gauge({ name, help, registers });
 
     this.#counters = {
       reconciliations: counter("haptic_reconciliation_total", "Completed reconciliations"),
@@ -127,111 +112,89 @@ export class ControllerMetrics {
       publishErrors: counter("haptic_publish_errors_total", "Failed publications", ["reason"]),
       publishSeconds: histogram("haptic_publish_duration_seconds", "Publication duration"),
       events: counter("haptic_bus_events_total", "Bus events by type", ["type"]),
-      isLeader: gauge("haptic_leader_election_is_leader", "1 while this replica leads", (gauge) => {
-        gauge.set(this.#leadingSince === undefined ? 0 : 1);
-      }),
-      fleet: gauge("haptic_haproxy_fleet_size", "Managed HAProxy pods; 0 on a standby", undefined),
-      converged: gauge("haptic_haproxy_fleet_converged", "Pods with the latest deployment; 0 on a standby", undefined),
+      fleet: gauge("haptic_haproxy_fleet_size", "Managed HAProxy pods; 0 on a standby"),
+      converged: gauge("haptic_haproxy_fleet_converged", "Pods with the latest deployment; 0 on a standby"),
       lastSync: gauge(
         "haptic_last_full_sync_timestamp_seconds",
         "Unix time of the last deployment that reached all pods",
-        undefined,
       ),
-      consecutiveFailures: gauge("haptic_deployment_consecutive_failures", "Consecutive failed deployments", undefined),
+      consecutiveFailures: gauge("haptic_deployment_consecutive_failures", "Consecutive failed deployments"),
       iterations: counter("haptic_controller_reinitializations_total", "Accepted configuration changes"),
     };
 
-    /** Registers a counter whose value is read from elsewhere at scrape time. */
-    const kept = (name: string, help: string, read: () => number): Counter =>
-      new Counter({
-        name,
-        help,
-        registers,
-        collect() {
-          this.reset();
-          this.inc(read());
-        },
-      });
-    kept(
+    const scraped = createScrapedMetrics(this.registry);
+    scraped.gauge("haptic_leader_election_is_leader", "1 while this replica leads", () =>
+      Number(this.#leadingSince !== undefined),
+    );
+    scraped.counter(
       "haptic_leader_election_time_as_leader_seconds_total",
       "Seconds spent as leader",
       () => (this.#ledMs + this.#presentTermMs(sources.wallClock())) / 1_000,
     );
-    kept("haptic_events_published_total", "Bus events", () => sources.bus().published);
-    kept(
+    scraped.counter("haptic_events_published_total", "Bus events", () => sources.bus().published);
+    scraped.counter(
       "haptic_events_dropped_observability_total",
       "Events sent to live pages only as counts",
       () => sources.live().summarized,
     );
-    gauge("haptic_event_subscribers", "Subscriptions to the bus", (gauge) => {
-      gauge.set(sources.bus().subscribers);
-    });
-    gauge(
+    scraped.gauge("haptic_event_subscribers", "Subscriptions to the bus", () => sources.bus().subscribers);
+    scraped.gauge(
       "haptic_component_mailbox_depth",
       "Queued events",
-      (gauge) => {
-        gauge.set({ component: "bus" }, sources.bus().depth);
-      },
+      () => [[{ component: "bus" }, sources.bus().depth]],
       ["component"],
     );
-    gauge("haptic_bus_wait_seconds_max", "Longest bus queueing time since startup", (gauge) => {
-      gauge.set(sources.bus().maxAgeMs / 1_000);
-    });
-    gauge("haptic_live_pages", "Connected live pages", (gauge) => {
-      gauge.set(sources.live().pages);
-    });
-    gauge(
+    scraped.gauge(
+      "haptic_bus_wait_seconds_max",
+      "Longest bus queueing time since startup",
+      () => sources.bus().maxAgeMs / 1_000,
+    );
+    scraped.gauge("haptic_live_pages", "Connected live pages", () => sources.live().pages);
+    scraped.gauge(
       "haptic_resource_count",
       "Objects in the stores, by alias",
-      (gauge) => {
-        gauge.reset();
-        for (const [type, count] of Object.entries(sources.resources())) gauge.set({ type }, count);
-      },
+      () => Object.entries(sources.resources()).map(([type, count]) => [{ type }, count]),
       ["type"],
     );
-    gauge("haptic_rejected_watched_inputs", "Quarantined objects and template warnings", (gauge) => {
-      gauge.set(sources.rejectedInputs());
-    });
-    gauge(
+    scraped.gauge("haptic_rejected_watched_inputs", "Quarantined objects and template warnings", () =>
+      sources.rejectedInputs(),
+    );
+    scraped.gauge(
       "haptic_faults",
       "Unresolved faults and warnings on objects",
-      (gauge) => {
-        gauge.reset();
-        for (const { reason } of sources.faults()) gauge.inc({ reason });
+      () => {
+        const byReason = Map.groupBy(sources.faults(), ({ reason }) => reason);
+        return [...byReason].map(([reason, faults]) => [{ reason }, faults.length]);
       },
       ["reason"],
     );
-    gauge("haptic_retained_config_active", "1 while an older configuration replaces a rejected one", (gauge) => {
-      gauge.set(sources.retained() ? 1 : 0);
-    });
-    gauge("haptic_publish_objects", "Published objects", (gauge) => {
-      gauge.set(sources.published().objects);
-    });
-    gauge("haptic_publish_lag_seconds", "Time the accepted plan has waited for publication", (gauge) => {
-      gauge.set(sources.published().lagMs / 1_000);
-    });
-    gauge("haptic_config_pinned", "1 while HAProxy rejects consecutive plans", (gauge) => {
-      gauge.set(sources.gatePinned() ? 1 : 0);
-    });
-    gauge(
+    scraped.gauge("haptic_retained_config_active", "1 while an older configuration replaces a rejected one", () =>
+      sources.retained() ? 1 : 0,
+    );
+    scraped.gauge("haptic_publish_objects", "Published objects", () => sources.published().objects);
+    scraped.gauge(
+      "haptic_publish_lag_seconds",
+      "Time the accepted plan has waited for publication",
+      () => sources.published().lagMs / 1_000,
+    );
+    scraped.gauge("haptic_config_pinned", "1 while HAProxy rejects consecutive plans", () =>
+      sources.gatePinned() ? 1 : 0,
+    );
+    scraped.gauge(
       "haptic_config_validated",
       "1 for the current Validated condition",
-      (gauge) => {
-        gauge.reset();
+      () => {
         const condition = sources.validated();
-        if (condition !== undefined) gauge.set({ status: condition.status, reason: condition.reason }, 1);
+        return condition === undefined ? [] : [[{ status: condition.status, reason: condition.reason }, 1]];
       },
       ["status", "reason"],
     );
-    gauge(
+    scraped.gauge(
       "haptic_build_info",
       "Version information; always 1",
-      (gauge) => {
-        gauge.set(
-          { version: sources.version, haproxy_version: sources.haproxyVersion, node_version: process.versions.node },
-          1,
-        );
-      },
+      () => [
+        [{ version: sources.version, haproxy_version: sources.haproxyVersion, node_version: process.versions.node }, 1],
+      ],
       ["version", "haproxy_version", "node_version"],
     );
     this.#wallClock = sources.wallClock;

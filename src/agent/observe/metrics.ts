@@ -8,6 +8,7 @@ import type { AgentNote } from "./events.ts";
 import type { OldWorkers } from "../reload/rate-limit.ts";
 import type { AgentResponse } from "../apply/context.ts";
 import type { ApplyResult, Conflict, Missing } from "../api.ts";
+import { createScrapedMetrics } from "../../common/scraped-metrics.ts";
 
 /** The values that are read at scrape time. */
 export interface AgentMetricSources {
@@ -52,21 +53,6 @@ export class AgentMetrics {
     const registers = [this.registry];
     const counter = <L extends string = never>(name: string, help: string, labelNames: readonly L[] = []): Counter<L> =>
       new Counter({ name, help, labelNames, registers });
-    const gauge = <L extends string = never>(
-      name: string,
-      help: string,
-      read: (gauge: Gauge<L>) => void | Promise<void>,
-      labelNames: readonly L[] = [],
-    ): Gauge<L> =>
-      new Gauge<L>({
-        name,
-        help,
-        labelNames,
-        registers,
-        collect() {
-          return read(this);
-        },
-      });
     this.#counters = {
       applies: counter("haptic_agent_apply_total", "Completed applies", ["mode"]),
       refusals: counter("haptic_agent_apply_rejected_total", "Rejected applies by stage", ["stage"]),
@@ -85,34 +71,34 @@ export class AgentMetrics {
       ]),
       mapDivergence: counter("haptic_agent_map_divergence_total", "Differences found in map entries"),
     };
-    gauge("haptic_agent_generation", "Generation of the active file set", (to) => {
-      to.set(sources.generation());
-    });
-    gauge("haptic_agent_ready", "1 while applies are accepted", (to) => to.set(sources.isReady() ? 1 : 0));
-    gauge("haptic_agent_ejected_servers", "Failing servers that are out of the rotation", (to) => {
-      to.set(sources.ejectedServers?.() ?? 0);
-    });
-    gauge("haptic_agent_reload_pending", "1 while a reload is pending", (to) => {
-      to.set(sources.isReloadPending() ? 1 : 0);
-    });
-    gauge("haptic_agent_reload_interval_seconds", "Current minimum time between reloads", (to) => {
-      to.set(sources.reloadIntervalMs() / 1_000);
-    });
+    const scraped = createScrapedMetrics(this.registry);
+    const { gauge } = scraped;
+    gauge("haptic_agent_generation", "Generation of the active file set", sources.generation);
+    gauge("haptic_agent_ready", "1 while applies are accepted", () => Number(sources.isReady()));
+    gauge(
+      "haptic_agent_ejected_servers",
+      "Failing servers that are out of the rotation",
+      () => sources.ejectedServers?.() ?? 0,
+    );
+    gauge("haptic_agent_reload_pending", "1 while a reload is pending", () => Number(sources.isReloadPending()));
+    gauge(
+      "haptic_agent_reload_interval_seconds",
+      "Current minimum time between reloads",
+      () => sources.reloadIntervalMs() / 1_000,
+    );
     gauge(
       "haptic_agent_pending_deletes",
       "Servers and backends awaiting deletion",
-      (to) => {
-        const { server, backend } = sources.pendingRemovals();
-        to.set({ kind: "server" }, server);
-        to.set({ kind: "backend" }, backend);
+      () => {
+        const pending = sources.pendingRemovals();
+        return (["server", "backend"] as const).map((kind) => [{ kind }, pending[kind]]);
       },
       ["kind"],
     );
-    const gaugeIfKnown = (name: string, help: string, read: () => Promise<number | undefined> | undefined): Gauge =>
-      gauge(name, help, async (to) => {
+    const gaugeIfKnown = (name: string, help: string, read: () => Promise<number | undefined> | undefined): void =>
+      gauge(name, help, async () => {
         const value = await read();
-        if (value === undefined) to.remove();
-        else to.set(value);
+        return value === undefined ? [] : [[{}, value]];
       });
     gaugeIfKnown(
       "haptic_agent_old_workers",
@@ -129,84 +115,56 @@ export class AgentMetrics {
       "Client connections of old workers, which HAProxy's own metrics lack",
       () => sources.oldWorkerConnections?.(),
     );
-    const labelNames = ["feature", "mode"] as const;
-    this.registry.registerMetric(
-      new Counter({
-        name: "haptic_degraded_requests_total",
-        help: "Requests handled without the service that a feature depends on",
-        labelNames,
-        registers: [],
-        async collect() {
-          const counts = (await sources.degraded?.()) ?? [];
-          this.reset();
-          for (const { feature, mode, count } of counts) this.inc({ feature, mode }, count);
-        },
-      }),
+    const readDegraded = async (): Promise<readonly DegradedCount[]> => (await sources.degraded?.()) ?? [];
+    scraped.counter(
+      "haptic_degraded_requests_total",
+      "Requests handled without the service that a feature depends on",
+      async () => (await readDegraded()).map(({ feature, mode, count }) => [{ feature, mode }, count]),
+      ["feature", "mode"],
     );
-    this.registry.registerMetric(
-      new Counter({
-        name: "haptic_client_list_requests_total",
-        help: "Requests and connections that a client list rejected, or only logged",
-        labelNames: ["list", "result"],
-        registers: [],
-        async collect() {
-          const counts = (await sources.clientLists?.()) ?? [];
-          this.reset();
-          for (const { list, result, count } of counts) this.inc({ list, result }, count);
-        },
-      }),
+    scraped.counter(
+      "haptic_client_list_requests_total",
+      "Requests and connections that a client list rejected, or only logged",
+      async () => ((await sources.clientLists?.()) ?? []).map(({ list, result, count }) => [{ list, result }, count]),
+      ["list", "result"],
     );
-    gauge(
-      "haptic_degraded_last_timestamp_seconds",
-      "Unix time of the last degraded request",
-      async (to) => {
-        for (const { feature, mode, lastSeconds } of (await sources.degraded?.()) ?? []) {
-          if (lastSeconds > 0) to.set({ feature, mode }, lastSeconds);
+    // This gauge keeps its series while the worker does not respond, and across reloads.
+    const lastDegraded = new Gauge({
+      name: "haptic_degraded_last_timestamp_seconds",
+      help: "Unix time of the last degraded request",
+      labelNames: ["feature", "mode"],
+      registers,
+      async collect() {
+        for (const { feature, mode, lastSeconds } of await readDegraded()) {
+          if (lastSeconds > 0) lastDegraded.set({ feature, mode }, lastSeconds);
         }
       },
-      labelNames,
-    );
+    });
   }
 
   /** Adds the few process metrics that need no extra memory to collect. Call once per process. */
   addProcess(): void {
-    const figures: readonly (readonly [name: string, help: string, read: () => number])[] = [
-      ["process_resident_memory_bytes", "Resident memory size in bytes.", () => process.memoryUsage.rss()],
-      [
-        "nodejs_heap_size_used_bytes",
-        "Process heap size used from Node.js in bytes.",
-        () => process.memoryUsage().heapUsed,
-      ],
-      ["nodejs_external_memory_bytes", "Node.js external memory size in bytes.", () => process.memoryUsage().external],
-      [
-        "process_start_time_seconds",
-        "Start time of the process since unix epoch in seconds.",
-        () => performance.timeOrigin / 1_000,
-      ],
-    ];
-    for (const [name, help, read] of figures) {
-      this.registry.registerMetric(
-        new Gauge({
-          name,
-          help,
-          registers: [],
-          collect() {
-            this.set(read());
-          },
-        }),
-      );
-    }
-    const seconds = new Counter({
-      name: "process_cpu_seconds_total",
-      help: "Total user and system CPU time spent in seconds.",
-      registers: [],
-      collect() {
-        const { user, system } = process.cpuUsage();
-        this.reset();
-        this.inc((user + system) / 1e6);
-      },
+    const { gauge, counter } = createScrapedMetrics(this.registry);
+    gauge("process_resident_memory_bytes", "Resident memory size in bytes.", () => process.memoryUsage.rss());
+    gauge(
+      "nodejs_heap_size_used_bytes",
+      "Process heap size used from Node.js in bytes.",
+      () => process.memoryUsage().heapUsed,
+    );
+    gauge(
+      "nodejs_external_memory_bytes",
+      "Node.js external memory size in bytes.",
+      () => process.memoryUsage().external,
+    );
+    gauge(
+      "process_start_time_seconds",
+      "Start time of the process since unix epoch in seconds.",
+      () => performance.timeOrigin / 1_000,
+    );
+    counter("process_cpu_seconds_total", "Total user and system CPU time spent in seconds.", () => {
+      const { user, system } = process.cpuUsage();
+      return (user + system) / 1e6;
     });
-    this.registry.registerMetric(seconds);
   }
 
   recordResponse(response: AgentResponse): void {

@@ -1,8 +1,9 @@
 /** The state of the lists that templates read with `http.AddressList`, and their metrics. */
-import { Gauge, type Registry } from "@prometheus-io/client";
+import type { Registry } from "@prometheus-io/client";
 import type { ContentStore } from "../../adapters/httpcontent/index.ts";
 import type { HttpBody } from "../../engine/render/index.ts";
 import type { HttpSources } from "./sources.ts";
+import { createScrapedMetrics } from "../../common/scraped-metrics.ts";
 
 export interface ListState {
   readonly name: string;
@@ -32,19 +33,9 @@ export function describeOutage({ name, content, answeredAt }: ListState): string
 }
 
 export function exportListMetrics(registry: Registry, sources: HttpSources, read: () => readonly ListState[]): void {
+  const { gauge } = createScrapedMetrics(registry);
   const register = (name: string, help: string, valueOf: (list: ListState) => number): void =>
-    registry.registerMetric(
-      new Gauge({
-        name,
-        help,
-        labelNames: ["list"],
-        registers: [],
-        collect() {
-          this.reset();
-          for (const list of read()) this.set({ list: list.name }, valueOf(list));
-        },
-      }),
-    );
+    gauge(name, help, () => read().map((list) => [{ list: list.name }, valueOf(list)]), ["list"]);
   const measureOutageMs = ({ source, answeredAt }: ListState): number =>
     answeredAt === undefined
       ? sources.now() - sources.downloads.get(source)!.createdAt

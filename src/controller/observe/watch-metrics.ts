@@ -1,9 +1,9 @@
 /** Exports the state of the watches and the configuration as gauges. */
-import { Gauge } from "@prometheus-io/client";
 import type { Feature } from "../actors/feature.ts";
 import type { RunningActors } from "../actors/actor-registry.ts";
 import type { FaultRegistry, ControllerMetrics } from "../../adapters/observe/index.ts";
 import type { IterationManager } from "../config/iteration-manager.ts";
+import { createScrapedMetrics } from "../../common/scraped-metrics.ts";
 
 interface WatchMetricsDeps {
   readonly actors: RunningActors;
@@ -15,20 +15,9 @@ interface WatchMetricsDeps {
 const CONFIG_RESOURCES = ["haproxytemplateconfigs", "haproxytemplatelibraries"];
 
 export function watchMetricsFeature({ observation, iterations, faults, actors }: WatchMetricsDeps): Feature {
-  const { registry } = observation.metrics;
+  const { gauge } = createScrapedMetrics(observation.metrics.registry);
   const exportFlags = (name: string, help: string, read: () => readonly (readonly [string, boolean])[]): void =>
-    registry.registerMetric(
-      new Gauge({
-        name,
-        help,
-        labelNames: ["type"],
-        registers: [],
-        collect() {
-          this.reset();
-          for (const [type, isSet] of read()) this.set({ type }, Number(isSet));
-        },
-      }),
-    );
+    gauge(name, help, () => read().map(([type, isSet]) => [{ type }, Number(isSet)]), ["type"]);
   exportFlags("haptic_watch_stale", "1 while a watch misses changes, by alias", () => [
     ...[...(iterations.serving?.watchHealth() ?? [])].map(([alias, health]) => [alias, health === "stale"] as const),
     ...CONFIG_RESOURCES.map((resource) => [resource, faults.count(`configWatch:${resource}`) > 0] as const),
@@ -38,26 +27,11 @@ export function watchMetricsFeature({ observation, iterations, faults, actors }:
       .select((_, source) => source === "kinds")
       .map(({ object }) => [object.replace("watchedResources.", ""), true]),
   );
-  const exportFlag = (name: string, help: string, isSet: () => boolean): void =>
-    registry.registerMetric(
-      new Gauge({
-        name,
-        help,
-        registers: [],
-        collect() {
-          this.set(Number(isSet()));
-        },
-      }),
-    );
-  exportFlag(
-    "haptic_deployments_paused",
-    "1 while this replica leads but lacks the inputs to render",
-    () => actors.isLeader() && (iterations.serving === undefined || faults.count("deferred") > 0),
+  gauge("haptic_deployments_paused", "1 while this replica leads but lacks the inputs to render", () =>
+    Number(actors.isLeader() && (iterations.serving === undefined || faults.count("deferred") > 0)),
   );
-  exportFlag(
-    "haptic_config_load_failed",
-    "1 while the newest configuration is rejected, incomplete or missing",
-    () => faults.count("config") > 0,
+  gauge("haptic_config_load_failed", "1 while the newest configuration is rejected, incomplete or missing", () =>
+    Number(faults.count("config") > 0),
   );
   return {};
 }

@@ -1,7 +1,7 @@
 /** Wires the telemetry state machine to its sockets and metrics. */
 import type { Socket } from "node:dgram";
 import type { Logger } from "pino";
-import { Counter, Registry } from "@prometheus-io/client";
+import { Registry } from "@prometheus-io/client";
 import { type ActorOptions, type AnyActorLogic, createActor, fromPromise, toPromise } from "xstate";
 import { telemetryMachine } from "../../../machines/telemetry/telemetry.ts";
 import { readDeployedRoutes } from "./deployed-routes.ts";
@@ -10,6 +10,7 @@ import { isNotice, parseRecord } from "./record.ts";
 import { RouteMetrics } from "./route-metrics.ts";
 import { type ScrapeServer, startScrapeServer } from "./scrape-server.ts";
 import type { OtlpOptions } from "./spans.ts";
+import { createScrapedMetrics } from "../../common/scraped-metrics.ts";
 
 export interface TelemetryOptions {
   readonly port: number;
@@ -27,18 +28,14 @@ export async function runTelemetry(options: TelemetryOptions): Promise<{ close()
   const routes = new RouteMetrics(options.maxRoutes);
   const registry = new Registry();
   const dropped = { buffer_full: 0, malformed: 0 };
-  registry.registerMetric(
-    new Counter({
-      name: "haptic_telemetry_dropped_records_total",
-      help: "Request records that were not counted",
-      labelNames: ["reason"],
-      registers: [],
-      async collect() {
-        dropped.buffer_full = (await readKernelDrops(port)) ?? dropped.buffer_full;
-        this.reset();
-        for (const [reason, count] of Object.entries(dropped)) this.inc({ reason }, count);
-      },
-    }),
+  createScrapedMetrics(registry).counter(
+    "haptic_telemetry_dropped_records_total",
+    "Request records that were not counted",
+    async () => {
+      dropped.buffer_full = (await readKernelDrops(port)) ?? dropped.buffer_full;
+      return Object.entries(dropped).map(([reason, count]) => [{ reason }, count]);
+    },
+    ["reason"],
   );
 
   const spans = options.otlp && (await import("./spans.ts")).createSpanWriter(options.otlp, registry, log);
