@@ -1,23 +1,12 @@
 /** The operations and features that this agent supports. A controller that needs others falls back to a full reload. */
 import { compareVersions } from "../adapters/haproxy/index.ts";
-import type { OpKind } from "../engine/plan/ops.ts";
+import { MAP_OPS, type OpKind, SERVER_OPS } from "../engine/plan/ops.ts";
 import { RECORD_FEATURE } from "./api.ts";
 
 /** Operations available on every supported HAProxy version. */
 export const AGENT_OPS_30: readonly OpKind[] = [
-  "server_add",
-  "server_enable",
-  "server_disable",
-  "server_set_addr",
-  "server_set_weight",
-  "server_set_state",
-  "wait_srv_removable",
-  "shutdown_sessions",
-  "server_del",
-  "map_add",
-  "map_set",
-  "map_del",
-  "map_replace",
+  ...SERVER_OPS,
+  ...MAP_OPS,
   "acl_add",
   "acl_del",
   "cert_set",

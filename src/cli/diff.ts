@@ -22,7 +22,7 @@ import { ClusterSides } from "./diff/cluster-sides.ts";
 import type { Side } from "./diff/rendering.ts";
 import { agentSide, fileSide, modelSide, type PodSide, stateSide } from "./diff/sides.ts";
 import { loadVersions } from "./diff/versions.ts";
-import { clusterFlags, haproxyFlag, outputFlag } from "./program/flags.ts";
+import { clusterFlags, fileFlag, haproxyFlag, outputFlag } from "./program/flags.ts";
 import { applicationFlags } from "./input/application.ts";
 import { fetchFlag, httpSources } from "./input/http.ts";
 import { load, loadObjects, type LoadOptions } from "../toolkit/input/loading.ts";
@@ -41,12 +41,7 @@ function parseFailOn(name: string, text: string): string[] {
 }
 
 const flagSpecs = {
-  file: {
-    value: "path",
-    short: "f",
-    multiple: true,
-    help: "Files common to both sides; with --cluster, --state or --agent, the new files",
-  },
+  file: { ...fileFlag, help: "Files common to both sides; with --cluster, --state or --agent, the new files" },
   requests: { help: "Show what the change does to requests, starting with lost protection" },
   base: {
     value: "ref",

@@ -13,7 +13,7 @@ import { describeModel, modelCluster } from "../toolkit/input/model/cluster-mode
 import { allWatches } from "../toolkit/input/resources.ts";
 import { printJson, say } from "./output/print.ts";
 import { defineCommand } from "./program/command.ts";
-import { clusterFlags, haproxyFlag, outputFlag } from "./program/flags.ts";
+import { clusterFlags, fileFlag, haproxyFlag, outputFlag } from "./program/flags.ts";
 
 async function fromFiles(given: Loaded): Promise<Content> {
   const model = await modelCluster(given, { standIns: true });
@@ -33,9 +33,7 @@ export const command = defineCommand({
     client: { value: "address", default: "192.0.2.1", parse: parseClient, help: "IP address of the client" },
     gateway: { value: "name", help: "Send the request to this Gateway, given as NAME or NAMESPACE/NAME" },
     file: {
-      value: "path",
-      short: "f",
-      multiple: true,
+      ...fileFlag,
       help: "File or directory with manifests, and optionally a configuration; - is standard input",
     },
     ...applicationFlags,

@@ -10,7 +10,7 @@ import { Profile } from "../engine/templating/index.ts";
 import { listObjects, type Output, selectOutputs } from "./render/outputs.ts";
 import { check } from "./render/check.ts";
 import { printReport } from "./render/report.ts";
-import { haproxyFlag, libraryFlag, outputFlag, schemaDirFlag } from "./program/flags.ts";
+import { fileFlag, haproxyFlag, libraryFlag, outputFlag, schemaDirFlag } from "./program/flags.ts";
 import { compile } from "../toolkit/input/compile.ts";
 import { findHaproxy } from "./input/haproxy.ts";
 import { fetchFlag, httpSources } from "./input/http.ts";
@@ -22,12 +22,7 @@ import { createOutputDirectory } from "./output/directory.ts";
 import { defineCommand } from "./program/command.ts";
 
 const flagSpecs = {
-  file: {
-    value: "path",
-    short: "f",
-    multiple: true,
-    help: "File or directory with the configuration, libraries and resources",
-  },
+  file: { ...fileFlag, help: "File or directory with the configuration, libraries and resources" },
   resources: { value: "path", multiple: true, help: "File or directory with more resources, or - for standard input" },
   library: libraryFlag,
   "schema-dir": schemaDirFlag,

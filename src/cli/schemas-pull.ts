@@ -8,18 +8,13 @@ import { createOutputDirectory } from "./output/directory.ts";
 import { say } from "./output/print.ts";
 import { warnAboutStaleFiles } from "./output/stale-files.ts";
 import { defineCommand } from "./program/command.ts";
-import { clusterFlags } from "./program/flags.ts";
+import { clusterFlags, fileFlag } from "./program/flags.ts";
 
 export const command = defineCommand({
   description: "Download the cluster's OpenAPI v3 schemas, one file per API version, for use with --schema-dir.",
   flags: {
     "output-dir": { value: "dir", default: "schemas", help: "Directory to write to" },
-    file: {
-      short: "f",
-      value: "path",
-      multiple: true,
-      help: "Download only the API versions that this configuration watches",
-    },
+    file: { ...fileFlag, help: "Download only the API versions that this configuration watches" },
     ...clusterFlags("No effect, because schemas are cluster-wide"),
   },
   epilog: "Exit codes: 0 success; 1 a schema could not be downloaded; 2 usage error.",

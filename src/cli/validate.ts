@@ -9,7 +9,7 @@ import { toMergedConfig } from "./output/merged-config.ts";
 import { printJson, say } from "./output/print.ts";
 import { formatProfile } from "./output/profile.ts";
 import { defineCommand, type FlagValues } from "./program/command.ts";
-import { haproxyFlag, integer, libraryFlag, outputFlag, schemaDirFlag, strictFlag } from "./program/flags.ts";
+import { fileFlag, haproxyFlag, integer, libraryFlag, outputFlag, schemaDirFlag, strictFlag } from "./program/flags.ts";
 import { runInterruptibly } from "./program/signals.ts";
 import { formatCoverage, measureCoverage } from "./validate/coverage.ts";
 import { formatJunit } from "./validate/junit.ts";
@@ -17,12 +17,7 @@ import { checkStrict, runTests } from "./validate/run-tests.ts";
 import { formatSummary } from "./validate/summary.ts";
 
 const flagSpecs = {
-  file: {
-    short: "f",
-    value: "path",
-    multiple: true,
-    help: "File or directory with the configuration and its libraries, or - for standard input",
-  },
+  file: { ...fileFlag, help: "File or directory with the configuration and its libraries, or - for standard input" },
   test: { value: "name", multiple: true, help: "Run only this test; * is a wildcard" },
   output: { ...outputFlag, choices: ["summary", "json", "yaml", "junit"], default: "summary" },
   strict: strictFlag,

@@ -15,14 +15,11 @@ export function clusterFlags(namespaceHelp: string) {
   } as const;
 }
 
+export const fileFlag = { short: "f", value: "path", multiple: true } as const;
+
 /** For the commands that read Ingresses from files or from a cluster. */
 export const ingressInputFlags = {
-  file: {
-    short: "f",
-    value: "path",
-    multiple: true,
-    help: "Read this file or directory instead of the cluster; - is standard input",
-  },
+  file: { ...fileFlag, help: "Read this file or directory instead of the cluster; - is standard input" },
   recursive: { short: "R", help: "Also read the subdirectories of -f" },
   ...clusterFlags("Read only this namespace (default: all); with -f, the namespace of objects that have none"),
 } as const;

@@ -1,22 +1,14 @@
 /** The templates of an assembled specification, as the template engine takes them. */
+import type { TemplateSource } from "../../common/template-source.ts";
 import type { Assembled, TemplateField } from "./assemble.ts";
 import type { LoadedObject } from "./files.ts";
 import { renameSettings } from "./own-annotations/accesses.ts";
 import { type ConfigProblem, fieldPath, objectName, type SourcePosition } from "./problems.ts";
 import type { PostProcessor } from "./types.ts";
 
-/** Structurally a TemplateSource of the engine (src/engine/templating/types.ts), with its origin always known. */
-export interface ConfigTemplate {
-  readonly name: string;
-  readonly text: string;
-  readonly isBundled?: boolean;
-  readonly origin: {
-    readonly object: string;
-    readonly field: string;
-    readonly file?: string;
-    readonly line?: number;
-    readonly overrode?: string;
-  };
+/** A template whose origin is always known. */
+export interface ConfigTemplate extends TemplateSource {
+  readonly origin: NonNullable<TemplateSource["origin"]>;
   /** The HAProxyTemplateConfig that includes the template. */
   readonly configuration?: string;
   /** Source locations of each post-processor's parameters. */

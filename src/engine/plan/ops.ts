@@ -1,24 +1,27 @@
 /** The typed runtime operations that a plan diff produces and the agent runs on an HAProxy worker. */
 
+export const SERVER_OPS = [
+  "server_add",
+  "server_enable",
+  "server_disable",
+  "server_set_addr",
+  "server_set_weight",
+  "server_set_state",
+  "wait_srv_removable",
+  "shutdown_sessions",
+  "server_del",
+] as const;
+
+export const MAP_OPS = ["map_add", "map_set", "map_del", "map_replace"] as const;
+
 export type OpKind =
+  | (typeof SERVER_OPS)[number]
+  | (typeof MAP_OPS)[number]
   | "backend_add"
   | "backend_publish"
   | "backend_unpublish"
   | "backend_del"
   | "wait_be_removable"
-  | "server_add"
-  | "server_enable"
-  | "server_disable"
-  | "server_set_addr"
-  | "server_set_weight"
-  | "server_set_state"
-  | "wait_srv_removable"
-  | "shutdown_sessions"
-  | "server_del"
-  | "map_add"
-  | "map_set"
-  | "map_del"
-  | "map_replace"
   | "acl_add"
   | "acl_del"
   | "cert_set"

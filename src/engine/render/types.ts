@@ -47,13 +47,7 @@ export interface ExternalSource {
 
 /** A Warning Event from `recordEvent`. */
 export interface TemplateEvent {
-  readonly object: {
-    readonly apiVersion: string;
-    readonly kind: string;
-    readonly namespace: string;
-    readonly name: string;
-    readonly uid: string;
-  };
+  readonly object: Omit<ObjectReference, "resourceVersion" | "generation">;
   readonly reason: string;
   readonly message: string;
   /** Declared by the template, if the problem closes routes. */

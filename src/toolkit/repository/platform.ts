@@ -2,13 +2,12 @@
 import { InputError } from "../../common/input-error.ts";
 import { API_VERSION, CONFIG_KIND, type JsonMap, type LoadedObject, settingAt } from "../../engine/config/index.ts";
 import type { KubeObject } from "../../engine/stores/index.ts";
-import { type Loaded, withObject } from "../input/loading.ts";
+import { type Loaded, withObject, withPosition } from "../input/loading.ts";
 import { classOf, createClass } from "../input/model/classes.ts";
 import { describeObject, stringsAt } from "../input/model/references.ts";
 import { listSecretSources } from "../input/model/secret-sources.ts";
 import { allWatches, decodeResources, watchesKind } from "../input/resources.ts";
 import { mayHaveGuard } from "../input/unread/guard-signs.ts";
-import { placeAt } from "./build/build.ts";
 import { textAt } from "./build/fields.ts";
 import type { Content } from "./environments.ts";
 import { subjectOf } from "./gitops/scope.ts";
@@ -80,7 +79,7 @@ export function inferTraefikSettings(sources: readonly LoadedObject[]): { object
   const spec = { templatingSettings: { extraContext: { traefik: { allowCrossNamespace, fileMiddlewares } } } };
   const config = { apiVersion: API_VERSION, kind: CONFIG_KIND, metadata: { name: "haptic" }, spec };
   return {
-    objects: [config, ...standIns].map((each) => placeAt(each, { file: "the assumed settings", line: 1 })),
+    objects: [config, ...standIns].map((each) => withPosition(each, { file: "the assumed settings", line: 1 })),
     notes: [
       ...(allowCrossNamespace ? ["assuming traefik.allowCrossNamespace, which the old version needs"] : []),
       ...names.map((name) => `assuming that the Middleware ${name}@file exists, and is a guard`),
@@ -121,7 +120,7 @@ export function withClasses(
   });
   const defined = [...old, ...objects];
   const missing = classes.filter((each) => !defined.some(({ object }) => isSame(each, object)));
-  const assumed = missing.map((each) => placeAt(each, { file: `the assumed ${describeObject(each)}`, line: 1 }));
+  const assumed = missing.map((each) => withPosition(each, { file: `the assumed ${describeObject(each)}`, line: 1 }));
   return [...assumed, ...adopted];
 }
 

@@ -15,24 +15,11 @@ import { BackendGuards } from "./guards.ts";
 import { formatOf, type MapFormat, replaceFields } from "../files/map-format.ts";
 import { CLOSED } from "./routes.ts";
 import type { EntryOverride, WorkerView } from "./worker-view.ts";
+import { MAP_OPS, SERVER_OPS } from "../ops.ts";
 
 const MAPS_AND_SERVERS: DiffOptions = {
   haproxyVersion: "3.4",
-  agentOps: new Set([
-    "map_add",
-    "map_set",
-    "map_del",
-    "map_replace",
-    "server_add",
-    "server_enable",
-    "server_disable",
-    "server_set_addr",
-    "server_set_weight",
-    "server_set_state",
-    "wait_srv_removable",
-    "shutdown_sessions",
-    "server_del",
-  ]),
+  agentOps: new Set([...MAP_OPS, ...SERVER_OPS]),
 };
 
 /** The view after it has taken the maps of `next`. */

@@ -22,6 +22,9 @@ export interface Shape {
   readonly fields?: readonly string[];
 }
 
+/** The behavior of Pods and of the kinds that run them. */
+const WORKLOAD = { categories: ["all"], generation: true, status: true, statusTakesMetadata: true } as const;
+
 /** In the order of discovery. */
 export const shapes: readonly Shape[] = [
   { group: "", version: "v1", kind: "ConfigMap", plural: "configmaps", shortNames: ["cm"] },
@@ -75,10 +78,7 @@ export const shapes: readonly Shape[] = [
     kind: "Pod",
     plural: "pods",
     shortNames: ["po"],
-    categories: ["all"],
-    generation: true,
-    status: true,
-    statusTakesMetadata: true,
+    ...WORKLOAD,
     deleteReturnsObject: true,
     fields: ["spec.nodeName", "spec.restartPolicy", "spec.serviceAccountName", "status.phase", "status.podIP"],
   },
@@ -130,10 +130,7 @@ export const shapes: readonly Shape[] = [
     kind: "DaemonSet",
     plural: "daemonsets",
     shortNames: ["ds"],
-    categories: ["all"],
-    generation: true,
-    status: true,
-    statusTakesMetadata: true,
+    ...WORKLOAD,
   },
   {
     group: "apps",
@@ -141,10 +138,7 @@ export const shapes: readonly Shape[] = [
     kind: "Deployment",
     plural: "deployments",
     shortNames: ["deploy"],
-    categories: ["all"],
-    generation: true,
-    status: true,
-    statusTakesMetadata: true,
+    ...WORKLOAD,
     scale: true,
   },
   {
@@ -153,10 +147,7 @@ export const shapes: readonly Shape[] = [
     kind: "ReplicaSet",
     plural: "replicasets",
     shortNames: ["rs"],
-    categories: ["all"],
-    generation: true,
-    status: true,
-    statusTakesMetadata: true,
+    ...WORKLOAD,
     scale: true,
     fields: ["status.replicas"],
   },
@@ -166,10 +157,7 @@ export const shapes: readonly Shape[] = [
     kind: "StatefulSet",
     plural: "statefulsets",
     shortNames: ["sts"],
-    categories: ["all"],
-    generation: true,
-    status: true,
-    statusTakesMetadata: true,
+    ...WORKLOAD,
     scale: true,
   },
   {
@@ -188,20 +176,14 @@ export const shapes: readonly Shape[] = [
     kind: "CronJob",
     plural: "cronjobs",
     shortNames: ["cj"],
-    categories: ["all"],
-    generation: true,
-    status: true,
-    statusTakesMetadata: true,
+    ...WORKLOAD,
   },
   {
     group: "batch",
     version: "v1",
     kind: "Job",
     plural: "jobs",
-    categories: ["all"],
-    generation: true,
-    status: true,
-    statusTakesMetadata: true,
+    ...WORKLOAD,
     orphansByDefault: true,
     fields: ["status.successful"],
   },

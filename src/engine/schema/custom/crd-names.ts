@@ -7,6 +7,7 @@ export interface PrinterColumn {
   readonly type: "string" | "integer" | "number" | "boolean" | "date";
   readonly format?: string;
   readonly description?: string;
+  /** Above 0: only shown by `-o wide`. */
   readonly priority?: number;
   readonly jsonPath: string;
 }

@@ -7,7 +7,7 @@
 import type { Code, FunctionNode } from "../emit/code.ts";
 import { literal, site } from "../emit/code.ts";
 import { nearestName } from "../../../common/spelling.ts";
-import { type SourceLocation } from "../syntax/problems.ts";
+import { SourceFault, type SourceLocation } from "../syntax/problems.ts";
 import type { TemplateSource } from "../types.ts";
 import type { Expression, Statement } from "../syntax/tree.ts";
 import type { TemplateFunction } from "../functions/define.ts";
@@ -52,16 +52,7 @@ export interface UnitHost {
 }
 
 /** A compile error. It aborts the current statement, which catches and reports it. */
-export class CheckFault extends Error {
-  readonly offset: number;
-  readonly detail: string | undefined;
-
-  constructor(offset: number, message: string, hint?: string) {
-    super(message);
-    this.offset = offset;
-    this.detail = hint;
-  }
-}
+export class CheckFault extends SourceFault {}
 
 /** An imported file keeps its exported variables in the object that it returns, so that importers can assign them. */
 export const EXPORTS_PREFIX = "$exports.";

@@ -28,8 +28,8 @@ export function lineColumn(text: string, offset: number): { line: number; column
   return { line, column, lineStart };
 }
 
-/** A syntax error from the lexer or parser. The compiler converts it to a TemplateProblem. */
-export class SyntaxFault extends Error {
+/** An error at an offset in a template, with an optional hint. */
+export abstract class SourceFault extends Error {
   readonly offset: number;
   readonly detail: string | undefined;
 
@@ -39,6 +39,9 @@ export class SyntaxFault extends Error {
     this.detail = hint;
   }
 }
+
+/** A syntax error from the lexer or parser. The compiler converts it to a TemplateProblem. */
+export class SyntaxFault extends SourceFault {}
 
 /** Formats `NAME:line:column`, followed by `(FILE:line)` if the template came from a file. */
 function formatLocation(location: SourceLocation): string {

@@ -1,12 +1,7 @@
 /** Typed access to the input's Ingresses and Services, and the IDs of objects. */
+import type { ServicePort } from "../../../diagnosis/findings/index.ts";
 import type { KubeObject } from "../../../engine/stores/index.ts";
 import type { IngressSpec, Reference } from "./types.ts";
-
-export interface ServicePort {
-  readonly name?: string;
-  readonly port: number;
-  readonly targetPort?: number | string;
-}
 
 /** `NAMESPACE/NAME`, as `objectId` gives it for an object. */
 export const referenceId = ({ namespace, name }: Partial<Reference>): string => `${namespace}/${name}`;

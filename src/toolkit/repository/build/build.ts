@@ -1,7 +1,6 @@
 /** Records what the rendering of one part reads, and what it has to leave out. */
 import { hash } from "node:crypto";
 import type { LoadedObject, SourcePosition } from "../../../engine/config/index.ts";
-import type { KubeObject } from "../../../engine/stores/index.ts";
 import { withObject } from "../../input/loading.ts";
 import { explainUnreadable, isUnreadable, mayHoldObjects, resolvePath, type Tree } from "../git/tree.ts";
 import { type Fields, omit, toComparable } from "./fields.ts";
@@ -29,10 +28,6 @@ export interface Omission extends Subject {
 }
 
 export const ofPath = (file: string): Subject => ({ subject: file, position: { file, line: 1 } });
-
-export function placeAt(object: KubeObject, position: SourcePosition): LoadedObject {
-  return { object, position, templates: new Map(), locate: () => position };
-}
 
 export function withDefaultNamespace(source: LoadedObject, namespace: string | undefined): LoadedObject {
   const { object } = source;

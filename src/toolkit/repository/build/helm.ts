@@ -3,10 +3,11 @@ import { join } from "node:path/posix";
 import { type LoadedObject, parseObjects, type SourcePosition } from "../../../engine/config/index.ts";
 import type { KubeObject } from "../../../engine/stores/index.ts";
 import { GATEWAY_GROUP, stringsAt, valuesAt } from "../../input/model/references.ts";
-import { type Build, placeAt } from "./build.ts";
+import type { Build } from "./build.ts";
 import { type Chart, readChartFile } from "./charts.ts";
 import { type Fields, mergeFields, parseFields, pick, recordsAt, textAt } from "./fields.ts";
 import { BuildError, type Files } from "./tools.ts";
+import { withPosition } from "../../input/loading.ts";
 
 export interface Release {
   readonly name: string;
@@ -111,7 +112,10 @@ export async function renderChart(build: Build, chart: Chart, release: Release):
   return output.split(/^(?=---\n# Source: )/m).flatMap((text) => {
     const file = findTemplate(build, chart, text);
     return parseOutput(text).map(({ object }) =>
-      placeAt(object, file === undefined ? release.position : { file, line: findLine(build.tree.text(file), object) }),
+      withPosition(
+        object,
+        file === undefined ? release.position : { file, line: findLine(build.tree.text(file), object) },
+      ),
     );
   });
 }

@@ -8,7 +8,7 @@ import type { LoadedObject, SourcePosition } from "../../../engine/config/index.
 import { formatYaml } from "../../../engine/manifest/index.ts";
 import { stringsAt, valuesAt } from "../../input/model/references.ts";
 import { isWithin } from "../git/tree.ts";
-import { type Build, type Omission, placeAt } from "./build.ts";
+import type { Build, Omission } from "./build.ts";
 import { type Fields, omit, parseAll, pick, recordsAt, textAt, toComparable } from "./fields.ts";
 import { parseOutput } from "./helm.ts";
 import {
@@ -21,6 +21,7 @@ import {
 import { inflateChart } from "./kustomize-charts.ts";
 import { dropMissingTargets, listGenerated, type Target } from "./kustomize-targets.ts";
 import { BuildError, type Files } from "./tools.ts";
+import { withPosition } from "../../input/loading.ts";
 
 const REMOTE = /^((git::)?https?:\/\/|ssh:\/\/|git@|github\.com[/:])/;
 
@@ -97,7 +98,7 @@ export class KustomizationCopy {
     const owner = { subject: `a remote resource of ${directory}`, position };
     const objects = await this.#build.attempt(owner, { url, ...transforms }, async ({ tools }) => {
       const output = await tools.kustomize(".", new Map([["kustomization.yaml", formatYaml({ resources: [url] })]]));
-      return parseOutput(output).map(({ object }) => placeAt(object, position));
+      return parseOutput(output).map(({ object }) => withPosition(object, position));
     });
     return this.addObjects(directory, objects);
   }

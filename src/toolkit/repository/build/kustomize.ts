@@ -2,9 +2,9 @@
 import { join } from "node:path/posix";
 import type { LoadedObject, SourcePosition } from "../../../engine/config/index.ts";
 import type { KubeObject } from "../../../engine/stores/index.ts";
-import { withObject } from "../../input/loading.ts";
+import { withObject, withPosition } from "../../input/loading.ts";
 import { isWithin } from "../git/tree.ts";
-import { type Build, placeAt } from "./build.ts";
+import type { Build } from "./build.ts";
 import { type Fields, parseFields, textAt, toComparable } from "./fields.ts";
 import { parseOutput } from "./helm.ts";
 import { findKustomization, listReferences, parseKustomization } from "./kustomization.ts";
@@ -57,6 +57,6 @@ export async function kustomize(
     const object = { ...built, metadata: { ...metadata, ...(Object.keys(annotations).length > 0 && { annotations }) } };
     const file = join(directory, textAt(parseFields(origin, ORIGIN), "path") ?? "");
     const source = findSource(object, copy.sources.get(file) ?? everySource);
-    return source === undefined ? placeAt(object, position) : withObject(source, object);
+    return source === undefined ? withPosition(object, position) : withObject(source, object);
   });
 }

@@ -3,7 +3,7 @@ import { basename, dirname, join, matchesGlob } from "node:path/posix";
 import { isRecord } from "../../../common/json.ts";
 import type { LoadedObject } from "../../../engine/config/index.ts";
 import { formatYaml } from "../../../engine/manifest/index.ts";
-import { type Build, placeAt } from "../build/build.ts";
+import type { Build } from "../build/build.ts";
 import {
   type Fields,
   mapTexts,
@@ -20,6 +20,7 @@ import { BuildError } from "../build/tools.ts";
 import { matchesAcrossSlashes } from "./argo-application.ts";
 import { defineForHelm } from "./argo-functions.ts";
 import { type Scope, subjectOf } from "./scope.ts";
+import { withPosition } from "../../input/loading.ts";
 
 export const LOCAL_CLUSTER = { name: "in-cluster", server: "https://kubernetes.default.svc" };
 const PLACEHOLDER = /\{\{\s*([^{}\s]+)\s*\}\}/g;
@@ -168,7 +169,9 @@ export async function renderApplicationSet(outer: Build, _scope: Scope, set: Loa
           kind: "Application",
           metadata: { namespace: metadata.namespace },
         });
-        applications.push(...parseOutput(formatYaml(application)).map(({ object }) => placeAt(object, set.position)));
+        applications.push(
+          ...parseOutput(formatYaml(application)).map(({ object }) => withPosition(object, set.position)),
+        );
       }
       return applications;
     }),

@@ -4,6 +4,7 @@ import type {
   Fields,
   KindName,
   KindRules,
+  PrinterColumn,
   ResourceName,
   StructNode,
   StructuralSchema,
@@ -11,13 +12,7 @@ import type {
 import type { FieldReaders } from "../selectors/fields.ts";
 
 /** A column of a Table response. `cell` computes its value; the server formats ages as text. */
-export interface Column {
-  readonly name: string;
-  readonly type: "string" | "integer" | "number" | "boolean" | "date";
-  readonly format?: string;
-  readonly description?: string;
-  /** Above 0: only shown by `-o wide`. */
-  readonly priority?: number;
+export interface Column extends Omit<PrinterColumn, "jsonPath"> {
   cell(object: ApiObject, now: number): unknown;
 }
 
