@@ -23,6 +23,7 @@ test.before.each((context) => {
   for (const path of [
     "package.json",
     "tools",
+    "machines/actors.ts",
     "machines/controller/podProbe.ts",
     "test/model/harness.ts",
     "test/model/harness",
