@@ -35,18 +35,13 @@ import { Journal, type EntryRecord, type JournalRecord } from "./journal.ts";
 import { RejectionCache } from "../reload/rejection-cache.ts";
 import { emptyModel, replay, applyEntry, applyRecord, type StoredFile, type Model } from "./model.ts";
 import type { AgentNote, Note } from "../observe/events.ts";
+import type { AgentPaths } from "../options.ts";
 import { PRIVATE_DIR } from "../wire/validate-paths.ts";
 import { changeFiles } from "./file-index.ts";
 import { expire, hasExpired } from "./retired-files.ts";
 import { Tree } from "./file-tree.ts";
 
-export interface StateStoreOptions {
-  readonly baseDir: string;
-  /** Path of HAProxy's configuration inside the set. */
-  readonly config: string;
-  /** Absolute paths. */
-  readonly masterSocket: string;
-  readonly workerSocket: string;
+export interface StateStoreOptions extends Pick<AgentPaths, "baseDir" | "config" | "masterSocket" | "workerSocket"> {
   /** Milliseconds since 1970. */
   readonly now: () => number;
   /** How long a removed server's streams may continue before they are closed. Default: until they end. */
