@@ -1,5 +1,6 @@
 /** Finds a base for a new leader's fast lane: inputs that render to the structure of the plan that the pods have. */
 import type { RenderPlan } from "../../engine/plan/types.ts";
+import type { OverlayEntry, StoreSnapshot } from "../../engine/stores/types.ts";
 import type { Iteration } from "../config/iteration.ts";
 import { podStateOf } from "../deploy/apply-request.ts";
 import { PodRecord } from "../deploy/pod-record.ts";
@@ -46,9 +47,26 @@ export async function readDeployedPlan(
   }
 }
 
+/** The changes that the render at `index` may lack, the likeliest first. */
+function* listChanges(
+  { catalog, quarantine }: Iteration["inputs"],
+  renders: readonly PlanWithInputs[],
+  index: number,
+): Generator<OverlayEntry[]> {
+  const snapshots = renders.map(({ context }) => context.snapshot);
+  const between = (from?: StoreSnapshot, to?: StoreSnapshot): OverlayEntry[][] =>
+    to === undefined ? [] : catalog.changes(to, from).map(({ fallback }) => entriesOf(to, fallback));
+  // A standby renders objects that only the leader has quarantined.
+  yield* between(snapshots[index], quarantine.apply(snapshots[index]!));
+  for (let step = 1; step < snapshots.length; step++) {
+    yield* between(snapshots[index + step - 1], snapshots[index + step]);
+    yield* between(snapshots[index - step + 1], snapshots[index - step]);
+  }
+}
+
 /**
- * Replicas coalesce changes differently, so `deployed` may lie between two renders of this one. The nearest render then
- * takes each change from its neighbors that brings it closer.
+ * Replicas coalesce changes differently, so `deployed` may lie between the renders of this one. The nearest render then
+ * takes each change that brings it closer.
  */
 export async function findBase(
   deployed: RenderPlan,
@@ -61,13 +79,8 @@ export async function findBase(
   const index = distances.lastIndexOf(distance);
   const nearest = renders[index];
   if (nearest === undefined || distance === 0) return nearest;
-  const changes = [renders[index + 1], renders[index - 1]]
-    .flatMap((neighbor) => neighbor?.context.snapshot ?? [])
-    .flatMap((snapshot) =>
-      inputs.catalog.changes(snapshot, nearest.context.snapshot).map(({ fallback }) => entriesOf(snapshot, fallback)),
-    );
   let { context } = nearest;
-  for (const entries of changes.slice(0, MAX_TRIALS)) {
+  for (const entries of listChanges(inputs, renders, index).take(MAX_TRIALS).toArray()) {
     const trial = { ...context, snapshot: context.snapshot.overlay(entries) };
     const { result, isolated } = (await service.begin(trial, signal)).outcome;
     if (result === undefined || isolated.length > 0) continue;

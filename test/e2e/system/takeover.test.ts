@@ -83,6 +83,41 @@ test("a new leader can return to the plan that it has read from the pods, while 
   }
 });
 
+// With many rejected edits, the new leader's own first render is nearer to the pods' plan than any of the standby's.
+for (const count of [1, 8]) {
+  test(`endpoints change during a search after a failover, if only the leader had quarantined ${count} edits`, async () => {
+    const system = new System({ extraContext: { annotations: { allowSnippets: true } } });
+    const names = Array.from({ length: count }, (_, index) => `edited-${index}`);
+    try {
+      const tenants = await Promise.all([...NOISY, "other"].map(tenant));
+      const sites = names.flatMap((name) => [...workload(name), ingress(name, "site", ["/"])]);
+      await system.start([...(await clusterObjects()), ...tenants.flat(), ...sites]);
+      // These writes bypass the webhook, so the standby does not reject them before its periodic check.
+      system.put(...names.map((name) => ingress(name, "site", ["/"], { "config-backend": "no-such-keyword" })));
+      await eventually("the edits are quarantined", async () => (await system.quarantined()).length === count);
+      for (const name of ["added", "later"]) {
+        system.put(...workload(name), ingress(name, "site", ["/"]));
+        await awaitAnswers(system, { [`${name}.test/`]: "blue" });
+        await system.settle();
+      }
+      const weak = await Promise.all(NOISY.map((name) => tlsSecret(name, "weak", { isWeak: true })));
+      await system.withChecksHeld(async () => {
+        system.put(...weak);
+        await eventually("the search has started", () => system.isSearching());
+        await whileAnswering(system, { "edited-0.test/": "blue", "later.test/": "blue" }, async () => {
+          await system.stopReplica((await system.leader()).name);
+          await eventually("the new leader searches", () => system.isSearching());
+          system.put(endpoints("other", "green"));
+          await awaitAnswers(system, { "other.test/": "green" });
+        });
+        assert.is((await system.quarantined()).length, count);
+      }, "reduced");
+    } finally {
+      await system.close();
+    }
+  });
+}
+
 test("a quarantined Ingress keeps serving if its IngressClass gets a label just before a failover", async () => {
   // With the cache, a snippet adds a rule to the backend, so the loaded backend cannot stand in for the rejected one.
   const system = new System({ extraContext: { annotations: { allowSnippets: true }, sharedCache: { enabled: true } } });
