@@ -47,9 +47,9 @@ async function assertServes(replacement: object): Promise<void> {
   }
 }
 
-async function assertLoads(copies: [string, string][]): Promise<void> {
+async function assertLoads(copies: [string, string][], without?: string): Promise<void> {
   const templateSnippets = Object.fromEntries(copies.map(([name, template]) => [name, { template }]));
-  const bundled = readCatalog().map(({ name }) => name);
+  const bundled = readCatalog().flatMap(({ name }) => (name === without ? [] : name));
   const loaded = loadText(toYaml({ ...config(), spec: { templateSnippets } }), { bundled });
   assert.equal(Object.values(failures(await runTests(loaded))).join("\n"), "");
 }
@@ -79,9 +79,18 @@ for (const [name, template] of copies) {
   add(`routes work with ${name} of ${LAST_RELEASE}`, () => assertServes({ snippets: { [name]: template } }));
 }
 
+// The copy lacks the hook of this optional library, which is newer than the release.
+const { overload = [], others = [] } = Object.groupBy(copies, ([name]) =>
+  name === "frontend-tcp-overload" ? "overload" : "others",
+);
+add("a copy of frontend-tcp-overload passes the embedded tests, but is rejected with client lists", async () => {
+  await assertLoads(overload, "client-lists");
+  assert.match((await findFaults(overload)).join(), "Your copy of frontend-tcp-overload skips the client lists");
+});
+
 // Neighbors in a file belong together, and one could make up for a fault of the other.
-const count = Math.ceil(copies.length / BATCH_SIZE);
-for (const batch of Map.groupBy(copies, (_, index) => index % count).values()) {
+const count = Math.ceil(others.length / BATCH_SIZE);
+for (const batch of Map.groupBy(others, (_, index) => index % count).values()) {
   add(`the embedded tests pass with these copies: ${batch.map(([name]) => name).join(", ")}`, async () =>
     assert.equal(await findFaults(batch), []),
   );
