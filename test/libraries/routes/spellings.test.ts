@@ -139,6 +139,15 @@ function onSharedAddress(object) {
   return handingOver({ ...object, spec: { ...object.spec, parentRefs: [sharedParent] } });
 }
 
+/** Paths that select this route. An unguarded regular expression may take the path of a prefix itself. */
+function listOwnPaths({ path, match }, hostRoutes) {
+  if (match === "exact") return [path];
+  if (match === "regex") return [`${path}/zz`];
+  const parent = /^(.*)\/[a-z]+$/.exec(path)?.[1];
+  const isTaken = hostRoutes.some((other) => other.match === "regex" && other.path === parent && !other.guard);
+  return isTaken ? [`${path}/0`] : [path, `${path}/0`];
+}
+
 function defineTests(test, isFullSize) {
   test("no randomly generated encoding of an access-controlled path lets an unauthorized request reach a backend pod", async (get) => {
     const counts = { served: 0, guarded: 0, ambiguous: 0 };
@@ -177,8 +186,8 @@ function defineTests(test, isFullSize) {
 
   test("an unauthorized request for the unencoded path of an access-controlled route reaches no pod", async (get) => {
     for (const [number, each] of hosts.entries()) {
-      for (const { path, match } of each.filter(({ guard }) => guard)) {
-        assert.is((await get(`h${number}${path}${match === "regex" ? "/zz" : ""}`)).echo, undefined, path);
+      for (const path of each.filter(({ guard }) => guard).flatMap((route) => listOwnPaths(route, each))) {
+        assert.is((await get(`h${number}${path}`)).echo, undefined, path);
       }
     }
   });
