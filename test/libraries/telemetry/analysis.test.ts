@@ -276,8 +276,15 @@ cacheSuite("Prometheus", [...releases, ...hops], options, (base) => {
 
   test("every panel and rule evaluates, and the panels of HAProxy and the sidecar have values", async () => {
     for (const { expr } of panels.flatMap(({ targets }) => targets)) {
-      const values = await prometheus.query(expr.replaceAll("$__rate_interval", "10m"));
-      if (/\b(haproxy_|haptic_route_|haptic_telemetry_)/.test(expr)) {
+      const evaluate = (query) => prometheus.query(query.replaceAll("$__rate_interval", "10m"));
+      await evaluate(expr);
+      // No agent runs here, so a ratio with one of its metrics has only its other side.
+      const scraped = expr
+        .split(" / ")
+        .filter((side) => !side.includes("haptic_agent_"))
+        .join(" / ");
+      if (/\b(haproxy_|haptic_route_|haptic_telemetry_)/.test(scraped)) {
+        const values = await evaluate(scraped);
         assert.ok(values.length > 0 && values.every(Number.isFinite), expr);
       }
     }
