@@ -177,12 +177,21 @@ export class System {
     this.#setWebhookReady(this.#webhookUrl(handle), true);
   }
 
-  /** A killed replica loses its API connection first, so it neither releases the Lease nor finishes a write. */
+  /**
+   * A killed replica loses its API connection first, so it neither releases the Lease nor finishes a write. It needs up
+   * to seconds to close, and a dead process deploys nothing, so the plans that it makes meanwhile are dropped.
+   */
   async stopReplica(name: string, how: "terminate" | "kill" = "terminate"): Promise<void> {
     const { handle, kube } = this.replicas.get(name)!;
     this.replicas.delete(name);
     this.#setWebhookReady(this.#webhookUrl(handle), false);
-    if (how === "kill") await kube.close();
+    if (how === "kill") {
+      const publish = handle.bus.publish.bind(handle.bus);
+      handle.bus.publish = (event, source) => {
+        if (event.type !== "PLAN.RENDERED" && event.type !== "PLAN.EXPEDITED") publish(event, source);
+      };
+      await kube.close();
+    }
     await handle.close();
   }
 

@@ -53,21 +53,6 @@ export class TestedSystem extends System {
     super({ version, now: () => start, libraries: ["shared-address"], extraContext, controller, ...options });
   }
 
-  /**
-   * A killed replica needs up to seconds to close. Meanwhile it would deploy a new route with 503, because it cannot
-   * read the route's policies. So the plans that it makes from now on are dropped.
-   */
-  override stopReplica(name: string, how: "terminate" | "kill" = "terminate"): Promise<void> {
-    if (how === "kill") {
-      const { bus } = this.replicas.get(name)!.handle;
-      const publish = bus.publish.bind(bus);
-      bus.publish = (event, source) => {
-        if (event.type !== "PLAN.RENDERED" && event.type !== "PLAN.EXPEDITED") publish(event, source);
-      };
-    }
-    return super.stopReplica(name, how);
-  }
-
   async hasPendingReload(): Promise<boolean> {
     // A lagging pod's agent does not respond.
     const states = await Promise.allSettled(this.pods.map(({ client }) => client.state()));
