@@ -1,5 +1,6 @@
 /** The commit of each release, newest first. Tests take a release's files from Git history. */
 export const RELEASES = {
+  "0.8.0": "71d80dd5",
   "0.7.0": "15a9f904",
   "0.6.0": "67fac2f6",
   "0.5.0": "76ca43f4",

@@ -117,4 +117,6 @@ export const RELEASES: readonly Release[] = [
     {"subject":"Alerts or dashboards for the reload reason `many-removals`","change":"It no longer occurs","action":"Remove it"},
     {"subject":"A cluster with the libraries of 0.3.0 or earlier, and the new `haptic` command","change":"Commands that read the cluster's libraries know none of their annotations","action":"Use the command of the installed version until you have upgraded"},
   ] },
+  { version: "0.9.0", steps: [
+  ] },
 ];

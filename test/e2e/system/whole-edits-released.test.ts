@@ -17,10 +17,7 @@ import { UpgradedCluster } from "./whole-edits/cluster.ts";
 import { describeScenario, FIXED_SCENARIOS, randomScenarios, type Scenario } from "./whole-edits/scenarios.ts";
 
 /** The edits that may be worse than in the last release, with the reasons. Empty it when LAST_RELEASE moves. */
-const ACCEPTED_DIFFERENCES: Record<string, string> = {
-  syncRoutesWithEditedPolicies:
-    "An edited policy cannot join a held render. Such a series uses up its hold in both versions, but now a little sooner.",
-};
+const ACCEPTED_DIFFERENCES: Record<string, string> = {};
 
 /** A busy machine can fail requests once, in either version. */
 const ROUNDS = 3;

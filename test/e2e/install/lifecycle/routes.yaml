@@ -151,3 +151,8 @@ metadata: {name: provider}
 spec:
   selector: {app: provider}
   ports: [{port: 80, targetPort: 8080}]
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: scanners}
+data: {list: 198.51.100.0/24}

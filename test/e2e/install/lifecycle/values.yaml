@@ -11,6 +11,7 @@ controller:
     spoaHub: {enabled: true}
     governance: {enabled: true}
     zoneAwareRouting: {enabled: true}
+    clientLists: {enabled: true}
   webhook:
     objectSelector:
       matchExpressions: [{key: skip-webhook, operator: DoesNotExist}]
@@ -19,6 +20,8 @@ controller:
       extraContext:
         annotations: {allowSnippets: true}
         spoaHub: {timeout: 8s}
+        clientLists:
+          scanners: {action: deny, routes: all, configMap: default/scanners}
         # The application answers 200 to any request, so it also serves as the collector.
         tracing: {enabled: true, otlp: {endpoint: "http://web.default.svc"}}
 haproxy:
