@@ -22,6 +22,8 @@ import { traefikCrds } from "../traefik/objects.ts";
 
 /** The embedded tests take ten seconds, so they get several unrelated copies at once. */
 const BATCH_SIZE = 4;
+/** Their copies would keep a security fault, so they must not load. */
+const REJECTED = new Set(["frontend-client-address"]);
 
 const test = needing(base, testHaproxy("3.4") ? undefined : "HAProxy 3.4 is not installed");
 const wanted = new RegExp(process.env["HAPTIC_SNIPPETS"] ?? "");
@@ -47,9 +49,9 @@ async function assertServes(replacement: object): Promise<void> {
   }
 }
 
-async function assertLoads(copies: [string, string][], without?: string): Promise<void> {
+async function assertLoads(copies: [string, string][]): Promise<void> {
   const templateSnippets = Object.fromEntries(copies.map(([name, template]) => [name, { template }]));
-  const bundled = readCatalog().flatMap(({ name }) => (name === without ? [] : name));
+  const bundled = readCatalog().map(({ name }) => name);
   const loaded = loadText(toYaml({ ...config(), spec: { templateSnippets } }), { bundled });
   assert.equal(Object.values(failures(await runTests(loaded))).join("\n"), "");
 }
@@ -71,7 +73,7 @@ const removed = readRemovedSnippets(today.templatingSettings.extraContext);
 const { haproxyConfig, templateSnippets } = readLibraries(await releaseSource(LAST_RELEASE));
 const copies = Object.entries(templateSnippets)
   .map(([name, { template }]) => [name, template])
-  .filter(([name]) => name in today.templateSnippets && !removed.has(name))
+  .filter(([name]) => name in today.templateSnippets && !removed.has(name) && !REJECTED.has(name))
   .filter(([name, template]) => template !== today.templateSnippets[name].template);
 
 add(`routes work with the haproxyConfig of ${LAST_RELEASE}`, () => assertServes({ haproxyConfig }));
@@ -79,18 +81,9 @@ for (const [name, template] of copies) {
   add(`routes work with ${name} of ${LAST_RELEASE}`, () => assertServes({ snippets: { [name]: template } }));
 }
 
-// The copy lacks the hook of this optional library, which is newer than the release.
-const { overload = [], others = [] } = Object.groupBy(copies, ([name]) =>
-  name === "frontend-tcp-overload" ? "overload" : "others",
-);
-add("a copy of frontend-tcp-overload passes the embedded tests, but is rejected with client lists", async () => {
-  await assertLoads(overload, "client-lists");
-  assert.match((await findFaults(overload)).join(), "Your copy of frontend-tcp-overload skips the client lists");
-});
-
 // Neighbors in a file belong together, and one could make up for a fault of the other.
-const count = Math.ceil(others.length / BATCH_SIZE);
-for (const batch of Map.groupBy(others, (_, index) => index % count).values()) {
+const count = Math.ceil(copies.length / BATCH_SIZE);
+for (const batch of Map.groupBy(copies, (_, index) => index % count).values()) {
   add(`the embedded tests pass with these copies: ${batch.map(([name]) => name).join(", ")}`, async () =>
     assert.equal(await findFaults(batch), []),
   );

@@ -6,38 +6,6 @@ templateSnippets:
           {# All these names have "_" or "ssl". One search for those costs less than a test of each name. #}
           http-request del-header {{ reserved }} -m reg if { req.hdr_names -m reg _ ssl }
 
-  util-forwarded-address:
-    template: |
-      {%- import "util-escape" for Quote -%}
-      {%%
-        // The sample of an address in a header, counted from its end. Some load balancers append the client's port,
-        // as in [2001:db8::7]:4711.
-        var ForwardedAddress = func(header string, position int) string {
-          const withoutPort = `regsub('^(?|\[(.*)\]|([0-9.]+))(:[0-9]+)?$','\1')`
-          return Quote(sprintf("req.hdr(%s,-%d),%s,ipmask(32,128)", header, position, withoutPort))
-        }
-      %%}
-
-  # The client is the last address in X-Forwarded-For that is not a trusted proxy. Up to four hops are followed.
-  frontend-client-address:
-    template: |
-      {% import "util-forwarded-address" for ForwardedAddress %}
-      {% if extraContext.trustedProxies %}
-          {% for network in extraContext.trustedProxies %}
-          acl trusted_source src {{ network }}
-          {% end %}
-          acl via_proxy var(txn.proxy_address) -m found
-          http-request set-var(txn.proxy_address) src if trusted_source
-          acl valid_proto req.hdr(x-forwarded-proto,-1) -i http https
-          http-request set-var(txn.scheme) req.hdr(x-forwarded-proto,-1),lower if via_proxy valid_proto
-          {% condition := "trusted_source" %}
-          {% for hop := 1; hop <= 4; hop++ %}
-          {% address := ForwardedAddress("x-forwarded-for", hop) %}
-          http-request set-src {{ address }} if {{ condition }}
-          {% condition += " { " + address + " -m found }" %}
-          {% end %}
-      {% end %}
-
   frontend-forwarded-headers:
     template: |
       {% modes := render_glob "forwarded-for-mode-*" %}

@@ -7,12 +7,14 @@ templatingSettings:
 templateSnippets:
   frontend-filters-030-nginx-forwarded-headers:
     template: |
+      {% import "util-escape" for Quote %}
+      {% import "util-forwarded-entries" for ForwardedEntry %}
       {# Routing has used the Host header. A route's own header steps run later, and override these. #}
       {% if extraContext.nginxIngress.useForwardedHeaders and extraContext.trustedProxies %}
-          {% host := "req.hdr(x-forwarded-host,1)" %}
-          acl forwards_host {{ host }} -m reg '^([-.\w]+|\[[:.0-9a-fA-F]+\])(:[0-9]{1,5})?$'
-          http-request set-header X-Forwarded-Host %[{{ host }}] if nginx_route via_proxy forwards_host
-          http-request set-header Host %[{{ host }}] if nginx_route via_proxy forwards_host
+          {% host := ForwardedEntry("req.fhdr(x-forwarded-host,1)", 1) + ",set-var(req.haptic_host)" %}
+          acl forwards_host {{ Quote(host) }} -m reg '^([-.\w]+|\[[:.0-9a-fA-F]+\])(:[0-9]{1,5})?$'
+          http-request set-header X-Forwarded-Host %[var(req.haptic_host)] if nginx_route via_proxy forwards_host
+          http-request set-header Host %[var(req.haptic_host)] if nginx_route via_proxy forwards_host
           acl has_forwarded_port req.fhdr(x-forwarded-port) -m found
           http-request set-header X-Forwarded-Port %[var(txn.listener_port)] if nginx_route !has_forwarded_port
       {% end %}

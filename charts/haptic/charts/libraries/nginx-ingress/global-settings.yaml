@@ -40,13 +40,14 @@ templateSnippets:
       -%%}
 
   # Without the header, the client is the proxy itself: X-Forwarded-For must not count instead.
-  frontend-extra-010-nginx-client-address:
+  frontend-extra-010-nginx-client-header:
     template: |
-      {% import "util-forwarded-address" for ForwardedAddress %}
+      {% import "util-escape" for Quote %}
+      {% import "util-forwarded-entries" for ForwardedAddress %}
       {% if extraContext.nginxIngress.forwardedForHeader and extraContext.trustedProxies %}
-          {% address := ForwardedAddress(extraContext.nginxIngress.forwardedForHeader, 1) %}
+          {% address := ForwardedAddress("req.fhdr(" + extraContext.nginxIngress.forwardedForHeader + ",-1)", -1) %}
           http-request set-src var(txn.proxy_address) if via_proxy
-          http-request set-src {{ address }} if via_proxy { {{ address }} -m found }
+          http-request set-src {{ Quote(address) }} if via_proxy
       {% end %}
 
   frontend-extra-020-nginx-blocked-clients:

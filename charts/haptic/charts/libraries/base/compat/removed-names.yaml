@@ -27,6 +27,7 @@ templatingSettings:
       features-501-gateway-http-matches: features-501-gateway-http-lists
       features-502-gateway-grpc-matches: features-502-gateway-grpc-lists
       forwarded-for-mode-500-annotations: forwarded-for-mode-500-routes
+      frontend-extra-010-nginx-client-address: {to: frontend-extra-010-nginx-client-header, protects: true}
       frontend-filters-200-annotations: frontend-filters-200-routes
       frontend-matchers-advanced-100-annotations: frontend-routing
       frontend-routing-owner-500-annotations: frontend-routing-owner-500-routes
@@ -46,6 +47,7 @@ templatingSettings:
       uses-route-filters-annotations: global-settings-400-route-filters
       uses-route-filters-gateway: global-settings-400-route-filters
       util-annotation-networks: {to: util-address-lists, protects: true}
+      util-forwarded-address: {to: util-forwarded-entries, protects: true}
 
     replacedFunctions:
       AwaitsRoutePolicies: use ConfirmRoutePolicies from util-gateway-waits

@@ -1,7 +1,7 @@
 -- Guards on the client's address, the request's shape and the client certificate.
 
 local R = Routes
-local prepare, request, check = R.prepare, R.request, R.check
+local request, check = R.request, R.check
 local address_lists = Map.new(R.maps.addresses, Map._beg)
 
 -- route/addresses.yaml describes the map. Every list has an entry for all addresses, so no result means no list.
@@ -9,13 +9,6 @@ function R.is_listed(txn, list)
   if list == "" then return false end
   local key = txn:get_var("txn.client_key") or R.fail("no_client_address")
   return (address_lists:lookup(list .. key) or R.fail("route_changed", 503)) == "1"
-end
-
--- Some load balancers append the client's port, as in [2001:db8::7]:4711.
-function prepare.client_header(context, step)
-  local txn = context.txn
-  local address = txn.sf:req_hdr(step.name, -1):match("^%[([%x:.]+)%]:?%d*$") or txn.sf:req_hdr_ip(step.name, -1)
-  if address ~= "" then R.set_var(txn, "txn.policy_client", address) end
 end
 
 function request.deny(context, step)

@@ -109,3 +109,9 @@ templateSnippets:
         show LoadLua("middleware-auth.lua", render "middleware-auth.lua")
         show LoadLua("middleware-pages.lua", render "middleware-pages.lua")
       -%%}
+
+  # After the other scripts, so that it replaces the handlers in a user's older copy of middleware-access.lua.
+  global-settings-421-middleware-hops:
+    template: |
+      {%- import "util-lua" for LoadLua -%}
+      {{- LoadLua("middleware-hops.lua", render "middleware-hops.lua") -}}
