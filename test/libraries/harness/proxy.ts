@@ -96,7 +96,10 @@ async function exchangeHttp1(socket: Socket, { host, path, method, headers, body
 }
 
 async function exchangeHttp2(socket: Socket, { host, path, method = "GET", headers, body, tls, pace }: Request) {
-  const session = connectHttp2(`${tls ? "https" : "http"}://${host}`, { createConnection: () => socket });
+  const session = connectHttp2(`${tls ? "https" : "http"}://${host}`, {
+    createConnection: () => socket,
+    strictSingleValueFields: false,
+  });
   try {
     // The stream gets the session's errors too.
     session.on("error", () => {});

@@ -178,6 +178,29 @@ trafficSuite(
       assert.equal([status, headers["grpc-status"], body, tookHop], [200, "14", "", true]);
     });
 
+    test("only HTTP/2 with one gRPC type is exempt, on every kind of route to HTTP/2 pods", async (context) => {
+      const calls = ["application/grpc", "application/grpc+proto", "application/grpc; charset=utf-8"];
+      const others = ["application/grpcx", "application/grpc-web", "application/grpc, text/plain"];
+      const repeated = [calls.slice(0, 2), ["text/plain", calls[0]], [calls[0], "text/plain"]];
+      for (const [api, name] of [
+        ["Ingress", "rpc"],
+        ["Ingress", "nginx-grpc"],
+        ["HTTPRoute", "rpc"],
+        ["HTTPRoute", "calls"],
+      ]) {
+        for (const framing of ["HTTP/1.1", "HTTP/2"]) {
+          for (const type of [...calls, ...others, ...repeated]) {
+            const request = FRAMINGS[framing];
+            const headers = { ...request.headers, "content-type": type };
+            const response = await clientOf(context, api)(name, { ...request, headers, body: "b".repeat(LIMIT + 1) });
+            const result = response.echo?.body.length ?? response.headers["grpc-message"] ?? response.status;
+            const isExempt = framing === "HTTP/2" && calls.includes(type);
+            assert.match(String(result), isExempt ? String(LIMIT + 1) : "413", `${api} ${name}, ${framing}, ${type}`);
+          }
+        }
+      }
+    });
+
     onBothApis(test)("a header alone exempts no body", async (get) => {
       const body = "b".repeat(LIMIT + 1);
       const chunked = (headers) => ({ method: "POST", headers: { "transfer-encoding": "chunked", ...headers }, body });
@@ -281,9 +304,7 @@ trafficSuite(
       for (const name of ["rpc", "calls"]) await assertUncountedCall(clientOf(context, "HTTPRoute"), proxy, name);
     });
 
-    test("a GRPCRoute counts no other content type either", async (context) => {
-      const upload = { ...FRAMINGS["HTTP/2"], body: "b".repeat(3 * LIMIT) };
-      assert.is((await clientOf(context, "HTTPRoute")("calls", upload)).echo?.body.length, 3 * LIMIT);
-    });
+    test("on a GRPCRoute, it counts a request that is no gRPC call", (context) =>
+      assertLimited(clientOf(context, "HTTPRoute"), "calls"));
   },
 );

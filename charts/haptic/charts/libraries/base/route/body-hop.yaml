@@ -22,13 +22,15 @@ templateSnippets:
         // Creates the map before any backend has an entry. See MarkHTTP2.
         Profile("", map[string]any{"settings": map[string]any{"http2": map[string]any{"value": "", "mapOnly": true}}})
         http2Backends := pathResolver.GetPath("haptic-setting-http2.map", "map")
+        // A pod may take any other request for an ordinary upload.
+        const isGRPCCall = "!haptic_is_http1 haptic_has_grpc_type haptic_has_one_type"
         // The frequent cases come first. haptic_has_strict_limit also makes that limit the one to count against.
         uncounted := []string{
           "!haptic_limits_body",
           "haptic_is_http1 !haptic_is_chunked",
           "haptic_has_ended haptic_is_empty",
-          "grpc haptic_has_http2_pods !haptic_is_grpc_web !haptic_has_strict_limit",
-          "haptic_is_grpc_route !haptic_has_strict_limit",
+          isGRPCCall + " haptic_has_http2_pods !haptic_has_strict_limit",
+          isGRPCCall + " haptic_is_grpc_route !haptic_has_strict_limit",
           "haptic_has_upgrade haptic_is_http2",
           "pending",
           // Never true.
@@ -44,7 +46,8 @@ templateSnippets:
           acl haptic_is_empty req.body_len eq 0
           acl haptic_has_upgrade req.fhdr_cnt(upgrade) gt 0
           acl haptic_is_grpc_route var(txn.route_id) -m beg grpcroute/
-          acl haptic_is_grpc_web req.fhdr(content-type) -m beg application/grpc-web
+          acl haptic_has_grpc_type req.fhdr(content-type) -m reg '^application/grpc($|[+;])'
+          acl haptic_has_one_type req.fhdr_cnt(content-type) eq 1
           acl haptic_has_http2_pods var(txn.backend_name),map_str({{ http2Backends }}) -m found
           acl haptic_has_strict_limit var(txn.haptic_strict_limit),set-var(txn.haptic_size_limit) -m found
           acl haptic_announces_body fc_http_major 1
