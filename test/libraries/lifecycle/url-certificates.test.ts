@@ -1,12 +1,13 @@
 // runner: tier full
 /** Verified auth URLs on a running pod: an upgrade, its rollback, and changes to a host's CA. */
-import { importReleased } from "../../support/last-release.ts";
+import { importFrom } from "../../support/last-release.ts";
 import { untilEqual } from "../../support/poll.ts";
 import { native, site } from "../annotations/fixtures.ts";
 import { issue, Libraries, startBackend, startDns, workload } from "../harness/index.ts";
 import { podSuite } from "./pod.ts";
 
-const released = await importReleased("test/libraries/harness/render.ts");
+/** The last release that verified no URL. */
+const released = await importFrom("0.7.0", "test/libraries/harness/render.ts");
 const HOSTS = ["sso.outside.test", "auth.default.svc"];
 const { certificate: cert, key, ca } = await issue(HOSTS);
 const auth = await startBackend("auth", { tls: { cert, key } });
