@@ -118,6 +118,7 @@ export const RELEASES: readonly Release[] = [
     {"subject":"A cluster with the libraries of 0.3.0 or earlier, and the new `haptic` command","change":"Commands that read the cluster's libraries know none of their annotations","action":"Use the command of the installed version until you have upgraded"},
   ] },
   { version: "0.9.0", steps: [
+    {"subject":"A rate or concurrency limit by `haproxy-haptic.org/` annotation, policy or `routeDefaults`, and IPv6 clients","change":"The clients in one public /64 share the limit","action":"Nothing, unless many users share such a network. Then set `extraContext.rateLimitIPv6Prefix: 128`, or give the route the key `$remote_addr`","condition":"own-route rate-limit-rp*, own-route rate-limit-requests, own-route rate-limit-connections"},
     {"subject":"A copy of `frontend-client-address`, `util-forwarded-address` or `frontend-extra-010-nginx-client-address`, or a template that imports `util-forwarded-address`","change":"The configuration does not load, because a client could choose its own address","action":"Remove your copy, or apply your change to the current snippet in `base/client-address.yaml` or `nginx-ingress/global-settings.yaml`","condition":"snippet frontend-client-address, snippet frontend-extra-010-nginx-client-address, snippet util-forwarded-address, text util-forwarded-address"},
   ] },
 ];

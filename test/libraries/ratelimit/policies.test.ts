@@ -7,9 +7,10 @@ import * as assert from "uvu/assert";
 import { missingPrograms } from "../../parts/programs.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
-import { opaque } from "../annotations/fixtures.ts";
+import { native, opaque } from "../annotations/fixtures.ts";
 import { filter, podPort, route, rule } from "../gateway/objects.ts";
 import { service, startBackend, workload } from "../harness/index.ts";
+import { annotated } from "../routes/site.ts";
 import { startFleet } from "./fleet.ts";
 
 const ALGORITHMS = { gcra: 100, "token-bucket": 90 };
@@ -33,6 +34,9 @@ const objects = [
   { ...opaque("keys", { keys: "one:ann\ntwo:ann\nthree:bob" }), immutable: true },
   ...Object.keys(ALGORITHMS).map((algorithm) => limited(`by-${algorithm}`, { requests: 100, algorithm })),
   limited("consumers", { requests: 6, algorithm: "gcra", key: "consumer" }, { authentication }),
+  limited("networks", { requests: 6, algorithm: "gcra" }).map((object) =>
+    object.kind === kind ? object : annotated(object, native({ "src-ip-header": "X-Client" })),
+  ),
 ];
 
 const test = needing(base, missingPrograms("valkey-server", "valkey-cli") ?? missingHaproxy("3.4"));
@@ -66,6 +70,18 @@ test("two HAProxy pods with route policies share a rate limit after Valkey and t
   fleet.startValkey("server");
   for (const pod of [0, 1]) fleet.startLimiter(pod);
   await fleet.untilShared();
+});
+
+test("the public IPv6 addresses of one /64 share a budget on both pods", async () => {
+  const admittedFrom = async (address) => {
+    const { web, rpc } = await admitted("networks", 4, { headers: { "x-client": address } });
+    return web + rpc;
+  };
+  const counts = [];
+  for (const address of ["2001:db8::1", "2001:db8::2", "2001:db8::3", "2001:db8:1::1"]) {
+    counts.push(await admittedFrom(address));
+  }
+  assert.equal(counts, [4, 2, 0, 4]);
 });
 
 for (const [algorithm, least] of Object.entries(ALGORITHMS)) {

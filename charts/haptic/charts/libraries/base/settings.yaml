@@ -29,6 +29,8 @@ templatingSettings:
       hashing: 100
       passwordCost: 1024
       rateLimitClients: 1048576
+    # Rate and concurrency limits count the public IPv6 addresses that share a prefix of this length as one client.
+    rateLimitIPv6Prefix: 64
     # Annotation values for all routes, by the annotation's name without its prefix.
     routeDefaults: {}
     # Gives each host to the namespace of the oldest object that names it.
@@ -102,6 +104,7 @@ templateSnippets:
         checkRange("budgets.hashing", budgets.hashing, 1, 1000)
         checkRange("budgets.passwordCost", budgets.passwordCost, 0, 1 << 20)
         checkRange("budgets.rateLimitClients", budgets.rateLimitClients, 16, 1 << 24)
+        checkRange("rateLimitIPv6Prefix", extraContext.rateLimitIPv6Prefix, 32, 128)
         for name in []string{"denyTakeovers", "nativeSteps", "reserveHosts"} {
           if extraContext[name] != true and extraContext[name] != false {
             invalid(name, extraContext[name], "true or false")

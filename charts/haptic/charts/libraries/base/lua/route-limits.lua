@@ -5,10 +5,21 @@ local CONCURRENCY_COUNTERS = { 3, 5, 6, 7 }
 -- spare-tables.lua maintains this map.
 local leases = Map.new("virt@haptic-table-leases", Map._str)
 
+-- Only addresses in 2000::/3 are public. Unrelated clients share other prefixes, such as that of NAT64.
+local function network_of(address, host_bits)
+  local digits = host_bits and address:find("^[23]%x%x%x:") and R.address_digits(address)
+  if not digits then return address end
+  local length = 128 - host_bits
+  local whole_digits, more_bits = length // 4, length % 4
+  local partial_digit = tonumber(digits:sub(whole_digits + 1, whole_digits + 1), 16) >> (4 - more_bits)
+  return ("%s%X/%d"):format(digits:sub(1, whole_digits), partial_digit, length)
+end
+
 -- All routes of one object, or of one scope, share a limit.
 local function client_key(context, step)
   local txn, key = context.txn, R.expand(context, step.key)
-  local client = key ~= "" and "=" .. key or txn:get_var("txn.policy_client") or txn.sf:src()
+  local client = key ~= "" and "=" .. key
+    or network_of(txn:get_var("txn.policy_client") or txn.sf:src(), tonumber(step.host_bits))
   if step.scope ~= "" then return "scope/" .. step.scope .. "/" .. client end
   return txn:get_var("txn.route_id"):match(".*/") .. client
 end

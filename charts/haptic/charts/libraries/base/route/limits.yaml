@@ -71,6 +71,8 @@ templateSnippets:
           Period int
           // A template that identifies a client. The default is its address.
           Key string
+          // Without a Key, the public IPv6 addresses that differ only in this many last bits count as one client.
+          HostBits int
           // An id from AddressList.
           Exempt string
           Status int
@@ -119,7 +121,9 @@ templateSnippets:
             step = "shared_rate_limit"
             fields = append(fields, limit.Algorithm, limit.Burst, extraContext.sharedRateLimit.failClosed)
           }
-          if limit.Scope != "" {
+          if limit.Key == "" and limit.HostBits > 0 {
+            fields = append(fields, limit.Scope, limit.HostBits)
+          } else if limit.Scope != "" {
             fields = append(fields, limit.Scope)
           }
           return Filter(step, fields...)

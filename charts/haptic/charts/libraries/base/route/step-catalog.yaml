@@ -348,24 +348,25 @@ templatingSettings:
       require_sni: {doc: Rejects a TLS connection that was opened for another host, label: SNI check, guard: true}
       connection_limit:
         doc: Limits a client's concurrent requests
-        fields: key exempt limit:int status:int scope
+        fields: key exempt limit:int status:int scope host_bits
         guard: true
-        looser: limit:higher exempt:wider status:never
+        looser: limit:higher exempt:wider host_bits:lower status:never
         prepares: true
         limit: true
       rate_limit:
         doc: Limits a client's request rate in each HAProxy pod
-        fields: name table period:int key exempt limit:int status:int scope
+        fields: name table period:int key exempt limit:int status:int scope host_bits
         public: name
         guard: true
-        looser: limit:higher exempt:wider status:never period:lower name:never
+        looser: limit:higher exempt:wider host_bits:lower status:never period:lower name:never
         limit: true
       shared_rate_limit:
         doc: Limits a client's request rate across all HAProxy pods
         fields: name table period:int key exempt limit:int status:int method burst:int strict:bool scope
+          host_bits
         public: name method
         guard: true
-        looser: limit:higher exempt:wider status:never period:lower name:never burst:higher
+        looser: limit:higher exempt:wider host_bits:lower status:never period:lower name:never burst:higher
         limit: true
       allow:
         doc: Accepts clients on an address list

@@ -65,7 +65,8 @@ templatingSettings:
         type: template
         security: true
         field: rateLimit.key
-        doc: "Identifies a client: `ip`, the authenticated `consumer`, or text such as `$http_x_tenant`."
+        doc: "Identifies a client: `ip`, the authenticated `consumer`, or text such as `$http_x_tenant`. With `ip`, a
+          [public IPv6 network](routes.md#ipv6-clients-of-a-limit) is one client."
         defaultDoc: "`ip`"
       rate-limit-size:
         feature: rate-limits
@@ -122,12 +123,19 @@ templateSnippets:
           if name != "connections" {
             burst = max(1, toint(s["rate-limit-burst-multiplier"]))
           }
+          // Other controllers count each address.
+          library := tostring(a.sources["rate-limit-" + name].library)
+          hostBits := 128 - toint(extraContext.rateLimitIPv6Prefix)
+          if extraContext.annotationDialects[library].controllerDefaults {
+            hostBits = 0
+          }
           show LimitStep(Limit{
             Name: name,
             Namespace: guard.Namespace,
             Requests: toint(s["rate-limit-" + name]) * burst,
             Period: periods[name] * burst,
             Key: fallback(map[string]any{"ip": "", "consumer": "$consumer"}[key], key),
+            HostBits: hostBits,
             Exempt: Networks(a, "rate-limit-allowlist"),
             Status: s["rate-limit-status-code"] | fallback(429),
             Clients: s["rate-limit-size"],
