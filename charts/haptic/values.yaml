@@ -539,6 +539,8 @@ rbac:
   cleanup: true
   # Further ClusterRole rules, for your own k8sResources or with config.create=false.
   extraRules: []
+  # Groups that may read the configuration, its libraries and the classes, so that `haptic` can predict their own routes.
+  configReaderGroups: []
 
 preRolloutValidation:
   # Run `haptic preflight` in a Job before an install or upgrade changes anything.

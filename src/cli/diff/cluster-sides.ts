@@ -4,7 +4,6 @@
  */
 import {
   type Assembled,
-  candidateVersions,
   checkStructure,
   type HAProxyTemplateLibrary,
   type LoadedObject,
@@ -12,7 +11,6 @@ import {
   PODS_ALIAS,
   qualifiedResource,
   watchSpecs,
-  resolveConfig,
   toTemplateSources,
   type WatchSpec,
 } from "../../engine/config/index.ts";
@@ -20,7 +18,13 @@ import { readResourceSchemas } from "../../controller/index.ts";
 import { KubeError } from "../../common/errors.ts";
 import { PLAN_ANNOTATION } from "../../adapters/publish/index.ts";
 import { createStoreSet, type KubeObject, ObjectStore } from "../../engine/stores/index.ts";
-import { type Cluster, getConfig, getPublished, mergeLibraries } from "../../toolkit/input/cluster.ts";
+import {
+  type Cluster,
+  getConfig,
+  getPublished,
+  mergeLibraries,
+  resolveInCluster,
+} from "../../toolkit/input/cluster.ts";
 import { allWatches } from "../../toolkit/input/resources.ts";
 import { assertValid } from "../../toolkit/input/problems.ts";
 import { RenderedSide, type Side, type SideContent } from "./rendering.ts";
@@ -78,14 +82,7 @@ export class ClusterSides {
   }
 
   async #resolve(merged: Assembled): Promise<Assembled> {
-    const served = new Set<string>();
-    for (const version of new Set(Object.values(merged.spec.watchedResources ?? {}).flatMap(candidateVersions))) {
-      for (const { resource } of await this.#cluster.kube.resources(version)) served.add(`${version} ${resource}`);
-    }
-    const { assembled, resolution } = resolveConfig(merged, {
-      serves: (version, resource) => served.has(`${version} ${resource}`),
-      hasField: () => undefined,
-    });
+    const { assembled, resolution } = await resolveInCluster(this.#cluster.kube, merged);
     for (const { alias, target } of watchSpecs(assembled.spec)) {
       if (resolution.empty.includes(alias)) this.#absent.add(qualifiedResource(target));
     }

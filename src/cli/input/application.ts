@@ -8,13 +8,15 @@ import { findConfig, renderRelease } from "../preflight/release.ts";
 import type { FlagValues } from "../program/command.ts";
 import { libraryFlag, schemaDirFlag } from "../program/flags.ts";
 
+export const valuesFlag = {
+  value: "file",
+  multiple: true,
+  help: "Helm values of the platform's HAPTIC release; requires helm on PATH",
+} as const;
+
 export const applicationFlags = {
   library: libraryFlag,
-  values: {
-    value: "file",
-    multiple: true,
-    help: "Helm values of the platform's HAPTIC release; requires helm on PATH",
-  },
+  values: valuesFlag,
   recursive: { short: "R", help: "Also read subdirectories" },
   "schema-dir": schemaDirFlag,
 } as const;

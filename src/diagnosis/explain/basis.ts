@@ -8,8 +8,11 @@ import { nameOf } from "./objects.ts";
 
 /** What an explanation rests on. */
 export interface Basis {
-  /** `deployed`: the files that the controller published. `cluster` and `files`: a render of those objects. */
-  readonly source: "deployed" | "cluster" | "files";
+  /**
+   * `deployed`: the files that the controller published. `cluster` and `files`: a render of those objects.
+   * `prediction`: a render of the objects that a tenant may read.
+   */
+  readonly source: "deployed" | "cluster" | "files" | "prediction";
   readonly description: string;
 }
 

@@ -205,7 +205,8 @@ function explainClient({ log }: Observation, probe: Probe, steps: readonly Expla
 
 function listEvents({ outcome, facts }: Subject, objectNames: readonly (string | undefined)[]): Warning[] {
   const warnings = listWarnings(outcome, new Set(objectNames.filter((name) => name !== undefined)));
-  return facts?.basis.source === "files" ? warnings.filter((each) => !needsCluster(each)) : warnings;
+  const isModeled = facts?.basis.source === "files" || facts?.basis.source === "prediction";
+  return isModeled ? warnings.filter((each) => !needsCluster(each)) : warnings;
 }
 
 export async function explain(

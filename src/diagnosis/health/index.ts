@@ -1,2 +1,2 @@
 /** Rates the health of routes. */
-export { describeFixedError } from "./routes.ts";
+export { assessRow, describeFixedError } from "./routes.ts";

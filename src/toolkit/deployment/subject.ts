@@ -13,14 +13,17 @@ import type { Subject } from "../../diagnosis/explain/explanation.ts";
 import { findForeignScripts, isolateConfig, nameOf } from "../../diagnosis/explain/index.ts";
 import { partialOutcome } from "../../diagnosis/routes/index.ts";
 import type { Deployment } from "./read.ts";
+import type { Prediction } from "./tenant/prediction.ts";
 
 export interface SubjectOptions {
   readonly spec: HAProxyTemplateConfigSpec;
   readonly service: RenderService;
   readonly context: RenderContext;
-  readonly checker: Checker;
-  /** Undefined if the objects come from files. */
+  /** Without it, no object is checked by HAProxy. */
+  readonly checker: Checker | undefined;
+  /** Undefined if the objects come from files, or for a tenant. */
   readonly deployment: Deployment | undefined;
+  readonly prediction?: Prediction | undefined;
   /** Allows HAProxy's check to run code that is not bundled. */
   readonly runLua: boolean;
   /** Finds the template position that wrote a line of haproxy.cfg. */
@@ -59,7 +62,8 @@ function indexObjects({ snapshot }: RenderContext): Map<KubeObject, ObjectKey[]>
   return keys;
 }
 
-function describeBasis({ deployment }: SubjectOptions): Basis {
+function describeBasis({ deployment, prediction }: SubjectOptions): Basis {
+  if (prediction !== undefined) return prediction.basis;
   if (deployment === undefined) return { source: "files", description: "a render of the given files" };
   if (deployment.published === undefined) {
     return { source: "cluster", description: "a render of the cluster's objects, which may not be deployed" };
@@ -95,9 +99,13 @@ function listDeployedCaveats(deployed: RenderPlan, rendered: RenderPlan | undefi
 export async function createSubject(options: SubjectOptions, signal: AbortSignal): Promise<Subject> {
   const { spec, service, checker, deployment, runLua } = options;
   const published = deployment?.published;
-  const notChecked = new Set(deployment?.notChecked);
+  const notChecked = new Set((deployment ?? options.prediction)?.notChecked);
   const needsCheck = (plan: RenderPlan): boolean => {
     if (published !== undefined) return false;
+    if (checker === undefined) {
+      notChecked.add("Whether HAProxy accepts each object.");
+      return false;
+    }
     if (runLua || !loadsForeignCode(plan)) return true;
     notChecked.add(
       "Whether HAProxy accepts each object: its check would run code that is not bundled. Pass --run-lua.",
@@ -110,7 +118,7 @@ export async function createSubject(options: SubjectOptions, signal: AbortSignal
       service,
       context: { ...options.context, deployed: published && deployedStateFromPlan(published.plan) },
       records: deployment?.records ?? [],
-      check: (files) => checker.check(files, signal),
+      check: (files) => checker!.check(files, signal),
       needsCheck,
     },
     signal,

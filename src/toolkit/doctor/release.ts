@@ -2,20 +2,18 @@
 import {
   API_VERSION,
   assemble,
-  candidateVersions,
   CONFIG_KIND,
   type HAProxyCfg,
   type HAProxyTemplateConfig,
   type HAProxyTemplateLibrary,
   type JsonMap,
-  resolveConfig,
   type ResolvedConfig,
 } from "../../engine/config/index.ts";
-import { KubeError, UsageError } from "../../common/errors.ts";
+import { UsageError } from "../../common/errors.ts";
 import { ignoreNotFound, type KubeClient, type ResourceTarget } from "../../adapters/kube/index.ts";
 import { CONFIG_LABEL, readPublishedCertificates } from "../../adapters/publish/index.ts";
 import type { KubeObject } from "../../engine/stores/index.ts";
-import type { Cluster } from "../input/cluster.ts";
+import { type Cluster, ifAllowed, resolveInCluster } from "../input/cluster.ts";
 import { readFiles } from "../deployment/index.ts";
 import { formatSelector } from "../../diagnosis/findings/index.ts";
 import { isOnFailedNode, type Node } from "./nodes.ts";
@@ -92,14 +90,7 @@ export class Release {
   readonly resolved = once(async (): Promise<ResolvedConfig> => {
     const merged = assemble(await this.config(), await this.libraries());
     if (merged.state === "hold") throw new Error("the configuration's libraries are incomplete");
-    const served = new Set<string>();
-    for (const version of new Set(Object.values(merged.spec.watchedResources ?? {}).flatMap(candidateVersions))) {
-      for (const { resource } of await this.kube.resources(version, this.signal)) served.add(`${version} ${resource}`);
-    }
-    return resolveConfig(merged, {
-      serves: (version, resource) => served.has(`${version} ${resource}`),
-      hasField: () => undefined,
-    });
+    return resolveInCluster(this.kube, merged, this.signal);
   });
 
   /** The `extraContext` of the configuration with its libraries. */
@@ -157,12 +148,7 @@ export class Release {
   }
 
   /** Undefined if the user may not list Nodes. The list can be large, so a healthy release does not read it. */
-  readonly nodes = once(() =>
-    this.list<Node>({ apiVersion: "v1", resource: "nodes" }).catch((error: unknown) => {
-      if (error instanceof KubeError && error.status === 403) return undefined;
-      throw error;
-    }),
-  );
+  readonly nodes = once(() => ifAllowed(this.list<Node>({ apiVersion: "v1", resource: "nodes" })));
 
   /** Leaves out the pods that the check `nodes` reports. If that check fails, it reports none. */
   async withoutFailedNodes(pods: readonly Pod[]): Promise<readonly Pod[]> {

@@ -16,6 +16,8 @@ import { checkServices } from "./checks/services.ts";
 import { checkCache, checkStore } from "./checks/shared-services.ts";
 import { checkWebhook } from "./checks/webhook.ts";
 import type { Finding } from "../../diagnosis/findings/index.ts";
+import { formatRows } from "../../diagnosis/client/index.ts";
+import type { Basis } from "../../diagnosis/explain/basis.ts";
 import type { Release } from "./release.ts";
 
 const CHECKS: Readonly<Record<string, (release: Release) => AsyncIterable<Finding>>> = {
@@ -63,6 +65,27 @@ export interface Report {
   /** Hints that affect neither `healthy` nor `--strict`. */
   readonly notes: readonly Omit<ReportedFinding, "severity" | "check">[];
   readonly incomplete: readonly { readonly check: string; readonly reason: string }[];
+  /** Only for a tenant's namespace. `notes` has what was assumed and left out. */
+  readonly prediction?: {
+    readonly basis: Basis;
+    readonly notes: readonly string[];
+    readonly notChecked: readonly string[];
+  };
+}
+
+export const toReported = (check: string, { severity, code, object, cause, fix }: Finding): ReportedFinding => ({
+  check,
+  severity,
+  code,
+  object,
+  message: cause,
+  fix,
+});
+
+export function withVerdict(report: Omit<Report, "healthy" | "complete">): Report {
+  const complete = report.incomplete.length === 0;
+  const healthy = complete && report.findings.every(({ severity }) => severity !== "error");
+  return { healthy, complete, ...report };
 }
 
 /** A check that fails keeps its findings so far, and does not stop the others. */
@@ -71,9 +94,7 @@ export async function diagnose(release: Release): Promise<Report> {
     Object.entries(CHECKS).map(async ([check, run]) => {
       const findings: ReportedFinding[] = [];
       try {
-        for await (const { severity, code, object, cause, fix } of run(release)) {
-          findings.push({ check, severity, code, object, message: cause, fix });
-        }
+        for await (const finding of run(release)) findings.push(toReported(check, finding));
         return { findings, incomplete: [] };
       } catch (error) {
         if (error instanceof UsageError) throw error;
@@ -90,9 +111,7 @@ export async function diagnose(release: Release): Promise<Report> {
     ...(await listCertificateNotes(release).catch(() => [])),
   ];
   const notes = hints.map(({ code, object, cause, fix }) => ({ code, object, message: cause, fix }));
-  const complete = incomplete.length === 0;
-  const healthy = complete && findings.every(({ severity }) => severity !== "error");
-  return { healthy, complete, namespace: release.namespace, checks: Object.keys(CHECKS), findings, notes, incomplete };
+  return withVerdict({ namespace: release.namespace, checks: Object.keys(CHECKS), findings, notes, incomplete });
 }
 
 /** Removes control characters. Messages can quote tenants' objects, which must not inject terminal escapes. */
@@ -100,7 +119,13 @@ const printable = (text: string): string => text.replaceAll(/[^\P{Cc}\n]/gu, " "
 
 const count = (amount: number, noun: string): string => `${amount} ${noun}${amount === 1 ? "" : "s"}`;
 
-export const formatReport = (report: Report): string => formatNotes(report) + formatFindings(report);
+export const formatReport = (report: Report): string =>
+  formatPrediction(report) + formatNotes(report) + formatFindings(report);
+
+function formatPrediction({ prediction }: Report): string {
+  if (prediction === undefined) return "";
+  return `${formatRows({ "Based on": prediction.basis.description, "Not checked": prediction.notChecked })}\n`;
+}
 
 function formatNotes({ notes }: Report): string {
   const blocks = notes

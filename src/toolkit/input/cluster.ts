@@ -3,12 +3,23 @@ import {
   API_VERSION,
   type Assembled,
   assemble,
+  candidateVersions,
   CONFIG_KIND,
   type HAProxyTemplateConfig,
   type HAProxyTemplateLibrary,
+  resolveConfig,
+  type ResolvedConfig,
 } from "../../engine/config/index.ts";
-import { ConfigError } from "../../common/errors.ts";
-import { createKubeClient, findConnection, type KubeClient, type ResourceTarget } from "../../adapters/kube/index.ts";
+import { ConfigError, KubeError } from "../../common/errors.ts";
+import {
+  createKubeClient,
+  findConnection,
+  ignoreNotFound,
+  type KubeClient,
+  type ListOptions,
+  type ResourceTarget,
+  type ServedResource,
+} from "../../adapters/kube/index.ts";
 import { CONFIG_LABEL } from "../../adapters/publish/index.ts";
 import type { KubeObject } from "../../engine/stores/index.ts";
 import { assertValid } from "./problems.ts";
@@ -39,6 +50,26 @@ export async function withCluster<T>(
   }
 }
 
+/** Undefined if the user lacks the permission. */
+export async function ifAllowed<T>(request: Promise<T>): Promise<T | undefined> {
+  try {
+    return await request;
+  } catch (error) {
+    if (error instanceof KubeError && error.status === 403) return undefined;
+    throw error;
+  }
+}
+
+/** Undefined if the user lacks the permission, and empty if the cluster does not serve the resource. */
+export function listIfAllowed(
+  kube: KubeClient,
+  target: ResourceTarget,
+  signal: AbortSignal,
+  options: ListOptions = {},
+): Promise<KubeObject[] | undefined> {
+  return ifAllowed(ignoreNotFound(kube.list(target, options, signal)).then((list) => list?.items ?? []));
+}
+
 function hapticTarget({ namespace }: Cluster, resource: string): ResourceTarget {
   return { apiVersion: API_VERSION, resource, namespace };
 }
@@ -67,6 +98,25 @@ export function mergeLibraries(config: HAProxyTemplateConfig, libraries: readonl
   if (merged.state === "hold") throw new ConfigError(merged.message, [merged.message]);
   assertValid(merged.problems);
   return merged;
+}
+
+export interface ServedConfig extends ResolvedConfig {
+  /** The resources of the API versions that the configuration names, by `API_VERSION RESOURCE`. */
+  readonly served: ReadonlyMap<string, ServedResource>;
+}
+
+/** Gives each watched resource an API version that the cluster serves. */
+export async function resolveInCluster(
+  kube: KubeClient,
+  merged: Assembled,
+  signal?: AbortSignal,
+): Promise<ServedConfig> {
+  const served = new Map<string, ServedResource>();
+  for (const version of new Set(Object.values(merged.spec.watchedResources ?? {}).flatMap(candidateVersions))) {
+    for (const each of await kube.resources(version, signal)) served.set(`${version} ${each.resource}`, each);
+  }
+  const serves = (version: string, resource: string): boolean => served.has(`${version} ${resource}`);
+  return { ...resolveConfig(merged, { serves, hasField: () => undefined }), served };
 }
 
 /** The HAProxyCfg object in which the controller published a configuration's rendered output, if there is one. */

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { formatExplanation } from "../../../src/diagnosis/client/report.ts";
-import { renderSubject } from "../../../src/cli/explain/subject.ts";
+import { renderSubject } from "../../../src/cli/input/subject.ts";
 import { load } from "../../../src/toolkit/input/loading.ts";
 import { allWatches, loadStores } from "../../../src/toolkit/input/resources.ts";
 import { explainForClient } from "../../../src/diagnosis/client/index.ts";

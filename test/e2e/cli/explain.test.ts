@@ -14,7 +14,7 @@ import { formatExplanation } from "../../../src/diagnosis/client/report.ts";
 import { parseRequest } from "../../../src/diagnosis/explain/request.ts";
 import { startSandbox } from "../../../src/diagnosis/explain/sandbox.ts";
 import { stepDescription } from "../../../src/diagnosis/route-maps/step-descriptions.ts";
-import { renderSubject } from "../../../src/cli/explain/subject.ts";
+import { renderSubject } from "../../../src/cli/input/subject.ts";
 import { load } from "../../../src/toolkit/input/loading.ts";
 import { allWatches, loadStores } from "../../../src/toolkit/input/resources.ts";
 import { loadFiles } from "../../../src/engine/config/index.ts";

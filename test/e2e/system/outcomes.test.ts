@@ -7,7 +7,8 @@
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { formatExplanation } from "../../../src/diagnosis/client/report.ts";
-import { fromCluster, renderSubject } from "../../../src/cli/explain/subject.ts";
+import { fromCluster } from "../../../src/cli/input/cluster-content.ts";
+import { renderSubject } from "../../../src/cli/input/subject.ts";
 import { explainForClient } from "../../../src/diagnosis/client/index.ts";
 import { Release } from "../../../src/toolkit/doctor/release.ts";
 import { diagnose } from "../../../src/toolkit/doctor/report.ts";

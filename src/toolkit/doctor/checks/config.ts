@@ -14,7 +14,7 @@ export async function* checkConfig(release: Release): AsyncGenerator<Finding> {
       "ConfigMissing",
       `Namespace ${release.namespace}`,
       `It has no matching ${CONFIG_KIND}.`,
-      "Find the release with `kubectl get htplcfg -A` and pass its namespace with -n, or install the chart.",
+      "Find the release with `kubectl get htplcfg -A` and pass its namespace with -n, or install the chart. With --release-namespace, the command checks the routes of this namespace.",
     );
   }
   const object = nameOf(CONFIG_KIND, config);

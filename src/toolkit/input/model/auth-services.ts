@@ -9,6 +9,7 @@ import {
   isGatewayApi,
   keyOf,
   listServicesAt,
+  type Reference,
   valuesAt,
 } from "./references.ts";
 import { settingsOf } from "../settings.ts";
@@ -45,13 +46,18 @@ export function listAuthServices(objects: readonly KubeObject[], spec: HAProxyTe
   return [...ofFilters, ...ofAnnotations, ...ofDefaults];
 }
 
-const createGrant = (route: KubeObject, { namespace, name }: BackendReference): KubeObject => ({
+/** Lets `route`, or a Gateway, refer to an object of another namespace. */
+export const createGrant = (
+  route: KubeObject,
+  kind: "Service" | "Secret",
+  { namespace, name }: Reference,
+): KubeObject => ({
   apiVersion: `${GATEWAY_GROUP}/v1`,
   kind: "ReferenceGrant",
   metadata: { namespace, name: `${name}-for-${route.metadata.namespace}-${route.kind.toLowerCase()}s` },
   spec: {
     from: [{ group: GATEWAY_GROUP, kind: route.kind, namespace: route.metadata.namespace }],
-    to: [{ group: "", kind: "Service", name }],
+    to: [{ group: "", kind, name }],
   },
 });
 
@@ -61,7 +67,7 @@ export function createAuthGrants(objects: readonly KubeObject[], assumed: Readon
   for (const route of objects.filter(isGatewayApi)) {
     for (const service of listFilterServices(route)) {
       if (service.namespace === route.metadata.namespace || !assumed.has(keyOf("Service", service))) continue;
-      const grant = createGrant(route, service);
+      const grant = createGrant(route, "Service", service);
       grants.set(describeObject(grant), grant);
     }
   }

@@ -17,6 +17,8 @@ export interface Unserved {
   readonly reason: string;
   /** False if the files lack the object that decides, so that a cluster may serve this one. */
   readonly isCertain: boolean;
+  /** That object. */
+  readonly missing?: { readonly kind: string; readonly namespace?: string; readonly name: string };
 }
 
 export const readSetting = (spec: HAProxyTemplateConfigSpec, path: string): string | undefined =>
@@ -103,7 +105,7 @@ export function findUnserved(objects: readonly KubeObject[], spec: HAProxyTempla
     if (controller === ours || (controller === undefined && isManaged)) return undefined;
     if (controller !== undefined) return { reason: `the ${kind} ${name} belongs to ${controller}`, isCertain: true };
     const reason = `the ${kind} ${name} is unknown; add it to the files, or give the platform's Helm values`;
-    return { reason, isCertain: false };
+    return { reason, isCertain: false, missing: { kind, name } };
   };
   const check = (object: KubeObject, parentKinds: readonly string[]): Omit<Unserved, "object"> | undefined => {
     const parents = listParents(object).filter(({ kind }) => parentKinds.includes(kind));
@@ -111,7 +113,9 @@ export function findUnserved(objects: readonly KubeObject[], spec: HAProxyTempla
     const results = parents.map((reference) => {
       const key = keyOf(reference.kind, reference);
       const parent = byKey.get(key);
-      if (parent === undefined) return { reason: `the ${key} is unknown; add it to the files`, isCertain: false };
+      if (parent === undefined) {
+        return { reason: `the ${key} is unknown; add it to the files`, isCertain: false, missing: reference };
+      }
       return check(parent, parent.kind === "Gateway" ? [] : ["Gateway"]);
     });
     return results.includes(undefined) ? undefined : (results.find((each) => !each!.isCertain) ?? results[0]);

@@ -52,30 +52,32 @@ function guessListeners(references: readonly ParentReference[]): Listener[] {
   return listeners;
 }
 
+/** The Gateways that the references name. */
+export function createGateways(parents: readonly ParentReference[], gatewayClassName: string): KubeObject[] {
+  return groupByTarget(parents.filter(({ kind }) => kind === "Gateway")).map(([metadata, references]) => {
+    const certificateRefs = [{ name: `${metadata.name}-stand-in` }];
+    const listeners = guessListeners(references).map(({ hostname, ...listener }) => ({
+      ...listener,
+      ...(hostname !== undefined && { hostname }),
+      ...(listener.protocol === "HTTPS" && { tls: { mode: "Terminate", certificateRefs } }),
+      ...(listener.protocol === "TLS" && { tls: { mode: "Passthrough" } }),
+      allowedRoutes: EVERY_NAMESPACE,
+    }));
+    const hasSets = references.some(({ child }) => child.kind === "ListenerSet");
+    const spec = { gatewayClassName, listeners, ...(hasSets && { allowedListeners: EVERY_NAMESPACE }) };
+    return { apiVersion: `${GATEWAY_GROUP}/v1`, kind: "Gateway", metadata, spec };
+  });
+}
+
 /** If the files have a Gateway with the same name or namespace, the reference is more likely a mistake. */
 export function assumeGateways(objects: readonly KubeObject[], gatewayClassName: string): KubeObject[] {
   const given = objects.filter((object) => object.kind === "Gateway" && isGatewayApi(object));
-  return groupByTarget(objects.flatMap(listParents).filter(({ kind }) => kind === "Gateway"))
-    .filter(
-      ([{ namespace, name }]) =>
-        !given.some(({ metadata }) => metadata.namespace === namespace || metadata.name === name),
-    )
-    .map(([metadata, references]) => {
-      const certificateRefs = [{ name: `${metadata.name}-stand-in` }];
-      const listeners = guessListeners(references).map(({ hostname, ...listener }) => ({
-        ...listener,
-        ...(hostname !== undefined && { hostname }),
-        ...(listener.protocol === "HTTPS" && { tls: { mode: "Terminate", certificateRefs } }),
-        ...(listener.protocol === "TLS" && { tls: { mode: "Passthrough" } }),
-        allowedRoutes: EVERY_NAMESPACE,
-      }));
-      const hasSets = references.some(({ child }) => child.kind === "ListenerSet");
-      const spec = { gatewayClassName, listeners, ...(hasSets && { allowedListeners: EVERY_NAMESPACE }) };
-      return { apiVersion: `${GATEWAY_GROUP}/v1`, kind: "Gateway", metadata, spec };
-    });
+  const isElsewhere = ({ namespace, name }: ParentReference): boolean =>
+    !given.some(({ metadata }) => metadata.namespace === namespace || metadata.name === name);
+  return createGateways(objects.flatMap(listParents).filter(isElsewhere), gatewayClassName);
 }
 
-/** For a Gateway from `assumeGateways`. */
+/** For a Gateway from `createGateways`. */
 export function describeListeners({ spec }: KubeObject): string {
   return (spec as { listeners: Listener[] }).listeners
     .map(({ protocol, port, hostname }) => `${protocol} on ${hostname ?? "*"}:${port}`)

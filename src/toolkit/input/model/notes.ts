@@ -3,7 +3,7 @@ import type { LoadedObject } from "../../../engine/config/index.ts";
 import type { KubeObject } from "../../../engine/stores/index.ts";
 import type { Unserved } from "./classes.ts";
 import { describeListeners } from "./gateways.ts";
-import { describeObject, keyOf } from "./references.ts";
+import { describeObject, keyOf, pluralOf } from "./references.ts";
 import type { SecretSource } from "./secret-sources.ts";
 
 const MAX_NAMED = 5;
@@ -11,18 +11,17 @@ const MAX_NAMED = 5;
 const nameSome = (names: readonly string[]): string =>
   names.slice(0, MAX_NAMED).join(", ") + (names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : "");
 
-/** Each line completes "assuming …". */
-export function describeAssumed(objects: readonly KubeObject[]): string[] {
+/** Each line completes "assuming …". `why` says why an object is not known. */
+export function describeAssumed(objects: readonly KubeObject[], why = "which the files do not contain"): string[] {
   return [...Map.groupBy(objects, ({ kind }) => kind)].flatMap(([kind, same]) => {
     if (kind === "Gateway") {
       return same.map((each) => `the ${describeObject(each)}, with ${describeListeners(each)} and no policies`);
     }
     const names = nameSome(same.map((each) => describeObject(each).slice(kind.length + 1)));
-    const plural = kind.endsWith("s") ? "es" : "s";
-    const suffix = `${same.length > 1 ? plural : ""} ${names}`;
-    if (kind === "EndpointSlice") return `a ready pod for the Service${suffix}`;
-    if (kind === "Secret") return `a valid certificate in the Secret${suffix}`;
-    return `the ${kind}${suffix}, ${kind === "Namespace" ? "without labels" : "which the files do not contain"}`;
+    const nameAs = (noun: string): string => `the ${same.length > 1 ? pluralOf(noun) : noun} ${names}`;
+    if (kind === "EndpointSlice") return `a ready pod for ${nameAs("Service")}`;
+    if (kind === "Secret") return `a valid certificate in ${nameAs(kind)}`;
+    return `${nameAs(kind)}, ${kind === "Namespace" ? "without labels" : why}`;
   });
 }
 

@@ -21,7 +21,10 @@ export function provideSecrets(versions: readonly Version[], now: Date): Promise
   const first = versions[0]!;
   const settings = settingsOf(first.loaded.spec);
   const watched = versions.flatMap(({ objects, loaded }) => keepWatched(objects, loaded));
-  const certificates = [...listCertificates(watched), ...versions.flatMap(listDefaultCertificate)];
+  const certificates = [
+    ...listCertificates(watched),
+    ...versions.flatMap(({ loaded }) => listDefaultCertificate(loaded.spec)),
+  ];
   // Annotations of any library can name a Secret, so every word counts as a reference.
   const contents = watched.map(({ metadata, spec }) => [metadata.annotations, spec]);
   const mentioned = listWords([certificates, contents, valuesAt(settings, "routeDefaults")]);

@@ -5,7 +5,7 @@ import type { KubeObject } from "../../../engine/stores/index.ts";
 
 export const GATEWAY_GROUP = "gateway.networking.k8s.io";
 
-type Reference = {
+export type Reference = {
   readonly namespace: string;
   readonly name: string;
 };
@@ -44,6 +44,11 @@ export const integerAt = (root: unknown, path: string): number | undefined =>
 /** `Kind namespace/name`. */
 export const keyOf = (kind: string, { namespace, name }: Pick<KubeObject["metadata"], "namespace" | "name">): string =>
   `${kind} ${namespace === undefined ? "" : `${namespace}/`}${name}`;
+
+export function pluralOf(kind: string): string {
+  if (kind.endsWith("Policy")) return `${kind.slice(0, -1)}ies`;
+  return kind + (kind.endsWith("s") ? "es" : "s");
+}
 
 export const describeObject = ({ kind, metadata }: KubeObject): string => keyOf(kind, metadata);
 

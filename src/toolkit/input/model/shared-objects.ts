@@ -56,7 +56,10 @@ export async function assumeShared(
   const [className] = versions.flatMap(({ loaded }) => readSetting(loaded.spec, "gatewayClass.name") ?? []);
   const gateways = className === undefined ? [] : assumeGateways(given, className);
   const all = [...given, ...gateways];
-  const references = [...listCertificates(all), ...versions.flatMap(listDefaultCertificate)];
+  const references = [
+    ...listCertificates(all),
+    ...versions.flatMap(({ loaded }) => listDefaultCertificate(loaded.spec)),
+  ];
   if (!options.standIns) {
     // An assumed listener is useless without its certificate.
     const ofGateways = new Set(listCertificates(gateways).map((each) => keyOf("Secret", each)));

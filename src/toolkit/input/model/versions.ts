@@ -23,14 +23,17 @@ export function toVersion(loaded: Loaded): Version {
   return { loaded, objects };
 }
 
-export function listDefaultCertificate({ loaded: { spec } }: Version): CertificateReference[] {
+export function listDefaultCertificate(spec: Loaded["spec"]): CertificateReference[] {
   const namespace = readSetting(spec, "defaultCertificate.namespace");
   const name = readSetting(spec, "defaultCertificate.name");
   return namespace === undefined || name === undefined ? [] : [{ namespace, name, hosts: [] }];
 }
 
 /** The objects that the configuration watches, in the API versions that it watches. */
-export function keepWatched(objects: readonly KubeObject[], { spec, api }: Loaded): KubeObject[] {
+export function keepWatched(
+  objects: readonly KubeObject[],
+  { spec, api }: Pick<Loaded, "spec"> & Partial<Loaded>,
+): KubeObject[] {
   const watches = allWatches(spec);
   return objects.flatMap((object) => {
     const watch = watches.find((each) => watchesKind(each, object, api));

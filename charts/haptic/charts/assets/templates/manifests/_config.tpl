@@ -8,6 +8,10 @@
 {{- end }}
 {{- if .Values.ingressClass.create }}
 {{- $annotations := ternary (dict "ingressclass.kubernetes.io/is-default-class" "true") dict .Values.ingressClass.default }}
+{{- if .Values.rbac.configReaderGroups }}
+{{- /* The readers cannot list namespaces, so `haptic` finds the release here. */}}
+{{- $_ := set $annotations "haproxy-haptic.org/release-namespace" .Release.Namespace }}
+{{- end }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: IngressClass

@@ -1,0 +1,2 @@
+{{- /* See charts/assets/templates/manifests/_config-readers.tpl. */ -}}
+{{- include "haptic.manifests.config-readers" . -}}

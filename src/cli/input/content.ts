@@ -1,0 +1,57 @@
+/** Loads what `explain` and `routes` examine, from files or from a cluster. */
+import { KubeError, UsageError } from "../../common/errors.ts";
+import { type Cluster, withCluster } from "../../toolkit/input/cluster.ts";
+import type { Loaded } from "../../toolkit/input/loading.ts";
+import { describeModel, modelCluster } from "../../toolkit/input/model/cluster-model.ts";
+import { allWatches } from "../../toolkit/input/resources.ts";
+import type { FlagValues } from "../program/command.ts";
+import { clusterFlags, fileFlag } from "../program/flags.ts";
+import { applicationFlags, loadApplication } from "./application.ts";
+import { type Content, fromCluster, fromTenant, releaseFlags, selectAccess } from "./cluster-content.ts";
+
+export const contentFlags = {
+  file: { ...fileFlag, help: "File or directory with manifests, and optionally a configuration; - is standard input" },
+  ...applicationFlags,
+  ...releaseFlags,
+  ...clusterFlags("Namespace of the release or of your routes, and of objects in files without one"),
+} as const;
+
+export type ContentFlags = FlagValues<typeof contentFlags>;
+
+async function fromFiles(given: Loaded): Promise<Content> {
+  const model = await modelCluster(given, { standIns: true });
+  const { loaded, stores, warnings } = model;
+  const notes = [...describeModel(model), ...warnings.map(({ text }) => text)];
+  return { loaded, watches: allWatches(loaded.spec), stores, schemas: loaded.schemas, notes };
+}
+
+async function fromAnyCluster(cluster: Cluster, flags: ContentFlags): Promise<Content> {
+  const { signal } = new AbortController();
+  const access = await selectAccess(cluster, flags, signal);
+  if (access.role === "tenant") return fromTenant(cluster, access.config, flags.values, signal);
+  const { namespace = cluster.namespace, name = flags["crd-name"] } =
+    access.role === "operator" ? access.config.metadata : {};
+  try {
+    return await fromCluster({ ...cluster, namespace }, name);
+  } catch (error) {
+    if (!(error instanceof KubeError && error.status === 403)) throw error;
+    const hint = `For a prediction, pass the namespace of your routes with -n, and --release-namespace ${namespace}.`;
+    throw new KubeError("HAPTIC_E_KUBE_FORBIDDEN", error.message, { status: error.status, hint });
+  }
+}
+
+export async function loadContent(flags: ContentFlags): Promise<Content> {
+  const selectsCluster =
+    (flags.kubeconfig ?? flags.context ?? flags["crd-name"] ?? flags["release-namespace"]) !== undefined;
+  const hasFiles = flags.file.length + flags.library.length > 0;
+  if (hasFiles && selectsCluster) {
+    throw new UsageError("-f and --library cannot be combined with the flags that select a cluster");
+  }
+  if (hasFiles) return fromFiles(loadApplication(flags.file, flags));
+  if (flags.values.length === 0 || selectsCluster || flags.namespace !== undefined) {
+    return withCluster(flags, (cluster) => fromAnyCluster(cluster, flags));
+  }
+  const content = await fromFiles(loadApplication([], flags));
+  const note = "only the chart's objects are read; add your routes with -f, or from the cluster with -n";
+  return { ...content, notes: [note, ...(content.notes ?? [])] };
+}
