@@ -71,10 +71,18 @@ export const parseStepFields = (declaration = ""): StepField[] =>
 export const waitsForPolicies = (flags: string): boolean => flags.includes(",waiting,");
 
 /** The kinds of the bundled libraries' routes, by the lower-case form that a route id has. */
-const KINDS = new Map(["Ingress", "IngressRoute", "HTTPRoute", "GRPCRoute"].map((kind) => [kind.toLowerCase(), kind]));
+const KINDS = new Map(
+  ["Ingress", "IngressRoute", "IngressRouteTCP", "HTTPRoute", "GRPCRoute", "TLSRoute", "TCPRoute"].map((kind) => [
+    kind.toLowerCase(),
+    kind,
+  ]),
+);
+
+/** Spells the kind in a route id as Kubernetes does, if it is a bundled one. */
+export const spellKind = (kind: string): string => KINDS.get(kind) ?? kind;
 
 /** `Kind namespace/name` for a route id. */
 export function objectOfRoute(id: string): string {
   const { kind, namespace, name } = parseRouteId(id);
-  return name === undefined ? `Route ${id}` : `${KINDS.get(kind) ?? kind} ${namespace}/${name}`;
+  return name === undefined ? `Route ${id}` : `${spellKind(kind)} ${namespace}/${name}`;
 }

@@ -3,6 +3,7 @@ import { X509Certificate } from "node:crypto";
 import { isIP, SocketAddress } from "node:net";
 import { listDnsNames } from "../../common/pem.ts";
 import { adviceFor, type Finding } from "../findings/index.ts";
+import { coversHost } from "../route-table/hosts.ts";
 import { findMissingIssuer } from "./issuer.ts";
 
 export interface CertificateDetails {
@@ -16,6 +17,8 @@ export interface CertificateDetails {
   /** The issuer's common name. */
   readonly issuer: string | undefined;
   readonly isSelfSigned: boolean;
+  /** HAProxy offers an ECDSA certificate to the clients that support it, and an RSA one to the others. */
+  readonly isEcdsa: boolean;
   /** The issuer's full name, if it is neither in the same file nor a public root. */
   readonly missingIssuer: string | undefined;
 }
@@ -53,6 +56,7 @@ export function readCertificate(pem: string | Uint8Array): CertificateDetails | 
       notAfter: certificate.validToDate.toISOString(),
       issuer: /^CN=(.*)/m.exec(issuer)?.[1],
       isSelfSigned: issuer === subject,
+      isEcdsa: certificate.publicKey.asymmetricKeyType === "ec",
       missingIssuer: findMissingIssuer(certificate, Buffer.from(pem).toString()),
     };
   } catch {
@@ -64,7 +68,7 @@ export function readCertificate(pem: string | Uint8Array): CertificateDetails | 
 export function isValidForHost({ names, hasDnsNames, addresses }: CertificateDetails, host: string): boolean {
   const name = host.toLowerCase().replaceAll(/^\[|[\].]$/g, "");
   if (isIP(name) !== 0) return addresses.includes(normalizeAddress(name));
-  return hasDnsNames && (names.includes(name) || names.includes(name.replace(/^[^.]+(?=\.)/, "*")));
+  return hasDnsNames && names.some((each) => each !== "" && coversHost(each, name, "one label"));
 }
 
 function listNames({ names, addresses }: CertificateDetails): string {

@@ -24,8 +24,8 @@ import {
   listPossibleFailures,
   type PossibleFailure,
 } from "./backend.ts";
-import { findTlsDecision, type TlsDecision } from "../route-maps/host-tls.ts";
-import { RouteData } from "../route-maps/route-data.ts";
+import { findTlsDecision, type TlsDecision } from "../route-table/maps/host-tls.ts";
+import { RouteData } from "../route-table/maps/route-data.ts";
 import { findCertificateNote, findCertificateProblem } from "./certificate.ts";
 import { findBrokenEntry } from "./entry.ts";
 import { explainDenial, findIgnoredHeaders, listProxyConditions, TRUSTED_PROXIES } from "./forwarding.ts";

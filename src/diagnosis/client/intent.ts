@@ -1,15 +1,8 @@
 /** Finds rules that were probably meant for a request, and did not get it. */
 import type { KubeObject } from "../../engine/stores/index.ts";
-import {
-  declaredHosts,
-  EXACT_ONLY,
-  type Explanation,
-  nameOf,
-  namesHost,
-  type Subject,
-  wildcardOf,
-} from "../explain/index.ts";
+import { declaredHosts, EXACT_ONLY, type Explanation, nameOf, namesHost, type Subject } from "../explain/index.ts";
 import { error, type Finding, fromWarning } from "../findings/index.ts";
+import { coversHost, wildcardOf } from "../route-table/hosts.ts";
 
 /** An exact rule that would match as a prefix. */
 export function findExactRule({ lostRules }: Explanation): Finding | undefined {
@@ -29,7 +22,7 @@ export function findShortWildcard(objects: readonly KubeObject[], host: string):
   if (objects.some((object) => namesHost(object, host))) return undefined;
   const ingresses = objects.filter(({ kind }) => kind === "Ingress");
   const declared = ingresses.flatMap((object) => declaredHosts(object).map((name) => ({ object, name })));
-  const wildcards = declared.filter(({ name }) => name.startsWith("*.") && host.endsWith(name.slice(1)));
+  const wildcards = declared.filter(({ name }) => name !== "" && coversHost(name, host, "any depth"));
   const [nearest] = wildcards.sort((a, b) => b.name.length - a.name.length);
   if (nearest === undefined) return undefined;
   return error(

@@ -1,6 +1,6 @@
 /** Follows HAProxy's own redirects as a browser would, and finds loops. */
 import { type Cause, type Explanation, parseRequest, type Probe } from "../explain/index.ts";
-import { hasStepTrait } from "../route-maps/step-descriptions.ts";
+import { hasStepTrait } from "../route-table/maps/step-descriptions.ts";
 import { describeIgnored, isOffloaded, TRUSTED_PROXIES } from "./forwarding.ts";
 
 export type Request = Probe & { readonly port: number; readonly gateway?: string | undefined };

@@ -3,7 +3,7 @@ import type { BackendSection } from "./isolate.ts";
 import type { Observation, Probe } from "./sandbox.ts";
 import { decodeStep, isImplicitRoute, waitsForPolicies } from "../../common/route-format.ts";
 import { WAITS_FOR_POLICIES } from "../findings/index.ts";
-import { hasStepTrait, stepDescription } from "../route-maps/step-descriptions.ts";
+import { hasStepTrait, stepDescription } from "../route-table/maps/step-descriptions.ts";
 
 export interface Cause {
   /** A stable identifier. It is the access log's `reason`, or a kind of it, if the request has one. */

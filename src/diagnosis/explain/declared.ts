@@ -1,5 +1,6 @@
 /** Reads the hosts and ports that a route or a Gateway asks for, whether or not it got a route. */
 import type { KubeObject } from "../../engine/stores/index.ts";
+import { coversHost } from "../route-table/hosts.ts";
 
 type Named = { readonly name?: unknown } | null;
 
@@ -23,9 +24,6 @@ const specOf = ({ spec }: KubeObject): Spec => spec ?? {};
 
 const isString = (value: unknown): value is string => typeof value === "string";
 
-/** `*.example.com` for `shop.example.com`. */
-export const wildcardOf = (host: string): string => host.replace(/^[^.]+/, "*");
-
 /** The hosts that a Traefik rule names, such as a.com in "Host(`a.com`) && !Host(`b.com`)". */
 function hostsOfRule(match: unknown): string[] {
   if (!isString(match)) return [];
@@ -42,13 +40,9 @@ export function declaredHosts(object: KubeObject): string[] {
   return [...new Set(all.filter(isString))];
 }
 
-/** A wildcard covers one label in an Ingress or IngressRoute, and any number in Gateway API. */
 export function namesHost(object: KubeObject, host: string): boolean {
-  const covers = (name: string): boolean => {
-    if (object.kind.startsWith("Ingress")) return name === wildcardOf(host);
-    return name.startsWith("*") && host.endsWith(name.slice(1));
-  };
-  return declaredHosts(object).some((name) => name.toLowerCase() === host || covers(name));
+  const depth = object.kind.startsWith("Ingress") ? "one label" : "any depth";
+  return declaredHosts(object).some((name) => name !== "" && coversHost(name.toLowerCase(), host, depth));
 }
 
 /** The hosts for which an Ingress asks for a certificate. An entry without hosts stands for those of the rules. */

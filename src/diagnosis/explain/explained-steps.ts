@@ -1,8 +1,8 @@
 /** Describes the steps of the route that took a request. */
 import { decodeRoute, parseRouteId, type RouteValue } from "../../common/route-format.ts";
-import { decodeListener } from "../route-maps/listener-entries.ts";
-import { type RouteData, type Step, stepsOfFlags } from "../route-maps/route-data.ts";
-import { stepDescription } from "../route-maps/step-descriptions.ts";
+import { decodeListener } from "../route-table/maps/listener-entries.ts";
+import { type RouteData, type Step, stepsOfFlags } from "../route-table/maps/route-data.ts";
+import { stepDescription } from "../route-table/maps/step-descriptions.ts";
 import type { Observation } from "./sandbox.ts";
 
 export interface ExplainedStep extends Omit<Step, "text"> {

@@ -2,7 +2,7 @@
  * Sends a request to a sandboxed HAProxy, and explains the result from the rendered files that it runs. A step is one
  * action of a route, such as checking a password or setting a header.
  */
-import type { RenderPlan } from "../../engine/plan/index.ts";
+import { cached, type RenderPlan } from "../../engine/plan/index.ts";
 import type { RenderOutcome } from "../../engine/render/index.ts";
 import type { KubeObject } from "../../engine/stores/index.ts";
 import { type Facts, type ServerFailure, withFacts } from "./basis.ts";
@@ -12,10 +12,11 @@ import type { Certificate } from "./keys.ts";
 import type { Listener } from "./listeners.ts";
 import { findMentions, findOwner, listWarnings, nameOf, needsCluster, type Warning } from "./objects.ts";
 import { decodeRoute, isDefaultRouteId } from "../../common/route-format.ts";
-import { RouteData } from "../route-maps/route-data.ts";
+import type { RouteData } from "../route-table/maps/route-data.ts";
+import { RouteTable } from "../route-table/table.ts";
 import { listRules, type Rule } from "./rules.ts";
 import type { Observation, Probe, Sandbox } from "./sandbox.ts";
-import { gatewayOfServer } from "../route-maps/shared-hosts.ts";
+import { gatewayOfServer } from "../route-table/maps/shared-hosts.ts";
 import { type ExplainedStep, explainSteps, listenerFiltersOf, type StepSources } from "./explained-steps.ts";
 import { findPolicies, findStepSources, type RenderWith } from "./step-sources.ts";
 
@@ -93,8 +94,8 @@ function withHints(data: RouteData, backend: string, endpoint: Endpoint): Explai
 
 const OFFLOADED = "This port takes plain HTTP and treats it as HTTPS. The result holds if the load balancer ends TLS.";
 
-/** Caches the parsed maps for further requests to the same render. */
-const routeData = new WeakMap<RenderPlan, RouteData>();
+/** Caches the table for further requests to the same render. HAProxy finds the route, so the ports do not matter. */
+const tableOf = cached((plan: RenderPlan) => RouteTable.of(plan));
 
 const RELEVANCE = { unknownHost: 1, knownHost: 2, filtered: 3, served: 4, matched: 5 };
 
@@ -142,7 +143,7 @@ async function tryListeners(sandbox: Sandbox, listeners: readonly Listener[], pr
 /** The rules that HAProxy considered, and the one that took the request. Each of the others has a `reason`. */
 function findRules(
   { objects }: Subject,
-  data: RouteData,
+  table: RouteTable,
   { observed, owner }: Trial,
   { tls }: Probe,
 ): { considered: OwnedRule[]; winner: OwnedRule | undefined } {
@@ -150,7 +151,7 @@ function findRules(
     const object = findOwner(objects, rule.id);
     return { ...rule, object: object === undefined ? rule.id : nameOf(object) };
   };
-  const considered = listRules(data, observed, owner !== undefined, tls).map(withObject);
+  const considered = listRules(table, observed, owner !== undefined, tls).map(withObject);
   const id = observed.log.route_id;
   if (id === undefined) return { considered, winner: undefined };
   if (id === listenerFiltersOf(observed)?.id) {
@@ -220,10 +221,10 @@ export async function explain(
   const { bind, observed } = best;
   const { log } = observed;
   const { plan } = subject.outcome.result!;
-  const data = routeData.get(plan) ?? new RouteData(plan);
-  routeData.set(plan, data);
+  const table = tableOf(plan);
+  const { data } = table;
 
-  const { considered, winner } = findRules(subject, data, best, probe);
+  const { considered, winner } = findRules(subject, table, best, probe);
   const mentions = findMentions(subject.objects, log.host ?? probe.hostname);
   const active = new Set([winner?.object, best.owner, ...considered.map(({ object }) => object)]);
   const inactive = mentions

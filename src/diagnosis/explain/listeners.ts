@@ -1,8 +1,8 @@
 /** Finds the HAProxy binds that a URL's port leads to. */
 import { UsageError } from "../../common/errors.ts";
 import type { RenderResult } from "../../engine/render/index.ts";
-import { RouteData } from "../route-maps/route-data.ts";
-import { listSharedGateways } from "../route-maps/shared-hosts.ts";
+import { RouteData } from "../route-table/maps/route-data.ts";
+import { listSharedGateways } from "../route-table/maps/shared-hosts.ts";
 import type { Bind } from "./isolate.ts";
 
 export interface Listener {

@@ -3,7 +3,8 @@ import { parseRouteId } from "../../common/route-format.ts";
 import type { RenderOutcome } from "../../engine/render/index.ts";
 import type { KubeObject } from "../../engine/stores/index.ts";
 import { failedConditions } from "../findings/index.ts";
-import { namesHost, wildcardOf } from "./declared.ts";
+import { wildcardOf } from "../route-table/hosts.ts";
+import { namesHost } from "./declared.ts";
 
 export interface Warning {
   readonly object: string;

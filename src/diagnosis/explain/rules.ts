@@ -2,9 +2,11 @@
  * Describes the rules of a request's host. HAProxy picks the matching rule; this file only explains why the others did
  * not win.
  */
-import { blockingSource, hostOfScope, type MapRoute, readMapRoutes } from "../route-maps/map-routes.ts";
-import { decodeRoute, isImplicitRoute, isDefaultRouteId } from "../../common/route-format.ts";
-import { patternOf, type RouteData, type Step } from "../route-maps/route-data.ts";
+import { isDefaultRouteId } from "../../common/route-format.ts";
+import { hostOfScope } from "../route-table/hosts.ts";
+import { patternOf, type Step } from "../route-table/maps/route-data.ts";
+import { coversPath, hasFlag, isBelow, type Route, servesHost } from "../route-table/routes.ts";
+import type { RouteTable } from "../route-table/table.ts";
 import type { Observation } from "./sandbox.ts";
 
 export interface Rule {
@@ -21,10 +23,11 @@ const ANY_HOST = "any host";
 export const isCatchAll = ({ id, match }: Partial<Rule>): boolean =>
   isDefaultRouteId(id ?? "") || match?.startsWith(ANY_HOST) === true;
 
-function describeEntry({ scope, path, match, value }: MapRoute): string {
-  const host = hostOfScope(scope) || ANY_HOST;
+function describeEntry(route: Route): string {
+  const { entry, path, match } = route;
+  const host = hostOfScope(entry.scope ?? "") || ANY_HOST;
   if (match === "regex") return host;
-  if (isImplicitRoute(value)) return `${host}, the paths that no rule has`;
+  if (hasFlag(route, "implicit")) return `${host}, the paths that no rule has`;
   return `${host}, ${match === "exact" ? "exact path" : "path prefix"} ${path}`;
 }
 
@@ -39,50 +42,47 @@ const PRECEDED = "it matches too, but the chosen rule takes precedence";
 
 /** Lists the chosen rule first, then those that nearly matched. */
 export function listRules(
-  data: RouteData,
+  { data, entries: all }: RouteTable,
   { log, candidates }: Observation,
   isGateway: boolean,
   isTls: boolean,
 ): Rule[] {
   const { host = "", host_match: hostKey, path, path_match: winner, route_id: id } = log;
   if (path === undefined || (isGateway && log.gateway_listener_id === undefined)) return [];
-  const coversHost = (scope: string): boolean =>
-    [host, hostKey, "", host.replace(/^[^.]+/, "")].includes(scope) ||
-    (isGateway && scope.startsWith(".") && host.endsWith(scope));
-  const isBelow = (entry: MapRoute): boolean => `${path}/`.startsWith(entry.path.replace(/\/?$/, "/"));
-  const coversPath = (entry: MapRoute): boolean => {
-    if (entry.match === "exact") return path === entry.path;
-    return entry.priority === undefined ? isBelow(entry) : path.startsWith(entry.path);
-  };
-  const describeMiss = (entry: MapRoute): string =>
-    entry.match === "exact" && isBelow(entry) ? EXACT_ONLY : OTHER_PATH;
-  const ofHost = [...readMapRoutes(blockingSource(data), data)].filter(
-    ({ listener, scope }) => listener === log.gateway_listener_id && coversHost(scope),
-  );
-  const hasFailed = ({ candidate }: MapRoute): boolean => candidates.get(candidate ?? "") !== undefined;
-  const wasTried = ({ candidate }: MapRoute): boolean => candidate === undefined || candidates.has(candidate);
-  const winners = ofHost.filter((entry) => entry.value === winner && coversPath(entry) && wasTried(entry));
+  const mayMatch = (route: Route): boolean => route.match === "regex" || coversPath(route, path);
+  const describeMiss = (route: Route): string =>
+    route.match === "exact" && isBelow(route.path, path) ? EXACT_ONLY : OTHER_PATH;
+  const ofHost = all.filter((route) => {
+    const { listener, scope } = route.entry;
+    const isOfListener = scope !== undefined && route.match !== "stream" && listener === log.gateway_listener_id;
+    return isOfListener && (scope === hostKey || servesHost(route, host));
+  });
+  const hasFailed = ({ entry }: Route): boolean => candidates.get(entry.candidate?.id ?? "") !== undefined;
+  const wasTried = ({ entry }: Route): boolean => entry.candidate === undefined || candidates.has(entry.candidate.id);
+  const winners = ofHost.filter((route) => route.value === winner && mayMatch(route) && wasTried(route));
   // A rule answers a CORS preflight although only the announced request meets its conditions.
   const ofPreflight = winners.every(hasFailed) ? winners[0] : undefined;
   const port = isTls ? "https" : "http";
   const rules: Rule[] = [];
-  for (const entry of ofHost) {
-    const { candidate, conditions } = entry;
+  for (const route of ofHost) {
+    const candidate = route.entry.candidate?.id;
     if (candidate === undefined) continue;
-    const priority = entry.priority === undefined ? [] : [`priority ${entry.priority}`];
-    const match = [describeEntry(entry), ...conditions.map(describeCondition), ...priority].join(", ");
-    const rule = { id: decodeRoute(entry.value).id, match };
+    // The description of a literal path replaces the expression with which a Traefik rule tests it.
+    const isShown = ({ name }: Step): boolean =>
+      name !== "if_priority" && (name !== "if_path" || route.match === "regex");
+    const conditions = route.entry.conditions.filter(isShown);
+    const priority = route.priority === undefined ? [] : [`priority ${route.priority}`];
+    const match = [describeEntry(route), ...conditions.map(describeCondition), ...priority].join(", ");
+    const rule = { id: route.id, match };
     const failed = candidates.get(candidate);
     const hasWon = rule.id === id && (candidates.has(candidate) || conditions.length === 0);
     // HAProxy does not try the rules after the winner, so their port has no trace.
-    const otherPort = conditions.find(
-      ({ name, fields }) => name === "if_port" && !fields["value"]?.split(" ").includes(port),
-    );
-    if (!coversPath(entry)) {
-      rules.push({ ...rule, reason: describeMiss(entry) });
-    } else if (otherPort !== undefined && (!hasWon || failed !== undefined)) {
+    const otherPort = route.portNames?.includes(port) === false && conditions.find(({ name }) => name === "if_port");
+    if (!mayMatch(route)) {
+      rules.push({ ...rule, reason: describeMiss(route) });
+    } else if (otherPort && (!hasWon || failed !== undefined)) {
       rules.push({ ...rule, reason: `the request does not match its ${describeCondition(otherPort)}` });
-    } else if (failed !== undefined && entry !== ofPreflight) {
+    } else if (failed !== undefined && route !== ofPreflight) {
       rules.push({ ...rule, reason: `the request does not match its ${describeCondition(data.steps(failed)[0]!)}` });
     } else if (hasWon) {
       rules.push(rule);
@@ -90,15 +90,15 @@ export function listRules(
       rules.push({ ...rule, reason: candidates.has(candidate) ? PRECEDED : "the chosen rule takes precedence" });
     }
   }
-  const entries = ofHost.filter(({ candidate }) => candidate === undefined);
-  const chosen = entries.findLast((entry) => entry.value === winner && coversPath(entry));
-  for (const entry of entries) {
-    const rule = { id: decodeRoute(entry.value).id, match: describeEntry(entry) };
-    if (entry === chosen) rules.push(rule);
-    else if (rule.id === id || isImplicitRoute(entry.value)) continue;
-    else if (!coversPath(entry)) rules.push({ ...rule, reason: describeMiss(entry) });
+  const plain = ofHost.filter(({ entry }) => entry.candidate === undefined);
+  const chosen = plain.findLast((route) => route.value === winner && mayMatch(route));
+  for (const route of plain) {
+    const rule = { id: route.id, match: describeEntry(route) };
+    if (route === chosen) rules.push(rule);
+    else if (rule.id === id || hasFlag(route, "implicit")) continue;
+    else if (!mayMatch(route)) rules.push({ ...rule, reason: describeMiss(route) });
     else if (chosen === undefined) rules.push({ ...rule, reason: PRECEDED });
-    else if (entry.scope !== chosen.scope) rules.push({ ...rule, reason: "a more specific host wins" });
+    else if (route.entry.scope !== chosen.entry.scope) rules.push({ ...rule, reason: "a more specific host wins" });
     else rules.push({ ...rule, reason: chosen.match === "exact" ? "an exact path wins" : "a longer prefix wins" });
   }
   const rank = ({ reason }: Rule): number => {

@@ -18,7 +18,7 @@ import { type Bind, isolateConfig, type IsolatedConfig, PROBE_FILE, STUB_HEADERS
 import { type VARIABLES, withoutNativeRules } from "./isolate.ts";
 import { type Certificate, replaceKeys } from "./keys.ts";
 import { findForeignScripts, PROBE } from "./lua.ts";
-import { RELAY_PREFIX } from "../route-maps/route-data.ts";
+import { RELAY_PREFIX } from "../route-table/maps/route-data.ts";
 
 export interface Probe {
   readonly tls: boolean;

@@ -9,7 +9,7 @@ import { parseRouteId } from "../../common/route-format.ts";
 import type { RenderPlan } from "../../engine/plan/index.ts";
 import type { KubeObject } from "../../engine/stores/index.ts";
 import { nameOf } from "./objects.ts";
-import { RouteData, type Step } from "../route-maps/route-data.ts";
+import { RouteData, type Step } from "../route-table/maps/route-data.ts";
 
 /** Renders with one object replaced. */
 export type RenderWith = (original: KubeObject, replacement: KubeObject) => Promise<RenderPlan | undefined>;

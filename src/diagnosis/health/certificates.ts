@@ -1,10 +1,12 @@
 /** The table of certificates: those that the routes' hosts get. */
 import type { SortColumn } from "../../adapters/observe/index.ts";
+import { getOrInsert } from "../../engine/plan/index.ts";
 import type { Note } from "../certificates/index.ts";
 import { bySeverity, distinctFindings } from "../findings/index.ts";
-import { forEachSliced } from "../routes/plan-text.ts";
+import { forEachSliced } from "../route-table/maps/plan-text.ts";
 import { type Assessed, type Entry, healthOfFindings, Listing, toEntry } from "./listing.ts";
-import type { RouteRow } from "./routes.ts";
+import type { CertificateUse } from "../routes/certificates.ts";
+import type { RouteRow, Routes } from "./routes.ts";
 
 export interface CertificateRow extends Assessed {
   /** Its Secret, or its file if the Secret is unknown. */
@@ -28,10 +30,13 @@ const SORT_KEYS = {
   routes: ({ routes }) => routes,
 } satisfies Record<SortColumn<"certificates">, (row: CertificateRow) => unknown>;
 
-function describe(object: string, routes: readonly RouteRow[]): Entry<CertificateRow> {
-  const { issuer, note, notAfter, daysLeft } = routes[0]!.certificate!;
-  const hosts = [...new Set(routes.map(({ host }) => host || "any host"))];
-  const findings = distinctFindings(routes.flatMap(({ certificate }) => certificate?.finding ?? []));
+/** One route's use of a certificate. */
+type Use = CertificateUse & { readonly route: RouteRow };
+
+function describe(object: string, uses: readonly Use[]): Entry<CertificateRow> {
+  const { issuer, note, notAfter, daysLeft } = uses[0]!.certificate;
+  const hosts = [...new Set(uses.map(({ host }) => host || "any host"))];
+  const findings = distinctFindings(uses.flatMap(({ certificate }) => certificate.finding ?? []));
   const row = {
     object,
     hosts: hosts.slice(0, MAX_HOSTS),
@@ -40,20 +45,20 @@ function describe(object: string, routes: readonly RouteRow[]): Entry<Certificat
     note,
     notAfter,
     daysLeft,
-    routes: routes.length,
+    routes: new Set(uses.map(({ route }) => route)).size,
     health: healthOfFindings(findings),
     findings: findings.sort(bySeverity).slice(0, MAX_FINDINGS),
   };
   return toEntry(row, [object, issuer ?? "", note?.code ?? "", ...hosts], [object]);
 }
 
-export async function listCertificates(routes: Iterable<RouteRow>): Promise<Listing<CertificateRow>> {
-  const groups = new Map<string, RouteRow[]>();
-  await forEachSliced(routes, (route) => {
-    if (route.certificate?.isFallback !== false) return;
-    const { object } = route.certificate;
-    if (!groups.has(object)) groups.set(object, []);
-    groups.get(object)!.push(route);
+export async function listCertificates({ sources }: Routes): Promise<Listing<CertificateRow>> {
+  const groups = new Map<string, Use[]>();
+  await forEachSliced(sources, ([route, { otherCertificates }]) => {
+    const own = route.certificate === undefined ? [] : [{ host: route.host, certificate: route.certificate }];
+    for (const use of [...own, ...otherCertificates].filter(({ certificate }) => !certificate.isFallback)) {
+      getOrInsert(groups, use.certificate.object, () => []).push({ ...use, route });
+    }
   });
   const entries: Entry<CertificateRow>[] = [];
   await forEachSliced(groups, ([object, group]) => void entries.push(describe(object, group)));

@@ -1,7 +1,8 @@
 /** Searches, sorts and pages one table of the live page, without blocking the controller's event loop. */
 import type { Health, TableQuery } from "../../adapters/observe/index.ts";
 import type { Finding } from "../findings/index.ts";
-import { forEachSliced } from "../routes/plan-text.ts";
+import { forEachSliced } from "../route-table/maps/plan-text.ts";
+import { type Address, parseAddress } from "./search.ts";
 
 export interface Assessed {
   /** Absent for a row that is listed only for its findings, and is not counted. */
@@ -33,8 +34,8 @@ export interface Page<T> {
 /** Rows without a value come last in both directions. */
 type SortKey<T> = (row: T) => string | number | undefined;
 
-/** 0 if the row does not cover the URL. Of the others, the one with the highest rating serves it. */
-type UrlRating<T> = (row: T, url: URL) => number;
+/** Gives 0 to the rows that have nothing to do with the address. Those with higher ratings come first. */
+type AddressRating<T> = (address: Address) => (row: T) => number;
 
 const PAGE_SIZE = 50;
 const MAX_WORDS = 8;
@@ -51,29 +52,26 @@ export function toEntry<T extends Assessed>(row: T, words: readonly string[], ob
   return { row, objects, text: [...words, ...findings].join("\n").toLowerCase() };
 }
 
-/** A word is a URL if it has a scheme, or a host with a port or path. Its text is then the host and path. */
-function parseWord(word: string): { readonly text: string; readonly url?: URL } {
-  const bare = word.replace(/^https?:\/\//i, "");
-  const isUrl = bare !== word || /^[\w-]+(\.[\w-]+)+[:/]/.test(word);
-  const url = isUrl ? URL.parse(bare === word ? `http://${word}` : word) : null;
-  if (url === null) return { text: bare.toLowerCase() };
-  return { text: (url.hostname + url.pathname.replace(/^\/$/, "")).toLowerCase(), url };
+/** The text that a search word must match. Of a URL, that is the host and path. */
+function textOf(word: string, address: Address | undefined): string {
+  if (address === undefined || address.isBareHost) return word.replace(/^https?:\/\//i, "").toLowerCase();
+  return (address.url.hostname + address.url.pathname.replace(/^\/$/, "")).toLowerCase();
 }
 
 export class Listing<T extends Assessed> {
   readonly counts: Counts = { failing: 0, warning: 0, healthy: 0 };
   readonly #entries: readonly Entry<T>[];
   readonly #keys: Readonly<Record<string, SortKey<T>>>;
-  readonly #rateUrl: UrlRating<T>;
+  readonly #rateAddress: AddressRating<T>;
   readonly #sorted = new Map<string, Promise<readonly Entry<T>[]>>();
 
   /** The entries' order is the default one, and breaks ties in the others. */
   constructor(
     entries: readonly Entry<T>[],
     keys: Readonly<Record<string, SortKey<T>>>,
-    rateUrl: UrlRating<T> = () => 0,
+    rateAddress: AddressRating<T> = () => () => 0,
   ) {
-    this.#rateUrl = rateUrl;
+    this.#rateAddress = rateAddress;
     this.#entries = entries;
     this.#keys = { health: ({ health }) => health && RANKS[health], ...keys };
     for (const { row } of entries) {
@@ -84,14 +82,17 @@ export class Listing<T extends Assessed> {
   /** One page of the rows that match. An offset beyond the end gives the last page. */
   async page(query: TableQuery): Promise<Page<T>> {
     const { search, onlyProblems, health, object, offset: wanted } = query;
-    const words = (search.match(/\S+/g) ?? []).slice(0, MAX_WORDS).map(parseWord);
+    const words = (search.match(/\S+/g) ?? []).slice(0, MAX_WORDS).map((word) => {
+      const address = parseAddress(word);
+      return { text: textOf(word, address), rate: address && this.#rateAddress(address) };
+    });
     const byRating = new Map<number, T[]>();
     await forEachSliced(await this.#inOrder(query), (entry) => {
       const { row, objects } = entry;
       if (onlyProblems && row.health !== undefined && WITHOUT_PROBLEM.includes(row.health)) return;
       if (health !== undefined && row.health !== health) return;
       if (object !== undefined && !objects.includes(object)) return;
-      const ratings = words.map(({ url }) => (url === undefined ? 0 : this.#rateUrl(row, url)));
+      const ratings = words.map(({ rate }) => rate?.(row) ?? 0);
       if (!words.every(({ text }, index) => ratings[index]! > 0 || entry.text.includes(text))) return;
       const rating = Math.max(0, ...ratings);
       if (!byRating.has(rating)) byRating.set(rating, []);

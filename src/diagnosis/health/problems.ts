@@ -4,7 +4,7 @@ import type { Pause } from "../../engine/plan/index.ts";
 import type { RenderEffects } from "../../engine/render/types.ts";
 import { type Finding, formatObject } from "../findings/index.ts";
 import { checkCertificateFiles } from "../routes/certificates.ts";
-import { pausingWith } from "../routes/plan-text.ts";
+import { pausingWith } from "../route-table/maps/plan-text.ts";
 import { buildTable } from "../routes/table.ts";
 import { withoutIdleBackends } from "./idle-backends.ts";
 import { assessRow, type RouteRow } from "./routes.ts";
@@ -40,7 +40,7 @@ export async function findProblems(
   pause: Pause,
 ): Promise<Problems> {
   const forEach = pausingWith(pause);
-  const { rows } = await buildTable(render, effects, now, forEach);
+  const { rows, table } = await buildTable(render, effects, now, forEach);
   const routes = new Map<string, Problem>();
   const waiting = new Map<string, Problem>();
   await forEach(rows, (row) => {
@@ -50,7 +50,7 @@ export async function findProblems(
     const known = problems.get(row.object);
     problems.set(row.object, known === undefined ? describe(route) : { ...known, count: known.count + 1 });
   });
-  const { offered, forPods } = await checkCertificateFiles(render.plan, render.settings, now, forEach);
+  const { offered, forPods } = await checkCertificateFiles(table, now, forEach);
   const tlsInputs = listExpiring(forPods);
   await forEach(effects?.events.values() ?? [], ({ object, reason }) => {
     if (TLS_INPUT_REASON.test(reason)) tlsInputs.push({ object: formatObject(object), reason, count: 1 });

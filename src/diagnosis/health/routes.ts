@@ -4,6 +4,7 @@ import type { DeployedRender } from "../../controller/index.ts";
 import type { Health, SortColumn } from "../../adapters/observe/index.ts";
 import {
   bySeverity,
+  distinctFindings,
   error,
   type Finding,
   fromWarning,
@@ -13,10 +14,12 @@ import {
   WAITS_FOR_POLICIES,
   warning,
 } from "../findings/index.ts";
-import { hasStepTrait } from "../route-maps/step-descriptions.ts";
-import { forEachSliced } from "../routes/plan-text.ts";
+import { hasStepTrait } from "../route-table/maps/step-descriptions.ts";
+import { forEachSliced } from "../route-table/maps/plan-text.ts";
 import { assessServers, type ServerHealth } from "../routes/servers.ts";
-import type { BackendHealth, RouteTable, Row } from "../routes/table.ts";
+import type { BackendHealth, RouteRows, Row, RowSource } from "../routes/table.ts";
+import type { CertificateUse } from "../routes/certificates.ts";
+import { type Address, rateRoutes } from "./search.ts";
 import { type Assessed, type Entry, healthOfFindings, Listing, toEntry } from "./listing.ts";
 
 export interface RouteRow extends Row, Assessed {
@@ -30,11 +33,11 @@ export interface Routes {
   readonly byId: ReadonlyMap<string, RouteRow>;
   /** The number of routes that use each backend. */
   readonly users: ReadonlyMap<string, number>;
+  readonly sources: ReadonlyMap<RouteRow, RowSource>;
 }
 
 const ROUTE_KIND = /^(Ingress|\w*Route) /;
-/** Above the length of a host, and of a path that fits into a search. */
-const RATING_BASE = 256;
+const MAX_OTHER_FINDINGS = 3;
 
 /** `Service namespace/name`, or the backend's own name if the templates declare no Service for it. */
 const objectOf = ({ name, service }: BackendHealth): string =>
@@ -98,7 +101,7 @@ function healthOfTraffic(row: Row, render: DeployedRender): Health {
  * A warning belongs to an object, and may concern only another of its routes. Only what is known about this route can
  * therefore make it fail.
  */
-function assess(row: Row, render: DeployedRender): Assessed {
+function assess(row: Row, render: DeployedRender, others: readonly CertificateUse[]): Assessed {
   const { object, match, answers = 0, backends, warnings } = row;
   const ofObject = warnings.map((each) => fromWarning({ ...each, object }));
   if (match === "none") {
@@ -112,38 +115,36 @@ function assess(row: Row, render: DeployedRender): Assessed {
   if (answers >= 500 && healthOfFindings(ofObject) !== "failing") own.push(describeFixedError(row));
   const isReported = ({ code, cause }: Finding): boolean =>
     own.some((finding) => finding.code === code && (finding.object !== object || finding.cause === cause));
-  const findings = [...own, ...ofObject.filter((finding) => !isReported(finding))].sort(bySeverity);
+  // Only some of the route's clients get these certificates.
+  const ofOthers = distinctFindings(others.flatMap(({ certificate }) => certificate.finding ?? []))
+    .slice(0, MAX_OTHER_FINDINGS)
+    .map((finding): Finding => ({ ...finding, severity: "warning" }));
+  const findings = [...own, ...[...ofOthers, ...ofObject].filter((finding) => !isReported(finding))].sort(bySeverity);
   let health: Health = findings.length > 0 ? "warning" : healthOfTraffic(row, render);
   const onlyWaits = row.isWaiting && warnings.every(({ reason }) => reason !== "PolicyWatchStale");
   if ((answers >= 500 && !onlyWaits) || healthOfFindings(own) === "failing") health = "failing";
   return { health, findings };
 }
 
-export function assessRow(row: Row, render: DeployedRender): Omit<RouteRow, "id"> {
+export function assessRow(
+  row: Row,
+  render: DeployedRender,
+  others: readonly CertificateUse[] = [],
+): Omit<RouteRow, "id"> {
   const backends = row.backends.map((each) => ({
     ...each,
     ...assessServers(render, each.name, each.ready, row.routeId),
   }));
-  return { ...row, backends, ...assess({ ...row, backends }, render) };
+  return { ...row, backends, ...assess({ ...row, backends }, render, others) };
 }
 
-function describe(row: RouteRow): Entry<RouteRow> {
+function describe(row: RouteRow, others: readonly CertificateUse[]): Entry<RouteRow> {
   const { host, hosts = [], path, conditions, object, policies, certificate, backends, findings } = row;
   const names = backends.flatMap(({ name, service = "" }) => [name, service]);
   const objects = [object, ...backends.map(objectOf), ...findings.map((finding) => finding.object)];
   if (certificate?.isFallback === false) objects.push(certificate.object);
+  for (const other of others) objects.push(other.certificate.object);
   return toEntry(row, [host + path, ...hosts, ...conditions, object, ...policies, ...names], objects);
-}
-
-/** Rates by the precedence of routes. Patterns and conditions are not evaluated, so routes without any come first. */
-function rateUrl({ host, path, match, conditions }: Row, { hostname, pathname }: URL): number {
-  const hasHost = host === "" || host === hostname || (host.startsWith("*.") && hostname.endsWith(host.slice(1)));
-  const isPrefix = match === "prefix" && `${pathname}/`.startsWith(path.endsWith("/") ? path : `${path}/`);
-  const isExact = match === "exact" && pathname === path;
-  if (!hasHost || !(isPrefix || isExact || match === "default")) return 0;
-  const isUnconditional = conditions.every((condition) => /^(port|priority) /.test(condition));
-  const criteria = [isUnconditional, host === hostname, host.length, isExact, isPrefix, path.length];
-  return criteria.reduce<number>((rating, each) => rating * RATING_BASE + Number(each), 1);
 }
 
 const SORT_KEYS = {
@@ -154,26 +155,34 @@ const SORT_KEYS = {
     backends.length === 0 ? undefined : Math.min(...backends.map(({ ready, up = ready }) => up)),
 } satisfies Record<SortColumn<"routes">, (row: RouteRow) => unknown>;
 
-export async function assessRoutes({ rows }: RouteTable, render: DeployedRender): Promise<Routes> {
+export async function assessRoutes(all: RouteRows, render: DeployedRender): Promise<Routes> {
+  const sources = new Map<RouteRow, RowSource>();
   const byId = new Map<string, RouteRow>();
   const entries: Entry<RouteRow>[] = [];
   /** Two rules can look the same, because the values in their conditions are masked. */
   const repeats = new Map<string, number>();
   const shown = new Set<string>();
   const users = new Map<string, number>();
-  await forEachSliced(rows, (row) => {
+  await forEachSliced(all.rows, (row) => {
     const { object, host, path, match, port, conditions, backends } = row;
     const key = JSON.stringify([object, host, path, match, port, conditions, match === "backend" && backends[0]?.name]);
     repeats.set(key, (repeats.get(key) ?? 0) + 1);
     const id = hash("sha256", `${key}${repeats.get(key)}`).slice(0, 16);
-    const route = { ...assessRow(row, render), id };
+    const source = all.sources.get(row);
+    const others = source?.otherCertificates ?? [];
+    const route = { ...assessRow(row, render, others), id };
     for (const { name } of backends) users.set(name, (users.get(name) ?? 0) + 1);
     // Routes come first. A Secret or Service needs no row for a finding that they already show.
     const keys = route.findings.map((finding) => `${finding.object} ${finding.code}`);
     if (route.health === undefined && keys.every((each) => shown.has(each))) return;
     for (const each of keys) shown.add(each);
     byId.set(id, route);
-    entries.push(describe(route));
+    if (source !== undefined) sources.set(route, source);
+    entries.push(describe(route, others));
   });
-  return { listing: new Listing(entries, SORT_KEYS, rateUrl), byId, users };
+  const rateAddress = (address: Address): ((row: RouteRow) => number) => {
+    const rate = rateRoutes(all.table, address);
+    return (row) => rate(sources.get(row)?.route);
+  };
+  return { listing: new Listing(entries, SORT_KEYS, rateAddress), byId, users, sources };
 }

@@ -1,7 +1,7 @@
 /** Ranks the findings for the live page's first screen. */
 import type { ControllerStatus } from "../../controller/index.ts";
 import { bySeverity, error, type Finding } from "../findings/index.ts";
-import { forEachSliced } from "../routes/plan-text.ts";
+import { forEachSliced } from "../route-table/maps/plan-text.ts";
 import { describeFault } from "./faults.ts";
 import type { PodRow } from "./pods.ts";
 import type { RouteRow } from "./routes.ts";

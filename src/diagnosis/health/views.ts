@@ -1,9 +1,9 @@
 /** The data of the live page's views: health, the three tables and one route. */
 import type { ControllerStatus, DeployedRender } from "../../controller/index.ts";
 import { failure, type RouteReply, type ViewQuery } from "../../adapters/observe/index.ts";
-import { stepDescription, stepLabel } from "../route-maps/step-descriptions.ts";
+import { stepDescription, stepLabel } from "../route-table/maps/step-descriptions.ts";
 import { listServers, type ServerRow } from "../routes/servers.ts";
-import type { RouteTable } from "../routes/table.ts";
+import type { RouteRows } from "../routes/table.ts";
 import { type CertificateRow, listCertificates } from "./certificates.ts";
 import type { Listing } from "./listing.ts";
 import { assessPods, listPods } from "./pods.ts";
@@ -19,7 +19,7 @@ export interface Assessment {
 
 export interface AssessedRender {
   readonly render: DeployedRender;
-  readonly table: RouteTable;
+  readonly table: RouteRows;
   readonly assessment: Assessment;
 }
 
@@ -32,9 +32,9 @@ export const NO_PLAN = failure(
 );
 const NO_ROUTE = failure(404, "This route no longer exists.", "Its host, path or object may have changed.");
 
-export async function assessTable(table: RouteTable, render: DeployedRender): Promise<Assessment> {
+export async function assessTable(table: RouteRows, render: DeployedRender): Promise<Assessment> {
   const routes = await assessRoutes(table, render);
-  const certificates = await listCertificates(routes.byId.values());
+  const certificates = await listCertificates(routes);
   return { routes, certificates, ranking: await rankFindings(routes.byId.values()) };
 }
 

@@ -15,7 +15,7 @@ import {
   startSandbox,
   type Subject,
 } from "../explain/index.ts";
-import { hasStepTrait } from "../route-maps/step-descriptions.ts";
+import { hasStepTrait } from "../route-table/maps/step-descriptions.ts";
 import { listAskedAgents, listVerdictCommands, stubAgents, variablesOf, VERDICT_MAP } from "./agents.ts";
 import { checkVerdicts, toProbe } from "./definition.ts";
 import { fixConfigClock, fixLuaClock } from "./fixed-clock.ts";

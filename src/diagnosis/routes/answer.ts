@@ -6,7 +6,7 @@ import type { DeployedRender } from "../../controller/index.ts";
 import type { ClientExplanation as Explanation } from "../client/index.ts";
 import type { Cause } from "../explain/causes.ts";
 import { fromWarning } from "../findings/index.ts";
-import { hasStepTrait, stepLabel } from "../route-maps/step-descriptions.ts";
+import { hasStepTrait, stepLabel } from "../route-table/maps/step-descriptions.ts";
 import { assessServers } from "./servers.ts";
 import { healthOf, ownerOf } from "./table.ts";
 import type { ObjectWarnings } from "./warnings.ts";

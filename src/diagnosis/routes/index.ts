@@ -2,8 +2,4 @@
 export { findProblems } from "../health/problems.ts";
 export { LiveRoutes } from "./live-routes.ts";
 export { buildTable, type Row } from "./table.ts";
-export { findUnusedBackends } from "./choices.ts";
 export { partialOutcome } from "./partial-result.ts";
-export { describeCondition } from "./policies.ts";
-export { listEntries, type RouteEntry } from "./entries.ts";
-export { filtersFor } from "./plan-text.ts";

@@ -2,8 +2,8 @@
  * Names a route's steps (its actions, such as checking a password) for operators. Their settings are never shown,
  * because they can hold credentials.
  */
-import type { Step } from "../route-maps/route-data.ts";
-import { stepLabel } from "../route-maps/step-descriptions.ts";
+import type { Step } from "../route-table/maps/route-data.ts";
+import { stepLabel } from "../route-table/maps/step-descriptions.ts";
 
 const FLAG_LABELS = new Map([
   ["https-redirect", "HTTPS redirect"],
@@ -18,10 +18,4 @@ export function listPolicies(flags: string, steps: readonly Step[]): string[] {
     ...steps.map(({ name }) => stepLabel(name)),
   ];
   return [...new Set(labels)].filter((label) => label !== "");
-}
-
-/** Such as `header x-canary` or `method POST`. */
-export function describeCondition({ name, fields }: Step): string {
-  const subject = name === "if_unclaimed_host" ? "host" : name.replace(/^if_(any_|other_)?/, "");
-  return `${subject} ${fields["name"] ?? fields["pattern"] ?? fields["value"] ?? ""}`;
 }

@@ -12,7 +12,8 @@ import {
   sectionKeyword,
   wrapJwtKey,
 } from "../../engine/plan/index.ts";
-import { crtListLines, filtersFor, forEachSliced } from "./plan-text.ts";
+import { crtListLines, forEachSliced } from "../route-table/maps/plan-text.ts";
+import { wildcardOf } from "../route-table/hosts.ts";
 
 export interface PublicFile extends Pick<PlanFile, "path" | "kind"> {
   readonly chunks: readonly Uint8Array[];
@@ -64,7 +65,7 @@ async function withoutUsers({ blocks }: PlanFile): Promise<Uint8Array[]> {
  */
 export async function listPublicFiles(plan: RenderPlan, host: string): Promise<PublicFile[]> {
   const all = [...plan.files.values()];
-  const wanted = new Set([...filtersFor(host), "*"]);
+  const wanted = new Set([host, wildcardOf(host), "*"]);
   const listed = new Set<string>();
   const needed = new Set<string>();
   const files: PublicFile[] = [];

@@ -4,21 +4,13 @@ import type { RenderPlan } from "../../engine/plan/index.ts";
 import type { RenderEffects } from "../../engine/render/types.ts";
 import { declaredHosts, declaredTlsHosts } from "../explain/declared.ts";
 import { fromWarning, UNUSABLE_SECRET } from "../findings/index.ts";
-import {
-  decodeRoute,
-  isEncodedRoute,
-  isImplicitRoute,
-  isDefaultRouteId,
-  parseRouteId,
-  waitsForPolicies,
-} from "../../common/route-format.ts";
-import { hasStepTrait } from "../route-maps/step-descriptions.ts";
-import { RouteData, type Step } from "../route-maps/route-data.ts";
-import { type HostCertificate, indexCertificates } from "./certificates.ts";
-import { type Choice, listChoices } from "./choices.ts";
-import { listEntries, type RouteEntry } from "./entries.ts";
-import { filtersFor, type ForEach, forEachSliced } from "./plan-text.ts";
-import { describeCondition, listPolicies } from "./policies.ts";
+import { isDefaultRouteId, parseRouteId, spellKind, waitsForPolicies } from "../../common/route-format.ts";
+import { type Choice, coversHost, describeCondition, hasFlag, type Route, RouteTable } from "../route-table/index.ts";
+import { type ForEach, forEachSliced } from "../route-table/maps/plan-text.ts";
+import type { Step } from "../route-table/maps/route-data.ts";
+import { hasStepTrait } from "../route-table/maps/step-descriptions.ts";
+import { CertificateChecker, type CertificateUse, type HostCertificate } from "./certificates.ts";
+import { listPolicies } from "./policies.ts";
 import { collectWarnings, type ObjectWarnings, selectWarnings, type WarningSources } from "./warnings.ts";
 
 export interface BackendHealth extends Choice {
@@ -28,9 +20,9 @@ export interface BackendHealth extends Choice {
   readonly total: number;
 }
 
-export interface Row extends Pick<RouteEntry, "host" | "path"> {
+export interface Row extends Pick<Route, "host" | "path"> {
   /** `backend`: a backend of custom templates that no map leads to. `none`: an object with warnings and no route. */
-  readonly match: RouteEntry["match"] | "default" | "backend" | "none";
+  readonly match: Route["match"] | "default" | "backend" | "none";
   /** For `none`: the hosts that the object names. */
   readonly hosts?: readonly string[];
   readonly conditions: readonly string[];
@@ -41,7 +33,7 @@ export interface Row extends Pick<RouteEntry, "host" | "path"> {
   readonly policies: readonly string[];
   /** The names of the steps, without their settings. */
   readonly steps: readonly string[];
-  readonly certificate?: (HostCertificate & { readonly daysLeft: number }) | undefined;
+  readonly certificate?: HostCertificate | undefined;
   readonly backends: readonly BackendHealth[];
   /** The status with which HAProxy itself answers all requests. */
   readonly answers?: number | undefined;
@@ -50,13 +42,21 @@ export interface Row extends Pick<RouteEntry, "host" | "path"> {
   readonly warnings: readonly { readonly reason: string; readonly message: string }[];
 }
 
-export interface RouteTable {
+/** What a row stands for. It may hold credentials, so it is not part of the row. */
+export interface RowSource {
+  readonly route: Route;
+  /** Those besides the row's own that clients of the route get. */
+  readonly otherCertificates: readonly CertificateUse[];
+}
+
+export interface RouteRows {
+  readonly table: RouteTable;
+  readonly sources: ReadonlyMap<Row, RowSource>;
   readonly rows: readonly Row[];
   readonly isCustom: boolean;
   readonly warnings: ObjectWarnings;
 }
 
-const DAY_MS = 86_400_000;
 const ERROR_BACKENDS = new Map([
   ["service_unavailable", 503],
   ["internal_error", 500],
@@ -73,7 +73,9 @@ export function healthOf(plan: RenderPlan, name: string): BackendHealth | undefi
 /** `Kind namespace/name` for a route id. */
 export function ownerOf(id: string, { kinds }: ObjectWarnings): string | undefined {
   const { kind, namespace, name } = parseRouteId(id);
-  return name === undefined ? undefined : `${kinds.get(kind) ?? kind} ${namespace ? `${namespace}/` : ""}${name}`;
+  return name === undefined
+    ? undefined
+    : `${kinds.get(kind) ?? spellKind(kind)} ${namespace ? `${namespace}/` : ""}${name}`;
 }
 
 /** This step passes a request that is already at its target, which a route for one other host never gets. */
@@ -84,16 +86,15 @@ function redirectsToOtherHost({ name, fields }: Step, host: string): boolean {
 }
 
 function findDestination(
-  plan: RenderPlan,
-  data: RouteData,
-  backend: string,
-  steps: readonly Step[],
-  host = "",
+  table: RouteTable,
+  route: Pick<Route, "backend" | "steps" | "host">,
 ): Pick<Row, "backends" | "answers"> {
+  const { plan } = table;
+  const { backend, steps, host } = route;
   const reply = steps.find((step) => hasStepTrait(step.name, "alwaysAnswers") || redirectsToOtherHost(step, host));
   if (reply !== undefined) return { backends: [], answers: Number(reply.fields["status"]) };
   const hasEndpoints = (name: string): boolean => healthOf(plan, name)?.ready !== 0;
-  const backends = listChoices(data, backend, steps, hasEndpoints).flatMap((choice) => {
+  const backends = table.backendsOf(route, hasEndpoints).flatMap((choice) => {
     const health = healthOf(plan, choice.name);
     return health === undefined ? [] : { ...health, ...choice };
   });
@@ -119,8 +120,7 @@ function withUnusableSecret(
   if (!certificate.isFallback || declaration === undefined) return certificate;
   const unusable = byObject.get(object)?.find(({ reason }) => UNUSABLE_SECRET.has(reason));
   if (unusable === undefined) return certificate;
-  const names = new Set(filtersFor(host));
-  const isTls = declaredTlsHosts(declaration).some((name) => names.has(name));
+  const isTls = declaredTlsHosts(declaration).some((name) => coversHost(name, host, "one label"));
   return isTls ? { ...certificate, finding: fromWarning({ ...unusable, object }) } : certificate;
 }
 
@@ -131,11 +131,13 @@ export async function buildTable(
   effects: RenderEffects | undefined,
   now: number,
   forEach: ForEach = forEachSliced,
-): Promise<RouteTable> {
+): Promise<RouteRows> {
   const { plan } = render;
-  const data = new RouteData(plan);
+  const table = await RouteTable.load(plan, render.settings, forEach);
+  const isCustom = !table.data.hasRouteModel;
   const warnings = await collectWarnings(render, effects, forEach);
-  const findCertificate = await indexCertificates(plan, render.settings, now, render.snapshot, forEach);
+  const certificates = new CertificateChecker(table, now, render.snapshot);
+  const sources = new Map<Row, RowSource>();
   const hostsOf = (object: string): string[] => {
     const declaration = warnings.declarations.get(object);
     return declaration === undefined ? [] : declaredHosts(declaration);
@@ -152,27 +154,21 @@ export async function buildTable(
     objects.add(row.object);
   };
 
-  await forEach(await listEntries(plan, data, forEach), (entry) => {
-    const { host, path, match, conditions, listener, ports, priority, value } = entry;
-    const isEncoded = isEncodedRoute(value);
-    const { backend, id, flags, chain } = isEncoded
-      ? decodeRoute(value)
-      : { backend: value, id: "", flags: "", chain: "" };
-    const steps = [...data.steps(listener?.filters?.chain ?? ""), ...data.steps(chain)];
-    const object = ownerOf(id, warnings) ?? plan.backends.get(backend)?.origin ?? "";
-    const offered = findCertificate(host, listener?.podPort);
-    const found = offered && withUnusableSecret(withChainWarning(offered, warnings), host, object, warnings);
-    const destination = findDestination(plan, data, backend, steps, host);
+  await forEach(table.routes, (route) => {
+    const { host, path, match, conditions, listener, portNames, priority, backend, id, flags, steps } = route;
+    const destination = findDestination(table, route);
     // Nobody wrote an implicit route, so it is listed only if it redirects.
-    if (isImplicitRoute(value) && Math.floor((destination.answers ?? 0) / 100) !== 3) return;
+    if (hasFlag(route, "implicit") && Math.floor((destination.answers ?? 0) / 100) !== 3) return;
+    const object = ownerOf(id, warnings) ?? table.ownerOf(route);
+    const [first, ...others] = certificates.ofHost(route);
     backends.add(backend);
-    add({
+    const row: Row = {
       host,
       path,
       match: isDefaultRouteId(id) ? "default" : match,
       conditions: [
         ...conditions.map(describeCondition),
-        ...(ports === undefined ? [] : [`port ${ports.join(" or ")}`]),
+        ...(portNames === undefined ? [] : [`port ${portNames.join(" or ")}`]),
         ...(priority === undefined ? [] : [`priority ${priority}`]),
       ],
       port: listener?.port,
@@ -180,19 +176,21 @@ export async function buildTable(
       routeId: id || undefined,
       policies: listPolicies(flags, steps),
       steps: [...new Set(steps.map(({ name }) => name))],
-      certificate: found && { ...found, daysLeft: Math.floor((Date.parse(found.notAfter) - now) / DAY_MS) },
+      certificate: first && withUnusableSecret(withChainWarning(first.certificate, warnings), host, object, warnings),
       ...destination,
       ...(waitsForPolicies(flags) && { isWaiting: true }),
       warnings: selectWarnings(warnings, object, [(host + path).replace(/\/$/, ""), parseRouteId(id).position]),
-    });
+    };
+    add(row);
+    sources.set(row, { route, otherCertificates: [...others, ...certificates.belowWildcard(route)] });
   });
-  await forEach(data.hasRouteModel ? [] : plan.backends.entries(), ([name, { origin: object = "" }]) => {
+  await forEach(isCustom ? plan.backends.entries() : [], ([name, { origin: object = "" }]) => {
     if (!backends.has(name)) {
       add({
         ...NO_ROUTE,
         match: "backend",
         object,
-        ...findDestination(plan, data, name, []),
+        ...findDestination(table, { backend: name, steps: [], host: "" }),
         warnings: warningsOf(object),
       });
     }
@@ -201,5 +199,5 @@ export async function buildTable(
     if (!objects.has(object)) add({ ...NO_ROUTE, match: "none", hosts: hostsOf(object), object, warnings: own });
   });
   rows.sort((a, b) => (a.order < b.order ? -1 : Number(a.order > b.order)));
-  return { rows: rows.map(({ row }) => row), isCustom: !data.hasRouteModel, warnings };
+  return { rows: rows.map(({ row }) => row), table, sources, isCustom, warnings };
 }

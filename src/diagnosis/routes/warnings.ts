@@ -9,7 +9,7 @@ import { declaredServices } from "../explain/declared.ts";
 import { listWarnings, type Warning } from "../explain/objects.ts";
 import { formatObject, mergeRepeats } from "../findings/index.ts";
 import { partialOutcome } from "./partial-result.ts";
-import { type ForEach } from "./plan-text.ts";
+import { type ForEach } from "../route-table/maps/plan-text.ts";
 
 type Warnings = readonly Omit<Warning, "object">[];
 
@@ -47,8 +47,7 @@ export async function collectWarnings(
   forEach: ForEach,
 ): Promise<ObjectWarnings> {
   const byObject = new Map<string, Omit<Warning, "object">[]>();
-  // These get no status, so nothing else may name them.
-  const kinds = new Map(["IngressRoute", "IngressRouteTCP"].map((kind) => [kind.toLowerCase(), kind]));
+  const kinds = new Map<string, string>();
   const add = ({ object, reason, message: whole, severity }: Warning): void => {
     const known = byObject.get(object) ?? [];
     const message = whole.replace(QUOTED_EXPRESSION, " (not shown here)").slice(0, MAX_MESSAGE_LENGTH);

@@ -38,7 +38,7 @@ interface ProbeResult {
 }
 
 const sharesHosts = (a: Rule, b: Rule): boolean =>
-  (coversHost(a.host, b.host) || coversHost(b.host, a.host)) && sharesListener(a, b);
+  (coversHost(a, b.host) || coversHost(b, a.host)) && sharesListener(a, b);
 const contentOf = (rule?: Rule): unknown => rule && [rule.settings, rule.handshake, rule.isClosed, rule.server];
 const guardsOf = (rule: Rule): Setting[] => allSettingsOf(rule).filter(({ isGuard }) => isGuard);
 const matchersOf = (rules: readonly Rule[]): Set<string> => new Set(rules.map(({ matcher }) => matcher));
@@ -177,7 +177,7 @@ class Run {
     }
     // A wildcard may serve the other paths of this host, which its own requests do not always show.
     const isUntried = (each: Rule): boolean => !this.#examines(each) || each.server !== rule.server;
-    const wildcards = neighbors.filter((each) => isUntried(each) && !coversHost(rule.host, each.host));
+    const wildcards = neighbors.filter((each) => isUntried(each) && !coversHost(rule, each.host));
     for (const wildcard of wildcards) await this.#try({ ...plainProbe(wildcard), host: plainProbe(rule).host }, rule);
     if (hasChanged || !reachingProbe) {
       const probes = behaviorProbes(rule, reachingProbe ?? plainProbe(rule));

@@ -7,12 +7,12 @@ import { servesOnlyTraefik } from "../input/model/references.ts";
 import { baseName, type PlanFile, type RenderPlan } from "../../engine/plan/index.ts";
 import type { KubeObject } from "../../engine/stores/index.ts";
 import { listWarnings, nameOf, needsCluster, type Warning } from "../../diagnosis/explain/index.ts";
-import { bundledRouteMaps } from "../../diagnosis/route-maps/index.ts";
+import { bundledRouteMaps } from "../../diagnosis/route-table/index.ts";
 import type { ExposureChanges } from "./exposure/changes.ts";
 import { listDifferentKeys, type ObjectChanges, withoutDuplicates } from "./object-changes.ts";
 import { Repairs } from "./repairs.ts";
 import { readFile } from "./rules/connection-settings.ts";
-import { coversHost, coversPath, type Rule } from "./rules/rules.ts";
+import { coversHost, coversByPrefix, type Rule } from "./rules/rules.ts";
 import type { Side } from "./sides.ts";
 import type { Unverified, Version } from "./types.ts";
 
@@ -98,8 +98,10 @@ function findMissingTarget({ spec, metadata }: KubeObject, objects: ReadonlyMap<
 
 /** Whether the other rule would get some requests of this one, if this one did not exist. */
 function wouldTakeOver(other: Rule, rule: Rule): boolean {
-  if (other.isClosed || other.isImplicit || !coversHost(other.host, rule.host)) return false;
-  return other.path === rule.path || coversPath(other, rule.path) || other.match === "regex" || rule.match === "regex";
+  if (other.isClosed || other.isImplicit || !coversHost(other, rule.host)) return false;
+  return (
+    other.path === rule.path || coversByPrefix(other, rule.path) || other.match === "regex" || rule.match === "regex"
+  );
 }
 
 export class Gaps {

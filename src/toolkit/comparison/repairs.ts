@@ -2,6 +2,7 @@
  * Decides whether repairing or deleting a route that was faulty in the old version is safe. Such a route had no
  * settings to compare, so its text decides: correcting a port is safe, but removing an invalid auth annotation is not.
  */
+import { coversHost } from "../../diagnosis/route-table/index.ts";
 import { isDeepStrictEqual } from "node:util";
 import { declaredHosts, nameOf, type Warning } from "../../diagnosis/explain/index.ts";
 import type { KubeObject } from "../../engine/stores/index.ts";
@@ -10,7 +11,6 @@ import { keyOf, listBackends, listParents, stringsAt, valuesAt } from "../input/
 import { mayHaveGuard } from "../input/unread/guard-signs.ts";
 import { targetsRoutes } from "../input/unread/route-parts.ts";
 import type { ObjectChanges } from "./object-changes.ts";
-import { coversHost } from "./rules/rules.ts";
 import type { Version } from "./types.ts";
 
 const LISTENER_MISMATCH = /^(NotAllowedByListeners|NoMatchingParent|NoMatchingListenerHostname)$/;
@@ -129,7 +129,8 @@ export class Repairs {
   #sharesHost(route: KubeObject): boolean {
     const hostsOf = (each: KubeObject): string[] => (declaredHosts(each).length > 0 ? declaredHosts(each) : [""]);
     const others = this.#after.objects.filter((each) => listBackends(each).length > 0).flatMap(hostsOf);
-    const overlaps = (own: string): boolean => others.some((other) => coversHost(other, own) || coversHost(own, other));
+    const overlaps = (own: string): boolean =>
+      others.some((other) => coversHost(other, own, "any depth") || coversHost(own, other, "any depth"));
     return hostsOf(route).some(overlaps);
   }
 

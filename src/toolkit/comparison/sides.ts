@@ -1,5 +1,5 @@
 /** Runs two versions side by side. */
-import { listRules, RuleIndex } from "./rules/rules.ts";
+import { listRules, RuleIndex, tableOf } from "./rules/rules.ts";
 import { addTextGuards } from "./text-guards/settings.ts";
 import { Proxy, type ProxyOptions } from "./traffic/proxy.ts";
 import type { Version } from "./types.ts";
@@ -26,8 +26,8 @@ export async function withSides<T>(
   const open = async (name: Side["name"], version: Version, gateway?: string): Promise<Side> => {
     const proxy = await Proxy.start(version.outcome.result!, version.extraContext, { ...options, gateway });
     proxies.push(proxy);
-    const rules = addTextGuards(await listRules(version, proxy.gateways), version.textGuards);
-    return { name, version, proxy, rules: new RuleIndex(rules) };
+    const rules = addTextGuards(listRules(version, proxy.gateways), version.textGuards);
+    return { name, version, proxy, rules: new RuleIndex(rules, tableOf(version)) };
   };
   try {
     return await use(await open("before", before), await open("after", after, options.gateway));

@@ -1,6 +1,5 @@
 /** Runs test files against the model of the cluster around an application's manifests. */
 import { ConfigError } from "../../common/errors.ts";
-import { isImplicitRoute } from "../../common/route-format.ts";
 import type { LocatedHaproxy } from "../../adapters/haproxy/index.ts";
 import { compile } from "../input/compile.ts";
 import { inNamespace, type Loaded } from "../input/loading.ts";
@@ -19,7 +18,7 @@ import {
 import { renderForRequests } from "../deployment/index.ts";
 import { declaredHosts, listWarnings, nameOf, namesHost, needsCluster } from "../../diagnosis/explain/index.ts";
 import { evaluateRequests, toProbe } from "../../diagnosis/requests/api.ts";
-import { blockingSource, readMapRoutes, RouteData } from "../../diagnosis/route-maps/index.ts";
+import { hasFlag, RouteTable } from "../../diagnosis/route-table/index.ts";
 import type { RouteTest, TestFile } from "./test-file.ts";
 import { type KubeObject } from "../../engine/stores/index.ts";
 
@@ -45,15 +44,14 @@ function listProblems({ outcome }: RequestSubject, { loaded, warnings, undecided
 }
 
 function hasRoutes(plan: RenderPlan, { stores }: ClusterModel): boolean {
-  const data = new RouteData(plan);
+  const { data, entries } = RouteTable.of(plan);
   if (!data.hasRouteModel) {
     // Only custom templates know what their routes are, so any watched object counts.
     const snapshot = stores.snapshot();
     const hasObjects = (alias: string): boolean => snapshot.alias(alias)!.list().length > 0;
     return [...snapshot.aliases()].some(hasObjects);
   }
-  const routes = readMapRoutes(blockingSource(data), data);
-  if (routes.some(({ value }) => !isImplicitRoute(value))) return true;
+  if (entries.some((route) => !hasFlag(route, "implicit"))) return true;
   return [...plan.backends.values()].some(({ origin }) => origin?.startsWith("Service "));
 }
 

@@ -14,7 +14,7 @@ import { versionOf } from "./versions.ts";
 
 /** The protection of each host's route in the second version. */
 async function rate(hosts, ...versions) {
-  const [before, after] = await Promise.all(versions.map((version) => listRules(version, new Map())));
+  const [before, after] = versions.map((version) => listRules(version, new Map()));
   const settingsOf = (rules, host) => rules.find((rule) => rule.host === host).settings;
   return hosts.map((host) => worstOf(compareSettings(settingsOf(before, host), settingsOf(after, host))));
 }

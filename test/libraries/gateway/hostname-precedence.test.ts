@@ -1,8 +1,7 @@
 /** Routes whose different hostnames have the same intersection with their listener's. */
 import { test as plainTest } from "uvu";
 import * as assert from "uvu/assert";
-import { RouteData } from "../../../src/diagnosis/route-maps/route-data.ts";
-import { listEntries } from "../../../src/diagnosis/routes/entries.ts";
+import { RouteTable } from "../../../src/diagnosis/route-table/index.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { issue, reasons, secret, startBackend, trafficSuite, workload } from "../harness/index.ts";
@@ -76,7 +75,7 @@ for (const isOn of [false, true]) {
 
       test("the list of routes has only hostnames that are served", async ({ rendered }) => {
         const { plan } = rendered.result;
-        const entries = await listEntries(plan, new RouteData(plan));
+        const entries = RouteTable.of(plan).routes;
         const hosts = new Set(entries.filter((each) => each.listener).map(({ host }) => host));
         assert.equal([...hosts].sort(), ["*.shop.test", HOST]);
       });

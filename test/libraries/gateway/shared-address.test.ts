@@ -2,8 +2,7 @@ import { test as renderTest } from "uvu";
 import * as assert from "uvu/assert";
 import { explain, findListeners, startSandbox } from "../../../src/diagnosis/explain/index.ts";
 import { parseRequest } from "../../../src/diagnosis/explain/request.ts";
-import { RouteData } from "../../../src/diagnosis/route-maps/route-data.ts";
-import { listEntries } from "../../../src/diagnosis/routes/entries.ts";
+import { RouteTable } from "../../../src/diagnosis/route-table/index.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { native } from "../annotations/fixtures.ts";
 import {
@@ -207,7 +206,7 @@ explainedSuite("the shared address", build, (test) => {
   });
 
   test("the Routes view lists only the paths that are served", async ({ rendered: { result } }) => {
-    const entries = await listEntries(result.plan, new RouteData(result.plan));
+    const entries = RouteTable.of(result.plan).routes;
     const pathsOf = (name) => [...new Set(entries.filter(({ host }) => host === name).map(({ path }) => path))].sort();
     assert.equal([pathsOf("moved.test"), pathsOf("kept.test")], [["/app"], ["/", TOKEN]]);
   });

@@ -3,7 +3,6 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { mergeRepeats } from "../../../src/diagnosis/findings/index.ts";
 import { Listing, toEntry } from "../../../src/diagnosis/health/listing.ts";
-import { assessRoutes } from "../../../src/diagnosis/health/routes.ts";
 import { parseViewQuery } from "../../../src/adapters/observe/live/view-query.ts";
 
 const listingOf = (objects: (string | undefined)[]) =>
@@ -35,33 +34,6 @@ test("sorting and searching a dashboard table of 10,000 rows does not block the 
   clock.mock.restore();
   assert.equal([page.matches, page.offset, page.rows.length], [111, 100, 11]);
   assert.ok(turns > 400, `${turns} turns`);
-});
-
-test("searching for a URL finds the routes that cover it, the serving one first, whatever its port and query", async () => {
-  const rest = { conditions: [], object: "Ingress shop/web", policies: [], steps: [], backends: [], warnings: [] };
-  const rows = [
-    ["shop.test", "/", "prefix"],
-    ["shop.test", "/api", "prefix"],
-    ["shop.test", "/Login", "exact"],
-    ["*.apps.test", "/", "prefix"],
-    ["", "/status", "prefix"],
-  ].map(([host, path, match]) => ({ ...rest, host, path, match }));
-  const { listing } = await assessRoutes({ rows }, {});
-  const find = async (search: string) =>
-    (await listing.page(query(`search=${encodeURIComponent(search)}`))).rows.map(({ host, path }) => host + path);
-  assert.equal(await find("https://SHOP.test:8443/api/v1?page=2#top"), ["shop.test/api", "shop.test/"]);
-  assert.equal(await find("http://shop.test/apis"), ["shop.test/"]);
-  assert.equal(await find("http://shop.test/Login?next=/"), ["shop.test/Login", "shop.test/"]);
-  assert.equal(await find("http://shop.test/Login/help"), ["shop.test/"]);
-  assert.equal(await find("http://a.apps.test/status"), ["*.apps.test/", "/status"]);
-  assert.equal(await find("http://other.test/"), []);
-  assert.equal(await find("http://shop.test/api/v1 absent"), []);
-  assert.equal(await find("http://["), []);
-  for (const url of ["https://shop.test/ap", "shop.test/ap", "shop.test:443/ap", "https://shop.test:443/ap"]) {
-    assert.equal(await find(url), ["shop.test/", "shop.test/api"], url);
-  }
-  assert.equal(await find("shop.test/api"), ["shop.test/api", "shop.test/"]);
-  assert.equal(await find("apps.test"), ["*.apps.test/"]);
 });
 
 test("merging an object's warnings drops a generic warning such as ListenersNotValid if a more specific warning is present", () => {

@@ -5,7 +5,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { nameOf } from "../../../diagnosis/explain/index.ts";
-import { coversHost, coversPath, gatewayOf, isGuarded, type Rule, sharesListener } from "../rules/rules.ts";
+import { coversHost, coversByPrefix, gatewayOf, isGuarded, type Rule, sharesListener } from "../rules/rules.ts";
 import { type Setting, TEXT_GUARD, valueOf } from "../rules/setting.ts";
 import type { Side } from "../sides.ts";
 import { textGuardsOf } from "../text-guards/settings.ts";
@@ -47,7 +47,7 @@ function describeMove(now: Exposure, former: readonly Exposure[]): string {
 function findClosest(rule: Rule, candidates: readonly Rule[]): Rule | undefined {
   const same = candidates.find(({ matcher }) => matcher === rule.matcher);
   if (same !== undefined) return same;
-  const covering = candidates.filter((each) => coversHost(each.host, rule.host) && coversPath(each, rule.path));
+  const covering = candidates.filter((each) => coversHost(each, rule.host) && coversByPrefix(each, rule.path));
   return covering.sort((a, b) => b.path.length - a.path.length)[0];
 }
 

@@ -60,7 +60,7 @@ export class HiddenPaths {
   /** Whether one of the old rules brought this client to the path, which takes requests to find out. */
   async #wasReachable(probe: Probe, podPath: string, rules: readonly Rule[]): Promise<boolean> {
     for (const rule of rules.slice(0, MAX_RULES)) {
-      const host = coversHost(rule.host, probe.host) ? probe.host : exampleHost(rule.host);
+      const host = coversHost(rule, probe.host) ? probe.host : exampleHost(rule.host);
       for (const path of listOrigins(rule, podPath)) {
         const target = path + probe.target.replace(/^[^?]*/, "");
         const attempt = { ...probe, gateway: undefined, ...rule.listener, host, target };
@@ -97,7 +97,7 @@ export class HiddenPaths {
     if (hasOtherTarget && (await this.#isNewTarget(probe, before, former, podPath))) return undefined;
     // A host that was redirected as a whole is an alias. One that hid a single path may have other clients.
     const isAlias = before.alwaysAnswers && before.match === "prefix" && before.path === "/";
-    const rules = this.#exposure.listFormerRules(after).filter(({ host }) => isAlias || coversHost(host, probe.host));
+    const rules = this.#exposure.listFormerRules(after).filter((rule) => isAlias || coversHost(rule, probe.host));
     return (await this.#wasReachable(probe, podPath, rules)) ? undefined : podPath;
   }
 }

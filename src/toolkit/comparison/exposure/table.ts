@@ -12,8 +12,8 @@ import type { KubeObject } from "../../../engine/stores/index.ts";
 import { indexByName } from "../object-changes.ts";
 import { listProxyLocations, listRefusedPaths, refusesAll } from "../rules/nginx-snippets.ts";
 import { pathsOf } from "../rules/probes.ts";
-import { coversPath, gatewayOf, type Rule, type RuleIndex, sharesListener } from "../rules/rules.ts";
-import { hasKind, ofKind, valueOf } from "../rules/setting.ts";
+import { coversByPrefix, gatewayOf, type Rule, type RuleIndex, sharesListener } from "../rules/rules.ts";
+import { ofKind, valueOf } from "../rules/setting.ts";
 
 /** A row of the table: the pods to which a rule leads, and for which clients. */
 export interface Exposure {
@@ -28,11 +28,7 @@ export interface Exposure {
   readonly isInternal: boolean;
 }
 
-function isRestricted({ needsCredentials, settings, handshake }: Rule): boolean {
-  const needsCertificate = ofKind(handshake, "client_ca").some((each) => valueOf(each, "mode") === "required");
-  const checksClient = hasKind(settings, /^(allow|client_certificate)$/);
-  return needsCredentials || needsCertificate || checksClient || refusesAll(settings);
-}
+const isRestricted = (rule: Rule): boolean => rule.isRestricted || refusesAll(rule.settings);
 
 const hasFixedRefusal = ({ settings }: Rule): boolean => ofKind(settings, "respond").some(({ isGuard }) => isGuard);
 
@@ -142,7 +138,7 @@ export class ExposureTable {
     if (!hasNarrowingRewrite(rule)) return false;
     // A rewrite counts only if a wider rule would otherwise bring the path to the same pods.
     const isWider = (other: Rule): boolean =>
-      other.path !== rule.path && sharesListener(other, rule) && coversPath(other, pathsOf(rule)[0]!);
+      other.path !== rule.path && sharesListener(other, rule) && coversByPrefix(other, pathsOf(rule)[0]!);
     const sharesPods = (other: Exposure): boolean => other.pods.keys().some((key) => pods.has(key));
     return this.ofHost(rule.host).some((other) => isWider(other.rule) && sharesPods(other));
   }
@@ -174,7 +170,7 @@ export class ExposureTable {
   /** Examples of the paths within the rule's that its NGINX snippet or another rule of its host keeps from the pods. */
   listRefusedPaths({ rule }: Exposure): string[] {
     const isWithin = (each: Rule): boolean =>
-      each === rule || each.match === "regex" || rule.match === "regex" || coversPath(rule, each.path);
+      each === rule || each.match === "regex" || rule.match === "regex" || coversByPrefix(rule, each.path);
     const ofHost = this.#blockingRulesByHost.get(rule.host) ?? [];
     const blocking = ofHost.filter((each) => sharesListener(each, rule) && isWithin(each));
     return [...blocking.flatMap(pathsOf), ...listRefusedPaths(rule.settings)];
@@ -182,7 +178,7 @@ export class ExposureTable {
 
   /** Whether the rule gets requests for the path, and no longer rule of its host takes them all. */
   serves({ rule }: Exposure, path: string): boolean {
-    const matches = (each: Rule): boolean => each.path === path || coversPath(each, path);
+    const matches = (each: Rule): boolean => each.path === path || coversByPrefix(each, path);
     const alwaysWins = (each: Rule): boolean =>
       sharesListener(each, rule) && each.path.length > rule.path.length && each.conditions.length === 0;
     if (!matches(rule)) return false;

@@ -3,10 +3,9 @@
  * line `shop.pem [verify required ca-file ca.pem] shop.example.com` gives that host a `certificate` and a `client_ca`.
  */
 import { unescape } from "node:querystring";
-import { type BackendRecord, baseName, joinBlocks, type RenderPlan } from "../../../engine/plan/index.ts";
-import { type CertificateSettings, secretOfCertificateFile } from "../../../diagnosis/certificates/index.ts";
-import type { RouteData } from "../../../diagnosis/route-maps/route-data.ts";
-import { filtersFor } from "../../../diagnosis/routes/index.ts";
+import { type BackendRecord, joinBlocks, type RenderPlan } from "../../../engine/plan/index.ts";
+import { linesOf, ownPodPortOf, type Route, type RouteTable } from "../../../diagnosis/route-table/index.ts";
+import type { RouteData } from "../../../diagnosis/route-table/maps/route-data.ts";
 import { type Field, hidden, ifSet, type Setting, shown } from "./setting.ts";
 
 const SETTING_MAP = /(?<=haptic-setting-).*(?=\.map$)/;
@@ -22,8 +21,6 @@ const CLIENT_TLS = /(?<!\S)(ssl-m(in|ax)-ver|ciphers|ciphersuites|curves|sigalgs
 /** The backend of an auth or mirror URL outside the cluster, which the plan has only as text. */
 const URL_BACKEND = /^backend (annotation_url-\w+) .*\n((?: .*\n)*)/gm;
 
-const linesOf = (text = ""): string[] => (text.match(/^\s*[^#\s].*/gm) ?? []).map((line) => line.trim());
-
 export const readFile = (plan: RenderPlan, path: string): string =>
   Buffer.from(joinBlocks(plan.files.get(path)?.blocks ?? [])).toString();
 
@@ -34,37 +31,20 @@ const guardIfSet = (kind: string, label: string, fields: Setting["fields"]): Set
 export class ConnectionSettings {
   readonly #plan: RenderPlan;
   readonly #data: RouteData;
-  readonly #context: CertificateSettings;
+  readonly #table: RouteTable;
   readonly #settingMaps: string[];
   readonly #urlBackends = new Map<string, BackendRecord>();
-  /** The lines of the crt-lists, by `POD_PORT|SNI_FILTER`. The port is empty on the shared address. */
-  readonly #crtListLines = new Map<string, { readonly file: string; readonly options: string }[]>();
 
-  constructor(plan: RenderPlan, data: RouteData, context: CertificateSettings) {
+  constructor(table: RouteTable) {
+    const { plan, data } = table;
+    this.#table = table;
     this.#plan = plan;
     this.#data = data;
-    this.#context = context;
     const files = [...plan.files.values()];
     this.#settingMaps = files.flatMap(({ path }) => SETTING_MAP.exec(path) ?? []);
     const config = readFile(plan, "haproxy.cfg");
     for (const [, name = "", body = ""] of config.matchAll(URL_BACKEND)) {
       this.#urlBackends.set(name, { name, body, servers: [], shape: "structural" });
-    }
-    const binds = config.match(/^\s*bind .*/gm) ?? [];
-    for (const { kind, path } of files) if (kind === "crtlist") this.#readCrtList(path, binds);
-  }
-
-  #readCrtList(path: string, binds: readonly string[]): void {
-    const port = /^gateway-\w+-(\d+)\.list$/.exec(baseName(path))?.[1] ?? "";
-    // Each line inherits the options that follow the list's path in its `bind`.
-    const bind = binds.find((line) => line.includes(path));
-    const inherited = bind?.split(path)[1]!.split("#")[0] ?? "";
-    for (const line of linesOf(readFile(this.#plan, path))) {
-      const [, file = "", own = "", filters = ""] = /^(\S+)(?: \[(.*)\])?(.*)/.exec(line)!;
-      for (const filter of filters.match(/\S+/g) ?? ["*"]) {
-        const known = this.#crtListLines.get(`${port}|${filter}`) ?? [];
-        this.#crtListLines.set(`${port}|${filter}`, [...known, { file, options: `${inherited} ${own}` }]);
-      }
     }
   }
 
@@ -74,17 +54,18 @@ export class ConnectionSettings {
     return words.flatMap((word) => this.#plan.files.get(word)?.digest ?? []);
   }
 
-  ofHandshake(host: string, podPort: number | undefined): Setting[] {
-    const keys = [...filtersFor(host), "*"].map((filter) => `${podPort ?? ""}|${filter}`);
-    const lines = keys.map((key) => this.#crtListLines.get(key)).find(Boolean);
-    if (lines === undefined) return [];
+  ofHandshake(route: Route): Setting[] {
+    const { host } = route;
+    const podPort = ownPodPortOf(route);
+    const handshake = this.#table.handshakeOf(route);
+    if (handshake === undefined) return [];
+    const certificates = handshake.certificates.toSorted((a, b) => Number(b.name === host) - Number(a.name === host));
     // strict-sni concerns only the hosts that have no certificate.
-    const options = lines[0]!.options.replace(" strict-sni", "");
+    const options = `${handshake.bindOptions} ${certificates[0]!.options}`.replace(" strict-sni", "");
     const otherOptions = options.replaceAll(CLIENT_CHECK, "").replaceAll(CLIENT_TLS, "");
-    const files = [...new Set(lines.map(({ file }) => file))];
     const certificate = {
-      Secret: shown(...files.map((file) => secretOfCertificateFile(file, this.#context) ?? file)),
-      content: hidden(...this.#digestsIn(files)),
+      Secret: shown(...certificates.map(({ secret, path }) => secret ?? path)),
+      content: hidden(...this.#digestsIn(certificates.map(({ path }) => path))),
       options: shown(otherOptions.replaceAll(/\s+/g, " ").trim()),
     };
     const checks = /\bverify (?!none)/.test(options) ? (options.match(CLIENT_CHECK) ?? []) : [];

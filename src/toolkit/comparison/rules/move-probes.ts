@@ -5,7 +5,7 @@
 import { withoutDuplicates } from "../object-changes.ts";
 import type { Listener, Probe } from "../traffic/probe.ts";
 import { exampleHost, requestsFor } from "../traffic/requests.ts";
-import { addressIn } from "./addresses.ts";
+import { addressIn } from "../../../diagnosis/route-table/index.ts";
 import { authorize, behaviorProbes, networksOf, originOf, pathsOf, plainProbe } from "./probes.ts";
 import { coversHost, type Rule, type RuleIndex } from "./rules.ts";
 import { hasKind, ofKind, valueOf } from "./setting.ts";
@@ -59,7 +59,7 @@ function variantsOf(rule: Rule, plain: Probe, serverNames: readonly string[]): P
 }
 
 function probesOfHost(object: string, { host, scheme }: Site["hosts"][number], rules: RuleIndex): Probe[] {
-  const serving = rules.all.filter((rule) => rule.listener.scheme === scheme && coversHost(rule.host, host));
+  const serving = rules.all.filter((rule) => rule.listener.scheme === scheme && coversHost(rule, host));
   const own = serving.filter((rule) => rule.host === host && rule.object === object);
   const weighted = serving.flatMap(listWeightedServices);
   const probeFor = (rule: Rule, path?: string): Probe => {

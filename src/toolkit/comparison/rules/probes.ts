@@ -14,10 +14,10 @@ import {
   requestsFor,
   WORD,
 } from "../traffic/requests.ts";
-import { addressIn, type Network } from "./addresses.ts";
+import { addressIn, type Network } from "../../../diagnosis/route-table/index.ts";
 import { hostOfHeader, isHostCondition } from "./conditions.ts";
 import { directivesOf } from "./nginx-snippets.ts";
-import { coversHost, coversPath, isGuarded, type Rule } from "./rules.ts";
+import { coversHost, coversByPrefix, isGuarded, type Rule } from "./rules.ts";
 import { ofKind, type Setting, valueOf } from "./setting.ts";
 
 const MAX_NEIGHBORS = 16;
@@ -43,7 +43,7 @@ export function plainProbe(rule: Rule, path = pathsOf(rule)[0]!): Probe {
   const headers = ofKind(conditions, /^if_(any_)?header$/).filter((each) => !isHostCondition(each));
   // The host comes from a condition on the Host header, from an expression, or from the rule.
   const hostHeaders = conditions.filter(isHostCondition).map((each) => toPair(each)[1]);
-  const authority = hostHeaders.find((value) => coversHost(rule.host, hostOfHeader(value)));
+  const authority = hostHeaders.find((value) => coversHost(rule, hostOfHeader(value)));
   const hostPattern = rule.host === "" ? valueOf(ofKind(conditions, /^if_(unclaimed_)?host$/)[0], "pattern") : "";
   const ownHost = hostPattern === "" ? rule.host : exampleTexts(hostPattern)[0]!;
   const host = exampleHost(authority === undefined ? ownHost : hostOfHeader(authority));
@@ -124,7 +124,7 @@ function listDivertedPaths(rule: Rule): string[] {
     return settings.map((setting) => valueOf(setting, "pattern")).filter(Boolean);
   };
   const paths = [...patternsOf("rewrite").flatMap(examplePaths), ...patternsOf("redirect").flatMap(exampleUrlPaths)];
-  return paths.filter((path) => coversPath(rule, path));
+  return paths.filter((path) => coversByPrefix(rule, path));
 }
 
 /**

@@ -4,9 +4,14 @@
  */
 import { unescape } from "node:querystring";
 import { decodeStep, parseStepFields, type RouteValue, type StepField } from "../../../common/route-format.ts";
-import type { RouteData, Step } from "../../../diagnosis/route-maps/route-data.ts";
-import { impliedLooser, type StepEntry } from "../../../diagnosis/route-maps/index.ts";
-import { readNetworks, toCidr } from "./addresses.ts";
+import type { RouteData, Step } from "../../../diagnosis/route-table/maps/route-data.ts";
+import {
+  impliedLooser,
+  mergeNetworks,
+  readAddressLists,
+  type StepEntry,
+  toCidr,
+} from "../../../diagnosis/route-table/index.ts";
 import type { ConnectionSettings } from "./connection-settings.ts";
 import { type Field, hidden, ifSet, type Setting, shown, valueOf } from "./setting.ts";
 
@@ -40,8 +45,8 @@ export class RouteSettings {
     this.#catalog = catalog;
     this.#connections = connections;
     this.#credentials = Map.groupBy(data.readMap("annotation-credentials"), ([key]) => key.split("/")[0]!);
-    for (const [id, entries] of Map.groupBy(data.readMap("address-lists"), ([key]) => `${key.split(".")[0]}.`)) {
-      const networks = readNetworks(entries.map(([key, value]) => [key.slice(id.length), value]));
+    for (const [id, list] of readAddressLists(data.readMap("address-lists"))) {
+      const networks = mergeNetworks(list);
       this.#addresses.set(id, { items: networks.map(toCidr), isPublic: true, networks });
     }
   }

@@ -2,14 +2,23 @@
  * Lists the rules of a render: one for each host, path and listener, with its settings. An Ingress with the paths `/`
  * and `/api` on one host has four rules, because the HTTP and the HTTPS listener each serve both paths.
  */
-import { decodeRoute, isEncodedRoute, isImplicitRoute, parseRouteId } from "../../../common/route-format.ts";
+import { parseRouteId } from "../../../common/route-format.ts";
 import { type Observation, nameOf } from "../../../diagnosis/explain/index.ts";
-import { gatewayOfServer, RouteData } from "../../../diagnosis/route-maps/index.ts";
-import { describeCondition, listEntries, type RouteEntry } from "../../../diagnosis/routes/index.ts";
+import {
+  coversPath,
+  describeCondition,
+  gatewayOfServer,
+  hasFlag,
+  measureSpecificity,
+  ownPodPortOf,
+  type Route,
+  RouteTable,
+  servesHost,
+} from "../../../diagnosis/route-table/index.ts";
+import { cached } from "../../../engine/plan/index.ts";
 import type { KubeObject } from "../../../engine/stores/index.ts";
 import { needsCredentials } from "../traffic/instruments.ts";
 import type { Listener, Probe } from "../traffic/probe.ts";
-import { publicPort } from "../traffic/proxy.ts";
 import { snippetPaths } from "../traffic/requests.ts";
 import type { Version } from "../types.ts";
 import { describeValue, listRequiredHosts } from "./conditions.ts";
@@ -19,7 +28,10 @@ import { readRoutability } from "./routability.ts";
 import { RouteSettings } from "./route-settings.ts";
 import { hasKind, type Setting } from "./setting.ts";
 
-export interface Rule extends Pick<RouteEntry, "host" | "path" | "match" | "priority"> {
+export interface Rule extends Pick<Route, "host" | "path" | "match" | "priority"> {
+  /** It may hold credentials. */
+  readonly source: Route;
+  readonly podPort: number;
   /** Equal for rules that match the same requests, on any listener. It may hold credentials. */
   readonly matcher: string;
   /** The matcher and the listener. */
@@ -34,8 +46,6 @@ export interface Rule extends Pick<RouteEntry, "host" | "path" | "match" | "prio
   readonly id: string;
   /** The id that a request has instead if a filter of the listener rejects it. */
   readonly filtersId: string | undefined;
-  /** Of two rules with one key, the one with the higher value serves. Only a Gateway's rules have one. */
-  readonly specificity: number | undefined;
   readonly backend: string;
   readonly object: string;
   readonly settings: readonly Setting[];
@@ -44,6 +54,8 @@ export interface Rule extends Pick<RouteEntry, "host" | "path" | "match" | "prio
   /** The paths that its NGINX snippets name. */
   readonly specialPaths: readonly string[];
   readonly needsCredentials: boolean;
+  /** One of its guards admits only some clients. */
+  readonly isRestricted: boolean;
   readonly passesThrough: boolean;
   /** No request reaches a pod. */
   readonly alwaysAnswers: boolean;
@@ -55,28 +67,15 @@ export interface Rule extends Pick<RouteEntry, "host" | "path" | "match" | "prio
 
 const ERROR_BACKEND = /^(service_unavailable|internal_error)$/;
 
-/** The listeners of an Ingress. `ports` are `https`, `http`, and the numbers of entry points with their own port. */
-function listListeners(ports: readonly string[], extraContext: Version["extraContext"]): Listener[] {
-  const schemes = (["https", "http"] as const).filter((scheme) => ports.includes(scheme));
-  const listeners = schemes.map((scheme): Listener => ({ scheme, port: publicPort(extraContext, scheme) }));
-  for (const entryPoint of Object.values(extraContext.traefik?.entryPoints ?? {})) {
-    if (entryPoint?.protocol === undefined || !ports.includes(String(entryPoint.port))) continue;
-    listeners.push({ scheme: entryPoint.protocol === "https" ? "https" : "http", port: Number(entryPoint.port) });
-  }
-  return listeners;
-}
-
 export const keyOfListener = ({ scheme, port, gateway = "" }: Listener | Probe): string =>
   `${scheme} ${port} ${gateway}`;
 
 export const sharesListener = (a: Rule, b: Rule): boolean => keyOfListener(a.listener) === keyOfListener(b.listener);
 
-/** Whether a rule for `pattern` can get requests for `host`. */
-export const coversHost = (pattern: string, host: string): boolean =>
-  pattern === "" || pattern === host || (pattern.startsWith("*") && host.endsWith(pattern.slice(1)));
+/** Whether the rule can get requests for the host. */
+export const coversHost = ({ source }: Rule, host: string): boolean => servesHost(source, host);
 
-export const coversPath = ({ match, path: prefix }: Rule, path: string): boolean =>
-  match === "prefix" && `${path}/`.startsWith(prefix.replace(/\/?$/, "/"));
+export const coversByPrefix = (rule: Rule, path: string): boolean => rule.match === "prefix" && coversPath(rule, path);
 
 export const allSettingsOf = ({ settings, handshake }: Rule): Setting[] => [...settings, ...handshake];
 
@@ -87,7 +86,7 @@ export const gatewayOf = ({ listener, server }: Rule): string | undefined =>
   listener.gateway === undefined ? gatewayOfServer(server) : `Gateway ${listener.gateway}`;
 
 /** Such as `shop.example.com/api (exact)`. `values` has the text that follows each condition. */
-function describeMatch({ host, path, match, conditions, listener }: RouteEntry, values: readonly string[]): string {
+function describeMatch({ host, path, match, conditions, listener }: Route, values: readonly string[]): string {
   if (match === "stream") return `${host || "*"}:${listener?.port}`;
   const details = conditions.map((step, index) => describeCondition(step) + values[index]);
   if (match === "exact") details.unshift("exact");
@@ -105,56 +104,66 @@ function listSnippetPaths(owner: KubeObject | undefined, settings: readonly Sett
 /** No request can reach a rule that a more specific listener or route hostname repeats. */
 function omitShadowed(rules: readonly Rule[]): Rule[] {
   const byKey = Map.groupBy(rules, ({ key }) => key);
-  const isShadowed = ({ key, server, specificity = Infinity }: Rule): boolean =>
-    byKey.get(key)!.some((other) => other.server === server && (other.specificity ?? 0) > specificity);
+  const isShadowed = ({ key, server, source }: Rule): boolean =>
+    byKey
+      .get(key)!
+      .some(
+        (other) =>
+          other.server === server && (measureSpecificity(other.source) ?? 0) > (measureSpecificity(source) ?? Infinity),
+      );
   return rules.filter((rule) => !isShadowed(rule));
 }
 
+export const tableOf = cached(({ outcome, extraContext }: Version) =>
+  RouteTable.of(outcome.result!.plan, extraContext),
+);
+
 /** `gateways` names the Gateway that owns each pod port. */
-export async function listRules(version: Version, gateways: ReadonlyMap<number, string>): Promise<Rule[]> {
+export function listRules(version: Version, gateways: ReadonlyMap<number, string>): Rule[] {
   const { extraContext, objects } = version;
-  const { plan } = version.outcome.result!;
+  const table = tableOf(version);
+  const { plan, data } = table;
   const catalog = extraContext.routeSteps ?? {};
-  const data = new RouteData(plan);
-  const connections = new ConnectionSettings(plan, data, extraContext);
+  const connections = new ConnectionSettings(table);
   const reader = new RouteSettings(data, catalog, connections);
   const owners = new Map(objects.map((object) => [nameOf(object).replace(" ", "/").toLowerCase(), object]));
 
   // An entry of the route maps gives one rule for each listener that serves it.
-  const toRules = (entry: RouteEntry): Rule[] => {
-    const { host, path, match, value, listener: gatewayListener } = entry;
+  const toRules = (entry: Route): Rule[] => {
+    const { host, path, match, listener: gatewayListener } = entry;
     const conditions = entry.conditions.map((step) => reader.ofStep(step)[0]);
     // A route's rules exist for each of its hosts, even one that matches only another Host header.
-    if (listRequiredHosts(conditions).some((required) => !coversHost(host, required))) return [];
-    const route = isEncodedRoute(value) ? decodeRoute(value) : { backend: value, id: value, flags: "", chain: "" };
+    if (listRequiredHosts(conditions).some((required) => !servesHost(entry, required))) return [];
+    const route = { ...entry, id: entry.id || entry.backend };
     const source = parseRouteId(route.id);
     const owner = owners.get(`${source.kind}/${source.namespace}/${source.name}`);
     const conditionTexts = entry.conditions.map(({ text }) => text).sort();
     const matcher = JSON.stringify([host, match, path, source.kind === "grpcroute", conditionTexts, entry.priority]);
 
-    const { filters, server, podPort } = gatewayListener ?? {};
+    const { filters, server } = gatewayListener ?? {};
+    const podPort = ownPodPortOf(entry);
     const listenerChain = filters?.chain ?? "";
     const settings = reader.ofRoute(route, listenerChain);
     const specialPaths = listSnippetPaths(owner, settings);
-    const steps = new Set([...data.steps(listenerChain), ...data.steps(route.chain)].map(({ name }) => name));
+    const steps = new Set(entry.steps.map(({ name }) => name));
     const reply = settings.find(({ kind }) => steps.has(kind) && catalog[kind]?.alwaysAnswers);
     // A route with the backend for errors still works if it has a response of its own, or other backends.
     const hasErrorBackend = ERROR_BACKEND.test(route.backend) || ERROR_BACKEND.test(filters?.backend ?? "");
     const canServe = reply ? Number(reply.fields["status"]?.items[0]) < 500 : hasKind(settings, "pods");
 
-    // Whether the Gateway's listener ends TLS; undefined for an Ingress. A listener with a `server` shares HAProxy's
-    // own address with the Ingresses, where only the port tells the protocol.
-    const httpsPort = publicPort(extraContext, "https");
-    const endsTls = server === undefined ? gatewayListener?.isTls : gatewayListener?.port === httpsPort;
-    const scheme = endsTls || source.kind === "tlsroute" ? "https" : "http";
-    const listeners: Listener[] = gatewayListener
-      ? [{ scheme, port: gatewayListener.port, gateway: gateways.get(podPort ?? 0) }]
-      : listListeners(entry.ports ?? ["https", "http"], extraContext);
-    return listeners.map((listener): Rule => {
-      const isTls = listener.scheme === "https";
+    return table.portsOf(entry).map((port): Rule => {
+      const isTls = port.protocol === "https" || port.protocol === "tls";
+      const gateway = podPort === undefined ? undefined : gateways.get(podPort);
+      const listener: Listener = {
+        scheme: isTls ? "https" : "http",
+        port: port.port,
+        ...(gatewayListener && { gateway }),
+      };
       const passthrough = isTls && steps.has("passthrough") ? data.readMap("ssl-passthrough").get(host) : undefined;
       const ofPassthrough = passthrough ? connections.ofBackend(passthrough, "passthrough backend") : [];
       return {
+        source: entry,
+        podPort: port.podPort,
         host,
         path,
         match,
@@ -166,35 +175,38 @@ export async function listRules(version: Version, gateways: ReadonlyMap<number, 
         server,
         conditions,
         id: route.id,
-        specificity: entry.specificity,
         filtersId: filters?.id,
         backend: passthrough ?? route.backend,
         object: owner ? nameOf(owner) : (plan.backends.get(route.backend)?.origin ?? route.id),
         settings: [...settings, ...ofPassthrough, ...readRoutability(owners.get(`gateway/${listener.gateway}`))],
-        handshake: (endsTls ?? isTls) && !passthrough ? connections.ofHandshake(host, podPort) : [],
+        handshake: isTls && !passthrough ? connections.ofHandshake(entry) : [],
         specialPaths,
         needsCredentials: settings.some(({ kind }) => needsCredentials(kind, catalog[kind])),
+        isRestricted: table.isRestricted(entry, port),
         passesThrough: passthrough !== undefined,
         alwaysAnswers: reply !== undefined,
         isClosed: hasErrorBackend && !canServe,
-        isImplicit: isImplicitRoute(value),
+        isImplicit: hasFlag(entry, "implicit"),
       };
     });
   };
-  const entries = await listEntries(plan, data);
-  return omitShadowed(entries.flatMap(toRules));
+  // Streams without a Gateway's listener get no requests. A change of their maps is reported as a gap.
+  const compared = table.routes.filter(({ match, listener }) => match !== "stream" || listener !== undefined);
+  return omitShadowed(compared.flatMap(toRules));
 }
 
 export class RuleIndex {
   readonly all: readonly Rule[];
   readonly byKey: ReadonlyMap<string, Rule>;
   readonly byHost: ReadonlyMap<string, readonly Rule[]>;
+  readonly #table: RouteTable;
   readonly #byId: ReadonlyMap<string, readonly Rule[]>;
   readonly #byFiltersId: ReadonlyMap<string | undefined, readonly Rule[]>;
   readonly #streams: readonly Rule[];
   #hostsBySecret: ReadonlyMap<string | undefined, readonly string[]> | undefined;
 
-  constructor(rules: readonly Rule[]) {
+  constructor(rules: readonly Rule[], table: RouteTable) {
+    this.#table = table;
     this.all = rules;
     // Of the rules for the same requests, the first serves.
     this.byKey = new Map(rules.toReversed().map((rule) => [rule.key, rule]));
@@ -226,17 +238,14 @@ export class RuleIndex {
     const logged =
       this.#byId.get(id ?? backend) ?? rejected ?? this.#streams.filter((rule) => rule.backend === backend);
     const listenerKey = keyOfListener(probe);
-    const rules = logged.filter(
-      (rule) => keyOfListener(rule.listener) === listenerKey && coversHost(rule.host, probe.host),
-    );
-    const target = probe.target.split("?")[0]!;
-    const fitsPath = ({ match, path }: Rule): boolean =>
-      match === "exact" ? target === path : match === "regex" || target.startsWith(path);
-    const fitting = rules
-      .filter(fitsPath)
-      .sort((a, b) => b.host.length - a.host.length || b.path.length - a.path.length);
-    // All the rules of a listener share the id of its filters, so then only the path tells which one was meant.
-    const likely = fitting.length > 0 || rejected !== undefined ? fitting : rules;
-    return likely.find(({ key }) => key === source.key) ?? likely[0];
+    const rules = logged.filter((rule) => keyOfListener(rule.listener) === listenerKey && coversHost(rule, probe.host));
+    const own = rules.find(({ key }) => key === source.key);
+    const { host, target, method, headers, client } = probe;
+    if (own !== undefined && (own.match === "regex" || coversPath(own, target.split("?")[0]!))) return own;
+    if (rules[0] === undefined) return undefined;
+    const { route } = this.#table.match({ podPort: rules[0].podPort, host, target, method, headers, client });
+    const matched = rules.find((rule) => rule.source === route);
+    // All the rules of a listener share the id of its filters, so then only the table tells which one was meant.
+    return rejected === undefined ? (matched ?? own ?? rules[0]) : matched;
   }
 }

@@ -3,7 +3,7 @@
  * 10.0.0.0/16 to 10.0.0.0/8, protection is `lost`, and in the other direction `kept`. A new password is `unverified`.
  */
 import type { Protection, SettingChange } from "../types.ts";
-import { containsAll } from "./addresses.ts";
+import { containsAll } from "../../../diagnosis/route-table/index.ts";
 import { gainsAuthExemption, keepsSnippetGuards } from "./nginx-snippets.ts";
 import { type Field, hasKind, ofKind, type Setting, shown, TEXT_GUARD, valueOf } from "./setting.ts";
 

@@ -1,5 +1,5 @@
 /** A route's setting in a form that does not depend on generated names. */
-import type { Network } from "./addresses.ts";
+import type { Network } from "../../../diagnosis/route-table/index.ts";
 
 export interface Field {
   /** The value, or the items of a list. It may hold credentials. */

@@ -1,4 +1,5 @@
 /** Runs one version in a private HAProxy, and reports what the client and the pods see of a request. */
+import { publicPort } from "../../../diagnosis/route-table/index.ts";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { UsageError } from "../../../common/errors.ts";
 import type { RenderResult } from "../../../engine/render/index.ts";
@@ -15,7 +16,7 @@ import {
   type StepEntry,
 } from "../../../diagnosis/explain/index.ts";
 import { authorizeInLua, CREDENTIALS_HEADER, GUARD_HEADER, reportGuards, stubGuards } from "./instruments.ts";
-import type { Listener, Probe } from "./probe.ts";
+import type { Probe } from "./probe.ts";
 
 /** Values by field, such as `status`, `guards`, `response header location` or `upstream header host`. */
 export type Outcome = Readonly<Record<string, string>>;
@@ -48,9 +49,6 @@ export interface ProxyOptions {
   /** Names a Service by its pod's address and port, instead of by its own port. */
   readonly servicesByAddress?: ReadonlyMap<string, string>;
 }
-
-export const publicPort = ({ publicPorts }: PortSettings, scheme: Listener["scheme"]): number =>
-  Number(publicPorts?.[scheme] ?? (scheme === "http" ? 80 : 443));
 
 /** The requests exercise these flags, so they may differ between the forms. */
 const EXERCISED_FLAG = /^(https-redirect|hsts|implicit|nginx-snippet|)$/;

@@ -7,7 +7,7 @@ import {
   fromWarning,
   warning,
 } from "../../../diagnosis/findings/index.ts";
-import { findUnusedBackends } from "../../../diagnosis/routes/index.ts";
+import { findUnusedBackends, RouteTable } from "../../../diagnosis/route-table/index.ts";
 import type { Release } from "../release.ts";
 
 const MAX_NAMED = 5;
@@ -48,7 +48,7 @@ export async function* checkBackends(release: Release): AsyncGenerator<Finding> 
   const empty = new Set(backendFindings.flatMap(({ name, reason }) => (reason === "NoEndpoints" ? name : [])));
   const files = empty.size === 0 ? undefined : await release.files();
   const unused =
-    files === undefined || files instanceof Error ? undefined : await findUnusedBackends(files.plan, empty);
+    files === undefined || files instanceof Error ? undefined : findUnusedBackends(RouteTable.of(files.plan), empty);
   const reports = [...failingBackends, ...backendFindings].filter(({ name }) => unused?.has(name) !== true);
   // Routes with different settings have different backends for one Service.
   for (const finding of distinctFindings(reports.map(fromWarning))) yield { ...finding, severity: "warning" };

@@ -5,14 +5,10 @@ import { describeFixedError } from "../../../diagnosis/health/index.ts";
 import { buildTable, type Row } from "../../../diagnosis/routes/index.ts";
 import type { Release } from "../release.ts";
 
-/** The files have kinds only in lower case. */
-const withKind = (object: string): string =>
-  object.replace(/^ingress /, "Ingress ").replace(/^(\w+)route /, (_, name: string) => `${name.toUpperCase()}Route `);
-
 function listFailures(row: Row): Finding[] {
   const { answers = 0, certificate } = row;
   return [
-    ...(answers >= 500 ? [describeFixedError({ ...row, object: withKind(row.object) })] : []),
+    ...(answers >= 500 ? [describeFixedError(row)] : []),
     // The check of certificates reports their validity.
     ...(certificate?.finding?.code === "CertificateHostMismatch" ? [certificate.finding] : []),
   ];

@@ -4,7 +4,7 @@ import type { KubeObject } from "../../../engine/stores/index.ts";
 import { isService } from "./pods.ts";
 import { describeObject, integerAt, keyOf, listCertificates, stringsAt, valuesAt } from "./references.ts";
 import { listSecretSources } from "./secret-sources.ts";
-import { wildcardOf } from "../../../diagnosis/explain/index.ts";
+import { wildcardOf } from "../../../diagnosis/route-table/index.ts";
 
 export interface Mistake {
   readonly object: string;

@@ -3,6 +3,7 @@
  * with its listeners, and each candidate's routes and policies. A candidate with a reason against it is left out, and
  * so are all that share a host with it.
  */
+import { coversHost } from "../../../diagnosis/route-table/index.ts";
 import { type KubeObject, objectId } from "../../../engine/stores/index.ts";
 import { listWarnings, nameOf } from "../../../diagnosis/explain/index.ts";
 import { classOf } from "../check/input.ts";
@@ -244,7 +245,7 @@ export class Converter {
     for (const route of included.flatMap(({ routes }) => routes)) {
       const main = used.get(route.host);
       for (const host of [...hostsOf(route), ...redirectingHosts(route)]) {
-        if (!used.has(host) && main?.names.some((name) => [host, host.replace(/^[^.]+/, "*")].includes(name))) {
+        if (!used.has(host) && main?.names.some((name) => coversHost(name, host, "one label"))) {
           used.set(host, { ...main, host });
         }
       }

@@ -6,6 +6,7 @@
  * `https.shop.example.com`. A listener's parent is the Gateway, or a ListenerSet in the certificate's namespace if the
  * target uses those or is full.
  */
+import { coversHost } from "../../../diagnosis/route-table/index.ts";
 import { isDeepStrictEqual } from "node:util";
 import type { JsonMap } from "../../../engine/config/index.ts";
 import type { KubeObject } from "../../../engine/stores/index.ts";
@@ -53,9 +54,8 @@ interface Listener {
   readonly users: Set<string>;
 }
 
-/** Whether a name or wildcard includes a host, which may itself be a wildcard. "" is every host. */
-export const covers = (name: string, host: string): boolean =>
-  name === "" || name === host || (name.startsWith("*.") && host.endsWith(name.slice(1)));
+/** Whether a Gateway's name or wildcard includes a host, which may itself be a wildcard. "" is every host. */
+export const covers = (name: string, host: string): boolean => coversHost(name, host, "any depth");
 
 export const intersects = (a: string, b: string): boolean => covers(a, b) || covers(b, a);
 

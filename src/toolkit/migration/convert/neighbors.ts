@@ -1,8 +1,8 @@
 /** Models the Ingresses that were not selected, but may share an address with those that were. */
+import { coversHost, listCoveringNames } from "../../../diagnosis/route-table/index.ts";
 import { listCertificates, stringsAt } from "../../input/model/references.ts";
 import type { KubeObject } from "../../../engine/stores/index.ts";
 import { classOf } from "../check/input.ts";
-import { covers } from "./gateway.ts";
 import { specOf } from "./objects.ts";
 
 export interface Neighbors {
@@ -19,7 +19,10 @@ const tlsOf = (ingress: KubeObject): { secretName: string; hosts: readonly strin
 function limitToOwnHosts(ingress: KubeObject): KubeObject {
   const own = stringsAt(ingress.spec, "rules.host").filter((host) => !host.startsWith("*"));
   const tls = tlsOf(ingress)
-    .map((each) => ({ ...each, hosts: own.filter((host) => each.hosts.some((name) => covers(name, host))) }))
+    .map((each) => ({
+      ...each,
+      hosts: own.filter((host) => each.hosts.some((name) => coversHost(name, host, "one label"))),
+    }))
     .filter(({ hosts }) => hosts.length > 0);
   return { ...ingress, spec: { ...specOf(ingress), tls } };
 }
@@ -48,7 +51,8 @@ export function findNeighbors(
     ),
   );
   return {
-    findPossibleLender: (host) => lenders.get(host) ?? lenders.get(host.replace(/^[^.]+/, "*")) ?? lenders.get(""),
+    findPossibleLender: (host) =>
+      lenders.get(listCoveringNames(host, "one label").find((name) => lenders.has(name)) ?? ""),
     ingresses: [...same, ...unknown.map(limitToOwnHosts)],
     certificates: same.map((each) => ({
       ...each,

@@ -55,7 +55,7 @@ test("the request diff rates edits of a route's and an entry point's Middlewares
     const table = Object.fromEntries(Object.entries(edits).map(([name, specs]) => [name, specs[side]]));
     const objects = [web, sites(table), middleware("edge", allow(range))];
     const version = await versionOf(objects, { libraries: ["traefik"], extraContext: { traefik: { entryPoints } } });
-    const rules = await listRules(version, new Map());
+    const rules = listRules(version, new Map());
     return (name) => rules.find(({ host }) => host === `${name}.test`).settings;
   }
   const before = await rulesOf(0, "10.0.0.0/8");

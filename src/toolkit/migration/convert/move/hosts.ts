@@ -4,6 +4,7 @@
  * For example, a converted Ingress has a.example.com and b.example.com, and an unconverted one has b.example.com too.
  * Only a.example.com moves, and neither Ingress can be deleted.
  */
+import { coversHost } from "../../../../diagnosis/route-table/index.ts";
 import { nameOf } from "../../../../diagnosis/explain/index.ts";
 import type { KubeObject } from "../../../../engine/stores/index.ts";
 import { hostnamesOf } from "../existing.ts";
@@ -29,9 +30,8 @@ export interface Move {
 
 const describe = (host: string): string => (host === "" ? "Rules without a host" : `The host ${host}`);
 
-/** Whether the rules for `name` get the requests that match no path of `host`. A wildcard stands for one label. */
-const isFallbackFor = (name: string, host: string): boolean =>
-  name !== host && (name === "" || name === host.replace(/^[^.]+/, "*"));
+/** Whether the rules for `name` get the requests that match no path of `host`. */
+const isFallbackFor = (name: string, host: string): boolean => name !== host && coversHost(name, host, "one label");
 
 /** `kept` and `held` have the Ingresses and hosts that must stay, each with the side effect that this avoids. */
 export function planMove(

@@ -1,4 +1,5 @@
 /** Reads the TLS decisions that the ingress library's tls-decision.yaml records. */
+import { wildcardOf } from "../hosts.ts";
 import type { RouteData } from "./route-data.ts";
 
 export interface TlsSource {
@@ -23,7 +24,7 @@ export function findTlsDecision(data: RouteData, host: string, secret: string | 
     source,
     object: id === "/" ? undefined : `${entries.get(`kind/${id}`) ?? "Ingress"} ${id}`,
   });
-  for (const name of [host, host.replace(/^[^.]+/, "*")]) {
+  for (const name of [host, wildcardOf(host)]) {
     const owner = entries.get(`passthrough/${name}`);
     if (secret === undefined && owner !== undefined) return { name, passthrough: sourceOf("annotation", owner) };
     const [source = "", id = "", secrets, settings, holder = ""] = entries.get(`tls/${name}`)?.split(";") ?? [];

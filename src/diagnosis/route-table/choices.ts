@@ -1,17 +1,7 @@
 /** The backends among which a route chooses, and their shares of its requests. */
-import {
-  type DecodedStep,
-  decodeChain,
-  decodeRoute,
-  decodeStep,
-  isEncodedRoute,
-  parseStepFields,
-} from "../../common/route-format.ts";
-import type { RenderPlan } from "../../engine/plan/index.ts";
-import { RouteData, type Step } from "../route-maps/route-data.ts";
-import { stepFormat } from "../route-maps/step-descriptions.ts";
-import { listEntries } from "./entries.ts";
-import { forEachSliced } from "./plan-text.ts";
+import { type DecodedStep, decodeChain, decodeStep, parseStepFields } from "../../common/route-format.ts";
+import type { RouteData, Step } from "./maps/route-data.ts";
+import { stepFormat } from "./maps/step-descriptions.ts";
 
 export interface Choice {
   /** The backend that has the pods. */
@@ -31,7 +21,7 @@ type Share = readonly [backend: string, fraction: number];
 const namesOf = (declaration: string | undefined): string[] => parseStepFields(declaration).map(({ name }) => name);
 
 /** A step's own fields, and those of each of its weighted choices. */
-function readStep({ name, values }: DecodedStep): { own: Fields; choices: Fields[] } {
+export function readStep({ name, values }: DecodedStep): { own: Fields; choices: Fields[] } {
   const { fields, choice } = stepFormat(name);
   const names = namesOf(fields);
   const ofChoice = namesOf(choice);
@@ -87,19 +77,4 @@ export function listChoices(
     ...[...fractions].map(([name, fraction]) => ({ name, percent: 100 * fraction * (1 - weight), isUnused: takesAll })),
     { name: canary, percent: 100 * weight, isCanary: true, isSelectable, isUnused },
   ];
-}
-
-/** Those of the backends without endpoints that routes name, but never send a request to. */
-export async function findUnusedBackends(plan: RenderPlan, empty: ReadonlySet<string>): Promise<Set<string>> {
-  const data = new RouteData(plan);
-  const unused = new Set<string>();
-  const used = new Set<string>();
-  await forEachSliced(await listEntries(plan, data), ({ value }) => {
-    if (!isEncodedRoute(value)) return;
-    const { backend, chain } = decodeRoute(value);
-    for (const choice of listChoices(data, backend, data.steps(chain), (name) => !empty.has(name))) {
-      (choice.isUnused === true ? unused : used).add(choice.name);
-    }
-  });
-  return unused.difference(used).intersection(empty);
 }

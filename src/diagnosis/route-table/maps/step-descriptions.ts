@@ -1,7 +1,7 @@
 /** Describes route actions (steps) for operators, from the step catalogs of the bundled libraries. */
 import { globSync, readFileSync } from "node:fs";
-import { packagePath } from "../../common/package-path.ts";
-import { parseYaml } from "../../engine/manifest/index.ts";
+import { packagePath } from "../../../common/package-path.ts";
+import { parseYaml } from "../../../engine/manifest/index.ts";
 
 type StepTrait =
   | "guard"

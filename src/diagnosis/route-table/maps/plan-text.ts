@@ -1,6 +1,6 @@
 /** Reads the rendered files inside the controller, without blocking its event loop. */
 import { setImmediate } from "node:timers/promises";
-import { parseMapText } from "../../common/map-file.ts";
+import { parseMapText } from "../../../common/map-file.ts";
 import {
   type CrtListLine,
   type MapEntry,
@@ -8,7 +8,7 @@ import {
   type PlanFile,
   splitCrtList,
   textOf,
-} from "../../engine/plan/index.ts";
+} from "../../../engine/plan/index.ts";
 
 const SLICE_MS = 1;
 
@@ -39,6 +39,3 @@ function* parseBlocks<T>(file: PlanFile | undefined, parse: (text: string) => It
 
 export const mapEntries = (map: PlanFile | undefined): Iterable<MapEntry> => parseBlocks(map, parseMapText);
 export const crtListLines = (list: PlanFile): Iterable<CrtListLine> => parseBlocks(list, splitCrtList);
-
-/** The crt-list SNI filters that select a certificate for the host, the most specific first. */
-export const filtersFor = (host: string): string[] => [host, host.replace(/^[^.]+/, "*")];

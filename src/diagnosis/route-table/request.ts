@@ -1,0 +1,59 @@
+/** A request or connection, in the form in which the frontends of base/frontends.yaml match it. */
+
+export interface TableRequest {
+  /** The port of the HAProxy pod that gets the request. */
+  readonly podPort: number;
+  /** The Host header, and the SNI name if the port has TLS. Empty for plain TCP. */
+  readonly host: string;
+  /** The path and the query. Default: `/`. */
+  readonly target?: string | undefined;
+  /** Default: GET. */
+  readonly method?: string | undefined;
+  /** The names are in lower case. */
+  readonly headers?: Readonly<Record<string, string | readonly string[] | undefined>> | undefined;
+  /** The client's address. Without it, whatever depends on the address is unknown. */
+  readonly client?: string | undefined;
+}
+
+export interface NormalRequest {
+  readonly podPort: number;
+  /** In lower case, and without a port. */
+  readonly host: string;
+  /** The normal form of RFC 3986, section 6.2.2, without repeated slashes and "." segments. */
+  readonly path: string;
+  /** Applications read the path in several ways, so the guards of other routes may apply too. */
+  readonly isAmbiguous: boolean;
+  readonly query: string;
+  readonly method: string;
+  readonly client: string | undefined;
+  readonly header: (name: string) => readonly string[];
+}
+
+const UNRESERVED = /[-\w.~]/;
+const AMBIGUOUS = /[;\\]|%(?!20|[89A-F])|[^!-~]|\/\.\.(\/|$)/;
+
+function normalizeEscape(escape: string): string {
+  const character = String.fromCodePoint(Number.parseInt(escape.slice(1), 16));
+  return UNRESERVED.test(character) ? character : escape.toUpperCase();
+}
+
+export function normalizeRequest(request: TableRequest): NormalRequest {
+  const { podPort, host, target = "/", method = "GET", headers, client } = request;
+  const [, sent = "", query = ""] = /^([^?]*)\??(.*)/s.exec(target)!;
+  const path = sent.replaceAll(/%[\da-f]{2}/gi, normalizeEscape).replaceAll(/\/(?:\/|\.(?=\/|$))+/g, "/");
+  const allHeaders = new Map(Object.entries({ host, ...headers }));
+  return {
+    podPort,
+    host: host.toLowerCase().replace(/\.*(:\d*)?$/, ""),
+    path,
+    isAmbiguous: AMBIGUOUS.test(path) || /\/%2e(\/|$)/i.test(sent),
+    query,
+    method,
+    client,
+    header: (name) => [allHeaders.get(name.toLowerCase()) ?? []].flat(),
+  };
+}
+
+/** The method that a CORS preflight announces. Undefined for other requests. */
+export const findAnnouncedMethod = ({ method, header }: NormalRequest): string | undefined =>
+  method === "OPTIONS" && header("origin").length > 0 ? header("access-control-request-method")[0] : undefined;

@@ -1,0 +1,332 @@
+/**
+ * The routes of one plan, and which of them a request meets. The table is read from the files that HAProxy loads, so it
+ * also works on published ones. It does no I/O, and computes everything but the list of routes on first use.
+ */
+import { parseRouteId, spellKind } from "../../common/route-format.ts";
+import { getOrInsert, type RenderPlan } from "../../engine/plan/index.ts";
+import { type Access, summarizeAccess } from "./access.ts";
+import { CertificateIndex, type OfferedCertificate } from "./certificates.ts";
+import { type Gate, isRestricted, judgeRequest, type Verdict } from "./checks.ts";
+import { type Choice, listChoices } from "./choices.ts";
+import { type Query, UndecidedError } from "./conditions.ts";
+import { appliesTo, frontendOf, GateReader } from "./gates.ts";
+import { describeHandshake, type Handshake } from "./handshake.ts";
+import { listCoveringNames } from "./hosts.ts";
+import { ConfigRules, type OwnRule } from "./maps/config-rules.ts";
+import { type ForEach, forEachSliced } from "./maps/plan-text.ts";
+import { RouteData } from "./maps/route-data.ts";
+import { findServer, listHostKeys, matchGateway } from "./match-gateway.ts";
+import { findOwnScope, matchIngress } from "./match-ingress.ts";
+import { findPassthrough, isDecrypting, matchPassthrough, passesThrough, readBarePassthroughs } from "./passthrough.ts";
+import { listSharedPorts, type Port, type TableSettings } from "./ports.ts";
+import { type NormalRequest, normalizeRequest, type TableRequest } from "./request.ts";
+import { RouteIndex } from "./route-index.ts";
+import {
+  type GatewayListener,
+  crtListOf,
+  hasFlag,
+  readCustomRoutes,
+  readRoutes,
+  type Route,
+  servesHost,
+} from "./routes.ts";
+import { mayRouteAgain } from "./step-checks.ts";
+
+export interface Match {
+  /** Undefined if no route matches. With `unknown`, it is the one that the maps alone give. */
+  readonly route: Route | undefined;
+  /** The port, with the protocol of this request. */
+  readonly port?: Port | undefined;
+  /** Why the table cannot tell the route. */
+  readonly unknown?: string;
+}
+
+/** By `CRT_LIST HOST` of the most specific routes that cover them, the names that have a certificate and no route. */
+function groupCertifiedNames(routes: readonly Route[], certificates: CertificateIndex): Map<string, string[]> {
+  const served = new Set(routes.map((route) => `${crtListOf(route)} ${route.host}`));
+  const groups = new Map<string, string[]>();
+  for (const { name, crtList } of certificates.listNames()) {
+    const host = listCoveringNames(name, "any depth").find((each) => served.has(`${crtList} ${each}`));
+    if (name !== "*" && host !== undefined && host !== name) {
+      getOrInsert(groups, `${crtList} ${host}`, () => []).push(name);
+    }
+  }
+  return groups;
+}
+
+export class RouteTable {
+  readonly plan: RenderPlan;
+  readonly data: RouteData;
+  readonly certificates: CertificateIndex;
+  readonly #routes: Route[] = [];
+  readonly #entries: Route[] = [];
+  /** By their keys in the maps. */
+  readonly #listeners = new Map<string, GatewayListener>();
+  readonly #sharedPorts: ReadonlyMap<string, Port>;
+  readonly #handshakes = new Map<string, Handshake | undefined>();
+  #certifiedNames: ReadonlyMap<string, readonly string[]> | undefined;
+  #lazyIndex: RouteIndex | undefined;
+  #lazyRules: ConfigRules | undefined;
+  #lazyGates: GateReader | undefined;
+
+  private constructor(plan: RenderPlan, settings: TableSettings) {
+    this.plan = plan;
+    this.data = new RouteData(plan);
+    this.certificates = new CertificateIndex(settings);
+    this.#sharedPorts = listSharedPorts(settings);
+  }
+
+  /** `settings` is the `extraContext` that the plan was rendered with. */
+  static of(plan: RenderPlan, settings: TableSettings = {}): RouteTable {
+    const table = new RouteTable(plan, settings);
+    table.#read().forEach(() => {});
+    return table;
+  }
+
+  /** Like `of`, but in time slices, so that the controller's event loop keeps running. */
+  static async load(plan: RenderPlan, settings: TableSettings, forEach: ForEach = forEachSliced): Promise<RouteTable> {
+    const table = new RouteTable(plan, settings);
+    await forEach(table.#read(), () => {});
+    return table;
+  }
+
+  *#read(): Generator<undefined> {
+    const { plan, data } = this;
+    // On the shared address, the maps also have the routes that wait for a host or have handed it over.
+    const servers = new Map<string, string>();
+    for (const map of ["shared-hosts", "shared-challenges"]) {
+      for (const { key, value } of data.entries(map)) yield void servers.set(key, value);
+    }
+    const isServed = ({ host, path, listener }: Route): boolean => {
+      const own = listener === undefined ? "Ingress" : listener.server;
+      return own === undefined || (servers.get(host + path) ?? servers.get(host) ?? own) === own;
+    };
+    for (const route of data.hasRouteModel ? readRoutes(data, this.#listeners) : readCustomRoutes(plan, data)) {
+      if (route !== undefined) this.#entries.push(route);
+      if (route !== undefined && route.entry.isGrpcCopy !== true && isServed(route)) this.#routes.push(route);
+      yield;
+    }
+    for (const route of readBarePassthroughs(data, this.#routes)) yield void (route && this.#routes.push(route));
+    yield* this.certificates.read(plan);
+  }
+
+  get #index(): RouteIndex {
+    return (this.#lazyIndex ??= new RouteIndex(this.#entries));
+  }
+
+  get #rules(): ConfigRules {
+    return (this.#lazyRules ??= new ConfigRules(this.plan, this.data.read("haproxy.cfg")));
+  }
+
+  /** One for each host, match and Gateway listener. An Ingress's route stands for both HTTP and HTTPS. */
+  get routes(): readonly Route[] {
+    return this.#routes;
+  }
+
+  /** All entries of the maps: also those that wait for a shared host, and the copies for gRPC calls. */
+  get entries(): readonly Route[] {
+    return this.#entries;
+  }
+
+  /** `Kind namespace/name`, or "" if neither the route nor its backend names an object. */
+  ownerOf({ id, backend }: Route): string {
+    const { kind, namespace, name } = parseRouteId(id);
+    if (name === undefined) return this.plan.backends.get(backend)?.origin ?? "";
+    return `${spellKind(kind)} ${namespace ? `${namespace}/` : ""}${name}`;
+  }
+
+  /** The backends with the pods, and their shares of the requests. */
+  backendsOf(
+    { backend, steps }: Pick<Route, "backend" | "steps">,
+    hasEndpoints: (backend: string) => boolean = () => true,
+  ): Choice[] {
+    return listChoices(this.data, backend, steps, hasEndpoints);
+  }
+
+  /** All ports that may have a route. */
+  listPorts(): Port[] {
+    const ofGateways = Array.from(this.#listeners.values(), (listener) => this.#portOfListener(listener));
+    return [...new Map([...ofGateways, ...this.#sharedPorts.values()].map((port) => [port.podPort, port])).values()];
+  }
+
+  #portOfListener({ port, podPort, isTls, server }: GatewayListener): Port {
+    const isHttps = server === undefined ? isTls : podPort === this.#sharedPorts.get("https")!.podPort;
+    return { protocol: isHttps ? "https" : "http", port, podPort };
+  }
+
+  #findPortName(podPort: number): string | undefined {
+    return this.#sharedPorts.entries().find(([, port]) => port.podPort === podPort)?.[0];
+  }
+
+  /** The ports on which the route gets requests, HTTPS first. */
+  portsOf(route: Route): Port[] {
+    const { listener, match, id, flags, portNames } = route;
+    if (listener !== undefined) {
+      const port = this.#portOfListener(listener);
+      return match === "stream"
+        ? [{ ...port, protocol: id.startsWith("tcproute/") && !listener.isTls ? "tcp" : "tls" }]
+        : [port];
+    }
+    const ofFlags = Array.from(flags.matchAll(/,port-(\d+)/g), ([, number]) => number!);
+    const names = portNames ?? [...(hasFlag(route, "private") ? [] : ["https", "http"]), ...ofFlags];
+    return [...this.#sharedPorts]
+      .filter(([name]) => names.includes(name))
+      .map(([name, port]) =>
+        name === "https" && passesThrough(this.data, route) ? { ...port, protocol: "tls" } : port,
+      );
+  }
+
+  #findHandshake(host: string, crtList: string): Handshake | undefined {
+    return getOrInsert(this.#handshakes, `${crtList} ${host}`, () =>
+      describeHandshake(this.certificates.find(host, crtList), this.#rules, this.data),
+    );
+  }
+
+  /** The handshake of a client that names the host on a TLS port. Undefined if it fails, or if a pod makes it. */
+  findHandshake({ podPort, host }: Pick<TableRequest, "podPort" | "host">): Handshake | undefined {
+    const portName = this.#findPortName(podPort);
+    if (portName !== undefined) {
+      const backend = portName === "https" ? findPassthrough(this.data, host) : undefined;
+      return backend === undefined || isDecrypting(backend) ? this.#findHandshake(host, "") : undefined;
+    }
+    const listener = this.#findListener(host, String(podPort));
+    const crtList = listener === undefined ? `gateway-https-${podPort}.list` : listener.crtList;
+    return crtList === undefined ? undefined : this.#findHandshake(host, crtList);
+  }
+
+  #endsTls(route: Route, { protocol }: Port): boolean {
+    if (protocol !== "tls") return protocol === "https";
+    if (route.listener !== undefined) return route.listener.crtList !== undefined;
+    return isDecrypting(findPassthrough(this.data, route.host) ?? "");
+  }
+
+  /** Undefined if HAProxy ends no TLS for the route, or has no certificate. `host` may be one below its wildcard. */
+  handshakeOf(route: Route, host = route.host): Handshake | undefined {
+    const endsTls = this.portsOf(route).some((port) => this.#endsTls(route, port));
+    return endsTls ? this.#findHandshake(host, crtListOf(route)!) : undefined;
+  }
+
+  /** The certificates for the route's host, without the cost of reading haproxy.cfg. */
+  certificatesOf(route: Route, host = route.host): OfferedCertificate[] {
+    const crtList = crtListOf(route);
+    return crtList === undefined || (crtList === "" && route.match === "stream")
+      ? []
+      : this.certificates.find(host, crtList);
+  }
+
+  /** The names below the route's wildcard that have a certificate, and no more specific route. */
+  listCertifiedNames(route: Route): readonly string[] {
+    if (route.host !== "" && !route.host.startsWith("*")) return [];
+    if (route.listener !== undefined && this.portsOf(route)[0]!.protocol === "http") return [];
+    this.#certifiedNames ??= groupCertifiedNames(this.#routes, this.certificates);
+    return (
+      this.#certifiedNames.get(`${crtListOf(route)} ${route.host}`)?.filter((name) => servesHost(route, name)) ?? []
+    );
+  }
+
+  #listGates(route: Route, port: Port, { host, path }: Pick<Route, "host" | "path">): Gate[] {
+    const isPassedThrough =
+      port.protocol === "tls" && route.listener === undefined && route.entry.map !== "ssl-streams";
+    const used = this.backendsOf(route).filter(({ isUnused }) => isUnused !== true);
+    this.#lazyGates ??= new GateReader(this.data, this.#rules);
+    return this.#lazyGates.list({
+      route,
+      port,
+      portName: this.#findPortName(port.podPort),
+      handshake: this.#endsTls(route, port) ? this.#findHandshake(host, crtListOf(route)!) : undefined,
+      backends: isPassedThrough ? [findPassthrough(this.data, route.host)!] : used.map(({ name }) => name),
+      path,
+    });
+  }
+
+  /** Whether the route is open to everyone, and the checks that decide it. */
+  accessOf(route: Route): Access {
+    if (!this.data.hasRouteModel) {
+      return { open: "unknown", checks: [[{ kind: "own rule", label: "custom templates" }]] };
+    }
+    return summarizeAccess(this.portsOf(route).map((port) => this.#listGates(route, port, route)));
+  }
+
+  /** Whether a guard of the route admits only some clients of the port. Unlike `accessOf`, it trusts an auth service. */
+  isRestricted(route: Route, port: Port): boolean {
+    return isRestricted(this.#listGates(route, port, route));
+  }
+
+  #findListener(host: string, socket: string): GatewayListener | undefined {
+    const key = listHostKeys(host, socket).find((each) => this.#listeners.has(each));
+    return this.#listeners.get(key ?? "");
+  }
+
+  #findRoute(request: NormalRequest): Route | undefined {
+    const { data } = this;
+    const { host, podPort } = request;
+    const portName = this.#findPortName(podPort);
+    if (this.#sharedPorts.get(portName ?? "")?.protocol === "tcp") return this.#index.get("tcp-ports", portName!);
+    const query: Query = { ...request, data, portName, ownScope: findOwnScope(data, host) };
+    const server = portName === undefined ? undefined : findServer(query);
+    if (server !== "Ingress") {
+      const socket = server === undefined ? String(podPort) : `${podPort}-${server}`;
+      const listener = this.#findListener(host, socket);
+      return listener && matchGateway(this.#index, query, listener.id);
+    }
+    const isPassedThrough = portName === "https" && findPassthrough(data, host) !== undefined;
+    if (isPassedThrough) return matchPassthrough(data, this.#routes, host);
+    const route = matchIngress(this.#index, query);
+    return route && this.portsOf(route).some((port) => port.podPort === podPort) ? route : undefined;
+  }
+
+  #match(request: NormalRequest): Match {
+    if (!this.data.hasRouteModel) return { route: undefined, unknown: "the templates are custom ones" };
+    let route: Route | undefined;
+    try {
+      route = this.#findRoute(request);
+    } catch (error) {
+      if (error instanceof UndecidedError) return { route: undefined, unknown: error.message };
+      throw error;
+    }
+    const port = route && this.#findPort(route, request);
+    const rule = this.#listOwnRules(request.podPort, port).find((each) => each.diverts && appliesTo(each, route));
+    if (rule !== undefined) return { route, port, unknown: `a snippet's rule ${rule.action} may divert the request` };
+    if (route && mayRouteAgain(route.steps)) return { route, port, unknown: "an NGINX snippet rewrites the path" };
+    return { route, port };
+  }
+
+  /** A wildcard's passthrough does not take the hosts that have routes of their own. */
+  #findPort(route: Route, { podPort, host }: NormalRequest): Port {
+    const port = this.portsOf(route).find((each) => each.podPort === podPort)!;
+    const isDecrypted = port.protocol === "tls" && !route.listener && findPassthrough(this.data, host) === undefined;
+    return isDecrypted ? { ...port, protocol: "https" } : port;
+  }
+
+  #listOwnRules(podPort: number, port: Port | undefined): readonly OwnRule[] {
+    const shared = this.#sharedPorts.get(this.#findPortName(podPort) ?? "");
+    const known = port ?? shared;
+    return this.#rules.ofFrontend(known === undefined ? "gateway-http" : frontendOf(known, shared === undefined)).own;
+  }
+
+  /** The route that gets a request. */
+  match(request: TableRequest): Match {
+    return this.#match(normalizeRequest(request));
+  }
+
+  /**
+   * What happens to a request that has no credentials. It is `served` if it passes all checks, even if the backend has
+   * no ready pod. A path that applications read in several ways must also pass the guards of the other readings, so the
+   * table never calls it served.
+   */
+  judge(tableRequest: TableRequest): Match & Verdict {
+    const request = normalizeRequest(tableRequest);
+    const match = this.#match(request);
+    const { route, port } = match;
+    if (match.unknown !== undefined) return { ...match, outcome: "unknown" };
+    if (route === undefined || port === undefined) {
+      const hasOwnRules = this.#listOwnRules(request.podPort, port).some((rule) => appliesTo(rule, route));
+      return { ...match, outcome: hasOwnRules ? "unknown" : "refused" };
+    }
+    const lacksCertificate = this.#endsTls(route, port) && this.findHandshake(request) === undefined;
+    if (lacksCertificate) return { ...match, outcome: "refused" };
+    const verdict = judgeRequest(this.#listGates(route, port, request), request);
+    const isUncertain = request.isAmbiguous && verdict.outcome !== "refused";
+    return { ...match, ...(isUncertain ? { outcome: "unknown" } : verdict) };
+  }
+}
