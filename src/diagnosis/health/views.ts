@@ -56,7 +56,22 @@ function summarize(status: ControllerStatus, current: AssessedRender | undefined
 /** Failing servers come first, so that a long list is never cut off before them. */
 const rankOf = ({ state }: ServerRow): number => ["up", "unknown", "draining", "not ready"].indexOf(state);
 
-function describeRoute(route: RouteRow, { users }: Routes, render: DeployedRender): object {
+/** The page has no authentication, so it gets the names of the checks without their settings. */
+function describeAccess(row: RouteRow, { assessment, table: { table } }: AssessedRender): object | undefined {
+  const source = assessment.routes.sources.get(row);
+  if (source === undefined) return undefined;
+  const { open, checks } = table.accessOf(source.route);
+  const admitsSome = checks.flat().some(({ kind }) => kind !== "block list");
+  return {
+    open,
+    checks: checks.map((choices) => choices.map(({ label }) => label).join(" or ")),
+    isOpenDespiteChecks: open === "yes" && admitsSome,
+  };
+}
+
+function describeRoute(route: RouteRow, current: AssessedRender): object {
+  const { render } = current;
+  const { users } = current.assessment.routes;
   const stepsByLabel = Map.groupBy(route.steps, stepLabel);
   const steps = route.policies.map((name) => ({
     name,
@@ -71,7 +86,8 @@ function describeRoute(route: RouteRow, { users }: Routes, render: DeployedRende
       .slice(0, MAX_SERVERS),
   }));
   const id = findCountedId(route, render);
-  return { ...route, steps, backends, minutes: id === undefined ? undefined : render.traffic?.minutes(id) };
+  const minutes = id === undefined ? undefined : render.traffic?.minutes(id);
+  return { ...route, steps, backends, minutes, access: describeAccess(route, current) };
 }
 
 /** Health and the pods need no plan, so that they can show why there is none. */
@@ -88,8 +104,10 @@ export async function readView(
   const { routes, certificates } = current.assessment;
   if (query.view === "route") {
     const route = routes.byId.get(query.id);
-    return route === undefined ? NO_ROUTE : reply({ route: describeRoute(route, routes, current.render) });
+    return route === undefined ? NO_ROUTE : reply({ route: describeRoute(route, current) });
   }
   if (query.view === "certificates") return reply(await certificates.page(query));
-  return reply({ isCustom: current.table.isCustom, ...(await routes.listing.page(query)) });
+  const page = await routes.listing.page(query);
+  const rows = page.rows.map((row) => ({ ...row, access: describeAccess(row, current) }));
+  return reply({ isCustom: current.table.isCustom, ...page, rows });
 }

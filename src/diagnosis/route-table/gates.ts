@@ -26,11 +26,13 @@ const ERROR_BACKEND = /^(service_unavailable|internal_error|haptic-reload-pendin
 const CLIENT_LIST_RULE = /set-var\(txn\.client_list,ifnotset\) str\((?<name>[^)]+)\) if (?<negation>!?)/;
 /** The address lists of TLS passthrough and of IngressRouteTCPs are rules in their backends. */
 const LIST_RULE = /^tcp-request content reject (?<test>if|unless) (?<acl>allowlist|denylist|haptic_allowed_\d+)(?: |$)/;
+const ENTRY_POINT_REDIRECT = / code 308 if \{ var\(txn\.scheme\) -m str http \}(?:.*haptic_port\) -m str (\w+))?/;
 const CLOSING_RULE = /^(tcp-request content reject|http-request deny deny_status 503)$/;
 
 const CLOSED: Check = { kind: "closed", name: "no_backend", label: "no usable backend" };
 const CLIENT_CERTIFICATE: Check = { kind: "credentials", name: "client_certificate", label: "client certificate" };
 const WAF: Check = { kind: "request", name: "waf", label: "WAF", decide: () => "unknown" };
+const HEALTH_CHECK: Check = { kind: "request", name: "health_check", label: "health check", decide: () => "unknown" };
 const NGINX_BLOCK_LIST: Check = {
   kind: "block list",
   name: "nginx_blocked",
@@ -41,6 +43,7 @@ const NGINX_BLOCK_LIST: Check = {
 const isErrorBackend = (name: string): boolean => ERROR_BACKEND.test(name);
 
 export function frontendOf(port: Port, hasOwnAddress: boolean): string {
+  if (!hasOwnAddress && port.isOffloaded === true) return "http";
   if (!hasOwnAddress) {
     return { http: "http", https: "https", tls: "ssl-tcp", tcp: `haptic-entry-${port.port}` }[port.protocol];
   }
@@ -49,6 +52,20 @@ export function frontendOf(port: Port, hasOwnAddress: boolean): string {
 
 export const appliesTo = ({ flag }: OwnRule, route: Route | undefined): boolean =>
   flag === undefined || (route !== undefined && hasFlag(route, flag));
+
+/** Bundled rules that answer some requests for all routes: a Traefik entry point's redirect, and ingress-nginx's probe. */
+function listFrontendReplies(lines: readonly string[], { port, portName, path }: Passage): Gate[] {
+  return lines.flatMap((line): Gate[] => {
+    if (line.startsWith("acl health_check ") && line.split(" ").at(-1)!.replaceAll(/["']/g, "") === path) {
+      return [[HEALTH_CHECK]];
+    }
+    const [redirect, onlyOn = portName] = ENTRY_POINT_REDIRECT.exec(line) ?? [];
+    const isRedirected = redirect !== undefined && onlyOn === portName && port.protocol === "http";
+    return isRedirected && !isChallenge(path)
+      ? [[{ kind: "elsewhere", name: "https_redirect", label: "HTTPS redirect" }]]
+      : [];
+  });
+}
 
 const toOwnCheck = ({ action }: OwnRule, section: string): Check => ({
   kind: "own rule",
@@ -132,7 +149,8 @@ export class GateReader {
       : [[{ kind: "own rule", name: "own_rule", label: "rules of a backend" }]];
   }
 
-  list({ route, port, portName, handshake, backends, path }: Passage): Gate[] {
+  list(passage: Passage): Gate[] {
+    const { route, port, portName, handshake, backends, path } = passage;
     const data = this.#data;
     const frontend = frontendOf(port, route.listener !== undefined && route.listener.server === undefined);
     const ownRules = this.#rules.ofFrontend(frontend).own.filter((rule) => appliesTo(rule, route));
@@ -154,6 +172,7 @@ export class GateReader {
     return [
       ...(handshake?.clientCa?.isRequired === true ? [[CLIENT_CERTIFICATE]] : []),
       ...ownRules.map((rule) => [toOwnCheck(rule, `frontend ${frontend}`)]),
+      ...listFrontendReplies(this.#rules.ofFrontend(frontend).replies, passage),
       ...ofSteps(data.steps(filters?.chain ?? "")),
       ...this.#listFrontendChecks(frontend).flatMap((check) => (isExempt(check) ? [] : [[check]])),
       ...(route.flags.includes(",waf=") ? [[WAF]] : []),

@@ -11,7 +11,7 @@ export interface TableRequest {
   readonly method?: string | undefined;
   /** The names are in lower case. */
   readonly headers?: Readonly<Record<string, string | readonly string[] | undefined>> | undefined;
-  /** The client's address. Without it, whatever depends on the address is unknown. */
+  /** The address that HAProxy takes for the client's, after any trusted proxy. Without it, whatever depends on the address is unknown. */
   readonly client?: string | undefined;
 }
 

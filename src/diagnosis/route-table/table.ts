@@ -1,6 +1,6 @@
 /**
  * The routes of one plan, and which of them a request meets. The table is read from the files that HAProxy loads, so it
- * also works on published ones. It does no I/O, and computes everything but the list of routes on first use.
+ * also works on published ones. It computes everything but the list of routes on first use.
  */
 import { parseRouteId, spellKind } from "../../common/route-format.ts";
 import { getOrInsert, type RenderPlan } from "../../engine/plan/index.ts";
@@ -8,38 +8,17 @@ import { type Access, summarizeAccess } from "./access.ts";
 import { CertificateIndex, type OfferedCertificate } from "./certificates.ts";
 import { type Gate, isRestricted, judgeRequest, type Verdict } from "./checks.ts";
 import { type Choice, listChoices } from "./choices.ts";
-import { type Query, UndecidedError } from "./conditions.ts";
-import { appliesTo, frontendOf, GateReader } from "./gates.ts";
+import { GateReader } from "./gates.ts";
 import { describeHandshake, type Handshake } from "./handshake.ts";
 import { listCoveringNames } from "./hosts.ts";
-import { ConfigRules, type OwnRule } from "./maps/config-rules.ts";
+import { ConfigRules } from "./maps/config-rules.ts";
 import { type ForEach, forEachSliced } from "./maps/plan-text.ts";
 import { RouteData } from "./maps/route-data.ts";
-import { findServer, listHostKeys, matchGateway } from "./match-gateway.ts";
-import { findOwnScope, matchIngress } from "./match-ingress.ts";
-import { findPassthrough, isDecrypting, matchPassthrough, passesThrough, readBarePassthroughs } from "./passthrough.ts";
-import { listSharedPorts, type Port, type TableSettings } from "./ports.ts";
-import { type NormalRequest, normalizeRequest, type TableRequest } from "./request.ts";
-import { RouteIndex } from "./route-index.ts";
-import {
-  type GatewayListener,
-  crtListOf,
-  hasFlag,
-  readCustomRoutes,
-  readRoutes,
-  type Route,
-  servesHost,
-} from "./routes.ts";
-import { mayRouteAgain } from "./step-checks.ts";
-
-export interface Match {
-  /** Undefined if no route matches. With `unknown`, it is the one that the maps alone give. */
-  readonly route: Route | undefined;
-  /** The port, with the protocol of this request. */
-  readonly port?: Port | undefined;
-  /** Why the table cannot tell the route. */
-  readonly unknown?: string;
-}
+import { type Match, Matcher } from "./match.ts";
+import { findPassthrough, isDecrypting, passesThrough, readBarePassthroughs } from "./passthrough.ts";
+import { type Port, Ports, type TableSettings } from "./ports.ts";
+import { normalizeRequest, type TableRequest } from "./request.ts";
+import { crtListOf, readCustomRoutes, readRoutes, type Route, servesHost } from "./routes.ts";
 
 /** By `CRT_LIST HOST` of the most specific routes that cover them, the names that have a certificate and no route. */
 function groupCertifiedNames(routes: readonly Route[], certificates: CertificateIndex): Map<string, string[]> {
@@ -60,12 +39,10 @@ export class RouteTable {
   readonly certificates: CertificateIndex;
   readonly #routes: Route[] = [];
   readonly #entries: Route[] = [];
-  /** By their keys in the maps. */
-  readonly #listeners = new Map<string, GatewayListener>();
-  readonly #sharedPorts: ReadonlyMap<string, Port>;
+  readonly #ports: Ports;
   readonly #handshakes = new Map<string, Handshake | undefined>();
   #certifiedNames: ReadonlyMap<string, readonly string[]> | undefined;
-  #lazyIndex: RouteIndex | undefined;
+  #lazyMatcher: Matcher | undefined;
   #lazyRules: ConfigRules | undefined;
   #lazyGates: GateReader | undefined;
 
@@ -73,7 +50,7 @@ export class RouteTable {
     this.plan = plan;
     this.data = new RouteData(plan);
     this.certificates = new CertificateIndex(settings);
-    this.#sharedPorts = listSharedPorts(settings);
+    this.#ports = new Ports(settings);
   }
 
   /** `settings` is the `extraContext` that the plan was rendered with. */
@@ -101,17 +78,25 @@ export class RouteTable {
       const own = listener === undefined ? "Ingress" : listener.server;
       return own === undefined || (servers.get(host + path) ?? servers.get(host) ?? own) === own;
     };
-    for (const route of data.hasRouteModel ? readRoutes(data, this.#listeners) : readCustomRoutes(plan, data)) {
-      if (route !== undefined) this.#entries.push(route);
-      if (route !== undefined && route.entry.isGrpcCopy !== true && isServed(route)) this.#routes.push(route);
-      yield;
-    }
-    for (const route of readBarePassthroughs(data, this.#routes)) yield void (route && this.#routes.push(route));
+    const add = (route: Route | undefined): undefined => {
+      if (route === undefined) return;
+      this.#entries.push(route);
+      if (route.entry.isGrpcCopy !== true && isServed(route)) this.#routes.push(route);
+    };
+    const routes = data.hasRouteModel ? readRoutes(data, this.#ports.listeners) : readCustomRoutes(plan, data);
+    for (const route of routes) yield add(route);
+    for (const route of readBarePassthroughs(data, this.#routes)) yield add(route);
     yield* this.certificates.read(plan);
   }
 
-  get #index(): RouteIndex {
-    return (this.#lazyIndex ??= new RouteIndex(this.#entries));
+  get #matcher(): Matcher {
+    this.#lazyMatcher ??= new Matcher({
+      data: this.data,
+      rules: this.#rules,
+      ports: this.#ports,
+      entries: this.#entries,
+    });
+    return this.#lazyMatcher;
   }
 
   get #rules(): ConfigRules {
@@ -145,35 +130,12 @@ export class RouteTable {
 
   /** All ports that may have a route. */
   listPorts(): Port[] {
-    const ofGateways = Array.from(this.#listeners.values(), (listener) => this.#portOfListener(listener));
-    return [...new Map([...ofGateways, ...this.#sharedPorts.values()].map((port) => [port.podPort, port])).values()];
-  }
-
-  #portOfListener({ port, podPort, isTls, server }: GatewayListener): Port {
-    const isHttps = server === undefined ? isTls : podPort === this.#sharedPorts.get("https")!.podPort;
-    return { protocol: isHttps ? "https" : "http", port, podPort };
-  }
-
-  #findPortName(podPort: number): string | undefined {
-    return this.#sharedPorts.entries().find(([, port]) => port.podPort === podPort)?.[0];
+    return this.#ports.list();
   }
 
   /** The ports on which the route gets requests, HTTPS first. */
   portsOf(route: Route): Port[] {
-    const { listener, match, id, flags, portNames } = route;
-    if (listener !== undefined) {
-      const port = this.#portOfListener(listener);
-      return match === "stream"
-        ? [{ ...port, protocol: id.startsWith("tcproute/") && !listener.isTls ? "tcp" : "tls" }]
-        : [port];
-    }
-    const ofFlags = Array.from(flags.matchAll(/,port-(\d+)/g), ([, number]) => number!);
-    const names = portNames ?? [...(hasFlag(route, "private") ? [] : ["https", "http"]), ...ofFlags];
-    return [...this.#sharedPorts]
-      .filter(([name]) => names.includes(name))
-      .map(([name, port]) =>
-        name === "https" && passesThrough(this.data, route) ? { ...port, protocol: "tls" } : port,
-      );
+    return this.#ports.ofRoute(route, passesThrough(this.data, route));
   }
 
   #findHandshake(host: string, crtList: string): Handshake | undefined {
@@ -184,18 +146,18 @@ export class RouteTable {
 
   /** The handshake of a client that names the host on a TLS port. Undefined if it fails, or if a pod makes it. */
   findHandshake({ podPort, host }: Pick<TableRequest, "podPort" | "host">): Handshake | undefined {
-    const portName = this.#findPortName(podPort);
+    const portName = this.#ports.findName(podPort);
     if (portName !== undefined) {
       const backend = portName === "https" ? findPassthrough(this.data, host) : undefined;
       return backend === undefined || isDecrypting(backend) ? this.#findHandshake(host, "") : undefined;
     }
-    const listener = this.#findListener(host, String(podPort));
+    const listener = this.#ports.findListener(host, podPort);
     const crtList = listener === undefined ? `gateway-https-${podPort}.list` : listener.crtList;
     return crtList === undefined ? undefined : this.#findHandshake(host, crtList);
   }
 
-  #endsTls(route: Route, { protocol }: Port): boolean {
-    if (protocol !== "tls") return protocol === "https";
+  #endsTls(route: Route, { protocol, isOffloaded }: Port): boolean {
+    if (protocol !== "tls") return protocol === "https" && isOffloaded !== true;
     if (route.listener !== undefined) return route.listener.crtList !== undefined;
     return isDecrypting(findPassthrough(this.data, route.host) ?? "");
   }
@@ -232,7 +194,7 @@ export class RouteTable {
     return this.#lazyGates.list({
       route,
       port,
-      portName: this.#findPortName(port.podPort),
+      portName: this.#ports.findName(port.podPort),
       handshake: this.#endsTls(route, port) ? this.#findHandshake(host, crtListOf(route)!) : undefined,
       backends: isPassedThrough ? [findPassthrough(this.data, route.host)!] : used.map(({ name }) => name),
       path,
@@ -252,61 +214,9 @@ export class RouteTable {
     return isRestricted(this.#listGates(route, port, route));
   }
 
-  #findListener(host: string, socket: string): GatewayListener | undefined {
-    const key = listHostKeys(host, socket).find((each) => this.#listeners.has(each));
-    return this.#listeners.get(key ?? "");
-  }
-
-  #findRoute(request: NormalRequest): Route | undefined {
-    const { data } = this;
-    const { host, podPort } = request;
-    const portName = this.#findPortName(podPort);
-    if (this.#sharedPorts.get(portName ?? "")?.protocol === "tcp") return this.#index.get("tcp-ports", portName!);
-    const query: Query = { ...request, data, portName, ownScope: findOwnScope(data, host) };
-    const server = portName === undefined ? undefined : findServer(query);
-    if (server !== "Ingress") {
-      const socket = server === undefined ? String(podPort) : `${podPort}-${server}`;
-      const listener = this.#findListener(host, socket);
-      return listener && matchGateway(this.#index, query, listener.id);
-    }
-    const isPassedThrough = portName === "https" && findPassthrough(data, host) !== undefined;
-    if (isPassedThrough) return matchPassthrough(data, this.#routes, host);
-    const route = matchIngress(this.#index, query);
-    return route && this.portsOf(route).some((port) => port.podPort === podPort) ? route : undefined;
-  }
-
-  #match(request: NormalRequest): Match {
-    if (!this.data.hasRouteModel) return { route: undefined, unknown: "the templates are custom ones" };
-    let route: Route | undefined;
-    try {
-      route = this.#findRoute(request);
-    } catch (error) {
-      if (error instanceof UndecidedError) return { route: undefined, unknown: error.message };
-      throw error;
-    }
-    const port = route && this.#findPort(route, request);
-    const rule = this.#listOwnRules(request.podPort, port).find((each) => each.diverts && appliesTo(each, route));
-    if (rule !== undefined) return { route, port, unknown: `a snippet's rule ${rule.action} may divert the request` };
-    if (route && mayRouteAgain(route.steps)) return { route, port, unknown: "an NGINX snippet rewrites the path" };
-    return { route, port };
-  }
-
-  /** A wildcard's passthrough does not take the hosts that have routes of their own. */
-  #findPort(route: Route, { podPort, host }: NormalRequest): Port {
-    const port = this.portsOf(route).find((each) => each.podPort === podPort)!;
-    const isDecrypted = port.protocol === "tls" && !route.listener && findPassthrough(this.data, host) === undefined;
-    return isDecrypted ? { ...port, protocol: "https" } : port;
-  }
-
-  #listOwnRules(podPort: number, port: Port | undefined): readonly OwnRule[] {
-    const shared = this.#sharedPorts.get(this.#findPortName(podPort) ?? "");
-    const known = port ?? shared;
-    return this.#rules.ofFrontend(known === undefined ? "gateway-http" : frontendOf(known, shared === undefined)).own;
-  }
-
   /** The route that gets a request. */
   match(request: TableRequest): Match {
-    return this.#match(normalizeRequest(request));
+    return this.#matcher.match(normalizeRequest(request));
   }
 
   /**
@@ -316,11 +226,11 @@ export class RouteTable {
    */
   judge(tableRequest: TableRequest): Match & Verdict {
     const request = normalizeRequest(tableRequest);
-    const match = this.#match(request);
+    const match = this.#matcher.match(request);
     const { route, port } = match;
     if (match.unknown !== undefined) return { ...match, outcome: "unknown" };
     if (route === undefined || port === undefined) {
-      const hasOwnRules = this.#listOwnRules(request.podPort, port).some((rule) => appliesTo(rule, route));
+      const hasOwnRules = this.#matcher.listOwnRules(request.podPort, match).length > 0;
       return { ...match, outcome: hasOwnRules ? "unknown" : "refused" };
     }
     const lacksCertificate = this.#endsTls(route, port) && this.findHandshake(request) === undefined;

@@ -13,6 +13,14 @@ export interface OwnRule {
   readonly flag: string | undefined;
 }
 
+interface Frontend {
+  /** With those that it inherits. */
+  readonly lines: readonly string[];
+  readonly own: readonly OwnRule[];
+  /** The few lines that let it answer by itself, for any route. */
+  readonly replies: readonly string[];
+}
+
 const REQUEST_RULE = String.raw`(?:http-request|tcp-request \w+)`;
 const ENDS = new RegExp(
   String.raw`^(?:redirect|${REQUEST_RULE} (?:deny|reject|tarpit|silent-drop|auth|return|redirect|use-service|allow|` +
@@ -69,7 +77,7 @@ export function findOwnRules(lines: readonly string[]): OwnRule[] {
 export class ConfigRules {
   readonly #plan: RenderPlan;
   readonly #text: string;
-  readonly #frontends = new Map<string, { readonly lines: readonly string[]; readonly own: readonly OwnRule[] }>();
+  readonly #frontends = new Map<string, Frontend>();
   #binds: readonly string[] | undefined;
 
   constructor(plan: RenderPlan, text: string) {
@@ -85,11 +93,14 @@ export class ConfigRules {
     return linesOf(this.#text.slice(start, next.exec(this.#text)?.index)).slice(1);
   }
 
-  /** The lines of a frontend, after those that it inherits, and the users' rules among them. */
-  ofFrontend(name: string): { readonly lines: readonly string[]; readonly own: readonly OwnRule[] } {
+  ofFrontend(name: string): Frontend {
     return getOrInsert(this.#frontends, name, () => {
       const lines = [...this.#readSection("defaults haptic-base"), ...this.#readSection(`frontend ${name}`)];
-      return { lines, own: findOwnRules(lines) };
+      return {
+        lines,
+        own: findOwnRules(lines),
+        replies: lines.filter((line) => /^(acl health_check|http-request redirect) /.test(line)),
+      };
     });
   }
 
@@ -100,11 +111,19 @@ export class ConfigRules {
     return [...linesOf(this.#plan.profiles.get(record.profile ?? "")?.text), ...linesOf(record.body)];
   }
 
+  #listBinds(): readonly string[] {
+    return (this.#binds ??= this.#text.match(/^\s*bind .*/gm) ?? []);
+  }
+
+  /** Whether the pod port's requests count as HTTPS without a handshake. ssl/offload.yaml has the names of such binds. */
+  isOffloaded(podPort: number): boolean {
+    return this.#listBinds().some((line) => line.includes(`:${podPort}"`) && / name (haptic-)?offload/.test(line));
+  }
+
   /** The options that follow a crt-list in its `bind`. Each line of the list inherits them. */
   findBindOptions(crtList: string): string {
-    this.#binds ??= this.#text.match(/^\s*bind .*/gm) ?? [];
     return (
-      this.#binds
+      this.#listBinds()
         .find((line) => line.includes(crtList))
         ?.split(crtList)[1]!
         .split("#")[0] ?? ""

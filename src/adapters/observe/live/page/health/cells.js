@@ -11,6 +11,7 @@ import { counted, make } from "../dom.js";
  *   issuer?: string, finding?: Finding }} Certificate
  * @typedef {{ id: string, health?: Health, host: string, hosts?: string[], path: string, match: string,
  *   conditions: string[], port?: number, object: string, policies: string[], certificate?: Certificate,
+ *   access?: { open: "yes" | "no" | "unknown", checks: string[], isOpenDespiteChecks: boolean },
  *   backends: Backend[], answers?: number, findings: Finding[] }} Route
  */
 

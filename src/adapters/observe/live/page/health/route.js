@@ -30,6 +30,8 @@ import { responsesOf, trafficOf } from "./traffic.js";
 /** Any other state is a failure. @type {Record<string, import("./cells.js").Health | undefined>} */
 const SERVER_HEALTH = { up: "healthy", draining: "warning", "not ready": "warning" };
 
+const OPENNESS = { yes: "to everyone", no: "no", unknown: "unknown" };
+
 /** @param {Route} route */
 function certificateFacts({ certificate }) {
   if (certificate === undefined) return [muted("None. HAProxy does not end TLS for this route.")];
@@ -46,13 +48,15 @@ function certificateFacts({ certificate }) {
 }
 
 /** @param {Route} route */
-const ruleFacts = ({ host, path, match, port, conditions }) => [
+const ruleFacts = ({ host, path, match, port, conditions, access }) => [
   factList({
     Host: [host || (match === "none" || match === "backend" ? "" : "any")],
     Port: [port?.toString()],
     Path: [path && make("code", { text: path })],
     Match: [MATCHES[match]],
     "Only if": conditions,
+    Open: [access && OPENNESS[access.open]],
+    Checks: access?.checks ?? [],
   }),
 ];
 

@@ -21,11 +21,17 @@ function action(route) {
   return [button({ id: `explain-${route.id}`, class: "quiet", text: "Explain", title: url }, () => void explain(url))];
 }
 
+/** @param {Route} route */
+const policyChips = ({ policies, access }) => [
+  ...policies.flatMap((name) => [chip(name), " "]),
+  ...(access?.isOpenDespiteChecks === true ? [chip("open to everyone", "busy")] : []),
+];
+
 /** @type {import("./table.js").Column<Route>[]} */
 const columns = [
   { label: "Host and path", name: "host", isSortable: true, draw: match },
   { label: "Object", name: "object", isSortable: true, draw: ({ object }) => (object ? [objectName(object)] : []) },
-  { label: "Policies", name: "policies", draw: ({ policies }) => policies.flatMap((name) => [chip(name), " "]) },
+  { label: "Policies", name: "policies", draw: policyChips },
   {
     label: "Certificate",
     name: "expiry",
