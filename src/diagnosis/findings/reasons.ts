@@ -174,6 +174,8 @@ const GATEWAY_API = {
 const FEATURES = {
   InvalidAnnotationValue: warns("Correct the annotation's value."),
   AnnotationFamilyConflict: warns("Remove one of the two annotations."),
+  CheckAddressNotAllowed: warns("Remove the check's address, or ask the operator to list it in checkAddresses."),
+  NoAuthResponseHeaders: warns("List the headers that the pods need in the filter's allowedResponseHeaders."),
   AnnotationNotAllowed: warns("Remove the annotation, or ask the cluster's operator to allow it."),
   AnnotationValueSkipped: warns("Correct or remove the value."),
   ConstantHashKey: warns("Put a variable into the key, such as $remote_addr."),

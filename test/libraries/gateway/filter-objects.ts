@@ -20,7 +20,7 @@ export const asks = (name, more = {}) =>
     backendRef: backendRef(name),
     http: {
       allowedHeaders: ["x-checked-by", "x-forwarded-for", "x-forwarded-host", "x-real-ip"],
-      allowedResponseHeaders: ["X-User", "X-Checked-By", "Host"],
+      allowedResponseHeaders: ["X-User", "X-Checked-By"],
     },
     ...more,
   });

@@ -133,7 +133,7 @@ trafficSuite(
         assert.is((await get("portal", answering(answer))).status, status);
       }
 
-      assert.is((await get("asks", answering("200"))).echo.headers.location, "/login");
+      assert.is((await get("asks", answering("200"))).echo.headers.location, undefined);
       for (const path of ["absent", "foreign", "protocol", "body", "backend"]) {
         assert.is(await outcome(`asks/${path}`, answering("200")), 500, path);
       }

@@ -85,7 +85,14 @@ const WITHOUT_RELOAD = [
     { retry: { attempts: 5, codes: [504, 502, 503] }, timeouts: { backendRequest: "1s" } },
     { sessionPersistence: {} },
     ...["HTTP", "GRPC"].map((protocol) => ({
-      filters: [filter("ExternalAuth", { protocol, backendRef: backendRef("other"), forwardBody: { maxSize: 99 } })],
+      filters: [
+        filter("ExternalAuth", {
+          protocol,
+          backendRef: backendRef("other"),
+          forwardBody: { maxSize: 99 },
+          ...(protocol === "HTTP" && { http: { allowedResponseHeaders: ["X-User"] } }),
+        }),
+      ],
     })),
   ].map(rule),
 ];

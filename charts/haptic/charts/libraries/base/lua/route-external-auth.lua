@@ -139,6 +139,34 @@ local function ask(context, step, is_strict, body)
   return { status = 500, reason = "auth_service_status_" .. response.status }
 end
 
+-- The headers of a response that may replace the client's.
+local function select_identity(response, patterns)
+  local selected = {}
+  for _, header in ipairs(R.select_headers(response, patterns)) do
+    -- These describe the auth service's own body, so a wildcard does not select them.
+    local is_selected = not R.has_prefix(header[1], "content-") or R.has_word(patterns:lower(), header[1])
+    if is_selected then selected[#selected + 1] = header end
+  end
+  return selected
+end
+
+-- Without a list, Gateway API copies no header. An application may still trust those that the service sends, so the
+-- client's are removed.
+local function remove_answered_headers(txn, response)
+  local names = ""
+  for _, header in ipairs(select_identity(response, "*")) do names = names .. " " .. header[1] end
+  R.remove_identity(txn, { { identity = names, credentials = "" } })
+end
+
+-- The headers that the response's Connection headers name, as patterns.
+local function connection_options(response)
+  local options = ""
+  for _, header in ipairs(response.fields["connection"] and response.headers or {}) do
+    if header[1] == "connection" then options = options .. " " .. header[2]:gsub(",", " ") end
+  end
+  return options
+end
+
 function R.check.external_auth(context, step, is_strict)
   local body, reply = R.begin_auth(context.txn, step)
   if reply then return reply end
@@ -146,10 +174,10 @@ function R.check.external_auth(context, step, is_strict)
   local rejection, response = R.ask_about_paths(context, ask_service, step)
   if rejection then return rejection end
   R.require_cookie_room(context.txn)
-  for _, header in ipairs(R.select_headers(response, step.identity)) do
-    -- These describe the auth service's own body, so a wildcard does not select them.
-    local is_selected = not R.has_prefix(header[1], "content-") or R.has_word(step.identity:lower(), header[1])
-    if is_selected then table.insert(context.identity, header) end
+  if is_strict and step.identity == "*" then return remove_answered_headers(context.txn, response) end
+  local hop_by_hop = is_strict and connection_options(response) or ""
+  for _, header in ipairs(select_identity(response, step.identity)) do
+    if not R.matches_header(hop_by_hop, header[1]) then table.insert(context.identity, header) end
   end
 end
 

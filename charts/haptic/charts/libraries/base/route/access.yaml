@@ -75,7 +75,8 @@ templateSnippets:
           Forwarded, Identity, Relayed []string
           // Further request headers by lower-case name. The values are templates.
           Headers map[string]string
-          // Only 200 allows a request, instead of any 2xx.
+          // Gateway API's rules. Only 200 allows a request, instead of any 2xx. The Identity "*" copies no header, and
+          // removes those of the response from the request.
           Strict bool
           // Sends the client's body. A larger one gets 413.
           MaxBodySize int

@@ -27,6 +27,7 @@ templateSnippets:
     template: |
       {%- import "util-gateway" for Problem -%}
       {%- import "util-gateway-attach" for Attachment -%}
+      {%- import "util-gateway-auth-warnings" for WarnOfEmptyHeaderList -%}
       {%- import "util-gateway-backends" for BackendProblem -%}
       {%- import "util-gateway-filter-chain" for FilterChain -%}
       {%- import "util-gateway-filters" for RuleAction -%}
@@ -47,6 +48,7 @@ templateSnippets:
           } else {
             chain.Steps += RuleAction(attachment, rule, "").Steps
           }
+          WarnOfEmptyHeaderList(attachment.Route, "Listener " + attachment.Listener.name, rule.filters)
           if warning := ForwardBodyWarning(rule); warning != "" {
             subject := "Listener " + attachment.Listener.name + ": "
             recordEvent(attachment.Route, "UnsupportedField", subject + warning + ".")

@@ -15,6 +15,7 @@ templateSnippets:
       {%- import "util-gateway-route-fields" for WarnOfRouteFields -%}
       {%- import "util-gateway-unknown-fields" for AppliesToItem, ClosingMessage, ReportUnknownFields, UnknownFields -%}
       {%- import "util-gateway-unserved" for WarnOfListener, WarnOfMissingParents -%}
+      {%- import "util-gateway-auth-warnings" for WarnOfEmptyHeaderList -%}
       {%- import "util-gateway-validate" -%}
       {%- import "util-gateway-waits" for Wait, WaitOf -%}
       {%- import "util-gateway-reservations" for WithoutReservedHosts -%}
@@ -167,6 +168,7 @@ templateSnippets:
               warnings = append(warnings, field + ": " + warning)
               recordEvent(route, "UnsupportedField", field + ": " + warning + ".")
             }
+            WarnOfEmptyHeaderList(route, field, rule.filters)
             if ignored := IgnoredFields(rule); ignored {
               problem := field + " is served without these unsupported settings: "
               recordEvent(route, "UnsupportedField", problem + join(ignored, ", "))

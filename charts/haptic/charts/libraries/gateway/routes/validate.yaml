@@ -1,5 +1,20 @@
 # Checks what the CRD schemas cannot, or what older ones do not.
 templateSnippets:
+  util-gateway-auth-warnings:
+    template: |
+      {%%
+        // `location` names the rule or listener that has the filters.
+        var WarnOfEmptyHeaderList = func(object any, location string, filters any) {
+          for each in toSlice(filters) {
+            if each.externalAuth.protocol == "HTTP" and not each.externalAuth.http.allowedResponseHeaders {
+              problem := ": the ExternalAuth filter copies no header of the auth response to the request. "
+              advice := "List those that the pods need in http.allowedResponseHeaders."
+              recordEvent(object, "NoAuthResponseHeaders", location + problem + advice)
+            }
+          }
+        }
+      %%}
+
   util-gateway-validate:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
@@ -62,9 +77,20 @@ templateSnippets:
           return ""
         }
 
+        // Gateway API forbids copying these from an auth response, because that could smuggle requests.
+        var isControlHeader = func(name string) bool {
+          const framing = `content-length|transfer-encoding|te|trailer|expect|host|:?authority`
+          const connection = `connection|keep-alive|upgrade|http2-settings`
+          const proxy = `proxy-(connection|authenticate|authorization)`
+          // Lists of headers read "_" and "." as "-".
+          canonical := regexp(`[_.]`).ReplaceAll(toLower(name), "-")
+          return regex_search(canonical, sprintf(`^(%s|%s|%s)$`, framing, connection, proxy))
+        }
+
         var externalAuthError = func(auth any) string {
           headers := append(toStringSlice(auth.http.allowedHeaders), toStringSlice(auth.http.allowedResponseHeaders)...)
           headers = append(headers, toStringSlice(auth.grpc.allowedHeaders)...)
+          control := toStringSlice(auth.http.allowedResponseHeaders) | filter(isControlHeader)
           switch {
           case auth.protocol != "HTTP" and auth.protocol != "GRPC":
             return "the protocol of the ExternalAuth filter must be HTTP or GRPC"
@@ -72,6 +98,8 @@ templateSnippets:
             return "forwardBody.maxSize of the ExternalAuth filter must be a number of bytes, such as 8192"
           case not regex_search(tostring(auth.http.path), `^(/[-.~\w/%@:+=!$&'()*,;]*)?$`):
             return "http.path of the ExternalAuth filter must be a plain path that starts with /"
+          case len(control) > 0:
+            return "http.allowedResponseHeaders of the ExternalAuth filter must not list " + control[0] + ". Remove it"
           case len(headers | reject(name => regex_search(name, `^[-.\w]+$`))) > 0:
             return "the ExternalAuth filter has an invalid header name"
           }
