@@ -21,13 +21,15 @@ export interface Installed {
   readonly isNew: boolean;
   readonly objects: readonly KubeObject[];
   readonly hasAllObjects: boolean;
-  /** Classes, Services and IngressRoutes, as far as they could be read. */
+  /** Classes, Services, grants and Traefik objects, as far as they could be read. */
   readonly related?: readonly KubeObject[];
+  readonly lacksRelated?: boolean;
 }
 
 const ROUTING_RESOURCES =
   /^(ingresses|gateways|listenersets|(http|grpc|tls|tcp)routes|(backendtls|haproxyroute)policies)$/;
-const RELATED_RESOURCES = /^(services|ingressroutes|(ingress|gateway)classes)$/;
+const RELATED_RESOURCES =
+  /^((traefik)?services|ingressroute(tcp)?s|middlewares|referencegrants|(ingress|gateway)classes)$/;
 
 /** The Helm hook may read none of this, and advice must not fail the check. */
 async function tryRead<T>(request: Promise<T>): Promise<T | "missing" | "unknown"> {
@@ -76,12 +78,13 @@ export async function readInstalled(cluster: Cluster, { metadata, spec }: HAProx
     objects: lists.flatMap((each) => each ?? []),
     hasAllObjects: !lists.includes(undefined),
     related: related.flatMap((each) => each ?? []),
+    lacksRelated: related.includes(undefined),
   };
 }
 
 export function describeInstallation(
   { merged, config, members, resources }: Loaded,
-  routes: Pick<Installed, "objects" | "hasAllObjects" | "related">,
+  routes: Pick<Installed, "objects" | "hasAllObjects" | "related" | "lacksRelated">,
   clusterLibraries: readonly HAProxyTemplateLibrary[] = [],
 ): Installation {
   const bundledLibraries = merged.bundled ?? [];
@@ -99,5 +102,6 @@ export function describeInstallation(
     objects: [...routes.objects, ...inputs],
     hasAllObjects: routes.hasAllObjects,
     related: routes.related ?? [],
+    lacksRelated: routes.lacksRelated ?? false,
   };
 }

@@ -62,7 +62,7 @@ function listGuards(annotations: Readonly<Record<string, string>>, settings: Set
 }
 
 /** An object whose class is not among `objects` may be ours. */
-function isForOtherController(object: KubeObject, objects: readonly KubeObject[], settings: Settings): boolean {
+export function isForOtherController(object: KubeObject, objects: readonly KubeObject[], settings: Settings): boolean {
   const isForeign = ({ spec }: KubeObject): boolean => {
     const { controller, controllerName } = spec as Record<string, string | undefined>;
     return ![settings.ingressController, settings.gatewayClass?.controllerName].includes(controller ?? controllerName);

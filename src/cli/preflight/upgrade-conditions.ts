@@ -8,6 +8,8 @@ import { matchesGlob } from "node:path";
 import { isRecord } from "../../common/json.ts";
 import { type HAProxyTemplateConfigSpec, objectName, readRouteCatalog } from "../../engine/config/index.ts";
 import type { KubeObject } from "../../engine/stores/index.ts";
+import { findAuthFilters } from "./auth-filters.ts";
+import { REACH_FINDERS, type ReachFindings } from "./reach.ts";
 import { findUnreadGuards } from "./unread-guards.ts";
 import { settingsOf } from "../../toolkit/input/settings.ts";
 
@@ -24,8 +26,10 @@ export interface Installation {
   readonly workloads: readonly KubeObject[];
   /** Ingresses, Gateway API objects and policies. */
   readonly objects: readonly KubeObject[];
-  /** The cluster's classes, Services and IngressRoutes, as far as they could be read. */
+  /** The cluster's classes, Services, grants and Traefik objects, as far as they could be read. */
   readonly related?: readonly KubeObject[];
+  /** Some of those could not be read. */
+  readonly lacksRelated?: boolean;
   /** If false, further objects may exist. */
   readonly hasAllObjects: boolean;
 }
@@ -121,11 +125,18 @@ function findUpstreamFallbacks(installation: Installation): Evidence {
   return orUnknown([...affected].map(objectName), installation.hasAllObjects);
 }
 
+/** Undefined unless the condition is one of those that come with values. */
+export function findReach(condition: string, { spec, objects, related = [] }: Installation): ReachFindings | undefined {
+  return REACH_FINDERS.get(condition)?.([...objects, ...related], settingsOf(spec));
+}
+
 /** A term is one condition, such as `library gateway`. */
 function findTerm(term: string, installation: Installation): Evidence {
   const { spec, ownSpecs, bundledLibraries, workloads, objects, hasAllObjects } = installation;
   const [type, argument = "", text] = term.split(" ");
   const path = argument.split(".");
+  const reach = findReach(term, installation);
+  if (reach !== undefined) return orUnknown(reach.subjects, hasAllObjects && !installation.lacksRelated);
   switch (type) {
     case "always":
       return ["this release"];
@@ -160,6 +171,8 @@ function findTerm(term: string, installation: Installation): Evidence {
       const found = findUnreadGuards(all, settingsOf(spec), Object.keys(spec.templateSnippets ?? {}));
       return orUnknown(found.map(objectName), hasAllObjects);
     }
+    case "auth-response-headers":
+      return orUnknown(findAuthFilters(objects, term.split(" ").slice(1)).map(objectName), hasAllObjects);
     case "upstream-fallback":
       return findUpstreamFallbacks(installation);
     case "route":

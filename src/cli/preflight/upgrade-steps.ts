@@ -1,5 +1,6 @@
 /** Selects and formats the required steps of the release notes. */
-import { findEvidence, type Installation } from "./upgrade-conditions.ts";
+import { readSetting } from "../../toolkit/input/model/classes.ts";
+import { findEvidence, findReach, type Installation } from "./upgrade-conditions.ts";
 
 interface Step {
   readonly subject: string;
@@ -25,13 +26,17 @@ function isNewer(version: string, installed: string): boolean {
   return order > 0 || (order === 0 && prerelease === undefined && installedPrerelease !== undefined);
 }
 
-function formatStep({ subject, change, action }: Step, evidence: readonly string[]): string {
+function formatStep(step: Step, evidence: readonly string[], installation: Installation): string {
+  const { subject, change, action, condition = "" } = step;
+  const values = findReach(condition, installation)?.values;
+  const settingsPath = readSetting(installation.spec, "settingsPath");
   const more = evidence.length > MAX_EVIDENCE ? ` and ${evidence.length - MAX_EVIDENCE} more` : "";
   return [
     `- If you have: ${subject}`,
     `  Check:       ${evidence.slice(0, MAX_EVIDENCE).join(", ")}${more}`,
     `  Now:         ${change}`,
     `  Do this:     ${action}`,
+    ...(values ? [`  Settings:    ${JSON.stringify(values)} in ${settingsPath}`] : []),
   ].join("\n");
 }
 
@@ -43,7 +48,7 @@ function formatRelease({ version, steps }: Release, installation: Installation):
   for (const step of steps) {
     const evidence = step.condition === undefined ? undefined : findEvidence(step.condition, installation);
     if (evidence === undefined) unchecked.push(`- ${step.subject}`);
-    else if (evidence.length > 0) matched.push(formatStep(step, evidence));
+    else if (evidence.length > 0) matched.push(formatStep(step, evidence, installation));
   }
   return [
     `Required steps of version ${version}: ${matched.length} of ${steps.length} may apply.`,

@@ -4,7 +4,10 @@
  */
 
 /** New objects, fields and permissions. These patterns do not excuse a fact that is changed or removed. */
-export const ADDITIONS: RegExp[] = [];
+export const ADDITIONS: RegExp[] = [
+  // Without the gateway library too.
+  /\.extraContext\.gateway\.sidecarPorts\./,
+];
 
 /** Different text with the same effect. */
 export const EQUIVALENTS: RegExp[] = [];

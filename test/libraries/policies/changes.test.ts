@@ -85,7 +85,8 @@ for (const version of ["3.0", "3.4"]) {
 
 test("a route policy's healthCheck.address and agentCheck.address appear as addr and agent-addr in haproxy.cfg", async () => {
   const backend = { healthCheck: { address: "192.0.2.8" }, agentCheck: { port: 1, address: "192.0.2.9" } };
-  const { cfg } = await withEdge().put(serviceOf("web", pod), policy("app", { backend }), site("app")).render();
+  const cluster = withEdge({ extraContext: { checkAddresses: ["192.0.2.8", "192.0.2.9"] } });
+  const { cfg } = await cluster.put(serviceOf("web", pod), policy("app", { backend }), site("app")).render();
   assert.match(cfg, / check addr 192\.0\.2\.8 agent-check agent-addr 192\.0\.2\.9 /);
 });
 

@@ -47,7 +47,7 @@ if (address === undefined) {
 
   trafficSuite(
     "check addresses of route policies",
-    (version) => withEdge({ version }).put(...objects),
+    (version) => withEdge({ version, extraContext: { checkAddresses: [address] } }).put(...objects),
     (suite) => {
       const both = onKinds(suite);
       both(

@@ -234,6 +234,7 @@ test("changing any single HAProxyRoutePolicy field changes the files rendered fo
     clientLists: Object.fromEntries(
       ["one", "two"].map((name) => [name, { action: "deny", routes: "named", url: "https://lists.test/" }]),
     ),
+    checkAddresses: ["192.0.2.1", "192.0.2.2"],
     ...signInContext,
   };
   const live = withEdge({ libraries: ["spoa-hub", "client-lists"], extraContext, http: keySets }).put(

@@ -82,6 +82,7 @@ const urlHosts = {
   [ADDRESSES[1]]: { verify: false },
   [ADDRESSES[2]]: { ca: company.certificate, serverName: "auth.company.test" },
   "private.default.svc": { ca: company.certificate, serverName: "auth.outside.test" },
+  "alias-listed.default.svc": { verify: false },
   "strict.default.svc": { verify: true },
   "strict.outside.test": { verify: true },
 };
@@ -92,6 +93,18 @@ const SERVICE_URLS = {
   full: ["https://untrusted.default.svc.cluster.local:80", ADMITTED],
   "own-ca": ["https://private.default.svc:80", ADMITTED],
   strict: ["https://strict.default.svc:80", REFUSED],
+};
+
+/** ExternalName Services by name: the external name, its server and the outcome. */
+const ALIASES = {
+  alias: ["auth.outside.test", "untrusted", REFUSED],
+  "alias-trusted": ["auth.outside.test", "public", ADMITTED],
+  "alias-misnamed": ["auth.outside.test", "misnamed", REFUSED],
+  "alias-own-ca": ["company.outside.test", "private", ADMITTED],
+  "alias-exempt": ["exempt.outside.test", "untrusted", ADMITTED],
+  "alias-listed": ["auth.outside.test", "untrusted", ADMITTED],
+  "alias-twice": ["alias.default.svc.cluster.local", "untrusted", REFUSED],
+  "alias-inside": ["untrusted.default.svc.cluster.local", "untrusted", ADMITTED],
 };
 
 const untrustedUrl = urlOf("auth.outside.test", "untrusted");
@@ -108,8 +121,14 @@ const objects = [
     ["https", "grpcs"].map((scheme) => site(`${scheme}-${index}`, { "auth-url": urlOf(host, server, scheme) })),
   ),
   ...Object.entries(SERVICE_URLS).map(([name, [url]]) => site(name, { "auth-url": url })),
-  service("alias", { type: "ExternalName", externalName: "auth.outside.test" }),
-  site("alias", { "auth-url": urlOf("alias.default.svc", "untrusted") }),
+  ...Object.entries(ALIASES).flatMap(([name, [externalName, server]]) => [
+    service(name, { type: "ExternalName", externalName }),
+    ["https", "grpcs"].flatMap((scheme) =>
+      site(`${scheme}-${name}`, { "auth-url": urlOf(`${name}.default.svc`, server, scheme) }),
+    ),
+  ]),
+  dialectSite("nginx-alias", nginx({ "auth-url": urlOf("alias.default.svc", "untrusted") })),
+  dialectSite("mirror-alias", native(mirroring("alias.default.svc", "untrusted", "/refused"))),
   annotated(
     route("calls", [{ backendRefs: [{ name: "web", port: 80 }] }], { hostnames: ["calls.test"] }, "GRPCRoute"),
     native({ "auth-url": untrustedUrl }),
@@ -174,17 +193,25 @@ trafficSuite(
       for (const [name, [, outcome]] of Object.entries(SERVICE_URLS)) {
         assert.is((await get(name)).outcome, outcome, name);
       }
-      assert.is((await get("alias")).outcome, ADMITTED);
+    });
+
+    onBothApis(test)("an outside host behind an ExternalName is verified as if the URL named it", async (get) => {
+      const checks = Object.entries(ALIASES).flatMap(([name, [, , outcome]]) =>
+        ["https", "grpcs"].map(async (scheme) => assert.is((await get(`${scheme}-${name}`)).outcome, outcome, name)),
+      );
+      await Promise.all(checks);
     });
 
     test("other controllers' annotations verify only a host that has a setting", async ({ proxy }) => {
-      const outcomes = ["nginx", "community", "nginx-strict"].map(async (name) => (await client(proxy)(name)).outcome);
-      assert.equal(await Promise.all(outcomes), [ADMITTED, ADMITTED, REFUSED]);
+      const outcomes = ["nginx", "nginx-alias", "community", "nginx-strict"].map(
+        async (name) => (await client(proxy)(name)).outcome,
+      );
+      assert.equal(await Promise.all(outcomes), [ADMITTED, ADMITTED, ADMITTED, REFUSED]);
     });
 
     test("a mirror that fails verification gets no copy, and the client is still served", async ({ proxy }) => {
       const hasCopy = (server: Server, path: string) => servers[server].https.requests.some(({ url }) => url === path);
-      for (const name of ["untrusted", "public", "private", "nginx"]) {
+      for (const name of ["untrusted", "alias", "public", "private", "nginx"]) {
         assert.is((await client(proxy)(`mirror-${name}`)).outcome, "web");
       }
       await until(

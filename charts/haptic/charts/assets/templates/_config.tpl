@@ -190,6 +190,8 @@ templatingSettings:
       className: {{ quote $sharedClass }}
       namespaces: {{ (.Values.sharedAddress).namespaces | default list | toJson }}
     {{- end }}
+    {{- end }}
+    {{- if has "kubernetes-backends" .haptic.libraries }}
     gateway:
       sidecarPorts:
         agent: {{ int $haproxy.agent.port }}

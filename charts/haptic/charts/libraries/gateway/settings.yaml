@@ -22,8 +22,6 @@ templatingSettings:
       excludedPodPorts: []
       # Pod ports that require a PROXY header from every client, whatever extraContext.proxyProtocol says.
       proxyProtocolPorts: []
-      # The ports of the pods' other containers, which no listener gets. The Helm chart sets them.
-      sidecarPorts: {agent: 5555, agentMetrics: 9101}
       # The Service of each Gateway; spec is merged into it. If disabled, HAProxy binds the listeners' own ports.
       service:
         enabled: true
@@ -45,7 +43,6 @@ templatingSettings:
         podSelector: {}
     settingRules:
       gateway.service.spec: {open: true}
-      gateway.sidecarPorts: {open: true}
 
 watchedResources:
   gatewayClasses:

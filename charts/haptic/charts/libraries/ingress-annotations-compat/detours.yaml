@@ -4,7 +4,7 @@ templateSnippets:
   util-detours:
     template: |
       {%- import "ingress-backend" for BackendOptions -%}
-      {%- import "util-service-backend" for UseService -%}
+      {%- import "util-permitted-backend" for UsePermittedService -%}
       {%- import "util-service-summaries" for ServiceForHooks -%}
       {%%
         // Context is the route's `a`. Options and Path are those of an Ingress, and nil for other kinds.
@@ -38,7 +38,11 @@ templateSnippets:
           if options.backendClosed {
             return "service_unavailable"
           }
-          name := UseService(namespace, svcName, reference, serverOpts).Name
+          backend := UsePermittedService(ingress, namespace, svcName, reference, serverOpts)
+          if backend.Reason == "RefNotPermitted" {
+            recordEvent(ingress, backend.Reason, backend.Message + ". Its paths return 503.")
+          }
+          name := backend.Name
           // Only a user's hook can tell the paths of an object apart. Otherwise they share the work.
           if isNil(cache["has-backend-hooks"]) {
             bundled := []string{"backend-directives-500-annotations", "backend-directives-501-service-routes"}

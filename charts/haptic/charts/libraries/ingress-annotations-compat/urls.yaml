@@ -1,14 +1,35 @@
 templateSnippets:
+  util-url-services:
+    template: |
+      {%- import "util-service-names" for ServiceName -%}
+      {%- import "util-service-summaries" for PortSummary, SummarizePort -%}
+      {%%
+        // The Service whose pods get the requests for a URL in `namespace`. It has no name if DNS resolves the host.
+        var ServiceOfURL = func(namespace string, host string, port string) ServiceName {
+          labels := split(host, ".")
+          if len(labels) == 1 {
+            return ServiceName{Namespace: namespace, Name: host}
+          }
+          inCluster := len(labels) > 2 and labels[2] == "svc" and (len(labels) == 3 or hasSuffix(host, ".local"))
+          if inCluster or len(labels) == 2 and SummarizePort(labels[1], labels[0], port).Service {
+            return ServiceName{Namespace: labels[1], Name: labels[0]}
+          }
+          return ServiceName{}
+        }
+      %%}
+
   util-annotation-urls:
     template: |
       {%- import "util-annotations" for Invalid, Rule, Unresolved -%}
       {%- import "util-backend-protocols" for SchemeRule -%}
       {%- import "util-dns" for AwaitAddress, CompanionBackend, CompanionServer, NoAddress, Resolve -%}
       {%- import "util-names" for IsIPv4 -%}
+      {%- import "util-own-ports" for MayBePrivatePort -%}
       {%- import "util-service-backend" for UseService -%}
-      {%- import "util-service-summaries" for PortSummary, SummarizePort -%}
+      {%- import "util-service-names" for AliasChain, FollowAliases, ServiceName, ServiceOfHost -%}
       {%- import "util-services" for IsExternalHost -%}
       {%- import "util-url-certificates" for IsClusterName, URLTLSFlags -%}
+      {%- import "util-url-services" for ServiceOfURL -%}
       {%%
         // Host is "$host" for the request's own host, and "" if the URL is malformed.
         type URL struct { Authority, Host, Port, Path string; TLS, GRPC bool }
@@ -35,13 +56,31 @@ templateSnippets:
           return parsed
         }
 
-        var serverFlags = func(a map[string]any, setting string, url URL, isInCluster bool) string {
+        // An outside host behind an ExternalName counts as the URL's host, unless the operator has an entry for that.
+        var tlsFlags = func(a map[string]any, setting string, url URL, service ServiceName) string {
+          isInCluster := service.Name != "" or IsClusterName(url.Host, url.Port)
+          if service.Name == "" {
+            service = ServiceOfHost(url.Host)
+          }
+          outsideHost := FollowAliases(service).OutsideHost
+          if outsideHost == "" or not isNil(extraContext.annotations.urlHosts[url.Host]) {
+            return URLTLSFlags(a, setting, url.Host, isInCluster)
+          }
+          flags := URLTLSFlags(a, setting, outsideHost, IsClusterName(outsideHost, url.Port))
+          if hasPrefix(flags, "ssl verify none") {
+            // Only verification needs an SNI name that differs from the Host header.
+            return replace(flags, "str(" + outsideHost + ")", "str(" + url.Host + ")")
+          }
+          return flags
+        }
+
+        var serverFlags = func(a map[string]any, setting string, url URL, service ServiceName) string {
           if not url.TLS and url.GRPC {
             return "proto h2"
           } else if not url.TLS {
             return ""
           }
-          flags := URLTLSFlags(a, setting, url.Host, isInCluster)
+          flags := tlsFlags(a, setting, url, service)
           if url.GRPC {
             flags += " alpn h2"
           }
@@ -53,7 +92,8 @@ templateSnippets:
           if url.GRPC {
             lines = append(lines, SchemeRule(url.TLS) + " # haptic:no-guard")
           }
-          if not IsIPv4(url.Host) {
+          hasCompanion := not IsIPv4(url.Host) or MayBePrivatePort(toint(url.Port))
+          if hasCompanion {
             shared.Publish("dns", "used", true)
             server += " " + NoAddress
             lines = append(AwaitAddress(), lines...)
@@ -62,7 +102,7 @@ templateSnippets:
           lines = append(lines, server)
           name := "annotation_url-" + sha256(join(lines, "\n"))[:16]
           Rule("sections", append([]string{"backend " + name + " from haptic-base"}, lines...)...)
-          if not IsIPv4(url.Host) {
+          if hasCompanion {
             serverName := CompanionServer("external", url.Host)
             companion := sprintf("server %s %s:%s %s", serverName, url.Host, url.Port, Resolve)
             Rule("sections", "backend " + CompanionBackend(name) + " from haptic-base", companion)
@@ -76,18 +116,14 @@ templateSnippets:
             Invalid(a, setting, "the URL needs a fixed host that is not loopback or link-local, and no credentials")
             return ""
           }
-          labels := split(url.Host, ".")
-          if len(labels) == 1 {
-            labels = append(labels, a.object.metadata.namespace, "svc")
-          }
-          inCluster := len(labels) > 2 and labels[2] == "svc" and (len(labels) == 3 or hasSuffix(url.Host, ".local"))
-          if inCluster or len(labels) == 2 and SummarizePort(labels[1], labels[0], url.Port).Service {
+          service := ServiceOfURL(a.object.metadata.namespace, url.Host, url.Port)
+          if service.Name != "" {
             // Each subrequest is a new client connection, which would otherwise open a new one to the pod.
             opts := map[string]any{"profile": append(lines, "http-reuse always")}
-            if flags := serverFlags(a, setting, url, true); flags != "" {
+            if flags := serverFlags(a, setting, url, service); flags != "" {
               opts["protocol"], opts["flags"] = "http", []string{flags}
             }
-            backend := UseService(labels[1], labels[0], url.Port, opts)
+            backend := UseService(service.Namespace, service.Name, url.Port, opts)
             if backend.Reason == "" {
               return backend.Name
             }
@@ -97,8 +133,7 @@ templateSnippets:
           } else if toint(url.Port) < 1 or toint(url.Port) > 65535 {
             Invalid(a, setting, "the URL needs a port from 1 to 65535")
           } else {
-            isClusterName := url.TLS and IsClusterName(url.Host, url.Port)
-            return externalBackend(url, serverFlags(a, setting, url, isClusterName), lines)
+            return externalBackend(url, serverFlags(a, setting, url, service), lines)
           }
           return ""
         }

@@ -39,7 +39,8 @@ templateSnippets:
 
   ingress-backend:
     template: |
-      {%- import "util-service-backend" for ServiceBackend, UseService -%}
+      {%- import "util-permitted-backend" for UsePermittedService -%}
+      {%- import "util-service-backend" for ServiceBackend -%}
       {%- import "util-route-port" for RoutePort -%}
       {%%
         // The backend options for a path, after all backend-directives-* snippets.
@@ -88,7 +89,7 @@ templateSnippets:
             port := RoutePort(ingress.metadata.namespace, svcName, reference)
             backend = ServiceBackend{"service_unavailable", port.Reason, port.Message}
           } else {
-            backend = UseService(ingress.metadata.namespace, svcName, reference, options.serverOpts)
+            backend = UsePermittedService(ingress, ingress.metadata.namespace, svcName, reference, options.serverOpts)
           }
           if backend.Reason != "" {
             effect := "Its paths return 503."

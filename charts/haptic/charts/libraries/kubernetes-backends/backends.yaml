@@ -134,6 +134,7 @@ templateSnippets:
       {%- import "util-dns-backend" for DNSBackend -%}
       {%- import "util-http2-backends" for MarkHTTP2 -%}
       {%- import "util-names" for IsDuration -%}
+      {%- import "util-own-ports" for MayBePrivatePort -%}
       {%- import "util-services" for ResolveService -%}
       {%%-
         annotation := func(name string) string {
@@ -185,7 +186,9 @@ templateSnippets:
             }
           }
           // One address family provides all servers, so either all or none have DNS names.
-          if servers and servers[0].extra contains ResolveDirectly {
+          hasNames := servers and servers[0].extra contains ResolveDirectly
+          isExternal := servers and dig(item, "spec", "type") == "ExternalName"
+          if hasNames or isExternal and MayBePrivatePort(toint(servers[0].port)) {
             shared.Publish("features", "dns", true)
             show DNSBackend(request.name, servers, options)
           } else {

@@ -1,12 +1,13 @@
--- Copies resolved addresses from each backend "dns:NAME" to the backend NAME; see dns.yaml. A server never gets an
--- address of the pod itself or a link-local one. The addresses are saved for the next worker, which uses them until
--- its own resolver answers.
+-- Copies resolved addresses from each backend "dns:NAME" to the backend NAME; see dns.yaml. A server never gets a
+-- loopback or link-local address, or one of the pod itself with a port of own-ports.yaml. The addresses are saved for
+-- the next worker, which uses them until its own resolver answers.
 
 local STATE_FILE, loopback_argument = ...
 local ALLOW_LOOPBACK = loopback_argument == "true"
 local UNRESOLVED = "255.255.255.255"
 -- "::" also starts the forms of an IPv4 address within IPv6. AWS has its link-local services in fd00:ec2::/32.
 local FORBIDDEN_PREFIXES = { "^0%.", "^169%.254%.", "^::", "^fe[89ab]%x:", "^fd00:ec2:" }
+local PRIVATE_PORTS = " " .. (os.getenv("HAPTIC_PRIVATE_PORTS") or "") .. " "
 local FAST_POLL_MS, FAST_POLLS, POLL_MS = 10, 100, 250
 
 -- Entries hold names instead of server objects, because the agent may delete a backend at any time.
@@ -31,11 +32,48 @@ local function is_permitted(address)
   return true
 end
 
-local function load_state()
-  local file = io.open(STATE_FILE)
-  if not file then return end
-  for host, address in (file:read("a") or ""):gmatch("(%S+) ([%x.:]+)\n") do saved[host] = address end
+-- Empty if the file does not exist.
+local function read_file(path)
+  local file = io.open(path)
+  if not file then return "" end
+  local text = file:read("a")
   file:close()
+  return text or ""
+end
+
+-- On the host network, the interfaces have more addresses than Kubernetes reports.
+local function list_own_addresses()
+  local text = (os.getenv("POD_IPS") or "") .. " " .. (os.getenv("HAPTIC_BIND_ADDRESS") or "")
+  local addresses = {}
+  for address in text:gmatch("[%x.:]+") do addresses[#addresses + 1] = address end
+  for address in read_file("/proc/net/fib_trie"):gmatch("%-%- ([%d.]+)\n[^|+]-/32 host LOCAL") do
+    if not address:find("^127%.") then addresses[#addresses + 1] = address end
+  end
+  for digits in read_file("/proc/net/if_inet6"):gmatch("(%x+) [^\n]*") do
+    if not digits:find("^0+1$") then addresses[#addresses + 1] = digits:gsub("....", ":%0"):sub(2) end
+  end
+  return addresses
+end
+
+local function is_own_address(address)
+  local wanted = core.parse_addr(address)
+  for _, each in ipairs(list_own_addresses()) do
+    local own = core.parse_addr(each)
+    if own and core.match_addr(wanted, own) then return true end
+  end
+  return false
+end
+
+-- Describes an address that the entry's server must not get, or returns nil.
+local function find_problem(entry, address)
+  if not is_permitted(address) then return "the loopback or link-local address " .. address end
+  if PRIVATE_PORTS:find(" " .. entry.port .. " ", 1, true) and is_own_address(address) then
+    return ("this pod's own address %s, where port %s belongs to HAPTIC"):format(address, entry.port)
+  end
+end
+
+local function load_state()
+  for host, address in read_file(STATE_FILE):gmatch("(%S+) ([%x.:]+)\n") do saved[host] = address end
 end
 
 local function write_atomically(path, text)
@@ -61,16 +99,14 @@ end
 local function wanted_address(entry, companion)
   local address = address_of(companion)
   if address == UNRESOLVED then address = saved[entry.host] end
-  if not address or is_permitted(address) then
-    entry.rejected = nil
-    return address
+  if address ~= entry.checked then
+    entry.problem, entry.checked = address and find_problem(entry, address), address
+    if entry.problem then
+      core.Warning(("Server %s/%s is not used: %s resolves to %s"):format(
+        entry.backend, entry.server, entry.host, entry.problem))
+    end
   end
-  if entry.rejected ~= address then
-    entry.rejected = address
-    core.Warning(("Server %s/%s is not used: %s resolves to the loopback or link-local address %s"):format(
-      entry.backend, entry.server, entry.host, address))
-  end
-  return nil
+  return not entry.problem and address or nil
 end
 
 -- Takes the server out while it has no address. A server that the configuration disables stays disabled.
@@ -108,7 +144,10 @@ core.register_init(function()
       local server_name, host = companion:match("^([^:]+):(.+)")
       local server = server_name and find_server(backend, server_name)
       if server then
-        entries[#entries + 1] = { backend = backend, server = server_name, companion = companion, host = host }
+        entries[#entries + 1] = {
+          backend = backend, server = server_name, companion = companion, host = host,
+          port = (server:get_addr() or ""):match("%d*$"),
+        }
         suspend(entries[#entries], server)
       end
     end

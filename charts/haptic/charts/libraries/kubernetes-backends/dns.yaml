@@ -25,7 +25,7 @@ templateSnippets:
       {%- import "util-backend-servers" for ResolveDirectly -%}
       {%- import "util-dns" -%}
       {%%
-        // Like Backend, for the result of BackendServers if all servers have DNS names.
+        // Like Backend, for the result of BackendServers if all servers have DNS names, or may be the pod itself.
         var DNSBackend = func(name string, servers []any, options map[string]any) string {
           targets, companions := []any{}, []any{}
           for _, server := range servers {

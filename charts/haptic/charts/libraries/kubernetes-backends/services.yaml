@@ -73,6 +73,9 @@ templateSnippets:
           metadata := map[string]any{"namespace": props.namespace, "name": props.name, "uid": service.metadata.uid}
           metadata["annotations"] = service.metadata.annotations
           spec := map[string]any{"trafficDistribution": dig(service, "spec", "trafficDistribution")}
+          if dig(service, "spec", "type") == "ExternalName" {
+            spec["type"] = "ExternalName"
+          }
           if props.port == "" and service.spec.ports {
             summary.FirstPort = tostring(service.spec.ports[0].port)
           }

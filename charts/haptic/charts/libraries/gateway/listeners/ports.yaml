@@ -112,3 +112,14 @@ templateSnippets:
           return 0
         }
       %%}
+
+  # For kubernetes-backends/own-ports.yaml. The sockets of the shared address have a name instead of a number.
+  listener-ports-500-gateway:
+    template: |
+      {%%-
+        for frontend in []string{"http", "tls", "tcp", "closed"} {
+          for bind in incremental_values("routes", "gateway-binds/" + frontend) | filter(each => isdigit(each.port)) {
+            show bind.port + " "
+          }
+        }
+      -%%}

@@ -63,6 +63,7 @@ templateSnippets:
       {%- import "util-gateway-records" -%}
       {%- import "util-gateway-retries" for AttemptOptions, DeadlineOptions -%}
       {%- import "util-gateway-stale-policies" for AwaitsTLSPolicies -%}
+      {%- import "util-permitted-backend" for ExternalNameProblem -%}
       {%- import "util-route-filters" for Filter -%}
       {%- import "util-route-sessions" for WithSessions -%}
       {%- import "util-service-backend" for UseService -%}
@@ -94,6 +95,9 @@ templateSnippets:
           }
           if port := RoutePort(target.Namespace, target.Name, tostring(ref.port)); port.Reason != "" {
             return Problem("BackendNotFound", port.Message)
+          }
+          if message := ExternalNameProblem(route, target.Namespace, target.Name, tostring(ref.port)); message != "" {
+            return Problem("RefNotPermitted", message)
           }
           return nil
         }

@@ -41,3 +41,21 @@ templateSnippets:
           return Problem("RefNotPermitted", problem + to.Kind + " " + to.Name)
         }
       %%}
+
+  # A grant for an ExternalName or a mirror may name any kind of route, also an Ingress.
+  # Inherits: from, to
+  service-consent-500-grants:
+    template: |
+      {%%-
+        isSource := func(each any) bool {
+          return each.group == from.Group and each.kind == from.Kind and each.namespace == from.Namespace
+        }
+        isTarget := func(each any) bool {
+          return tostring(each.group) == "" and each.kind == "Service" and (not each.name or each.name == to.Name)
+        }
+        for _, grant := range resources.referenceGrants.Fetch(to.Namespace) {
+          if toSlice(grant.spec.from) | filter(isSource) and toSlice(grant.spec.to) | filter(isTarget) {
+            show "true"
+          }
+        }
+      -%%}

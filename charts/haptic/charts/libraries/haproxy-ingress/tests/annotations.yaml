@@ -4,7 +4,7 @@ _root: &root {paths: [{path: /, pathType: Prefix, backend: *backend}]}
 validationTests:
   haproxy-ingress-coverage:
     description: Every implemented annotation takes effect, and an invalid access rule closes its route
-    extraContext: {classlessIngresses: serve, externalName: {enabled: true}, annotations: {allowSnippets: true, ignore: []}}
+    extraContext: {classlessIngresses: serve, checkAddresses: [192.0.2.1, 192.0.2.2], externalName: {enabled: true}, annotations: {allowSnippets: true, ignore: []}}
     fixtures:
       services:
         - {metadata: {namespace: haptic-test, name: web}, spec: {ports: [{port: 80}, {name: plain, port: 81}]}}

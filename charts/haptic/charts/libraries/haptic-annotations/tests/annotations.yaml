@@ -5,7 +5,7 @@ _canary: &canary {paths: [{path: /, pathType: Prefix, backend: {service: {name: 
 validationTests:
   haptic-annotations-coverage:
     description: Every implemented annotation takes effect, and an invalid access rule closes its route
-    extraContext: {ssoAuth: {enabled: true, allowedIssuers: ['https://id.test']}, jwt: {allowedJWKSURLs: ['https://id.test/keys']}, identityProviders: {haptic-test: {issuer: i, jwksURL: 'https://id.test/keys', namespaces: [haptic-test]}}, classlessIngresses: serve, externalName: {enabled: true}, annotations: {allowSnippets: true, ignore: []}, sharedCache: {enabled: true}}
+    extraContext: {ssoAuth: {enabled: true, allowedIssuers: ['https://id.test']}, jwt: {allowedJWKSURLs: ['https://id.test/keys']}, identityProviders: {haptic-test: {issuer: i, jwksURL: 'https://id.test/keys', namespaces: [haptic-test]}}, classlessIngresses: serve, checkAddresses: [192.0.2.1, 192.0.2.2], externalName: {enabled: true}, annotations: {allowSnippets: true, ignore: []}, sharedCache: {enabled: true}}
     fixtures:
       services:
         - {metadata: {namespace: haptic-test, name: web}, spec: {ports: [{port: 80}, {name: plain, port: 81}]}}

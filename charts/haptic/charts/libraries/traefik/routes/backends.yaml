@@ -176,3 +176,8 @@ templateSnippets:
           return Filter("set_request_header", "Host", sprintf("%v:%v", host, port.number)), true
         }
       %%}
+
+  # An ExternalName may lead wherever a direct reference may.
+  # Inherits: from
+  service-consent-600-traefik:
+    template: '{{ extraContext.traefik.allowCrossNamespace == true and hasPrefix(from.Group, "traefik.") }}'

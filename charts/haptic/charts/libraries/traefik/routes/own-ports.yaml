@@ -71,6 +71,11 @@ templateSnippets:
         }
       -%%}
 
+  private-ports-600-traefik:
+    template: |
+      {%- import "util-traefik-own-ports" for OwnPorts -%}
+      {%- for port in OwnPorts("http", "https", "tcp") %}{{ port }} {% end -%}
+
   http-bind-extra-600-traefik:
     template: |
       {% import "util-bind" for Bind %}

@@ -6,7 +6,7 @@ templateSnippets:
       {%- import "util-names" for IsHeaderName -%}
       {%- import "util-route-backends" for Choice, RespondStep, Response, SplitStep -%}
       {%- import "util-route-sessions" for Session, SessionChoice, SessionStep, WithSessions -%}
-      {%- import "util-service-backend" for UseService -%}
+      {%- import "util-permitted-backend" for UsePermittedService -%}
       {%- import "util-traefik-fields" for CheckFields, ReportClosed, ReportIgnored -%}
       {%- import "util-traefik-lookup" for CrossNamespaceAdvice, LookUp -%}
       {%- import "util-traefik-types" for CheckObjectTypes, CheckReferenceTypes -%}
@@ -186,7 +186,7 @@ templateSnippets:
           if hasSession and not serverOptions.serverCookies {
             serverOptions = WithSessions(serverOptions)
           }
-          backend := UseService(namespace, name, port, serverOptions)
+          backend := UsePermittedService(view, namespace, name, port, serverOptions)
           if backend.Reason != "" {
             ReportClosed(view, backend.Reason, service.Field + ": " + backend.Message + ". Correct it or the reference")
             return RuleTarget{}

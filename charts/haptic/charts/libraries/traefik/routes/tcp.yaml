@@ -141,7 +141,7 @@ templateSnippets:
       {%- import "util-route-filters" for Filter -%}
       {%- import "util-route-owner" for OwnerID -%}
       {%- import "util-route-rules" for Rule -%}
-      {%- import "util-service-backend" for UseService -%}
+      {%- import "util-permitted-backend" for UsePermittedService -%}
       {%- import "util-traefik-fields" for CheckFields, ReportClosed -%}
       {%- import "util-traefik-lookup" for LookUp -%}
       {%- import "util-traefik-own-ports" for TCPPortsOf -%}
@@ -237,7 +237,7 @@ templateSnippets:
           } else if not isNil(service.proxyProtocol) {
             serverOpts["flags"] = append(toSlice(serverOpts.flags), "send-proxy-v2")
           }
-          backend := UseService(namespace, service.name, tostring(service.port), serverOpts)
+          backend := UsePermittedService(object, namespace, service.name, tostring(service.port), serverOpts)
           if backend.Reason != "" {
             ReportClosed(object, backend.Reason, field + ": " + backend.Message + ". Correct it or the reference")
           }

@@ -23,7 +23,7 @@ templatingSettings:
         type: address
         defaults: {check: true}
         field: backend.healthCheck.address
-        doc: Address to check instead of the pod's.
+        doc: Address to check instead of the pod's. One outside the Service must be in the operator's `checkAddresses`.
       health-check-port:
         feature: health-checks
         type: port
@@ -61,7 +61,7 @@ templatingSettings:
         type: address
         needs: agent-check-port
         field: backend.agentCheck.address
-        doc: Sends agent checks to this address instead of the pod's.
+        doc: Address to ask instead of the pod's. One outside the Service must be in the operator's `checkAddresses`.
       agent-check-interval:
         feature: health-checks
         type: duration
@@ -84,7 +84,23 @@ _policySchema:
   backend.agentCheck.address: {description: IPv4 address of the agent. The default is the pod's.}
 
 templateSnippets:
-  # Inherits: add, s, serverOpts, svcName
+  # Prints "true", with an Event, if the address in `setting` may not be checked.
+  # Inherits: ingress, s, setting, svcName
+  annotation-refuse-check:
+    template: |
+      {%- import "util-reach" for MayCheckAddress -%}
+      {%%-
+        address := tostring(s[setting])
+        isOperators := extraContext.routeDefaults[setting] == address
+        if not isOperators and not MayCheckAddress(ingress.metadata.namespace, svcName, address) {
+          const format = "%s: %s is no endpoint of the Service %s, so the check does not run. " +
+            "Remove it, or ask the operator to list it in extraContext.checkAddresses."
+          recordEvent(ingress, "CheckAddressNotAllowed", sprintf(format, setting, address, toJSON(svcName)))
+          show "true"
+        }
+      -%%}
+
+  # Inherits: add, ingress, s, serverOpts, svcName
   annotation-backend-400-health-checks:
     template: |
       {%- import "util-escape" for Quote -%}
@@ -97,7 +113,15 @@ templateSnippets:
             }
           }
         }
-        if s.check {
+        // The pods may not answer a check that is meant for another address, so a refused one does not run at all.
+        isRefused := func(setting string) bool {
+          if not s[setting] {
+            return false
+          }
+          verdict := render "annotation-refuse-check" inherit_context
+          return verdict == "true"
+        }
+        if s.check and not isRefused("health-check-addr") {
           enable("check", "health-check-", map[string]string{
             "addr": "addr", "port": "port", "interval": "inter", "rise": "rise", "fall": "fall",
           })
@@ -115,7 +139,7 @@ templateSnippets:
             }
           }
         }
-        if s["agent-check-port"] {
+        if s["agent-check-port"] and not isRefused("agent-check-addr") {
           enable("agent-check", "agent-check-", map[string]string{
             "addr": "agent-addr", "port": "agent-port", "interval": "agent-inter",
           })

@@ -37,6 +37,7 @@ templateSnippets:
     template: |
       {%- import "util-annotations" for Unresolved -%}
       {%- import "util-detours" for Detour, UseDetour -%}
+      {%- import "util-permitted-backend" for UsePermittedService -%}
       {%- import "util-route-backends" for ErrorPages, ErrorPagesSteps, FallbackStep -%}
       {%- import "util-service-backend" for ServiceBackend, UseService -%}
       {%- import "util-service-summaries" for PortSummary, SummarizePort -%}
@@ -59,8 +60,7 @@ templateSnippets:
         // backend from standing in for it.
         var ErrorPageSteps = func(a map[string]any, ownNamespace string, serviceName string, from Detour) string {
           s := a.settings
-          use := func(setting string, namespace string, reference string) string {
-            backend := UseServicePort(namespace, reference)
+          nameOf := func(setting string, backend ServiceBackend) string {
             if backend.Reason != "" {
               Unresolved(a, setting, backend.Message)
               return ""
@@ -70,9 +70,10 @@ templateSnippets:
           backend, steps, statuses := "", "", toStringSlice(s["custom-errors"])
           standard := split(tostring(extraContext.annotations.defaultBackendService), "/")
           if s["default-backend"] {
-            backend = use("default-backend", ownNamespace, s["default-backend"])
+            name, port := readReference(ownNamespace, s["default-backend"])
+            backend = nameOf("default-backend", UsePermittedService(a.object, ownNamespace, name, port, nil))
           } else if len(standard) == 2 {
-            backend = use("custom-errors", standard[0], standard[1])
+            backend = nameOf("custom-errors", UseServicePort(standard[0], standard[1]))
           }
           if statuses {
             steps += ErrorPagesSteps(ErrorPages{Backend: backend, Statuses: statuses, Service: serviceName})

@@ -34,7 +34,10 @@ templateSnippets:
       {%- import "util-backend-guards" for BackendRules, Guards -%}
       {%- import "util-dot-segments" for RejectDotSegments -%}
       {%- import "util-escape" for QuoteFormat -%}
+      {%- import "util-reach" for ReachProblem -%}
       {%- import "util-route-backends" for Mirror, MirrorStep -%}
+      {%- import "util-service-names" for ServiceName, ServiceOfHost -%}
+      {%- import "util-url-services" for ServiceOfURL -%}
       {%%-
         // The author of config-backend has chosen both its rules and the mirror.
         own := RejectDotSegments
@@ -51,6 +54,18 @@ templateSnippets:
         if not regex_search(prefix, `^(/[-.~\w/%?&=]*)?$`) {
           Invalid(a, "mirror-target", "the path must be plain text, optionally followed by $request_uri")
           return
+        }
+        // The operator may mirror to any namespace.
+        if url.Host != "" and a.sources["mirror-target"].layer != "extraContext.routeDefaults" {
+          namespace := tostring(a.object.metadata.namespace)
+          target := ServiceOfURL(namespace, url.Host, url.Port)
+          if target.Name == "" {
+            target = ServiceOfHost(url.Host)
+          }
+          if problem := ReachProblem(a.object, namespace, target); problem != "" {
+            Report(a, a.sources["mirror-target"], "RefNotPermitted", "it " + problem, true)
+            return
+          }
         }
         lines := []string{"http-request set-header Host " + QuoteFormat(s["mirror-host"] | fallback(url.Authority))}
         if prefix != "" and prefix != url.Path {

@@ -4,6 +4,7 @@ templateSnippets:
   util-traefik-auth-hosts:
     template: |
       {%- import "util-escape" for Quote -%}
+      {%- import "util-own-ports" for MayBePrivatePort -%}
       {%%
         var DefaultCAFile = func() string {
           file := tostring(extraContext.annotations.caFile)
@@ -22,6 +23,9 @@ templateSnippets:
           request := map[string]any{"host": host, "port": port, "flags": flags}
           name := "auth-host-" + sha256(toJSON(request))[:16] + "." + host
           shared.Publish("traefik-auth-hosts", name, merge(request, map[string]any{"name": name}))
+          if MayBePrivatePort(port) {
+            shared.Publish("dns", "used", true)
+          }
           return name
         }
       %%}
@@ -62,7 +66,10 @@ templateSnippets:
   backends-700-traefik-auth-hosts:
     template: |
       {%- import "util-backend" for Backend, Profile -%}
+      {%- import "util-dns" for NoAddress -%}
+      {%- import "util-dns-backend" for DNSBackend -%}
       {%- import "util-names" for IsIPv4 -%}
+      {%- import "util-own-ports" for MayBePrivatePort -%}
       {%%-
         if not extraContext.externalName.enabled {
           return
@@ -71,11 +78,18 @@ templateSnippets:
         resolving := append(split(strip(render "traefik-resolve-host"), "\n"), direct...)
         Profile("", map[string]any{"profile": resolving, "purpose": "Auth services outside the cluster"})
         for request in incremental_values("routes", "traefik-auth-hosts") {
-          address, profile := "0.0.0.0", resolving
-          if IsIPv4(request.host) {
-            address, profile = request.host, direct
+          server := map[string]any{"name": "external", "address": request.host, "port": request.port}
+          server["extra"] = request.flags
+          switch {
+          case MayBePrivatePort(toint(request.port)):
+            // Only dns-servers.lua knows the pod's own addresses.
+            server["extra"] = strip(request.flags + " " + NoAddress)
+            show DNSBackend(request.name, []any{server}, map[string]any{"profile": direct})
+          case IsIPv4(request.host):
+            show Backend(request.name, []any{server}, map[string]any{"profile": direct})
+          default:
+            server["address"] = "0.0.0.0"
+            show Backend(request.name, []any{server}, map[string]any{"profile": resolving})
           }
-          server := map[string]any{"name": "external", "address": address, "port": request.port, "extra": request.flags}
-          show Backend(request.name, []any{server}, map[string]any{"profile": profile})
         }
       -%%}

@@ -6,7 +6,7 @@ templateSnippets:
   util-traefik-errors:
     template: |
       {%- import "util-route-filters" for Filter -%}
-      {%- import "util-service-backend" for UseService -%}
+      {%- import "util-permitted-backend" for UsePermittedService -%}
       {%- import "util-traefik-middleware" -%}
       {%%
         // The error statuses in a text such as 404 or 500-599.
@@ -63,7 +63,9 @@ templateSnippets:
         // Returns the steps, or else a problem.
         var ErrorsSteps = func(m Middleware) (string, string) {
           pages := m.settings
-          backend := UseService(pages.namespace, pages.service, pages.port, nil)
+          metadata := map[string]any{"namespace": m.namespace}
+          object := map[string]any{"apiVersion": "traefik.io/v1alpha1", "kind": "Middleware", "metadata": metadata}
+          backend := UsePermittedService(object, pages.namespace, pages.service, pages.port, nil)
           if backend.Reason != "" {
             return "", "spec.errors.service: " + backend.Message
           }

@@ -8,10 +8,11 @@ templateSnippets:
       {%- import "util-route-access" for AuthorizeStep -%}
       {%- import "util-route-filters" for Filter -%}
       {%- import "util-service-backend" for UseService -%}
-      {%- import "util-service-summaries" for PortSummary, SummarizePort -%}
+      {%- import "util-service-names" for ServiceName -%}
       {%- import "util-services" for IsExternalHost -%}
       {%- import "util-traefik-auth-hosts" for DefaultCAFile, UseAuthHost -%}
       {%- import "util-traefik-middleware" -%}
+      {%- import "util-url-services" for ServiceOfURL -%}
       {%%
         // The client's own values are removed by name before any step runs, so the expression must become wildcards.
         var readHeaderPattern = func(m Middleware, pattern string) []string {
@@ -71,17 +72,12 @@ templateSnippets:
 
         // Returns the backend of the address, or else a problem. A Service's DNS name leads straight to its pods.
         var useAddress = func(m Middleware, url URL, flags string) (string, string) {
-          labels := split(url.Host, ".")
-          if len(labels) == 1 {
-            labels = append(labels, m.namespace, "svc")
-          }
-          inCluster := len(labels) > 2 and labels[2] == "svc" and (len(labels) == 3 or hasSuffix(url.Host, ".local"))
-          if inCluster or len(labels) == 2 and SummarizePort(labels[1], labels[0], url.Port).Service {
+          if service := ServiceOfURL(m.namespace, url.Host, url.Port); service.Name != "" {
             options := map[string]any{"profile": []string{"http-reuse always"}}
             if flags != "" {
               options["protocol"], options["flags"] = "http", []string{flags}
             }
-            backend := UseService(labels[1], labels[0], url.Port, options)
+            backend := UseService(service.Namespace, service.Name, url.Port, options)
             return backend.Name, backend.Message
           }
           if not extraContext.externalName.enabled {
