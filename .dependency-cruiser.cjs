@@ -17,7 +17,7 @@ const layers = {
   "src/toolkit": [
     ["authoring"],
     ["migration"],
-    ["doctor", "comparison", "repository", "route-tests"],
+    ["doctor", "comparison", "repository", "route-list", "route-tests"],
     ["deployment"],
     ["input"],
     ["devcluster"],

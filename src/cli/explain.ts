@@ -3,6 +3,7 @@ import { explainForClient, formatExplanation } from "../diagnosis/client/index.t
 import { parseClient, parseHeader, parseMethod, parseRequest, startSandbox } from "../diagnosis/explain/index.ts";
 import { loadsLua } from "../adapters/haproxy/index.ts";
 import { withPrediction } from "../toolkit/deployment/index.ts";
+import { fromCluster } from "./input/cluster-content.ts";
 import { contentFlags, loadContent } from "./input/content.ts";
 import { findHaproxy } from "./input/haproxy.ts";
 import { fetchFlag, httpSources } from "./input/http.ts";
@@ -31,7 +32,7 @@ export const command = defineCommand({
   epilog: "Exit codes: 0 explained, whatever the response; 1 invalid input or HAProxy did not start; 2 usage error.",
   async run(flags, [url]) {
     const probe = parseRequest(url!, flags);
-    const content = await loadContent(flags);
+    const content = await loadContent(flags, { readRelease: fromCluster });
     const notes = [...(content.notes ?? [])];
     const haproxy = await findHaproxy(flags.haproxy, { needsLua: loadsLua(content.loaded.spec) });
     const external = httpSources(flags.fetch, (note) => notes.push(note));

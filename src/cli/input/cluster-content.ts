@@ -18,6 +18,7 @@ import {
   readTenant,
 } from "../../toolkit/deployment/index.ts";
 import { type Cluster, getConfig, listLibraries, mergeLibraries } from "../../toolkit/input/cluster.ts";
+import type { Unserved } from "../../toolkit/input/model/classes.ts";
 import { assertValid } from "../../toolkit/input/problems.ts";
 import { allWatches } from "../../toolkit/input/resources.ts";
 import { ClusterSides } from "../diff/cluster-sides.ts";
@@ -30,6 +31,8 @@ export interface Content extends SideContent {
   readonly deployment?: Deployment;
   /** Only for a tenant. */
   readonly prediction?: Prediction;
+  /** Only for files: the objects that are left out, although a cluster may serve them. */
+  readonly undecided?: readonly Unserved[];
 }
 
 /** The flags that select a configuration. */
@@ -53,13 +56,13 @@ export async function selectAccess(cluster: Cluster, flags: ReleaseFlags, signal
   return { role: "tenant", config: undefined };
 }
 
-async function mergeConfig({ kube }: Cluster, config: HAProxyTemplateConfig): Promise<Assembled> {
+export async function mergeConfig({ kube }: Cluster, config: HAProxyTemplateConfig): Promise<Assembled> {
   const merged = mergeLibraries(config, await listLibraries({ kube, namespace: config.metadata.namespace! }));
   assertValid(checkStructure(config, merged));
   return merged;
 }
 
-function listConfigNotes(config: HAProxyTemplateConfig | undefined): string[] {
+export function listConfigNotes(config: HAProxyTemplateConfig | undefined): string[] {
   if (config?.status?.validationStatus !== "Invalid") return [];
   return [`${objectName(config)} was rejected: the cluster still serves the previous one`];
 }
@@ -82,7 +85,13 @@ function loadPlatform(values: readonly string[]): Platform {
   const { merged, resources } = loadApplication([], { values, library: [], recursive: false, "schema-dir": [] });
   const objects = resources.map(({ object }) => object);
   if (values.length === 0) {
-    return { merged, objects, description: "the default configuration", assumptions: [DEFAULTS_ASSUMED] };
+    return {
+      merged,
+      objects,
+      description: "the default configuration",
+      assumptions: [DEFAULTS_ASSUMED],
+      isGuessed: true,
+    };
   }
   const assumptions = ["that the release runs this version of HAPTIC with these Helm values"];
   return { merged, objects, description: `the Helm values in ${values.join(", ")}`, assumptions };

@@ -1,13 +1,14 @@
 /** Loads what `explain` and `routes` examine, from files or from a cluster. */
 import { KubeError, UsageError } from "../../common/errors.ts";
+import { isRouteKind } from "../../toolkit/deployment/index.ts";
 import { type Cluster, withCluster } from "../../toolkit/input/cluster.ts";
 import type { Loaded } from "../../toolkit/input/loading.ts";
 import { describeModel, modelCluster } from "../../toolkit/input/model/cluster-model.ts";
-import { allWatches } from "../../toolkit/input/resources.ts";
+import { allWatches, watchesKind } from "../../toolkit/input/resources.ts";
 import type { FlagValues } from "../program/command.ts";
 import { clusterFlags, fileFlag } from "../program/flags.ts";
 import { applicationFlags, loadApplication } from "./application.ts";
-import { type Content, fromCluster, fromTenant, releaseFlags, selectAccess } from "./cluster-content.ts";
+import { type Content, fromTenant, releaseFlags, selectAccess } from "./cluster-content.ts";
 
 export const contentFlags = {
   file: { ...fileFlag, help: "File or directory with manifests, and optionally a configuration; - is standard input" },
@@ -18,21 +19,37 @@ export const contentFlags = {
 
 export type ContentFlags = FlagValues<typeof contentFlags>;
 
-async function fromFiles(given: Loaded): Promise<Content> {
-  const model = await modelCluster(given, { standIns: true });
-  const { loaded, stores, warnings } = model;
-  const notes = [...describeModel(model), ...warnings.map(({ text }) => text)];
-  return { loaded, watches: allWatches(loaded.spec), stores, schemas: loaded.schemas, notes };
+interface Options<T> {
+  /** Reads a release for its operator. `cluster` selects the release's namespace. */
+  readonly readRelease: (cluster: Cluster, configName: string | undefined) => Promise<T>;
+  /** For files, also assumes the Secrets and auth Services that guards need. */
+  readonly guardInputs?: boolean;
 }
 
-async function fromAnyCluster(cluster: Cluster, flags: ContentFlags): Promise<Content> {
+async function fromFiles(given: Loaded, guardInputs = false): Promise<Content> {
+  const model = await modelCluster(given, { standIns: true, guardInputs });
+  const { loaded, stores, warnings, objects } = model;
+  const watches = allWatches(loaded.spec);
+  const unwatched = objects
+    .filter((object) => isRouteKind(object.kind) && !watches.some((watch) => watchesKind(watch, object, loaded.api)))
+    .map((object) => ({ object, reason: "the configuration does not watch its kind", isCertain: false }));
+  const undecided = [...model.undecided, ...unwatched];
+  const notes = [...describeModel(model), ...warnings.map(({ text }) => text)];
+  return { loaded, watches, stores, schemas: loaded.schemas, notes, undecided };
+}
+
+async function fromAnyCluster<T>(
+  cluster: Cluster,
+  flags: ContentFlags,
+  { readRelease }: Options<T>,
+): Promise<Content | T> {
   const { signal } = new AbortController();
   const access = await selectAccess(cluster, flags, signal);
   if (access.role === "tenant") return fromTenant(cluster, access.config, flags.values, signal);
   const { namespace = cluster.namespace, name = flags["crd-name"] } =
     access.role === "operator" ? access.config.metadata : {};
   try {
-    return await fromCluster({ ...cluster, namespace }, name);
+    return await readRelease({ ...cluster, namespace }, name);
   } catch (error) {
     if (!(error instanceof KubeError && error.status === 403)) throw error;
     const hint = `For a prediction, pass the namespace of your routes with -n, and --release-namespace ${namespace}.`;
@@ -40,18 +57,18 @@ async function fromAnyCluster(cluster: Cluster, flags: ContentFlags): Promise<Co
   }
 }
 
-export async function loadContent(flags: ContentFlags): Promise<Content> {
+export async function loadContent<T>(flags: ContentFlags, options: Options<T>): Promise<Content | T> {
   const selectsCluster =
     (flags.kubeconfig ?? flags.context ?? flags["crd-name"] ?? flags["release-namespace"]) !== undefined;
   const hasFiles = flags.file.length + flags.library.length > 0;
   if (hasFiles && selectsCluster) {
     throw new UsageError("-f and --library cannot be combined with the flags that select a cluster");
   }
-  if (hasFiles) return fromFiles(loadApplication(flags.file, flags));
+  if (hasFiles) return fromFiles(loadApplication(flags.file, flags), options.guardInputs);
   if (flags.values.length === 0 || selectsCluster || flags.namespace !== undefined) {
-    return withCluster(flags, (cluster) => fromAnyCluster(cluster, flags));
+    return withCluster(flags, (cluster) => fromAnyCluster(cluster, flags, options));
   }
-  const content = await fromFiles(loadApplication([], flags));
+  const content = await fromFiles(loadApplication([], flags), options.guardInputs);
   const note = "only the chart's objects are read; add your routes with -f, or from the cluster with -n";
   return { ...content, notes: [note, ...(content.notes ?? [])] };
 }

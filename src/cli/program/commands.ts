@@ -16,6 +16,7 @@ export const commands: CommandTable = {
   render: { summary: "Render a configuration from files", load: () => import("../render.ts") },
   diff: { summary: "Show whether a change needs a reload, and why", load: () => import("../diff.ts") },
   explain: { summary: "Show what HAProxy does with a URL, and why", load: () => import("../explain.ts") },
+  routes: { summary: "List the routes, and who can use each", load: () => import("../routes.ts") },
   template: { summary: "Evaluate a template expression or file", load: () => import("../template.ts") },
   config: {
     summary: "Inspect the configuration in a cluster",

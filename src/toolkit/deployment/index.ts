@@ -1,7 +1,7 @@
 /** What a cluster really runs, or would run: the deployed files, the quarantine and the servers' states. */
 export { type Access, findAccess } from "./access.ts";
 export { type Deployment, readDeployment, readFiles } from "./read.ts";
-export { createSubject } from "./subject.ts";
+export { createSubject, PODS_UNCHECKED } from "./subject.ts";
 export { renderForRequests } from "./request-subject.ts";
 export {
   findDoubt,

@@ -30,6 +30,8 @@ export interface SubjectOptions {
   readonly locate: (plan: RenderPlan, context: RenderContext, line: number) => Promise<string | undefined>;
 }
 
+export const PODS_UNCHECKED = "Whether the pods accept connections and pass their health checks.";
+
 const MAX_NAMED = 3;
 /** The sandbox drops these directives, but `haproxy -c` would load the code that they name. */
 const LOADS_CODE = /^\s*["']?(lua-prepend-path|ssl-provider|ssl-engine)/m;
@@ -76,7 +78,7 @@ function describeBasis({ deployment, prediction }: SubjectOptions): Basis {
 function listRenderCaveats({ failure, quarantined }: IsolatedRender, options: SubjectOptions): string[] {
   const withoutHistory = options.deployment === undefined ? quarantined.map(({ object }) => nameOf(object)) : [];
   return [
-    "Whether the pods accept connections and pass their health checks.",
+    PODS_UNCHECKED,
     ...(withoutHistory.length > 0
       ? [`Earlier revisions of ${nameSome(withoutHistory)}. A cluster keeps serving one that was valid.`]
       : []),

@@ -91,6 +91,19 @@ test("a policy that the user may not read is not reported as missing", async () 
   assert.match(reasons, /may not be real.*HTTPRoute dev\/limited/);
 });
 
+test("routes --open lists as unknown what is closed only for lack of a permission or of the configuration", async () => {
+  const foreign = site("dev/foreign", "web");
+  foreign.metadata.annotations = { "nginx.ingress.kubernetes.io/whitelist-source-range": "0.0.0.0/0" };
+  cluster.put(foreign);
+  const { json } = await viewer("routes --open -n dev -o json");
+  const doubts = json.routes.filter(({ open }) => open === "unknown").map(({ object, doubt }) => [object, doubt]);
+  assert.deepEqual(Object.fromEntries(doubts), {
+    "Ingress dev/foreign": "the platform's configuration is unknown",
+    "Ingress dev/legacy": "you may not read the IngressClass public",
+    "HTTPRoute dev/limited": "you may not read HAProxyRoutePolicies in dev",
+  });
+});
+
 test("a Gateway is assumed until the user may read it", async () => {
   const assumed = await owner("explain http://api.test/ -n dev -o json");
   assert.equal(assumed.json.outcome, "forwarded");

@@ -1,5 +1,5 @@
 // runner: needs haproxy, helm, kubernetes
-/** `explain` and `doctor` for a user who may read one namespace of a real API server. */
+/** `explain`, `doctor` and `routes` for a user who may read one namespace of a real API server. */
 import assert from "node:assert/strict";
 import { test as base } from "uvu";
 import { needing } from "../../support/skip.ts";
@@ -68,6 +68,15 @@ test("doctor finds the namespace's failing routes", async () => {
   assert.deepEqual(
     json.findings.map((finding) => `${finding.code} ${finding.object}`),
     ["NoEndpoints Service dev/crashing", "ServiceNotFound Ingress dev/typo"],
+  );
+});
+
+test("routes lists the namespace's routes with their access", async () => {
+  const { json } = await run("routes -o json");
+  assert.deepEqual([json.namespace, json.basis.source], ["dev", "prediction"]);
+  assert.deepEqual(
+    json.routes.map(({ object, open }) => `${object} ${open}`),
+    ["Ingress dev/crash yes", "Ingress dev/office no", "Ingress dev/shop yes", "Ingress dev/typo no"],
   );
 });
 

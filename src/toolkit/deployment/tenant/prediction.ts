@@ -24,6 +24,8 @@ export interface Platform {
   readonly objects: readonly KubeObject[];
   /** Each line completes "assuming …". */
   readonly assumptions: readonly string[];
+  /** The default configuration stands in for an unknown one. */
+  readonly isGuessed?: boolean;
 }
 
 export interface Prediction {
@@ -33,6 +35,7 @@ export interface Prediction {
   readonly notes: readonly string[];
   readonly notChecked: readonly string[];
   readonly hidden: readonly HiddenKind[];
+  readonly isConfigGuessed: boolean;
   /** The namespace's objects, without those of other controllers. */
   readonly objects: readonly KubeObject[];
   /** Those that the render leaves out, although the release may serve them. */
@@ -102,6 +105,7 @@ export async function readTenant(
     }),
     notChecked: ["Routes of other namespaces, which can take the same host or path.", ...describeHidden(unread)],
     hidden,
+    isConfigGuessed: platform.isGuessed ?? false,
     objects,
     undecided,
     reported: reports.findings,
@@ -115,14 +119,17 @@ const DECIDING_KINDS: Readonly<Record<string, string>> = {
   RefNotPermitted: "ReferenceGrant",
 };
 
+const NAMES_CONFIGURATION = /librar(y|ies)|extraContext/i;
+
 /**
  * To the render, an object that the user may not read is missing. Returns why a predicted problem may therefore not be
- * real, or undefined if it concerns no such kind.
+ * real, or undefined if it concerns neither such a kind nor a guessed configuration.
  */
 export function findDoubt(
-  { namespace: own, hidden }: Prediction,
+  { namespace: own, hidden, isConfigGuessed }: Prediction,
   { code, cause }: Pick<Finding, "code" | "cause">,
 ): string | undefined {
+  if (isConfigGuessed && NAMES_CONFIGURATION.test(cause)) return "the platform's configuration is unknown";
   const namespaces = new Set([undefined, own, ...(cause.match(/[-a-z\d]+(?=\/)/g) ?? [])]);
   const words = new Set([DECIDING_KINDS[code], ...cause.split(/\W+/)]);
   const concerned = hidden.find(({ kind, namespace }) => words.has(kind) && namespaces.has(namespace));

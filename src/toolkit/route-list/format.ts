@@ -1,0 +1,68 @@
+/** The list of routes as a table with one line for each. */
+import { STAND_IN_ISSUER } from "../../common/stand-in-issuer.ts";
+import { describeChecks } from "../../diagnosis/route-table/index.ts";
+import type { ListedBackend, ListedCertificate, ListedRoute, ListedTls } from "./list.ts";
+
+type Columns = Readonly<Record<string, (route: ListedRoute) => string>>;
+
+/** A longer cell shifts the rest of its own line, instead of widening all lines. */
+const MAX_COLUMN_WIDTH = 48;
+
+const joinDistinct = (texts: readonly string[]): string => [...new Set(texts)].join(", ");
+
+function describeMatch({ match, path, conditions }: ListedRoute): string {
+  const marks: Partial<Record<ListedRoute["match"], string>> = { exact: "=", regex: "~" };
+  const place = match === "default" ? "(default)" : `${marks[match] ?? ""}${path}`;
+  return conditions.length === 0 ? place : `${place} if ${conditions.join(" and ")}`;
+}
+
+function describeBackend({ name, service = name, percent }: ListedBackend): string {
+  return percent === undefined ? service : `${service} (${Number(percent.toFixed(1))}%)`;
+}
+
+const describeCertificate = ({ object, isAssumed }: ListedCertificate): string =>
+  object.replace(/^Secret /, "") + (isAssumed ? " (assumed)" : "");
+
+function describeCertificates({ tls, ports }: ListedRoute): string {
+  if (tls.length === 0 && ports.some(({ protocol }) => protocol === "tls")) return "(passthrough)";
+  return joinDistinct(tls.flatMap(({ certificates }) => certificates.map(describeCertificate)));
+}
+
+function describeClientCa({ clientCa }: ListedTls): string {
+  if (clientCa === undefined) return "-";
+  const subjects = clientCa.subjects.map((subject) => (subject === `CN=${STAND_IN_ISSUER}` ? "(assumed)" : subject));
+  return subjects.join("; ");
+}
+
+const COLUMNS: Columns = {
+  HOST: ({ host }) => host || "*",
+  PATH: describeMatch,
+  PORTS: ({ ports }) => ports.map(({ protocol, port }) => `${protocol}:${port}`).join(","),
+  OWNER: ({ object }) => object,
+  BACKEND: ({ backends, answers }) =>
+    answers === undefined ? backends.map(describeBackend).join(", ") : `(answers ${answers})`,
+  OPEN: ({ open }) => open,
+  ACCESS: (route) => route.doubt ?? describeChecks(route).join(", and "),
+  CERTIFICATE: describeCertificates,
+};
+
+const WIDE_COLUMNS: Columns = {
+  ...COLUMNS,
+  TLS: ({ tls }) =>
+    joinDistinct(tls.map(({ minVersion: min, maxVersion: max }) => (min === max ? min : `${min}-${max}`))),
+  "CLIENT CA": ({ tls }) => joinDistinct(tls.map(describeClientCa)),
+};
+
+export function formatRoutes(routes: readonly ListedRoute[], isWide: boolean): string {
+  const columns = isWide ? WIDE_COLUMNS : COLUMNS;
+  // Remove control characters, so that objects cannot inject terminal escapes.
+  const toCells = (route: ListedRoute): string[] =>
+    Object.values(columns).map((describe) => describe(route).replaceAll(/\p{Cc}/gu, " ") || "-");
+  const lines = [Object.keys(columns), ...routes.map(toCells)];
+  const widths = lines[0]!.map((_, column) =>
+    lines.reduce((width, cells) => Math.max(width, Math.min(cells[column]!.length, MAX_COLUMN_WIDTH)), 0),
+  );
+  const align = (cells: readonly string[]): string =>
+    cells.map((cell, column) => cell.padEnd(widths[column]!)).join("  ");
+  return lines.map((cells) => `${align(cells).trimEnd()}\n`).join("");
+}
