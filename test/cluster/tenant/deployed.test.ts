@@ -66,6 +66,7 @@ test("a tenant learns from the controller's Event that its path is taken", async
       json.findings.map(({ check, code, object }) => `${check} ${code} ${object}`),
       ["reported RouteConflict Ingress dev/shop"],
     );
+    assert.match(json.findings[0].message, /^A route of another namespace already serves/);
     assert.doesNotMatch(out, /payroll|salaries|10\.2\.0\.1/);
     return true;
   };

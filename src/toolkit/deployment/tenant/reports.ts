@@ -34,6 +34,17 @@ function listUnresolved(events: readonly Event[], now: number): Event[] {
   });
 }
 
+const ROUTE_NAME = /(?:the )?\b(?:ingress|\w*route\w*) ([-a-z\d]+)\/[-.a-z\d]*[a-z\d]/gi;
+
+/** The report of a conflict names the route that wins. A tenant's output leaves out the routes of others. */
+function withoutOthersRoutes(finding: Finding, ownNamespace: string): Finding {
+  const cause = finding.cause.replaceAll(ROUTE_NAME, (name, namespace: string, offset: number) => {
+    if (namespace === ownNamespace) return name;
+    return `${offset === 0 ? "A" : "a"} route of another namespace`;
+  });
+  return { ...finding, cause };
+}
+
 export interface Reports {
   readonly findings: readonly Finding[];
   readonly hasEvents: boolean;
@@ -55,5 +66,6 @@ export async function readReports(
   const ofConditions = objects
     .filter((object) => (isGatewayApi(object) || object.kind === "HAProxyRoutePolicy") && hasCurrentStatus(object))
     .flatMap((object) => fromConditions(describeObject(object), object["status"]));
-  return { findings: [...ofConditions, ...ofEvents], hasEvents: events !== undefined };
+  const findings = [...ofConditions, ...ofEvents].map((finding) => withoutOthersRoutes(finding, namespace));
+  return { findings, hasEvents: events !== undefined };
 }
