@@ -93,7 +93,7 @@ test("a policy that the user may not read is not reported as missing", async () 
 
 test("routes --open lists as unknown what is closed only for lack of a permission or of the configuration", async () => {
   const foreign = site("dev/foreign", "web");
-  foreign.metadata.annotations = { "nginx.ingress.kubernetes.io/whitelist-source-range": "0.0.0.0/0" };
+  foreign.metadata.annotations = { "nginx.ingress.kubernetes.io/whitelist-source-range": "10.0.0.0/8" };
   cluster.put(foreign);
   const { json } = await viewer("routes --open -n dev -o json");
   const doubts = json.routes.filter(({ open }) => open === "unknown").map(({ object, doubt }) => [object, doubt]);

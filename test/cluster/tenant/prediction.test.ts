@@ -1,3 +1,4 @@
+// runner: limit 300 s
 // runner: needs haproxy, helm, kubernetes
 /** `explain`, `doctor` and `routes` for a user who may read one namespace of a real API server. */
 import assert from "node:assert/strict";
