@@ -6,7 +6,7 @@ import { existsSync } from "node:fs";
 import { type LoadedFiles, loadFiles } from "../engine/config/index.ts";
 import { KubeConfigError, UsageError } from "../common/errors.ts";
 import { withCluster } from "../toolkit/input/cluster.ts";
-import { loadObjects, type LoadOptions } from "../toolkit/input/loading.ts";
+import { type Loaded, loadObjects, type LoadOptions } from "../toolkit/input/loading.ts";
 import { listing } from "../common/input-error.ts";
 import { say } from "./output/print.ts";
 import { resolveBundledReferences } from "./preflight/bundled-references.ts";
@@ -14,8 +14,10 @@ import { describeInstallation, type Installed, readInstalled } from "./preflight
 import { findConfig, readClusterInputs, renderRelease } from "./preflight/release.ts";
 import { checkResources } from "./preflight/resources.ts";
 import { readStoredRelease } from "./preflight/stored-release.ts";
+import { findUnreadGuards } from "./preflight/unread-guards.ts";
+import type { Installation } from "./preflight/upgrade-conditions.ts";
 import { RELEASES } from "./preflight/upgrade-steps.generated.ts";
-import { formatUpgradeSteps, VERSION } from "./preflight/upgrade-steps.ts";
+import { formatUpgradeSteps, hasStep, VERSION } from "./preflight/upgrade-steps.ts";
 import { defineCommand, type FlagValues } from "./program/command.ts";
 import { clusterFlags, haproxyFlag, schemaDirFlag, strictFlag } from "./program/flags.ts";
 import { checkStrict, runTests } from "./validate/run-tests.ts";
@@ -82,6 +84,13 @@ function suggestOffline(error: unknown): never {
   throw new KubeConfigError(error.message, { cause: error, hint });
 }
 
+async function printUpgradeSteps(loaded: Loaded, installation: Installation, from: string | undefined): Promise<void> {
+  const objects = [...(installation.related ?? []), ...installation.objects];
+  const needsRender = from !== undefined && hasStep(RELEASES, from, "unread-guard");
+  const unreadGuards = needsRender ? await findUnreadGuards(loaded, objects) : undefined;
+  process.stdout.write(formatUpgradeSteps(RELEASES, from, { ...installation, unreadGuards }));
+}
+
 export const command = defineCommand({
   description:
     "Render the Helm chart, compile its templates against the cluster's schemas and run their validation tests. Print the upgrade steps that apply.",
@@ -125,7 +134,7 @@ export const command = defineCommand({
     }
     if (flags.from !== undefined || !installed.isNew) {
       const installation = describeInstallation(loaded, installed, inputs.clusterLibraries);
-      process.stdout.write(formatUpgradeSteps(RELEASES, flags.from ?? installed.version, installation));
+      await printUpgradeSteps(loaded, installation, flags.from ?? installed.version);
     }
     const warnings = [...loaded.warnings];
     const result = await runTests(loaded, {

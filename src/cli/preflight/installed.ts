@@ -29,7 +29,7 @@ export interface Installed {
 const ROUTING_RESOURCES =
   /^(ingresses|gateways|listenersets|(http|grpc|tls|tcp)routes|(backendtls|haproxyroute)policies)$/;
 const RELATED_RESOURCES =
-  /^((traefik)?services|ingressroute(tcp)?s|middlewares|referencegrants|(ingress|gateway)classes)$/;
+  /^((traefik)?services|ingressroute(tcp)?s|middlewares|referencegrants|namespaces|(ingress|gateway)classes)$/;
 
 /** The Helm hook may read none of this, and advice must not fail the check. */
 async function tryRead<T>(request: Promise<T>): Promise<T | "missing" | "unknown"> {

@@ -4,7 +4,7 @@ import { type JsonMap, objectName } from "../../engine/config/index.ts";
 import type { KubeObject } from "../../engine/stores/index.ts";
 import { classOf } from "../../toolkit/input/model/classes.ts";
 import { hostOfUrl, idOf, listReferences, ServiceIndex, type ServiceName } from "./service-references.ts";
-import { isForOtherController } from "./unread-guards.ts";
+import { isForOtherController } from "./other-controllers.ts";
 
 export interface ReachFindings {
   /** The names of the affected objects and settings. */

@@ -1,113 +1,97 @@
 /**
- * Finds the objects that `unread-guards.yaml` of the annotation libraries may close, from its table. Only a render with
- * all of the cluster's objects could tell whether a policy, a host default or a Middleware replaces their guards.
+ * Finds the objects that a guard of a library that is off would close. The rule is in the annotation libraries, so this
+ * renders the objects, with stand-ins for the Secrets that preflight does not read.
  */
-import type { JsonMap } from "../../engine/config/index.ts";
+import { capabilitiesOf } from "../../adapters/haproxy/index.ts";
+import { InputError } from "../../common/input-error.ts";
+import { getPath, isRecord } from "../../common/json.ts";
+import { PODS_ALIAS, readCatalog, readRouteCatalog } from "../../engine/config/index.ts";
 import type { KubeObject } from "../../engine/stores/index.ts";
-import { classOf } from "../../toolkit/input/model/classes.ts";
+import { compile } from "../../toolkit/input/compile.ts";
+import { type Loaded, withPosition } from "../../toolkit/input/loading.ts";
+import { modelCluster } from "../../toolkit/input/model/cluster-model.ts";
+import { describeObject, keyOf, valuesAt } from "../../toolkit/input/model/references.ts";
+import { settingsOf } from "../../toolkit/input/settings.ts";
 
-interface Guard {
-  readonly kind: string;
-  readonly unless?: Readonly<Record<string, string>>;
-  readonly onService?: boolean;
-  readonly prefix?: string;
-  readonly snippet?: string;
+export interface UnreadGuards {
+  /** As `Kind namespace/name`. */
+  readonly objects: readonly string[];
+  /** The Helm values that turn their libraries on. */
+  readonly values: readonly string[];
 }
 
-interface FoundGuard {
-  readonly prefix: string;
-  readonly guard: Guard;
-}
+const POSITION = { file: "the cluster's objects", line: 1 };
+/** These kinds concern only the routes of their own namespace, unless a Gateway passes a guard on. */
+const LOCAL_KINDS = /^(Ingress|Service)$|Route$/;
 
-interface Settings {
-  readonly unreadGuards?: Readonly<Record<string, Guard>>;
-  readonly annotations?: { readonly libraries?: Readonly<Record<string, string>>; readonly ignore?: readonly string[] };
-  readonly annotationDialects?: Readonly<Record<string, { readonly detect?: Readonly<Record<string, string[]>> }>>;
-  readonly annotationSettings?: Readonly<Record<string, { readonly guard?: boolean; readonly feature?: string }>>;
-  readonly routeFeatures?: Readonly<Record<string, { readonly authenticates?: boolean }>>;
-  readonly routeDefaults?: Readonly<Record<string, unknown>>;
-  readonly nginxIngress?: { readonly strictClasses?: readonly string[] };
-  readonly ingressController?: string;
-  readonly classlessIngresses?: string;
-  readonly gatewayClass?: { readonly controllerName?: string };
-}
-
-const OWN_PREFIX = "haproxy-haptic.org/";
-const ANNOTATED_KINDS = /^(Ingress|Gateway|Service|.*Route)$/;
-const OFF = new Set(["", "false", "off", "0"]);
-const DEFAULT_CLASS = "ingressclass.kubernetes.io/is-default-class";
-
-/** The table's entry for the key. It lacks the ways to authenticate that only HAPTIC has. */
-function findGuard(prefix: string, name: string, settings: Settings): Guard | undefined {
-  const { unreadGuards = {}, annotationSettings, routeFeatures } = settings;
-  if (Object.hasOwn(unreadGuards, name)) return unreadGuards[name];
-  const setting = prefix === OWN_PREFIX ? annotationSettings?.[name] : undefined;
-  const authenticates = setting?.guard === true && routeFeatures?.[setting.feature ?? ""]?.authenticates === true;
-  return authenticates ? { kind: "authentication" } : undefined;
-}
-
-/** The annotations that keep clients out, in any dialect. */
-function listGuards(annotations: Readonly<Record<string, string>>, settings: Settings): FoundGuard[] {
-  return Object.keys(annotations).flatMap((key) => {
-    const prefix = key.slice(0, key.indexOf("/") + 1);
-    const name = key.slice(prefix.length);
-    const guard = findGuard(prefix, name, settings);
-    if (guard === undefined || settings.annotations?.ignore?.includes(key)) return [];
-    const valueOf = (each: string): string => (annotations[prefix + each] ?? "").trim().toLowerCase();
-    const isOpen = Object.entries(guard.unless ?? {}).some(([each, pattern]) =>
-      new RegExp(pattern).test(valueOf(each)),
-    );
-    return OFF.has(valueOf(name)) || isOpen ? [] : [{ prefix, guard }];
-  });
-}
-
-/** An object whose class is not among `objects` may be ours. */
-export function isForOtherController(object: KubeObject, objects: readonly KubeObject[], settings: Settings): boolean {
-  const isForeign = ({ spec }: KubeObject): boolean => {
-    const { controller, controllerName } = spec as Record<string, string | undefined>;
-    return ![settings.ingressController, settings.gatewayClass?.controllerName].includes(controller ?? controllerName);
+/** The objects with an annotation that has the name of a guard, under a prefix that no dialect reads. */
+function listCandidates(objects: readonly KubeObject[], { spec }: Loaded): KubeObject[] {
+  const settings = settingsOf(spec);
+  const { dialects } = readRouteCatalog(settings);
+  const readPrefixes = new Set(dialects.flatMap(({ detect }) => detect?.annotationPrefixes ?? []));
+  const mayBeUnread = (key: string): boolean => {
+    const [, prefix = "", name = ""] = /^(.*\/)(.*)$/.exec(key) ?? [];
+    return isRecord(getPath(settings, "unreadGuards", name.toLowerCase())) && !readPrefixes.has(prefix);
   };
-  const named = classOf(object);
-  if (named !== undefined) {
-    return objects.some((each) => each.kind === named.kind && each.metadata.name === named.name && isForeign(each));
-  }
-  if (object.kind !== "Ingress") return false;
-  if (settings.classlessIngresses !== "auto") return settings.classlessIngresses === "ignore";
-  const defaults = objects.filter(({ metadata }) => metadata.annotations?.[DEFAULT_CLASS] === "true");
-  return defaults.length > 0 && defaults.every(isForeign);
+  return objects.filter(({ metadata }) => Object.keys(metadata.annotations ?? {}).some(mayBeUnread));
 }
 
-export function findUnreadGuards(
-  objects: readonly KubeObject[],
-  context: JsonMap,
-  snippets: readonly string[],
-): KubeObject[] {
-  const settings = context as Settings;
-  const readPrefixes = new Set(
-    Object.values(settings.annotationDialects ?? {}).flatMap(({ detect }) => [
-      ...(detect?.["annotationPrefixes"] ?? []),
-      ...(detect?.["sharedPrefixes"] ?? []),
-    ]),
-  );
-  const classes = objects.filter(({ kind }) => kind.endsWith("Class"));
-  const defaults = Object.fromEntries(
-    Object.entries(settings.routeDefaults ?? {}).map(([name, value]) => [OWN_PREFIX + name, String(value)]),
-  );
-  return objects.filter((object) => {
-    if (!ANNOTATED_KINDS.test(object.kind)) return false;
-    if (object.kind === "Ingress" && settings.nginxIngress?.strictClasses?.includes(classOf(object)?.name ?? "")) {
-      return false;
-    }
-    const guards = listGuards({ ...defaults, ...object.metadata.annotations }, settings);
-    const enforced = new Set(guards.filter(({ prefix }) => readPrefixes.has(prefix)).map(({ guard }) => guard.kind));
-    const isLost = ({ prefix, guard }: FoundGuard): boolean => {
-      if (guard.snippet !== undefined) {
-        return object.kind === "Ingress" && prefix === guard.prefix && !snippets.includes(guard.snippet);
-      }
-      const library = settings.annotations?.libraries?.[prefix];
-      if (library === undefined || enforced.has(guard.kind)) return false;
-      return object.kind !== "Service" || (guard.onService === true && library.includes("haproxy-ingress"));
-    };
-    return guards.some(isLost) && !isForOtherController(object, classes, settings);
+function selectAffected(objects: readonly KubeObject[], candidates: readonly KubeObject[]): readonly KubeObject[] {
+  if (candidates.some(({ kind }) => kind === "Gateway")) return objects;
+  const namespaces = new Set(candidates.map(({ metadata }) => metadata.namespace));
+  return objects.filter(({ kind, metadata }) => !LOCAL_KINDS.test(kind) || namespaces.has(metadata.namespace));
+}
+
+/** A listener requires client certificates only if its CAs can be read. */
+async function assumeClientCAs(objects: readonly KubeObject[]): Promise<KubeObject[]> {
+  const references = objects.flatMap(({ metadata: { namespace }, spec }) => {
+    const validations = ["default", "perPort.tls"].flatMap((path) => valuesAt(spec, `tls.frontend.${path}.validation`));
+    const named = validations.flatMap((each) => valuesAt(each, "caCertificateRefs")).filter(isRecord);
+    return named.map((each) => ({ namespace, ...each }) as { kind: string; namespace: string; name: string });
   });
+  if (references.length === 0) return [];
+  const { createAuthority } = await import("../../adapters/pki/index.ts");
+  // oxlint-disable-next-line haptic/no-ambient-time -- the render checks the certificate against the real time too
+  const { certificate } = await createAuthority("stand-in", new Date());
+  return references.map(({ kind, namespace, name }) => {
+    const data = { "ca.crt": kind === "Secret" ? btoa(certificate) : certificate };
+    return { apiVersion: "v1", kind, metadata: { namespace, name }, data };
+  });
+}
+
+async function renderClosed(loaded: Loaded, objects: readonly KubeObject[]): Promise<UnreadGuards | undefined> {
+  const all = [...(await assumeClientCAs(objects)), ...objects];
+  const byName = new Map(all.map((object) => [object.apiVersion + describeObject(object), object]));
+  const resources = [...byName.values()].map((object) => withPosition(object, POSITION));
+  const model = await modelCluster({ ...loaded, resources }, { standIns: true, guardInputs: true });
+  const snapshot = model.stores.snapshot();
+  const service = (await compile(loaded)).createService();
+  const { result } = await service.render(
+    { renderMode: "reconcile", capabilities: capabilitiesOf("3.4"), snapshot, haproxyPods: snapshot.alias(PODS_ALIAS) },
+    new AbortController().signal,
+  );
+  if (result === undefined) return undefined;
+  const events = result.events.filter(
+    ({ reason, severity }) => reason === "AnnotationLibraryDisabled" && severity === "error",
+  );
+  const needed = readCatalog().filter(({ name }) => events.some(({ message }) => message.includes(`library ${name}`)));
+  return {
+    objects: [...new Set(events.map(({ object }) => keyOf(object.kind, object)))].toSorted(),
+    values: needed.map(({ valuesKey }) => `controller.templateLibraries.${valuesKey}.enabled=true`),
+  };
+}
+
+/** Of several `objects` with one name, the last counts. Undefined if they cannot be rendered. */
+export async function findUnreadGuards(
+  loaded: Loaded,
+  objects: readonly KubeObject[],
+): Promise<UnreadGuards | undefined> {
+  const candidates = listCandidates(objects, loaded);
+  if (candidates.length === 0) return { objects: [], values: [] };
+  try {
+    return await renderClosed(loaded, selectAffected(objects, candidates));
+  } catch (error) {
+    if (error instanceof InputError) return undefined;
+    throw error;
+  }
 }

@@ -10,7 +10,7 @@ import { type HAProxyTemplateConfigSpec, objectName, readRouteCatalog } from "..
 import type { KubeObject } from "../../engine/stores/index.ts";
 import { findAuthFilters } from "./auth-filters.ts";
 import { REACH_FINDERS, type ReachFindings } from "./reach.ts";
-import { findUnreadGuards } from "./unread-guards.ts";
+import type { UnreadGuards } from "./unread-guards.ts";
 import { settingsOf } from "../../toolkit/input/settings.ts";
 
 type Spec = Pick<HAProxyTemplateConfigSpec, "templatingSettings" | "templateSnippets">;
@@ -30,6 +30,8 @@ export interface Installation {
   readonly related?: readonly KubeObject[];
   /** Some of those could not be read. */
   readonly lacksRelated?: boolean;
+  /** Absent if the objects were not rendered. */
+  readonly unreadGuards?: UnreadGuards | undefined;
   /** If false, further objects may exist. */
   readonly hasAllObjects: boolean;
 }
@@ -166,11 +168,8 @@ function findTerm(term: string, installation: Installation): Evidence {
       );
       return orUnknown(found.map(objectName), hasAllObjects);
     }
-    case "unread-guard": {
-      const all = [...objects, ...(installation.related ?? [])];
-      const found = findUnreadGuards(all, settingsOf(spec), Object.keys(spec.templateSnippets ?? {}));
-      return orUnknown(found.map(objectName), hasAllObjects);
-    }
+    case "unread-guard":
+      return installation.unreadGuards && orUnknown(installation.unreadGuards.objects, hasAllObjects);
     case "auth-response-headers":
       return orUnknown(findAuthFilters(objects, term.split(" ").slice(1)).map(objectName), hasAllObjects);
     case "upstream-fallback":

@@ -29,6 +29,7 @@ function isNewer(version: string, installed: string): boolean {
 function formatStep(step: Step, evidence: readonly string[], installation: Installation): string {
   const { subject, change, action, condition = "" } = step;
   const values = findReach(condition, installation)?.values;
+  const libraries = condition === "unread-guard" ? installation.unreadGuards?.values : undefined;
   const settingsPath = readSetting(installation.spec, "settingsPath");
   const more = evidence.length > MAX_EVIDENCE ? ` and ${evidence.length - MAX_EVIDENCE} more` : "";
   return [
@@ -37,6 +38,7 @@ function formatStep(step: Step, evidence: readonly string[], installation: Insta
     `  Now:         ${change}`,
     `  Do this:     ${action}`,
     ...(values ? [`  Settings:    ${JSON.stringify(values)} in ${settingsPath}`] : []),
+    ...(libraries ? [`  Settings:    ${libraries.join(",")}`] : []),
   ].join("\n");
 }
 
@@ -57,6 +59,12 @@ function formatRelease({ version, steps }: Release, installation: Installation):
     "\n",
   ].join("\n");
 }
+
+/** Whether an upgrade from the `installed` version has a step with this condition. */
+export const hasStep = (releases: readonly Release[], installed: string, condition: string): boolean =>
+  releases.some(
+    ({ version, steps }) => isNewer(version, installed) && steps.some((step) => step.condition === condition),
+  );
 
 /** `releases` is sorted, oldest first. Without an `installed` version, says who has steps. */
 export function formatUpgradeSteps(

@@ -83,34 +83,6 @@ test("the condition for verified URLs finds HAPTIC's own annotations and routeDe
   assert.equal(found, ["routeDefaults.auth-url", "Ingress shop/name", "Ingress shop/address"]);
 });
 
-test("unread-guard names the objects of this controller with a guard whose library is off", () => {
-  const ofClass = (name, ingressClassName) => ({
-    ...ingress(name, { "haproxy.org/auth-secret": "users" }),
-    spec: { ingressClassName },
-  });
-  const objects = [
-    ingress("password", { "haproxy.org/auth-secret": "users" }),
-    ingress("middlewares", { "traefik.ingress.kubernetes.io/router.middlewares": "shop-auth@kubernetescrd" }),
-    ingress("other-kind", { "haproxy.org/allow-list": "10.0.0.0/8", "haproxy-haptic.org/auth-secret": "users" }),
-    ingress("library-on", { "nginx.ingress.kubernetes.io/auth-secret": "users" }),
-    ingress("everyone", { "haproxy.org/allow-list": "::/0, 0.0.0.0/0" }),
-    ingress("no-guard", { "haproxy.org/auth-realm": "Shop", "haproxy.org/deny-list": "" }),
-    ingress("replaced", { "haproxy.org/auth-secret": "users", "haproxy-haptic.org/jwt-secret": "issuer" }),
-    ingress("ignored", { "haproxy.org/blacklist": "10.0.0.0/8" }),
-    ofClass("ours", "haptic"),
-    ofClass("theirs", "haproxy"),
-  ];
-  const related = [
-    { kind: "IngressClass", metadata: { name: "haproxy" }, spec: { controller: "haproxy.org/ingress-controller" } },
-    { ...ingress("web", { "haproxy-ingress.github.io/auth-url": "http://auth" }), kind: "Service" },
-  ];
-  const spec = withContext({ annotations: { ignore: ["haproxy.org/blacklist"] } });
-  assert.equal(findEvidence("unread-guard", installation({ spec, objects, related })), [
-    ...["password", "middlewares", "other-kind", "ours"].map((name) => `Ingress shop/${name}`),
-    "Service shop/web",
-  ]);
-});
-
 test("upstream-fallback names the Ingresses whose default backend or canary depends on local pods", () => {
   const nginx = (name, host, settings) => {
     const annotations = Object.entries(settings).map(([key, value]) => [`nginx.ingress.kubernetes.io/${key}`, value]);
@@ -179,7 +151,12 @@ test("an upgrade from 0.3.0 shows no step for required headers, or for an audien
   const isShown = (audience) => {
     const annotations = { "haproxy-haptic.org/jwt-audience": audience, "haproxy-haptic.org/require-headers": "X-User" };
     const spec = { authentication: { jwt: { audience } } };
-    const policy = { kind: "HAProxyRoutePolicy", metadata: { name: "api", namespace: "shop" }, spec };
+    const policy = {
+      apiVersion: "haproxy-haptic.org/v1alpha1",
+      kind: "HAProxyRoutePolicy",
+      metadata: { name: "api", namespace: "shop" },
+      spec,
+    };
     return [ingress("api", annotations), policy].map((object) =>
       formatUpgradeSteps(RELEASES, "0.3.0", installation({ objects: [object] })).includes("shop/api"),
     );
@@ -234,6 +211,62 @@ const folder = new Folder().write({ "release.json": JSON.stringify(config("9.0.0
 test.after(() => folder.remove());
 const preflight = (...args) =>
   folder.call(["preflight", "--rendered=release.json", `--haproxy=${testHaproxy("3.4")}`, ...args]);
+
+test("preflight names this controller's routes that a library that is off closes, and that library's value", async () => {
+  const withClass = (name, annotations, ingressClassName = "haptic") => {
+    const rules = [{ host: `${name}.test` }];
+    const object = ingress(name, annotations);
+    return { ...object, spec: { ...object.spec, ingressClassName, rules } };
+  };
+  const password = { "haproxy.org/auth-secret": "users" };
+  const ingressClass = (name, controller) => ({
+    apiVersion: "networking.k8s.io/v1",
+    kind: "IngressClass",
+    metadata: { name },
+    spec: { controller },
+  });
+  const objects = [
+    { apiVersion: "v1", kind: "Namespace", metadata: { name: "shop" } },
+    ingressClass("haptic", "haproxy-haptic.org/ingress"),
+    ingressClass("haproxy", "haproxy.org/ingress-controller"),
+    withClass("password", password),
+    withClass("canary", { "nginx.ingress.kubernetes.io/canary": "true" }),
+    withClass("replaced", { ...password, "haproxy-haptic.org/jwt-secret": "issuer" }),
+    withClass("ignored", { "haproxy.org/blacklist": "10.0.0.0/8" }),
+    withClass("theirs", password, "haproxy"),
+  ];
+  const extraContext = { annotations: { ignore: ["haproxy.org/blacklist"] } };
+  const own = {
+    ...config("9.0.0"),
+    spec: { podSelector: config().spec.podSelector, templatingSettings: { extraContext } },
+  };
+  const release = withBundledLibraries([], own);
+  const withoutTests = release.libraries.map(({ object }) => ({
+    ...object,
+    spec: { ...object.spec, validationTests: undefined },
+  }));
+  const api = await startEmbeddedApi();
+  try {
+    for (const object of objects) api.objects.apply(object);
+    const items = [release.config, ...withoutTests];
+    folder.write({
+      kubeconfig: api.kubeconfig,
+      "bundled.json": JSON.stringify({ apiVersion: "v1", kind: "List", items }),
+    });
+    const { code, out, err } = await folder.call([
+      "preflight",
+      "--rendered=bundled.json",
+      `--haproxy=${testHaproxy("3.4")}`,
+      "--kubeconfig=kubeconfig",
+      "--from=0.8.0",
+    ]);
+    assert.is(code, 0, err);
+    assert.match(out, /library is off.*\n +Check: +Ingress shop\/canary, Ingress shop\/password\n/);
+    assert.match(out, /Settings: +\S*haproxytech\.enabled=true,\S*nginxIngress\.enabled=true\n/);
+  } finally {
+    await api.close();
+  }
+});
 
 test("preflight prints the steps since the cluster's version that its objects and snippets select", async () => {
   const api = await startEmbeddedApi();

@@ -206,6 +206,8 @@ explainedSuite(
   },
 );
 
+const ofClass = { "kubernetes.io/ingress.class": "haptic" };
+
 explainedSuite(
   "guards of dialects that are off, with routeDefaults and a strict class",
   (version) =>
@@ -219,7 +221,8 @@ explainedSuite(
     }).put(
       common,
       site("strict", { ...haproxytech(password), ...middlewares }),
-      site("defaults", { ...haproxytech({ "allow-list": OFFICE }), "kubernetes.io/ingress.class": "haptic" }),
+      site("defaults", { ...haproxytech({ "allow-list": `127.0.0.0/8,${OFFICE}` }), ...ofClass }),
+      site("narrow", { ...haproxytech({ "allow-list": OFFICE }), ...ofClass }),
       {
         apiVersion: "networking.k8s.io/v1",
         kind: "IngressClass",
@@ -228,8 +231,8 @@ explainedSuite(
       },
     ),
   (test) => {
-    test("a default replaces a guard, and a strict class ignores other controllers", (context) =>
-      assertOutcomes(clientOf(context), { defaults: "web", strict: "web" }));
+    test("a default replaces an allow list that admits as much, and a strict class ignores other controllers", (context) =>
+      assertOutcomes(clientOf(context), { defaults: "web", narrow: 503, strict: "web" }));
   },
 );
 

@@ -18,6 +18,9 @@ test("a closed Ingress is blocked, and an open one is exposed only by a guard th
     opaque("users", { auth: `ann:${BCRYPT}` }),
     site("closed", { ...password, ...rateLimit }),
     site("replaced", { ...password, ...ownPassword }),
+    site("snippet", { ...nginx({ "server-snippet": "location /admin { deny all; }" }), ...ownPassword }),
+    site("headers", nginx({ "configuration-snippet": 'more_set_headers "X-Frame-Options: DENY";' })),
+    site("canary", nginx({ canary: true })),
     site("unlimited", { ...password, ...ownPassword, ...rateLimit }),
   ];
   const report = await check(objects, { settings: settingsOf({}) });
@@ -25,7 +28,10 @@ test("a closed Ingress is blocked, and an open one is exposed only by a guard th
     closed: "blocked",
     replaced: "lost",
     unlimited: "exposed",
+    snippet: "blocked",
+    canary: "blocked",
   });
+  assert.notEqual(report.objects.find(({ name }) => name === "headers").verdict, "blocked");
 });
 
 test.run();

@@ -14,7 +14,10 @@ const CLASS_SNIPPET = "util-ingress-class";
 export function mayBeUnread(subjects: readonly Subject[], guards: object, { libraries }: Settings): boolean {
   return subjects
     .flatMap(({ findings }) => findings)
-    .some(({ key, library = "" }) => key.slice(key.indexOf("/") + 1) in guards && !libraries.includes(library));
+    .some(
+      ({ key, library = "" }) =>
+        key.slice(key.indexOf("/") + 1).toLowerCase() in guards && !libraries.includes(library),
+    );
 }
 
 /** The Events about unread guards, by object. */

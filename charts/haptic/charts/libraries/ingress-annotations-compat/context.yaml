@@ -5,7 +5,8 @@
 #   closed    a security annotation cannot be enforced
 #   unresolved  the reason and message, if a missing or unusable object closed it
 #   reported  the settings that had a problem
-#   unreadGuards  the guards of dialects that are off; see unread-guards.yaml
+#   unreadGuards  the guards of dialects that are off; see unread-guards/find.yaml
+#   unreadCanary  the key of such a dialect's canary annotation
 #   skippedLogin  a context with the host's settings that skip-host-login has left out
 templateSnippets:
   util-annotations:

@@ -158,6 +158,7 @@ templateSnippets:
         }
         current.Steps += rulePolicies.Guards + rulePolicies.ConsumerLimits
         WriteRuleView(route, current)
+        route["inheritedPolicies"] = rulePolicies.Inherited
 
         var ingress, path, canary any = object, nil, nil
         rank, canaryKey := AgeRank(object), ""

@@ -3,6 +3,7 @@ templateSnippets:
   util-annotation-entries:
     template: |
       {%- import "util-annotation-values" for ParseValue -%}
+      {%- import "util-unread-guard-table" for UnreadGuardEntry -%}
       {%%
         var looksProtective = func(name string) bool {
           return regex_search(toLower(name), extraContext.annotations.securityPattern)
@@ -142,8 +143,8 @@ templateSnippets:
           if key == "nginx.ingress.kubernetes.io/whitelist-source-range" and annotations[key] == "0.0.0.0/0,::/0" {
             return nil
           }
-          guard := extraContext.unreadGuards[name]
-          if guard.library and guard.prefix == prefix and templateSnippets not contains tostring(guard.snippet) {
+          guard := UnreadGuardEntry(key)
+          if guard.library and templateSnippets not contains tostring(guard.snippet) {
             return map[string]any{"key": key, "library": guard.library, "status": "disabled", "isOnlyGuard": true}
           }
           isShared := prefix == "ingress.kubernetes.io/"

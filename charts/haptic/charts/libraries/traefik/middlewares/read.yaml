@@ -1,6 +1,7 @@
 # Each Middleware is checked and translated once, one stage before the routes. They read these cells of route-inputs:
 #   traefik-middlewares        by NAMESPACE/NAME, the Middleware of fields.yaml
 #   traefik-middleware-ids/ID  each NAMESPACE/NAME that ID@kubernetescrd can mean
+#   traefik-allowed-networks   by NAMESPACE/NAME, the addresses of an allow list
 templateSnippets:
   route-inputs-700-traefik-middlewares:
     requires: [traefikMiddlewares]
@@ -19,6 +20,9 @@ templateSnippets:
           recordEvent(item, "UnsupportedField", "These settings are ignored: " + abbreviate(join(m.ignored, ", "), 800))
         }
         shared.Publish("traefik-middlewares", key, m)
+        if m.kind == "ipAllowList" or m.kind == "ipWhiteList" {
+          shared.Publish("traefik-allowed-networks", key, dig(item, "spec", m.kind, "sourceRange"))
+        }
         shared.Publish("traefik-middleware-ids/" + regexp(`[^a-zA-Z\d]+`).ReplaceAll(key, "-"), key, key)
       -%%}
 

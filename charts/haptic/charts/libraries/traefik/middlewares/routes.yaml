@@ -101,3 +101,26 @@ templateSnippets:
       {%- if settings.compressed and (hop == "" or hop == "http") -%}
       {%- Compress(serverOpts, settings.compressed) -%}
       {%- end -%}
+
+  # The allow lists of entry points.
+  # Inherits: addList, steps
+  inherited-allow-lists-600-traefik:
+    template: |
+      {%- import "util-inherited-allow-lists" for InheritedAllowList -%}
+      {%- import "util-traefik-middleware" -%}
+      {%- import "util-traefik-middleware-references" for ResolveMiddlewares -%}
+      {%%-
+        entryPoints := extraContext.traefik.entryPoints
+        added := map[string]bool{}
+        for name in keys(entryPoints) {
+          middlewares, _ := ResolveMiddlewares(toSlice(entryPoints[name].middlewares), "")
+          for m in middlewares {
+            key := m.namespace + "/" + m.name
+            networks, isList := shared.Select("route-inputs", "traefik-allowed-networks", key)
+            if isList and steps contains m.steps and not added[key] {
+              added[key] = true
+              addList(InheritedAllowList{toStringSlice(networks) | map(each => strip(each)), true})
+            }
+          }
+        }
+      -%%}

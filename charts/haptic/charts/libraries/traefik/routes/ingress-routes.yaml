@@ -119,7 +119,8 @@ templateSnippets:
           if not route.closed {
             route["policy"] = tostring(route.policy) + steps + target.Steps
           }
-          if a.unreadGuards and CheckUnreadGuards(ingress, a.unreadGuards, route, route.policy, a.settings) != "" {
+          guards := toSlice(a.unreadGuards)
+          if guards and CheckUnreadGuards(ingress, guards, route, route.policy, a.settings, a.sources) != "" {
             CloseRoute(route)
           }
         }

@@ -61,7 +61,8 @@ templateSnippets:
   annotation-input-100-canary:
     template: |
       {%%-
-        if not s.canary or a.closed {
+        // Without a source, it is the canary of a library that is off.
+        if not s.canary or a.closed or isNil(a.sources.canary) {
           return
         }
         claimed := []string{}
