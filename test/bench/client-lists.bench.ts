@@ -1,19 +1,21 @@
 // runner: limit 900 s
-/** What a client list of 100,000 addresses costs a request and an idle controller. */
+/** What a client list of 100,000 addresses costs a request, an idle controller and a ban in another list. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { test } from "uvu";
 import { jwksUrl as urlOf, responses } from "../e2e/system/issuer.ts";
-import { awaitStatuses, PROXY } from "../e2e/system/list-clients.ts";
+import { awaitStatuses, fromUrl, PROXY, serve } from "../e2e/system/list-clients.ts";
 import * as objects from "../e2e/system/objects.ts";
 import { System } from "../e2e/system/system.ts";
 import { workload } from "../libraries/harness/index.ts";
 import { site, withEdge } from "../libraries/routes/site.ts";
 import { recordRow } from "../support/report.ts";
 import { needing } from "../support/skip.ts";
+import { cpuMs } from "./cluster/usage.ts";
 import { count, missingValgrind } from "./requests/instructions.ts";
 import { ONE_THREAD, startPod } from "./requests/subjects.ts";
 
 const IDLE_MS = 120_000;
+const BANS = 10;
 const LIST_URL = "https://lists.test/bans";
 
 /** Scattered addresses, of which the clients use none. */
@@ -68,6 +70,48 @@ async function measureIdle(system: System, addresses: readonly string[]): Promis
   const { user, system: kernel } = process.cpuUsage(before);
   return ((user + kernel) / 1_000 / IDLE_MS) * 100;
 }
+
+/** This process runs the controller and the agent. Its descendants are HAProxy and the runs of `haproxy -c`. */
+function readCpuTime(): { own: number; all: number } {
+  const { user, system } = process.cpuUsage();
+  return { own: (user + system) / 1_000, all: cpuMs(process) };
+}
+
+/** The CPU time of one ban in a small list. */
+async function measureBan(largeLists: readonly string[]): Promise<{ own: number; all: number }> {
+  const clientLists = { bans: { action: "deny", routes: "all", ...fromUrl("/bans") } };
+  for (const name of largeLists) {
+    clientLists[name] = { action: "deny", routes: "all", url: urlOf(`/${name}`), interval: "1h" };
+    serve(`/${name}`, ADDRESSES.join("\n"));
+  }
+  serve("/bans", "192.0.2.0\n");
+  const extraContext = { clientLists, trustedProxies: [PROXY] };
+  const system = new System({ size: 1, libraries: ["client-lists"], extraContext });
+  const ban = async (client: string): Promise<void> => {
+    serve("/bans", `${client}\n`);
+    await sleep(1_500);
+    await awaitStatuses(system, { [`ann.test ${client}`]: 403 });
+    await system.settle();
+  };
+  try {
+    const route = objects.ingress("ann", "site", ["/"]);
+    await system.start([...(await objects.clusterObjects()), ...objects.workload("ann"), route]);
+    for (let index = 1; index <= 3; index++) await ban(`198.51.100.${index}`);
+    const before = readCpuTime();
+    for (let index = 1; index <= BANS; index++) await ban(`192.0.2.${index}`);
+    const after = readCpuTime();
+    return { own: (after.own - before.own) / BANS, all: (after.all - before.all) / BANS };
+  } finally {
+    await system.close();
+  }
+}
+
+test("one ban joins a small list, alone and beside three large ones", async () => {
+  const alone = await measureBan([]);
+  const beside = await measureBan(["first", "second", "third"]);
+  record("one ban, ms of the controller and the agent", beside.own, alone.own);
+  record("one ban, ms with HAProxy and its checks", beside.all, alone.all);
+});
 
 needing(test, missingValgrind())("a request passes a large list", async () => {
   const pod = await startPod();

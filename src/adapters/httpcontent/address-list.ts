@@ -4,13 +4,11 @@ import { promisify } from "node:util";
 import { zstdCompress } from "node:zlib";
 import { isRecord } from "../../common/json.ts";
 import type { HttpBody } from "../../engine/render/index.ts";
-import { AddressList, splitLines } from "../../engine/templating/index.ts";
+import { AddressList, hasCutPrefix, LINES_PER_TURN, splitLines } from "../../engine/templating/index.ts";
 
 const MAX_ENTRIES = 200_000;
 /** A Secret holds 1 MB. One stores the list, and another the map, which is a little larger. */
-const MAX_PACKED_BYTES = 800_000;
-/** About 5 ms of work. */
-const LINES_PER_TURN = 2_000;
+const MAX_PACKED_BYTES = 900_000;
 
 /** Differs only if the list may. CrowdSec's answer has each decision's remaining time, so it never repeats. */
 export const fingerprintOf = (document: string): string => hash("sha1", document.replaceAll(/"duration":"[^"]*"/g, ""));
@@ -41,6 +39,11 @@ export async function toAddressList(document: string, isCrowdSec: boolean): Prom
   if (document.includes("\0")) throw new Error("the response is not UTF-8 text");
   const list = new AddressList();
   const lines = isCrowdSec ? listBans(document) : splitLines(document);
+  if (!isCrowdSec && hasCutPrefix(lines.at(-1)!)) {
+    throw new Error(
+      `line ${lines.length} looks cut off: it has no line end, and its address has bits beyond the prefix`,
+    );
+  }
   for (const [index, line] of lines.entries()) {
     // One odd decision must not hold back CrowdSec's others.
     if (!list.addLine(line) && !isCrowdSec) throw new Error(`line ${index + 1} is not one address or CIDR range`);

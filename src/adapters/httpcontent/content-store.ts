@@ -2,7 +2,8 @@
  * The HTTP requests of one configuration's templates, and the content accepted for them. Renders never wait for a
  * download. A source is a URL that templates fetch, together with its credentials.
  */
-import type { ExternalSource, HttpBody, HttpRequest } from "../../engine/render/index.ts";
+import type { Answer, ExternalSource, HttpBody, HttpRequest } from "../../engine/render/index.ts";
+import { type ClientLists, NO_LIST } from "./client-lists.ts";
 
 /** Fetched content, keyed by `HttpRequest.source`. */
 export type Contents = ReadonlyMap<string, { readonly url: string; readonly body: HttpBody }>;
@@ -16,6 +17,7 @@ const inMemory = (peek: ExternalSource["peek"]): ExternalSource => ({ peek, load
 
 export class ContentStore {
   accepted: Contents = new Map();
+  readonly lists: ClientLists;
   /** What to fetch, by `HttpRequest.key`. */
   readonly requests = new Map<string, HttpRequest>();
   /** The requests of the last successful render for deployment (not for admission), by `HttpRequest.key`. */
@@ -28,17 +30,30 @@ export class ContentStore {
   readonly #views = new WeakMap<Contents, External>();
   readonly #onRequest: () => void;
 
-  constructor(onRequest: () => void) {
+  constructor(onRequest: () => void, lists: ClientLists) {
+    this.lists = lists;
     this.#onRequest = onRequest;
   }
 
   inherit(previous: ContentStore): void {
     this.accepted = previous.accepted;
+    this.inheritLists(previous);
     for (const [source, body] of previous.#carried) this.#carried.set(source, body);
   }
 
-  /** Serves `contents` to the templates' `http` functions. Returns the same object for the same contents. */
+  /** The client lists also get what `http.AddressList` has read, because a template may switch between the two. */
+  inheritLists({ lists, used, accepted }: ContentStore): void {
+    const read = [...used.values()].filter(({ call, source }) => call === "http.AddressList" && accepted.has(source));
+    const unlisted: readonly Answer[] = read.map(({ source }) => ({ source, ...accepted.get(source)! }));
+    this.lists.adopt(new Map([[NO_LIST, unlisted], ...lists.answers]));
+  }
+
+  /** Serves `contents` to the templates' `http` functions. Returns the same sources for the same contents. */
   view(contents = this.accepted): External {
+    return { ...this.#viewOf(contents), clientList: this.lists.source };
+  }
+
+  #viewOf(contents: Contents): External {
     const known = this.#views.get(contents);
     if (known !== undefined) return known;
     const urls = new Set(contents.values().map(({ url }) => url));

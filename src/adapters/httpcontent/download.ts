@@ -5,12 +5,15 @@ import { isIP, type LookupFunction } from "node:net";
 import { pipeline, type Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
 import { Client, type Dispatcher, ProxyAgent } from "undici";
+import manifest from "../../../package.json" with { type: "json" };
 import { readAtMost } from "../../common/streams.ts";
 import { type HttpBody, type HttpRequest, redactUrl } from "../../engine/render/index.ts";
 import { fingerprintOf, toAddressList } from "./address-list.ts";
 import type { AllowList } from "./allow-list.ts";
 import { toKeySet } from "./key-set.ts";
 
+/** CrowdSec logs a warning for each request whose agent is not NAME/VERSION. */
+const USER_AGENT = `haptic/${manifest.version}`;
 const MIB = 1024 * 1024;
 const MAX_BYTES: Readonly<Record<HttpRequest["call"], number>> = {
   "http.Fetch": 10 * MIB,
@@ -102,7 +105,7 @@ async function fetchWithRedirects(
         origin: url.origin,
         method: "GET",
         path: url.pathname + url.search,
-        headers: { "user-agent": "haptic", "accept-encoding": "gzip", ...credentials, ...cached?.conditions },
+        headers: { "user-agent": USER_AGENT, "accept-encoding": "gzip", ...credentials, ...cached?.conditions },
         signal,
       });
       // Destroying the client fails a body that was not read.

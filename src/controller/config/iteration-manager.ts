@@ -93,6 +93,8 @@ export class IterationManager {
   install(): void {
     const tried = this.#tried;
     if (tried?.accepted !== true || tried.iteration === this.#serving) return;
+    // The lists may have changed during the validation.
+    if (this.#serving !== undefined) tried.iteration.http.store.inheritLists(this.#serving.http.store);
     this.#serving?.release();
     this.#serving = tried.iteration;
     this.#servingConfig = tried.config;

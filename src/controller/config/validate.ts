@@ -7,7 +7,7 @@ import type { CheckPlan } from "../../engine/render/index.ts";
 import type { RenderService } from "../../engine/render/types.ts";
 import type { TemplateProblem } from "../../engine/templating/types.ts";
 import { type AcceptedContent, mentionsFetch } from "../fetch/accepted-content.ts";
-import { restoreContent } from "../fetch/stored-content.ts";
+import { mentionsAddressList, restoreContent } from "../fetch/stored-content.ts";
 import { type FirstRender, type FirstRenderOptions, renderFirst } from "../isolation/first-render.ts";
 import { Iteration } from "./iteration.ts";
 import type { CompiledConfig, IterationDeps } from "./iteration.ts";
@@ -154,6 +154,8 @@ async function renderAndCheck(
   restoreContent(deps.http, keySets);
   const { spec } = iteration.config.assembled;
   if (history.previous === undefined) await addressListStore.restore(deps.http, spec, signal);
+  // A rollback to 0.8.0 replaces the libraries before the controllers. Their lists use http.AddressList.
+  if (mentionsAddressList(spec)) restoreContent(deps.http, [...iteration.http.store.lists.answers.values()].flat());
   const wasValidated = validated === quarantineStore.markOf(iteration.config.version);
   const render = (): Promise<FirstRender> =>
     renderFirst({ ...history, wasValidated, records, inputs: iteration.inputs, check }, signal);

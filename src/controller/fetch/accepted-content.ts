@@ -72,13 +72,15 @@ export class AcceptedContent {
 
   noteRendered({ plan, effects: { externalReads } }: RenderResult, contents: Contents): void {
     this.#rendered.set(plan, contents);
-    for (const { before, after } of externalReads.changesSince(this.#reads)) {
-      for (const { key } of requestsOf(before === undefined ? [] : [before])) this.store.used.delete(key);
-      for (const request of requestsOf(after === undefined ? [] : [after])) {
-        this.store.request(request);
-        this.store.used.set(request.key, request);
-      }
+    const changes = [...externalReads.changesSince(this.#reads)];
+    const dropped = changes.flatMap(({ before }) => before ?? []);
+    const added = changes.flatMap(({ after }) => after ?? []);
+    for (const { key } of requestsOf(dropped)) this.store.used.delete(key);
+    for (const request of requestsOf(added)) {
+      this.store.request(request);
+      this.store.used.set(request.key, request);
     }
+    this.store.lists.noteRendered(dropped, added);
     this.#reads = externalReads;
   }
 

@@ -1,24 +1,30 @@
-/** Keeps the last good result of each `http.AddressList` in a Secret of its own, for the next leader. */
+/** Keeps the last good answer of each source of each list in a Secret of its own, for the next leader. */
 import { hash } from "node:crypto";
 import { promisify } from "node:util";
 import { zstdCompress, zstdDecompress } from "node:zlib";
+import { NO_LIST } from "../../adapters/httpcontent/index.ts";
 import { ignoreNotFound } from "../../adapters/kube/index.ts";
 import type { ResourceTarget } from "../../adapters/kube/types.ts";
 import { CFG_LABEL } from "../../adapters/publish/index.ts";
 import { API_VERSION, CONFIG_KIND } from "../../engine/config/index.ts";
+import type { Answer } from "../../engine/render/index.ts";
 import type { KubeObject } from "../../engine/stores/types.ts";
-import type { StoredContent, StorePorts } from "../isolation/quarantine-store.ts";
+import type { StorePorts } from "../isolation/quarantine-store.ts";
 import type { ListState } from "./address-lists.ts";
-import type { HttpSources } from "./sources.ts";
-import { restoreContent } from "./stored-content.ts";
+import { answerKey, type HttpSources } from "./sources.ts";
+import { forgetOlderDownload, mentionsAddressList, restoreContent } from "./stored-content.ts";
 
 /** The JSON in `META_KEY`. The list itself is apart, because it compresses better without escapes. */
-interface Meta extends Omit<StoredContent, "body"> {
+interface Meta extends Omit<Answer, "body"> {
   readonly format: number;
+  /** Absent for `http.AddressList`, which client lists used in 0.8.0. */
+  readonly listId?: string | undefined;
   readonly digest: string;
   readonly fetchedAt: number;
   readonly answeredAt: number;
 }
+
+type StoredAnswer = Answer & Pick<Meta, "listId" | "answeredAt">;
 
 const FORMAT = 1;
 const META_KEY = "source.json";
@@ -28,8 +34,24 @@ const LABEL_VALUE = "address-lists";
 const HOUR_MS = 3_600_000;
 
 /** An unchanged list is written again each hour, and when its source fails, so that the next leader knows its age. */
-export function revisionOf({ content, answeredAt = 0, isFailing }: ListState): string {
-  return `${content?.body.digest} ${isFailing ? answeredAt : Math.floor(answeredAt / HOUR_MS)}`;
+export function revisionOf({ content, answeredAt = 0, error }: ListState): string {
+  const age = error === undefined ? Math.floor(answeredAt / HOUR_MS) : answeredAt;
+  return `${content?.body.digest} ${content?.isOnlySource} ${age}`;
+}
+
+/** The stored answers are those that the pods enforce, so they replace this replica's. */
+function adoptAnswers(sources: HttpSources, stored: readonly StoredAnswer[]): void {
+  for (const { source, body, answeredAt } of stored) {
+    forgetOlderDownload(sources, source, body);
+    const key = answerKey(source, body);
+    if (answeredAt > (sources.answeredAt.get(key) ?? 0)) sources.answeredAt.set(key, answeredAt);
+  }
+  const byList = Map.groupBy(stored, ({ listId = NO_LIST }) => listId);
+  const isNotStored = (own: Answer): boolean => stored.every(({ source }) => source !== own.source);
+  for (const { lists } of sources.stores) {
+    const own = lists.answers.entries().map(([id, answers]) => [id, answers.filter(isNotStored)] as const);
+    lists.adopt(new Map([...own, ...byList]));
+  }
 }
 
 export class AddressListStore {
@@ -45,17 +67,16 @@ export class AddressListStore {
 
   /** Asks the API server only if the configuration has lists. Rejects when it cannot be reached. */
   async restore(sources: HttpSources, spec: object | undefined, signal: AbortSignal): Promise<void> {
-    if (!JSON.stringify(spec ?? {}).includes("http.AddressList")) return;
+    if (spec === undefined || !/http\.(Address|Client)List/.test(JSON.stringify(spec))) return;
     const labelSelector = `${CFG_LABEL}=${LABEL_VALUE}`;
     const { items } = await this.#ports.kube.list(this.#target, { labelSelector }, signal);
     this.#stored.clear();
+    const answers: StoredAnswer[] = [];
     for (const secret of items.filter(({ metadata }) => metadata.name === this.#nameOf(metadata.name))) {
       const { name } = secret.metadata;
       this.#stored.set(name, "");
       try {
-        const { answeredAt, ...content } = await decode(secret);
-        restoreContent(sources, [content]);
-        sources.answeredAt.set(content.source, Math.max(answeredAt, sources.answeredAt.get(content.source) ?? 0));
+        answers.push(await decode(secret));
       } catch {
         this.#ports.log.warn(
           { event: "address_list.read_failed", secret: name },
@@ -63,12 +84,16 @@ export class AddressListStore {
         );
       }
     }
+    adoptAnswers(sources, answers);
+    if (mentionsAddressList(spec)) restoreContent(sources, answers);
   }
 
   /** Writes the lists that have changed, and deletes the Secrets of those that are gone. */
   async write(lists: readonly ListState[], configUid: string, signal: AbortSignal): Promise<void> {
     const { kube, namespace, configName } = this.#ports;
-    const byName = new Map(lists.map((list) => [this.#nameOf(list.source), list]));
+    const digestOf = ({ listId, content, source }: ListState): string =>
+      listId === undefined ? source : hash("sha256", `${listId} ${content?.source}`);
+    const byName = new Map(lists.map((list) => [this.#nameOf(digestOf(list)), list]));
     for (const [name, list] of byName) {
       if (list.content === undefined || this.#stored.get(name) === revisionOf(list)) continue;
       const ownerReferences = [{ apiVersion: API_VERSION, kind: CONFIG_KIND, name: configName, uid: configUid }];
@@ -77,7 +102,7 @@ export class AddressListStore {
         kind: "Secret",
         metadata: { name, namespace, labels: { [CFG_LABEL]: LABEL_VALUE }, ownerReferences },
         type: "haproxy-haptic.org/address-list",
-        data: await encode({ source: list.source, ...list.content }, list.answeredAt ?? 0),
+        data: await encode({ ...list.content, listId: list.listId, answeredAt: list.answeredAt ?? 0 }),
       };
       await kube.apply(this.#target, secret, { force: true, signal });
       this.#stored.set(name, revisionOf(list));
@@ -94,16 +119,16 @@ export class AddressListStore {
   }
 }
 
-async function encode({ source, url, body }: StoredContent, answeredAt: number): Promise<Record<string, string>> {
-  const meta: Meta = { format: FORMAT, source, url, digest: body.digest, fetchedAt: body.fetchedAt ?? 0, answeredAt };
+async function encode({ body, ...fields }: StoredAnswer): Promise<Record<string, string>> {
+  const meta: Meta = { format: FORMAT, ...fields, digest: body.digest, fetchedAt: body.fetchedAt ?? 0 };
   const packed = await promisify(zstdCompress)(body.data);
   return { [META_KEY]: Buffer.from(JSON.stringify(meta)).toString("base64"), [LIST_KEY]: packed.toString("base64") };
 }
 
-async function decode(secret: KubeObject): Promise<StoredContent & Pick<Meta, "answeredAt">> {
+async function decode(secret: KubeObject): Promise<StoredAnswer> {
   const read = (key: string): Buffer => Buffer.from((secret["data"] as Record<string, string>)[key]!, "base64");
-  const { format, source, url, digest, fetchedAt, answeredAt } = JSON.parse(read(META_KEY).toString()) as Meta;
+  const { format, digest, fetchedAt, ...fields } = JSON.parse(read(META_KEY).toString()) as Meta;
   const data = (await promisify(zstdDecompress)(read(LIST_KEY))).toString();
   if (format !== FORMAT || hash("sha256", data) !== digest) throw new TypeError("unknown format");
-  return { source, url, body: { digest, data, fetchedAt }, answeredAt };
+  return { ...fields, body: { digest, data, fetchedAt } };
 }

@@ -29,7 +29,7 @@ interface HttpContentDeps {
   readonly sessions: { view(): readonly { readonly address: string }[] };
 }
 
-const REASONS = ["HTTPFetchFailed", "HTTPContentRejected", "HTTPContentRevoked"];
+const REASONS = ["HTTPFetchFailed", "HTTPContentRejected", "HTTPContentRevoked", "ClientListEmpty"];
 /** Maximum number of sources that one Event names. */
 const LISTED = 5;
 
@@ -44,18 +44,24 @@ interface SourceStatus {
 function listSources({ http, iterations }: HttpContentDeps): SourceStatus[] {
   const content = iterations.serving?.http;
   const lists = content?.addressLists ?? [];
-  const urls = new Map(
-    [...http.stores].flatMap(({ requests }) => [...requests.values()].map(({ source, url }) => [source, url])),
-  );
+  const urls = new Map(http.requests.map(({ source, url }) => [source, url]));
   return Array.from(urls, ([source, url]) => {
-    const { error, attempts = 0 } = http.downloads.get(source) ?? {};
-    const outages = lists.filter((list) => list.source === source).map(describeOutage);
+    const { error: downloadError, attempts = 0 } = http.downloads.get(source) ?? {};
+    const readers = lists.filter((list) => list.source === source);
+    const failing = readers.filter((list) => list.error !== undefined);
+    const error = downloadError ?? failing[0]?.error;
+    const emptied = readers.filter(({ isEmptied }) => isEmptied === true).map(({ name }) => name);
+    const emptyMessage = `the response has no addresses, so the list ${emptied.join(" and ")} gets none from it`;
     return {
       url: redactUrl(url),
-      accepted: content?.store.accepted.has(source) === true,
+      accepted: content?.store.accepted.has(source) === true || readers.some((list) => list.content?.source === source),
       attempts,
+      ...(emptied.length > 0 && { reason: "ClientListEmpty", message: emptyMessage }),
       ...(content !== undefined && http.hasCandidate(content.store, source) && content.rejections.get(source)),
-      ...(error !== undefined && { reason: "HTTPFetchFailed", message: [error, ...outages].join(". ") }),
+      ...(error !== undefined && {
+        reason: "HTTPFetchFailed",
+        message: [error, ...failing.map(describeOutage)].join(". "),
+      }),
     };
   });
 }
@@ -86,6 +92,7 @@ function connectToBus(deps: HttpContentDeps): void {
     );
     if (isAwaited && result !== "failed") bus.publish({ type: "HTTP.OFFERED" }, "httpContent");
   });
+  http.on("listChanged", () => bus.publish({ type: "HTTP.CHANGED", revoked: 0 }, "httpContent"));
   http.on("revoked", (revoked) => {
     report(deps);
     bus.publish({ type: "HTTP.CHANGED", revoked }, "httpContent");

@@ -18,17 +18,22 @@ export function keySetsOf(store: ContentStore, hasRendered: boolean): StoredCont
 const isOlder = (own: HttpBody, stored: HttpBody): boolean =>
   own.digest !== stored.digest && (own.fetchedAt ?? 0) < (stored.fetchedAt ?? 0);
 
+export const mentionsAddressList = (spec: object): boolean => JSON.stringify(spec).includes("http.AddressList");
+
+export function forgetOlderDownload(sources: HttpSources, source: string, stored: HttpBody): void {
+  const latest = sources.downloads.get(source)?.latest;
+  if (latest === undefined || !isOlder(latest.body, stored)) return;
+  sources.downloads.forget(source);
+  sources.notify();
+}
+
 /**
  * Adopts the stored content that this replica lacks. It may also hold older content, if the source changed and went
  * down between the leader's download and its own. That would bring a withdrawn key back.
  */
 export function restoreContent(sources: HttpSources, stored: readonly StoredContent[]): void {
   for (const { source, url, body } of stored) {
-    const latest = sources.downloads.get(source)?.latest;
-    if (latest !== undefined && isOlder(latest.body, body)) {
-      sources.downloads.forget(source);
-      sources.notify();
-    }
+    forgetOlderDownload(sources, source, body);
     for (const store of sources.stores) {
       const own = store.accepted.get(source);
       if (own === undefined || isOlder(own.body, body)) {

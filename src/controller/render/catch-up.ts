@@ -50,7 +50,8 @@ export async function restore(deps: CatchUpDeps, signal: AbortSignal): Promise<H
   await serving?.inputs.takeOver(stored.records, () => deps.readDeployedPlan(withTimeout(DEPLOYED_PLAN_MS)), signal);
   // Another configuration may have become active meanwhile.
   if (deps.iterations.serving !== serving) deps.iterations.serving?.inputs.restore(stored.records);
-  return { stale: stored.watches?.stale ?? {}, unreadable: stored.unreadable ?? [] };
+  const unreadable = [...(stored.unreadable ?? []), ...(serving?.http.store.lists.dispensableObjects ?? [])];
+  return { stale: stored.watches?.stale ?? {}, unreadable };
 }
 
 /** Returns and reports the stale or lagging aliases of which the pods may have newer objects. */

@@ -199,6 +199,8 @@ const FEATURES = {
   ClientListUnavailable: fails(
     "Create the ConfigMap with UTF-8 text, or correct its name in extraContext.clientLists.",
   ),
+  ClientListOutdated: warns("Make the ConfigMap readable, with UTF-8 text in each entry."),
+  ClientListEmpty: warns("Check that the list at the URL is meant to be empty."),
   InvalidClientListEntry: warns("Put one address or CIDR range on each line."),
   ClientListKeyMissing: warns("Store the key from `cscli bouncers add` in the Secret's entry key."),
   CacheDisabled: warns("Enable the shared cache, or remove the cache settings."),

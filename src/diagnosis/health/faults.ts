@@ -30,6 +30,7 @@ const CAUSES: Readonly<Record<string, string>> = {
   ComponentFailed: "This part of the controller has crashed.",
   HTTPFetchFailed: "The controller cannot download a URL that the templates use.",
   HTTPContentRejected: "The content at a URL that the templates use was rejected.",
+  ClientListEmpty: "A URL of a client list answers with no addresses.",
   HTTPContentRevoked: "The content at a URL that the templates use was withdrawn.",
 };
 

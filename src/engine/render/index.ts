@@ -8,6 +8,7 @@ export { providedFamilies } from "./globals/reference/families.ts";
 export { resourceTypes } from "./compile/resource-types.ts";
 export type * from "./types.ts";
 
+export { type Answer, type ClientList, type MergedList, mergeList } from "./globals/client-list.ts";
 export { type DeployedState, deployedStateFromPlan, deployedStateFromText } from "./globals/deployed-state.ts";
 export { type HttpBody, type HttpRequest, isStored, redactUrl } from "./globals/http-request.ts";
 export { sanitizeName } from "./globals/path-resolver.ts";

@@ -31,7 +31,13 @@ export { globMatcher } from "./runtime/glob.ts";
 export { typeName } from "./check/types.ts";
 export { families } from "./functions/registry.ts";
 export type { FunctionPageFamily } from "./functions/reference.ts";
-export { AddressList, readAddressList, splitLines } from "./functions/codecs/address-lists.ts";
+export {
+  AddressList,
+  hasCutPrefix,
+  LINES_PER_TURN,
+  readAddressList,
+  splitLines,
+} from "./functions/codecs/address-lists.ts";
 export { readSchemas, type ObjectType, type Schemas } from "./schema/index.ts";
 export type { GlobalDeclaration } from "./check/declarations.ts";
 export type { HostTypeDeclaration } from "./runtime/host-types.ts";

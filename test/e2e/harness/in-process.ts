@@ -51,8 +51,8 @@ export class InProcessCluster {
   readonly webhookCertDir = join(this.root, "webhook-tls");
   /** The controllers that are running. */
   readonly running = new Set<Replica>();
-  /** A subclass may run the controller of a release instead. */
-  protected product = { startController, createKubeClient, directConnection };
+  /** A test may run the controller of a release instead. */
+  product = { startController, createKubeClient, directConnection };
   readonly #pods: Pod[] = [];
 
   /** Installs HAPTIC's CRDs on `server`: a running API server, or a loopback address for an embedded one. */

@@ -14,7 +14,7 @@ import { needing } from "../../support/skip.ts";
 import { CONFIG } from "../harness/configuration.ts";
 import { awaitAnswers } from "./answers.ts";
 import { jwksUrl as urlOf, responses } from "./issuer.ts";
-import { awaitStatuses, PROXY, whileStatusesHold, workerPids } from "./list-clients.ts";
+import { awaitFault, awaitStatuses, down, PROXY, serve, whileStatusesHold, workerPids } from "./list-clients.ts";
 import { clusterObjects, endpoints, ingress, workload } from "./objects.ts";
 import { eventually, System } from "./system.ts";
 
@@ -34,17 +34,11 @@ const system = new System({
 });
 test.after(() => system.close());
 
-const serve = (path, text) => (responses[path] = (response) => response.end(text));
-const down = (response) => response.writeHead(503).end();
 const readMetric = async (origin, series) => {
   const lines = (await (await fetch(`http://${origin}/metrics`)).text()).split("\n");
   return Number(lines.find((line) => line.startsWith(`${series} `))?.split(" ")[1]);
 };
 const leaderMetric = async (series) => readMetric(`127.0.0.1:${(await system.leader()).handle.metricsPort}`, series);
-const awaitFault = (pattern) =>
-  eventually(`the leader reports ${pattern}`, async () =>
-    pattern.test(JSON.stringify((await system.leader()).handle.faults())),
-  );
 const storedLists = () => system.api.objects.list("v1", "Secret").filter(({ type }) => type?.endsWith("/address-list"));
 
 /** Scattered addresses, of which the tests use none. */
@@ -63,8 +57,8 @@ test("sources that have never answered close only the routes that depend on them
     ingress("cat", "site", ["/"], { "client-lists": "staff" }),
   ]);
   await awaitStatuses(system, { "ann.test 192.0.2.1": 200, "bob.test 192.0.2.1": 503, "cat.test 192.0.2.1": 503 });
-  await awaitFault(/ClientListUnavailable/);
-  await awaitFault(/status 503\. The list country has had no answer yet/);
+  await awaitFault(system, /ClientListUnavailable/);
+  await awaitFault(system, /status 503\. The list country has had no answer yet/);
 });
 
 test("first answers, edits and a deleted ConfigMap apply without a reload, and never admit a listed client", async () => {
@@ -126,7 +120,7 @@ test("the last good lists outlast a hanging source, an error page, an outage and
     system.put(endpoints("ann", "green"));
     await awaitAnswers(system, { "ann.test/": "green" });
     serve("/bans", "<h1>Maintenance</h1>");
-    await awaitFault(/line 1 is not one address or CIDR range\. The list bans stays as it was at 2/);
+    await awaitFault(system, /line 1 is not one address or CIDR range\. The list bans stays as it was at 2/);
     responses["/bans"] = responses["/country"] = down;
     await system.settle();
     await eventually("doctor names the list and its age", async () => {
@@ -137,7 +131,7 @@ test("the last good lists outlast a hanging source, an error page, an outage and
     const age = await leaderMetric(AGE);
     assert.ok(age > 0);
     await system.restartAll();
-    await awaitFault(/status 503\. The list bans stays as it was at 2/);
+    await awaitFault(system, /status 503\. The list bans stays as it was at 2/);
     await system.settle();
     assert.ok((await leaderMetric(AGE)) > age);
   });
@@ -161,12 +155,12 @@ test("a standby that missed an unban takes over with the former leader's list", 
 });
 
 test("a removed list loses its Secret, and closes the routes that still name it", async () => {
-  assert.is(storedLists().length, 2);
+  assert.is(storedLists().length, 3);
   delete clientLists.country;
   system.configure({});
   await whileStatusesHold(system, { "bob.test 203.0.113.1": [403, 503] }, async () => {
     await awaitStatuses(system, { "bob.test 192.0.2.1": 503, "ann.test 198.51.100.8": 403 });
-    await eventually("one list is stored", () => storedLists().length === 1);
+    await eventually("two lists are stored", () => storedLists().length === 2);
   });
 });
 

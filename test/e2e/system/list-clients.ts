@@ -1,11 +1,32 @@
-/** Clients behind a trusted proxy, for the tests of client lists. */
+/** Sources, and clients behind a trusted proxy, for the tests of client lists. */
 import * as assert from "uvu/assert";
+import { KubeError } from "../../../src/common/errors.ts";
 import { send } from "../../libraries/harness/index.ts";
+import { jwksUrl, responses } from "./issuer.ts";
 import { eventually, type System } from "./system.ts";
 
 type Expected = Record<string, number | number[]>;
 
 export const PROXY = "127.0.0.9";
+
+export const fromUrl = (path: string) => ({ url: jwksUrl(path), interval: "1s" });
+export const serve = (path: string, text: string) => (responses[path] = (response) => response.end(text));
+export const down = (response) => response.writeHead(503).end();
+
+/** A `wrapClient` whose reads of the objects with these names fail. */
+export const failingReads = (names: ReadonlySet<string>) => (kube) => {
+  const get = kube.get.bind(kube);
+  kube.get = (target, name, signal) =>
+    names.has(name)
+      ? Promise.reject(new KubeError("HAPTIC_E_KUBE_UNREACHABLE", `get ${name}: 500`, { status: 500 }))
+      : get(target, name, signal);
+  return kube;
+};
+
+export const awaitFault = (system: System, pattern: RegExp) =>
+  eventually(`the leader reports ${pattern}`, async () =>
+    pattern.test(JSON.stringify((await system.leader()).handle.faults())),
+  );
 
 /** Takes `HOST CLIENT`. Returns the status of each pod. */
 async function statusOf({ pods }: System, request: string): Promise<string[]> {

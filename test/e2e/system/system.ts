@@ -72,6 +72,7 @@ export class System {
   #webhook!: WebhookRegistration;
   readonly #started: Pod[] = [];
   #clockStoppedAt: number | undefined;
+  #withLibraries = withBundledLibraries;
 
   constructor(options: SystemOptions = {}) {
     this.#options = options;
@@ -99,13 +100,19 @@ export class System {
     await this.settle();
   }
 
+  /** Later controllers and configurations are those of `product`, which has the exports of a release's modules. */
+  use(product): void {
+    this.#cluster.product = product;
+    this.#withLibraries = product.withBundledLibraries;
+  }
+
   configure(snippets: object): void {
     const spec = {
       templateSnippets: { "routes-910-poison": POISON_SNIPPET, ...snippets },
       templatingSettings: { extraContext: { jwt: JWT_SETTINGS, ...signInContext, ...this.#options.extraContext } },
     };
     const own = { ...EMPTY_CONFIG, metadata: { name: CONFIG.name, namespace: "default" }, spec };
-    const { config, libraries } = withBundledLibraries(this.#options.libraries ?? [], own);
+    const { config, libraries } = this.#withLibraries(this.#options.libraries ?? [], own);
     const withoutTests = (object) => ({ ...object, spec: { ...object.spec, validationTests: undefined } });
     this.put(...libraries.map(({ object }) => withoutTests(object)), config);
   }

@@ -192,6 +192,64 @@ trafficSuite("client lists on streams", streams, (test) => {
   });
 });
 
+const withBytes = (name, bytes) => ({ ...configMap(name, {}), binaryData: { file: bytes.toString("base64") } });
+const manyRanges = (group) =>
+  Array.from({ length: 27_500 }, (_, index) => `2a0${group}:${index.toString(16)}::/32\n`).join("");
+const several = (action, routes, ...sources) => ({
+  action,
+  routes,
+  sources: sources.map((name) =>
+    name[0] === "/" ? { url: `https://lists.test${name}` } : { configMap: `default/${name}` },
+  ),
+});
+const merged = {
+  national: several("allow", "named", "/country", "office", "/silent", "absent"),
+  partial: several("deny", "all", "/watched", "absent"),
+  latin: fromMap("deny", "named", "latin"),
+  wide: fromMap("deny", "named", "wide"),
+  large: fromMap("deny", "named", "large"),
+};
+const mergedObjects = [
+  ...pods,
+  site("open"),
+  ...Object.keys(merged).map((name) => site(name, naming(name))),
+  configMap("office", { list: "127.0.0.4\n127.0.0.1" }),
+  withBytes("latin", Buffer.from("# München\n127.0.0.4\n", "latin1")),
+  withBytes("wide", Buffer.from("\uFEFF127.0.0.4\r\n", "utf16le")),
+  configMap("large", { first: manyRanges(1), second: manyRanges(2) }),
+];
+trafficSuite("the sources of client lists", build(merged, ...mergedObjects), (test) => {
+  const onBoth = onBothApis(test);
+
+  onBoth("an allow list admits the addresses of all sources that have answered", async (get) => {
+    for (const client of ["192.0.2.1", "2001:db8:1::1", "127.0.0.4", "127.0.0.1"]) {
+      await expectOutcomes(get, behindProxy(client), { national: "web" });
+    }
+    await expectOutcomes(get, from(5), { national: 403 });
+  });
+
+  onBoth("a deny list that lacks a ConfigMap still denies the clients of its other sources", async (get) => {
+    await expectOutcomes(get, from(3), { open: 403, partial: 403 });
+    await expectOutcomes(get, from(1), { open: "web", partial: 503 });
+  });
+
+  onBoth("an entry with a Latin-1 comment counts, and one in UTF-16 closes the list's routes", async (get) => {
+    await expectOutcomes(get, from(4), { latin: 403, wide: 503 });
+    await expectOutcomes(get, from(1), { latin: "web", wide: 503 });
+  });
+
+  onBoth("a ConfigMap with 55,000 IPv6 ranges applies", async (get) => {
+    await expectOutcomes(get, behindProxy("2a01:1::1"), { large: 403 });
+    await expectOutcomes(get, behindProxy("2a02:6b6b::1"), { large: 403 });
+    await expectOutcomes(get, behindProxy("2a02:6b6c::1"), { large: "web" });
+  });
+
+  test("an Event names an entry that is not text", ({ rendered }) => {
+    assert.match(rendered.events.join("\n"), /ConfigMap default\/wide: .* has an entry that is not UTF-8 text/);
+    assert.equal(reasons(rendered, "ConfigMap default/latin"), []);
+  });
+});
+
 const allowing = { country: fromUrl("allow", "all", "country") };
 trafficSuite("an allow list for all routes", build(allowing, ...pods, site("open")), (test) => {
   onBothApis(test)("it admits only its clients", async (get) => {
@@ -221,6 +279,9 @@ plain("a list that would not be enforced as written fails the configuration, wit
     [{ ...valid, logonly: true }, /bad\.logonly is unknown/],
     [{ ...valid, configMap: "default/x" }, /exactly one of/],
     [{ action: "deny", routes: "all", crowdsec: "http://lapi:8080" }, /both crowdsec and keySecret/],
+    [{ ...valid, sources: [{ configMap: "default/x" }] }, /bad\.url cannot stand beside sources/],
+    [several("deny", "all"), /bad\.sources is missing or invalid/],
+    [{ ...several("deny", "all"), sources: [{ url: valid.url }, { URL: "" }] }, /bad\.sources\[1\]\.URL is unknown/],
   ];
   for (const [bad, message] of cases) await rejects(build({ bad })("3.4").render(), message);
 });

@@ -190,11 +190,11 @@
     summary: The source of a client list fails, so the list is {{ $value | humanizeDuration }} old.
     description: Read the HTTPFetchFailed Event of the HAProxyTemplateConfig.
 - alert: HAProxyClientListUnavailable
-  expr: max(haptic_faults{RELEASE,reason="ClientListUnavailable"}) > 0
+  expr: max(haptic_faults{RELEASE,reason=~"ClientListUnavailable|ClientListOutdated"}) > 0
   for: 2m
   labels: {severity: critical}
   annotations:
-    summary: The ConfigMap of a client list is missing, so routes answer 503 or go unprotected.
+    summary: The ConfigMap of a client list is missing or unreadable, so routes answer 503 or miss its bans.
     description: Run haptic doctor, which names it.
 - alert: HAProxyCertificateExpiring
   expr: max by (resource_namespace, resource_name) (haptic_expiring_certificates{RELEASE,reason="CertificateExpiring"} or haptic_expiring_tls_inputs{RELEASE,reason=~".*Expiring"}) > 0

@@ -79,6 +79,7 @@ export function hostTypes(
         Fetch: "func(url string, optionsAndAuth ...any) (any, error)",
         KeySet: "func(url string, options ...any) string",
         AddressList: "func(url string, optionsAndAuth ...any) string",
+        ClientList: { signature: "func(name string, action string, sources []any) map[string]any", suspends: true },
         Pending: "func(url string) bool",
       },
     },

@@ -1,8 +1,11 @@
 import { rejects } from "node:assert/strict";
 import { hash } from "node:crypto";
+import { zstdCompressSync } from "node:zlib";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { fingerprintOf, toAddressList } from "../../../../src/adapters/httpcontent/address-list.ts";
+import { MAX_SECRET_BYTES } from "../../../../src/adapters/publish/content.ts";
+import { generator, whole } from "../../../support/random.ts";
 
 const read = async (text, isCrowdSec = false) => (await toAddressList(text, isCrowdSec)).data;
 const CLEAN = "192.0.2.0/24\n198.51.100.7/32\n2001:db8::/48\n";
@@ -47,12 +50,28 @@ test("CrowdSec's bans and captchas of addresses and ranges count, whatever their
   }
 });
 
+test("an answer that is cut inside its last prefix is an error, unless the shorter range is a proper one", async () => {
+  for (const line of ["198.51.100.64/2", "198.51.100.0/1", "2001:db8:bad::/4", "2001:db8::1/12", " 192.0.2.9/24"]) {
+    await rejects(read(`192.0.2.1\n${line}`), /line 2 looks cut off/);
+    for (const end of ["\n", "\r", " # office"]) assert.is((await read(line + end)).split("\n").length, 2, line);
+  }
+  assert.is(await read("10.0.0.0/8"), "10.0.0.0/8\n");
+});
+
+test("the manual's 160,000 scattered addresses fit, also as a published map", async () => {
+  const random = generator(1);
+  const list = await read(
+    Array.from({ length: 160_000 }, () => [0, 1, 2, 3].map(() => whole(random, 256)).join(".")).join("\n"),
+  );
+  assert.ok(zstdCompressSync(list.replaceAll("\n", " 1\n")).length < MAX_SECRET_BYTES);
+});
+
 test("a list that no Secret could hold is an error", async () => {
   const lines = (count, line) => Array.from({ length: count }, (_, index) => line(index)).join("\n");
   const consecutive = (index) => `10.${index >> 16}.${(index >> 8) & 255}.${index & 255}`;
   await rejects(read(lines(200_001, consecutive)), /more than 200000 entries/);
   const scattered = (index) => hash("md5", String(index)).match(/.{4}/g).join(":");
-  await rejects(read(lines(45_000, scattered)), /compressed list exceeds 800000 bytes/);
+  await rejects(read(lines(50_000, scattered)), /compressed list exceeds 900000 bytes/);
 });
 
 test.run();

@@ -2,6 +2,7 @@ import { setImmediate } from "node:timers/promises";
 import { gzipSync } from "node:zlib";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
+import manifest from "../../../../package.json" with { type: "json" };
 import { AllowList, directSources, download, Downloads } from "../../../../src/adapters/httpcontent/index.ts";
 import { parseRequest } from "../../../../src/engine/render/globals/http-request.ts";
 import { startSource } from "./server.ts";
@@ -38,6 +39,11 @@ const allowList = new AllowList("127.0.0.1");
 const request = (path, ...rest) => parseRequest({ call: "http.Fetch", url: new URL(path, own.url).href }, rest);
 const outcome = (wanted, options) =>
   download(wanted, { allowList, signal, ...options }).then(({ body }) => body.data, String);
+
+test("a download names the product and its version, as CrowdSec demands", async () => {
+  await outcome(request("/echo"));
+  assert.is(own.requests.at(-1).headers["user-agent"], `haptic/${manifest.version}`);
+});
 
 test("a download sends its credentials after a redirect only if the target has the same origin", async () => {
   for (const [auth, sent] of [

@@ -14,6 +14,7 @@ test("a new leader with a stale watch repeats a failed read of its predecessor's
     changes: { isEmpty: true },
     staleScopes: () => [{ alias: "policies", namespace: "", isFailing: true }],
     snapshot: () => ({ alias: (alias) => ({ alias, list: () => [] }) }),
+    http: { store: { lists: { dispensableObjects: [] } } },
     inputs: { takeOver: ignore },
     render: async () => {
       counts.renders++;

@@ -1,11 +1,14 @@
 -- Decides about a client by one of the operator's lists, and notes the result for the access log and the metrics.
 
 local R = Routes
-local STATES_PATH, NAMES = ...
+local STATES_PATH, NAMES, ALLOW_LISTS = ...
 local states = Map.new(STATES_PATH, Map._str)
-local addresses = {}
+local actions, addresses = {}, {}
+for name in (ALLOW_LISTS or ""):gmatch("[^,]+") do actions[name] = "allow" end
 for name in (NAMES or ""):gmatch("[^,]+") do
-  addresses[name] = Map.new(STATES_PATH:gsub("[^/]+$", "") .. "client-list-" .. name .. ".map", Map._ip)
+  actions[name] = actions[name] or "deny"
+  local file = "client-list-" .. name .. (actions[name] == "allow" and ".allow.map" or ".map")
+  addresses[name] = Map.new(STATES_PATH:gsub("[^/]+$", "") .. file, Map._ip)
 end
 
 -- Each thread has its own entries, so none overwrites another's count. src/agent/observe/client-lists.ts adds them up.
@@ -19,12 +22,15 @@ local function note(txn, name, result)
   txn:set_var("txn.client_lists", (earlier and earlier .. "," or "") .. name .. ":" .. result)
 end
 
+local function is_listed(txn, name) return addresses[name]:lookup(txn.sf:src()) ~= nil end
+
 -- Returns "denied" or "closed", or nil if the client passes.
 local function judge(txn, name, action)
+  local is_denied = is_listed(txn, name) == (action == "deny")
+  if is_denied and action == "deny" then return "denied" end
   local state = states:lookup(name)
   if state == "missing" or state and action == "allow" then return "closed" end
-  local is_listed = addresses[name]:lookup(txn.sf:src()) ~= nil
-  if is_listed == (action == "deny") then return "denied" end
+  if is_denied then return "denied" end
 end
 
 local function reject(txn, name, result)
@@ -34,11 +40,11 @@ local function reject(txn, name, result)
 end
 
 local function log(txn, name, action)
-  if addresses[name] and judge(txn, name, action) == "denied" then note(txn, name, "logged") end
+  if actions[name] == action and judge(txn, name, action) == "denied" then note(txn, name, "logged") end
 end
 
 function R.request.client_list(context, step)
-  if not addresses[step.name] then return R.reload_pending() end
+  if actions[step.name] ~= step.action then return R.reload_pending() end
   local result = judge(context.txn, step.name, step.action)
   return result and reject(context.txn, step.name, result)
 end
@@ -50,7 +56,7 @@ core.register_action("log_client_list", { "http-req", "tcp-req" }, log, 2)
 -- A rule has decided already, and rejects the client whatever happens here.
 core.register_action("note_client_list", { "http-req", "tcp-req" }, function(txn)
   local name = txn:get_var("txn.client_list")
-  local reply = reject(txn, name, states:lookup(name) and "closed" or "denied")
+  local reply = reject(txn, name, states:lookup(name) and not is_listed(txn, name) and "closed" or "denied")
   txn:set_var("txn.reason", reply.reason)
   txn:set_var("txn.detail", reply.detail)
 end)

@@ -7,8 +7,9 @@ templateSnippets:
       {%- import "util-lua" for LoadLua -%}
       {%- import "util-optional-maps" for MapPath -%}
       {%%-
-        names := ClientLists() | map(list => list.Name)
-        show LoadLua("client-lists.lua", render "client-lists.lua", MapPath("client-lists"), join(names, ","))
+        names := join(ClientLists() | map(list => list.Name), ",")
+        allowLists := join(ClientLists() | filter(list => list.Action == "allow") | map(list => list.Name), ",")
+        show LoadLua("client-lists.lua", render "client-lists.lua", MapPath("client-lists"), names, allowLists)
       -%%}
 
   # This creates the map in which client-lists.lua counts.

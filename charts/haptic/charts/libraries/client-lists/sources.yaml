@@ -1,20 +1,18 @@
-# Fills a map for each list. This is a root template of its own, so a ban does not render haproxy.cfg again, and a
-# route's change does not read the lists again.
+# Fills a map for each list. This is a root template of its own, so a ban does not render haproxy.cfg again. The
+# controller reads and merges the addresses, so the template's work does not grow with them.
 maps:
   # Its name sorts after those of the lists, so a list has its addresses before it counts as available.
   client-lists.map:
     ordered: false
     template: |
       {%- import "util-client-lists" for ClientLists -%}
-      {%- import "util-client-list-sources" for ReadAddresses -%}
-      # A list without addresses -> pending (its source has never answered) or missing (its ConfigMap)
+      {%- import "util-client-list-addresses" for ReadAddresses -%}
+      # A list that lacks addresses -> pending (no source has answered) or missing (one of its ConfigMaps)
       {%%
         _ = render "features-030-check-client-lists"
         for list in ClientLists() {
-          addresses, state := ReadAddresses(list)
-          // A diff that downloads nothing must still see another source. A URL can hold a token.
-          header := "# From the source " + sha256(list.URL + list.ConfigMap)[:12] + "\n"
-          path := fileRegistry.Register("map", list.Map, header + replace(addresses, "\n", " 1\n"))
+          content, state := ReadAddresses(list)
+          path := fileRegistry.Register("map", list.Map, content)
           planRegistry.MapMeta(path, false)
           // This keeps the addresses out of the objects that tenants may read.
           planRegistry.SensitiveMap(path)
@@ -25,9 +23,10 @@ maps:
       %%}
 
 templateSnippets:
-  util-client-list-sources:
+  util-client-list-addresses:
     template: |
       {%- import "util-client-lists" for ClientList -%}
+      {%- import "util-client-list-settings" for ListSource, ListSources -%}
       {%- import "util-readable" for CurrentObject, LastKnownObject, ReadProblem -%}
       {%%
         // Events need an object, also if it does not exist.
@@ -36,48 +35,8 @@ templateSnippets:
           return map[string]any{"apiVersion": "v1", "kind": kind, "metadata": metadata}
         }
 
-        var readConfigMap = func(list ClientList) (string, string) {
-          id := split(list.ConfigMap, "/")
-          object := LastKnownObject("configMaps", id[0], id[1])
-          if list.Action == "allow" {
-            // An edit that cannot be read may have removed a client.
-            object = CurrentObject("configMaps", id[0], id[1])
-          }
-          if isNil(object) or object.binaryData {
-            problem := "has an entry that is not UTF-8 text"
-            if isNil(object) {
-              object, problem = standIn("ConfigMap", id), ReadProblem("configMaps", id[0], id[1], "does not exist")
-            }
-            effect := "Routes that name it return 503, and it denies nobody on the others."
-            if list.OnlyLogs {
-              effect = "It logs nothing."
-            } else if list.Action == "allow" {
-              effect = "Its routes return 503."
-            }
-            message := sprintf("The ConfigMap of the client list %s %s. %s", list.Name, problem, effect)
-            recordEvent(object, "ClientListUnavailable", message, "error")
-            return "", "missing"
-          }
-          entries := []string{}
-          for key, text := range to_str_map(object.data) {
-            read := address_list(text)
-            entries = append(entries, tostring(read["networks"]))
-            if lines := toSlice(read["invalidLines"]); lines {
-              const format = "The client list %s skips these lines of the entry %s: %s. Give each one address or CIDR."
-              numbers := abbreviate(join(toStringSlice(lines), ", "), 100)
-              recordEvent(object, "InvalidClientListEntry", sprintf(format, list.Name, key, numbers))
-            }
-          }
-          if len(entries) > 1 {
-            // Two entries may have the same address.
-            return tostring(address_list(join(entries, ""))["networks"]), ""
-          }
-          return join(entries, ""), ""
-        }
-
         // Without a key, CrowdSec refuses the request, and the last list stays.
-        var crowdSecAuth = func(list ClientList) any {
-          id := split(list.KeySecret, "/")
+        var crowdSecAuth = func(list ClientList, id []string) any {
           secret := LastKnownObject("secrets", id[0], id[1])
           key := secret | dig_string("", "data", "key") | b64decode() | strip()
           if regex_search(key, `^[!-~]+$`) {
@@ -88,20 +47,74 @@ templateSnippets:
           return nil
         }
 
-        // Returns one network on each line, or else the list's state for client-lists.map.
+        // A source in the form that http.ClientList takes.
+        var toArgument = func(list ClientList, source ListSource) any {
+          if source.ConfigMap == "" {
+            options := map[string]any{"interval": source.Interval}
+            var auth any
+            if source.KeySecret != "" {
+              options["crowdsec"], auth = true, crowdSecAuth(list, split(source.KeySecret, "/"))
+            }
+            return map[string]any{"url": source.URL, "options": options, "auth": auth}
+          }
+          id := split(source.ConfigMap, "/")
+          object := LastKnownObject("configMaps", id[0], id[1])
+          if list.Action == "allow" {
+            // An edit that cannot be read may have removed a client.
+            object = CurrentObject("configMaps", id[0], id[1])
+          }
+          isUnreadable := ReadProblem("configMaps", id[0], id[1], "") != ""
+          return map[string]any{"name": source.ConfigMap, "object": object, "isUnreadable": isUnreadable}
+        }
+
+        // `state` is one of the sources in the result of http.ClientList.
+        var reportConfigMap = func(list ClientList, id []string, object any, state any) {
+          for key, lines := range state.invalidLines {
+            const format = "The client list %s skips these lines of the entry %s: %s. Give each one address or CIDR."
+            numbers := abbreviate(join(toStringSlice(lines), ", "), 100)
+            recordEvent(object, "InvalidClientListEntry", sprintf(format, list.Name, key, numbers))
+          }
+          if object and not state.isRejected {
+            return
+          }
+          problem := "has an entry that is not UTF-8 text"
+          if isNil(object) {
+            object, problem = standIn("ConfigMap", id), ReadProblem("configMaps", id[0], id[1], "does not exist")
+          }
+          message := sprintf("The ConfigMap of the client list %s %s. ", list.Name, problem)
+          if state.hasAnswer {
+            recordEvent(object, "ClientListOutdated", message + "The list keeps its last addresses.")
+            return
+          }
+          effect := "Routes that name the list return 503, and on the others it lacks these addresses."
+          if list.OnlyLogs {
+            effect = "The list lacks these addresses."
+          } else if list.Action == "allow" {
+            effect = "The list admits only the addresses of its other sources. Without any, its routes return 503."
+          }
+          recordEvent(object, "ClientListUnavailable", message + effect, "error")
+        }
+
+        // Returns the content of the list's map, and its state for client-lists.map.
         var ReadAddresses = func(list ClientList) (string, string) {
-          if list.ConfigMap != "" {
-            return readConfigMap(list)
+          sources := ListSources(list.Name)
+          arguments := sources | map(source => toArgument(list, source))
+          merged := http.ClientList(list.Name, list.Action, arguments)
+          hasAnswer, lacksConfigMap := false, false
+          for index, state := range toSlice(merged["sources"]) {
+            hasAnswer = hasAnswer or state.hasAnswer == true
+            if name := sources[index].ConfigMap; name != "" {
+              reportConfigMap(list, split(name, "/"), arguments[index].object, state)
+              lacksConfigMap = lacksConfigMap or state.hasAnswer == false
+            }
           }
-          options := map[string]any{"name": list.Name, "interval": list.Interval}
-          var auth any
-          if list.KeySecret != "" {
-            options["crowdsec"], auth = true, crowdSecAuth(list)
+          content := tostring(merged["content"])
+          switch {
+          case lacksConfigMap and (list.Action == "deny" or not hasAnswer):
+            return content, "missing"
+          case not hasAnswer:
+            return content, "pending"
           }
-          addresses := http.AddressList(list.URL, options, auth)
-          if http.Pending(list.URL) {
-            return "", "pending"
-          }
-          return addresses, ""
+          return content, ""
         }
       %%}

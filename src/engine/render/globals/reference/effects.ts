@@ -41,6 +41,17 @@ export const EFFECTS: readonly Provided[] = [
     examples: [['{{ len(http.AddressList("https://list.example/ips", map[string]any{"name": "bots"})) }}', "0\n"]],
   },
   {
+    name: "http.ClientList",
+    where: "both",
+    doc: "Merges the sources of a [client list](../guides/client-lists.md#when-a-source-fails), whose action is `deny` or `allow`. A source has the `url`, `options` and `auth` of http.AddressList, or else a ConfigMap's `name`, its `object` or nil, and `isUnreadable`. The result's `content` is a file for `map_ip`, and `sources` has `hasAnswer`, `isRejected` and `invalidLines` for each source. Call it once for a name.",
+    examples: [
+      [
+        '{{ http.ClientList("bots", "deny", []any{map[string]any{"url": "https://list.example/ips"}})["sources"] | toJSON() }}',
+        '[{"hasAnswer":false,"invalidLines":{},"isRejected":false}]\n',
+      ],
+    ],
+  },
+  {
     name: "http.Pending",
     where: "both",
     doc: "Whether a URL has no accepted content yet, which tells a missing response from an empty one. It starts no download, so call Fetch first.",

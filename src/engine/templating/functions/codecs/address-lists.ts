@@ -18,6 +18,9 @@ const DETACHED_END = /^\S+\s+(\/\s*|\p{Pd}\s*)\d{1,3}($|[\s;#])/u;
 /** The IPv6 form of all IPv4 addresses. */
 const IPV4_MAPPED: Network = { bits: 128, base: 0xffffn << 32n, prefix: 96 };
 
+/** About 5 ms of work. */
+export const LINES_PER_TURN = 2_000;
+
 export const splitLines = (text: string): string[] => text.split(/\r\n?|\n/);
 
 /** HAProxy also looks an IPv4 client up by its IPv6 form, so a range such as `::/8` would contain all of them. */
@@ -27,6 +30,13 @@ function separateFamilies(network: Network): Network[] {
   }
   if (!contains(network, IPV4_MAPPED)) return [network];
   return partition(network, [IPV4_MAPPED]).filter((part) => !contains(IPV4_MAPPED, part));
+}
+
+/** Whether the line may be the start of a longer one, as `198.51.100.64/2` is of `198.51.100.64/26`. */
+export function hasCutPrefix(line: string): boolean {
+  const [, address = "", prefix] = /^\s*([^\s/]+)\/(\d+)$/.exec(line) ?? [];
+  const network = readNetwork(`${address}/${prefix}`);
+  return network !== undefined && network.base !== readNetwork(address)!.base;
 }
 
 export class AddressList {
