@@ -4,6 +4,7 @@ import { isAbsolute, relative, sep } from "node:path";
 import { UsageError } from "../../common/errors.ts";
 import { debugPort, trafficPorts } from "../../toolkit/devcluster/index.ts";
 import type { CommandLine } from "../program/program.ts";
+import { readsCluster } from "../input/content-source.ts";
 
 export interface Invocation {
   readonly args: readonly string[];
@@ -16,7 +17,6 @@ const PLAYGROUND_PORT = 6080;
 const PATH_PLACEHOLDERS = new Set(["path", "dir", "file"]);
 /** The flags with which a command reads files instead of a cluster. */
 const OFFLINE_FLAGS: Readonly<Record<string, readonly string[]>> = {
-  explain: ["file", "library", "values"],
   convert: ["file"],
   "migrate-check": ["file"],
   preflight: ["offline", "schema-dir"],
@@ -24,6 +24,7 @@ const OFFLINE_FLAGS: Readonly<Record<string, readonly string[]>> = {
 
 function usesCluster({ names: [name = ""], command, given }: CommandLine): boolean {
   if (name === "diff") return given.has("cluster");
+  if (name === "explain" || name === "routes") return readsCluster((flag) => given.has(flag));
   return "kubeconfig" in command.flags && !OFFLINE_FLAGS[name]?.some((flag) => given.has(flag));
 }
 

@@ -9,6 +9,7 @@ import type { FlagValues } from "../program/command.ts";
 import { clusterFlags, fileFlag } from "../program/flags.ts";
 import { applicationFlags, loadApplication } from "./application.ts";
 import { type Content, fromTenant, releaseFlags, selectAccess } from "./cluster-content.ts";
+import { CLUSTER_FLAGS, readsCluster } from "./content-source.ts";
 
 export const contentFlags = {
   file: { ...fileFlag, help: "File or directory with manifests, and optionally a configuration; - is standard input" },
@@ -58,17 +59,13 @@ async function fromAnyCluster<T>(
 }
 
 export async function loadContent<T>(flags: ContentFlags, options: Options<T>): Promise<Content | T> {
-  const selectsCluster =
-    (flags.kubeconfig ?? flags.context ?? flags["crd-name"] ?? flags["release-namespace"]) !== undefined;
-  const hasFiles = flags.file.length + flags.library.length > 0;
-  if (hasFiles && selectsCluster) {
+  const isGiven = (name: keyof ContentFlags): boolean => [flags[name] ?? []].flat().length > 0;
+  if (readsCluster(isGiven)) return withCluster(flags, (cluster) => fromAnyCluster(cluster, flags, options));
+  if (CLUSTER_FLAGS.some(isGiven)) {
     throw new UsageError("-f and --library cannot be combined with the flags that select a cluster");
   }
-  if (hasFiles) return fromFiles(loadApplication(flags.file, flags), options.guardInputs);
-  if (flags.values.length === 0 || selectsCluster || flags.namespace !== undefined) {
-    return withCluster(flags, (cluster) => fromAnyCluster(cluster, flags, options));
-  }
-  const content = await fromFiles(loadApplication([], flags), options.guardInputs);
+  const content = await fromFiles(loadApplication(flags.file, flags), options.guardInputs);
+  if (isGiven("file") || isGiven("library")) return content;
   const note = "only the chart's objects are read; add your routes with -f, or from the cluster with -n";
   return { ...content, notes: [note, ...(content.notes ?? [])] };
 }

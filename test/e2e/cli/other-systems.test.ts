@@ -100,6 +100,14 @@ test("the container gets only the selected context, with the token of the host's
   assert.not.match(readdirSync(join(folder, ".cache/haptic")).join(), "kubeconfig");
 });
 
+test("routes and explain get a kubeconfig in the container only if they read a cluster", () => {
+  const offline = runOnMac(["container", "routes", "-f", "mine", "-n", "dev"]);
+  assert.is(offline.status, 7, offline.stderr);
+  assert.not.match(offline.stdout, "KUBECONFIG");
+  const ofTenant = ["--values=platform.yaml", "-n", "dev", "--kubeconfig=kubeconfig", "--context=kind"];
+  assert.match(runOnMac(["container", "explain", "http://a/", ...ofTenant]).stdout, "KUBECONFIG");
+});
+
 test("haptic container live runs on the host, without a container engine", () => {
   const { status, stderr } = runOnMac(["container", "live", "--kubeconfig=kubeconfig", "--context=kind"], {
     PATH: "/nowhere",
