@@ -110,15 +110,17 @@ export function judgeOpenness(gates: readonly Gate[]): Openness {
   return bestOf(FAMILIES.map((family) => worstOf(gates.map((gate) => passes(gate, family)))));
 }
 
-function selectsClients(check: Check, family: string): boolean {
-  if (check.kind === "allow list") return check.isGlobal !== true && admitsAll(check, family) !== "yes";
+function selectsClients(check: Check): boolean {
+  if (check.kind === "own rule") return check.identifiesClient === true;
   return (
     check.kind === "credentials" ||
     check.kind === "auth service" ||
-    (check.kind === "own rule" && check.identifiesClient === true)
+    (check.kind === "allow list" && check.isGlobal !== true)
   );
 }
 
-/** Whether a guard of the route itself admits only some clients. An auth service is taken to do so. */
-export const isRestricted = (gates: readonly Gate[]): boolean =>
-  FAMILIES.every((family) => gates.some((gate) => gate.every((check) => selectsClients(check, family))));
+/** The address families from which no guard of the route itself admits only some clients. An auth service is taken to. */
+export function listUnrestrictedFamilies(gates: readonly Gate[]): string[] {
+  const guards = gates.filter((gate) => gate.some(selectsClients));
+  return FAMILIES.filter((family) => guards.every((gate) => gate.some((check) => admitsAll(check, family) === "yes")));
+}

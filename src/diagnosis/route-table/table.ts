@@ -6,7 +6,7 @@ import { parseRouteId, spellKind } from "../../common/route-format.ts";
 import { getOrInsert, type RenderPlan } from "../../engine/plan/index.ts";
 import { type Access, summarizeAccess } from "./access.ts";
 import { CertificateIndex, type OfferedCertificate } from "./certificates.ts";
-import { type Gate, isRestricted, judgeRequest, type Verdict } from "./checks.ts";
+import { type Gate, judgeRequest, listUnrestrictedFamilies, type Verdict } from "./checks.ts";
 import { type Choice, listChoices } from "./choices.ts";
 import { GateReader } from "./gates.ts";
 import { describeHandshake, type Handshake } from "./handshake.ts";
@@ -209,9 +209,12 @@ export class RouteTable {
     return summarizeAccess(this.portsOf(route).map((port) => this.#listGates(route, port, route)));
   }
 
-  /** Whether a guard of the route admits only some clients of the port. Unlike `accessOf`, it trusts an auth service. */
-  isRestricted(route: Route, port: Port): boolean {
-    return isRestricted(this.#listGates(route, port, route));
+  /**
+   * `4` and `6`, for each address family whose clients no guard of the route selects from. Unlike `accessOf`, it trusts
+   * an auth service, and ignores the operator's rules and lists for all routes.
+   */
+  listUnrestrictedFamilies(route: Route, port: Port): string[] {
+    return listUnrestrictedFamilies(this.#listGates(route, port, route));
   }
 
   /** The route that gets a request. */

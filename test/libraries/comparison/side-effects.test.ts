@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { test } from "uvu";
 import { service } from "../harness/index.ts";
-import { object, site, testCommits } from "./commits.ts";
+import { native, object, signIn, site, testCommits } from "./commits.ts";
 
 const ROUTER = "traefik.ingress.kubernetes.io/router";
 const secured = (annotations) =>
@@ -32,7 +32,21 @@ const redirectDropped = (regex) => (isNew) => [
   }),
 ];
 
+/** A second host leads to the pods of the first. */
+const secondHost = (first, second) => (isNew) => [
+  site("a", "HOST/", native(first)),
+  isNew ? site("b", "b.HOST/", native(second)) : [],
+];
+const allowing = (networks) => ({ "allowlist-source-range": networks });
+
 const cases = {
+  "a second host's sign-in is optional for all of IPv4": [
+    secondHost(signIn, { ...signIn, ...allowing("0.0.0.0/0"), satisfy: "any" }),
+    "bypass",
+  ],
+  "a second host admits IPv4 beside a list with all of IPv6": [secondHost(allowing("::/0, 10.0.0.0/8"), {}), "bypass"],
+  "a second host admits all of IPv4, like the first": [secondHost(allowing("0.0.0.0/0"), allowing("0.0.0.0/0")), ""],
+  "a second host has no list, and the first admitted everyone": [secondHost(allowing("0.0.0.0/0, ::/0"), {}), ""],
   "a redirect that hid one URL is dropped": [redirectDropped("^https?://[^/]+/metrics.*"), "lost"],
   "a redirect that hid one path is dropped": [redirectDropped("/metrics$"), "lost"],
   "a Traefik Ingress with a certificate is deleted": [

@@ -10,7 +10,7 @@ import { type Setting, TEXT_GUARD, valueOf } from "../rules/setting.ts";
 import type { Side } from "../sides.ts";
 import { textGuardsOf } from "../text-guards/settings.ts";
 import type { Unverified } from "../types.ts";
-import { type Exposure, ExposureTable, sharesGatewayOrClass } from "./table.ts";
+import { type Exposure, ExposureTable, sharesGatewayOrClass, wasOpenFor } from "./table.ts";
 
 type Finding = Pick<Unverified, "cause" | "subject" | "object" | "detail">;
 
@@ -114,7 +114,7 @@ export class ExposureChanges {
     const { route: subject, object } = now.rule;
     const service = now.pods.get(key);
     const { open = [], restricted = [] } = Object.groupBy(this.#before.ofPods(key), (old) =>
-      old.isOpen && keepsTextGuards(old, now) ? "open" : "restricted",
+      wasOpenFor(old, now) && keepsTextGuards(old, now) ? "open" : "restricted",
     );
     const guarded = this.#findOverlap(now, restricted, open);
     if (guarded !== undefined) {
@@ -185,7 +185,7 @@ export class ExposureChanges {
     if (now === undefined) return false;
     const restricts = (old: Exposure): boolean => {
       if (old.rule.object === rule.object) return false;
-      const admitsSameClients = old.isOpen && keepsTextGuards(old, now) && sharesGatewayOrClass(old, now);
+      const admitsSameClients = wasOpenFor(old, now) && keepsTextGuards(old, now) && sharesGatewayOrClass(old, now);
       return !admitsSameClients || this.#before.listRefusedPaths(old).length > 0;
     };
     return podKeysOf(now).some((key) => this.#before.ofPods(key).some(restricts));

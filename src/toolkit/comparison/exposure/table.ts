@@ -28,7 +28,7 @@ export interface Exposure {
   readonly isInternal: boolean;
 }
 
-const isRestricted = (rule: Rule): boolean => rule.isRestricted || refusesAll(rule.settings);
+const isRestricted = (rule: Rule): boolean => rule.openFamilies.length === 0 || refusesAll(rule.settings);
 
 const hasFixedRefusal = ({ settings }: Rule): boolean => ofKind(settings, "respond").some(({ isGuard }) => isGuard);
 
@@ -38,6 +38,12 @@ const hasNarrowingRewrite = ({ settings }: Rule): boolean =>
     const target = valueOf(each, "replacement") || valueOf(each, "target");
     return each.kind === "set_path" || (each.label === "rewrite" && /^\/[-.\w]/.test(target));
   });
+
+/** Whether `old` admitted all the anonymous clients that `now` may admit. Its list may have had all of IPv6, but no more. */
+export function wasOpenFor(old: Exposure, now: Exposure): boolean {
+  const families = now.isOpen ? now.rule.openFamilies : ["4", "6"];
+  return old.isOpen && families.every((family) => old.rule.openFamilies.includes(family));
+}
 
 /** Whether the same clients can connect to both. Gateways on the shared address have the clients of the Ingresses. */
 export function sharesGatewayOrClass(a: Exposure, b: Exposure): boolean {
@@ -123,7 +129,7 @@ export class ExposureTable {
 
   #listProxyLocations(row: Exposure): Exposure[] {
     return listProxyLocations(row.rule.settings).map(({ path, service }) => {
-      const rule: Rule = { ...row.rule, match: "regex", path };
+      const rule: Rule = { ...row.rule, match: "regex", path, openFamilies: ["4", "6"] };
       return { ...row, rule, isOpen: true, pods: this.#findPods([service]) };
     });
   }

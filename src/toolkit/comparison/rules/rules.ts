@@ -54,8 +54,8 @@ export interface Rule extends Pick<Route, "host" | "path" | "match" | "priority"
   /** The paths that its NGINX snippets name. */
   readonly specialPaths: readonly string[];
   readonly needsCredentials: boolean;
-  /** One of its guards admits only some clients. */
-  readonly isRestricted: boolean;
+  /** `4` and `6`, for each address family from which its guards admit every anonymous client. */
+  readonly openFamilies: readonly string[];
   readonly passesThrough: boolean;
   /** No request reaches a pod. */
   readonly alwaysAnswers: boolean;
@@ -182,7 +182,7 @@ export function listRules(version: Version, gateways: ReadonlyMap<number, string
         handshake: isTls && !passthrough ? connections.ofHandshake(entry) : [],
         specialPaths,
         needsCredentials: settings.some(({ kind }) => needsCredentials(kind, catalog[kind])),
-        isRestricted: table.isRestricted(entry, port),
+        openFamilies: table.listUnrestrictedFamilies(entry, port),
         passesThrough: passthrough !== undefined,
         alwaysAnswers: reply !== undefined,
         isClosed: hasErrorBackend && !canServe,
