@@ -77,8 +77,8 @@ function readCpuTime(): { own: number; all: number } {
   return { own: (user + system) / 1_000, all: cpuMs(process) };
 }
 
-/** The CPU time of one ban in a small list. */
-async function measureBan(largeLists: readonly string[]): Promise<{ own: number; all: number }> {
+/** The CPU time of one ban in a list that also has `otherLines`. */
+async function measureBan(largeLists: readonly string[], otherLines = ""): Promise<{ own: number; all: number }> {
   const clientLists = { bans: { action: "deny", routes: "all", ...fromUrl("/bans") } };
   for (const name of largeLists) {
     clientLists[name] = { action: "deny", routes: "all", url: urlOf(`/${name}`), interval: "1h" };
@@ -88,7 +88,7 @@ async function measureBan(largeLists: readonly string[]): Promise<{ own: number;
   const extraContext = { clientLists, trustedProxies: [PROXY] };
   const system = new System({ size: 1, libraries: ["client-lists"], extraContext });
   const ban = async (client: string): Promise<void> => {
-    serve("/bans", `${client}\n`);
+    serve("/bans", `${otherLines}${client}\n`);
     await sleep(1_500);
     await awaitStatuses(system, { [`ann.test ${client}`]: 403 });
     await system.settle();
@@ -106,11 +106,13 @@ async function measureBan(largeLists: readonly string[]): Promise<{ own: number;
   }
 }
 
-test("one ban joins a small list, alone and beside three large ones", async () => {
+test("one ban joins a small list, alone and beside three large ones, or a large list", async () => {
   const alone = await measureBan([]);
   const beside = await measureBan(["first", "second", "third"]);
   record("one ban, ms of the controller and the agent", beside.own, alone.own);
   record("one ban, ms with HAProxy and its checks", beside.all, alone.all);
+  const inside = await measureBan([], `${ADDRESSES.join("\n")}\n`);
+  record("one ban in a large list, ms with HAProxy and its checks", inside.all, alone.all);
 });
 
 needing(test, missingValgrind())("a request passes a large list", async () => {
