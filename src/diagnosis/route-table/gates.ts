@@ -122,7 +122,8 @@ export class GateReader {
       const state = this.#data.readMap("client-lists").get(listName);
       if (state === "missing" || (state !== undefined && action === "allow")) return { ...named, kind: "closed" };
       const kind = action === "allow" ? "allow list" : "block list";
-      return { ...named, kind, list: readLazily(() => this.#data.readMap(`client-list-${listName}`).keys()) };
+      const map = `client-list-${listName}${action === "allow" ? ".allow" : ""}`;
+      return { ...named, kind, list: readLazily(() => this.#data.readMap(map).keys()) };
     });
 
   /** The operator's lists for all routes. */
