@@ -30,7 +30,7 @@ include:
   - migrate-requests.yaml
 events:
   missingReference: '(?<kind>Secret|ConfigMap|Service|Middleware|ServersTransport|TLSOption|TraefikService) "?(?:(?<namespace>[-\w]+)/)?(?<name>[-.@\w]+)"? (does not exist|(of rootCAs )?is missing or)'
-  optIn: '("(?<item>[-\w]+/[-\w]+)" in )?extraContext\.(?<path>(annotations|nginxIngress)\.allow\w+|externalName\.enabled|traefik\.allowCrossNamespace)'
+  optIn: '("?(?<item>[-\w]+/[-\w*]+)"? in )?extraContext\.(?<path>(annotations|nginxIngress)\.allow\w+|externalName\.enabled|sharedServices|traefik\.allowCrossNamespace)'
   # Like an Event with the severity `error`, these close a route.
   blockingReasons:
     [InvalidBackend, InvalidRoutePolicy, MiddlewareUnavailable, ServiceNotFound, ServicePortNotFound, UnknownEntryPoint,

@@ -40,7 +40,9 @@ export function loadWithRules(
     migration: { classes, ...migration },
   };
   const spec = mergeAll([rules.spec, { templatingSettings: { extraContext } }]);
-  return loadObjects({ ...input, objects: [configOf(spec, settings), ...input.objects] }, "the input", {
+  // A grant can also let an Ingress reach another namespace.
+  const grants = input.others.filter(({ object }) => object.kind === "ReferenceGrant");
+  return loadObjects({ ...input, objects: [configOf(spec, settings), ...input.objects, ...grants] }, "the input", {
     bundled: [...rules.dialects, ...(settings?.libraries ?? [])],
     namespace,
   });

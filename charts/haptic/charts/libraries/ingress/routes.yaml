@@ -96,7 +96,12 @@ templateSnippets:
             if options.isCanary {
               effect = "The canary gets no traffic."
             }
-            recordEvent(ingress, backend.Reason, backend.Message + ". " + effect)
+            // That reason is only a warning for a mirror.
+            if backend.Reason == "RefNotPermitted" and not options.isCanary {
+              recordEvent(ingress, backend.Reason, backend.Message + ". " + effect, "error")
+            } else {
+              recordEvent(ingress, backend.Reason, backend.Message + ". " + effect)
+            }
           }
           return backend.Name
         }
