@@ -193,9 +193,10 @@ trafficSuite(
             const request = FRAMINGS[framing];
             const headers = { ...request.headers, "content-type": type };
             const response = await clientOf(context, api)(name, { ...request, headers, body: "b".repeat(LIMIT + 1) });
-            const result = response.echo?.body.length ?? response.headers["grpc-message"] ?? response.status;
+            const result = response.echo?.body.length ?? response.headers["grpc-status"] ?? response.status;
+            const refusal = type === "application/grpc-web" ? "8" : 413;
             const isExempt = framing === "HTTP/2" && calls.includes(type);
-            assert.match(String(result), isExempt ? String(LIMIT + 1) : "413", `${api} ${name}, ${framing}, ${type}`);
+            assert.is(result, isExempt ? LIMIT + 1 : refusal, `${api} ${name}, ${framing}, ${type}`);
           }
         }
       }

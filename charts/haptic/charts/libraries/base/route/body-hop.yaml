@@ -13,24 +13,38 @@ templateSnippets:
   internal-hops-400-body-limit:
     template: "1"
 
+  util-grpc-calls:
+    template: |
+      {%%
+        // A pod may take any other request for an ordinary upload.
+        const IsGRPCCall = "!haptic_is_http1 haptic_has_grpc_type haptic_has_one_type"
+
+        var GRPCCallACLs = func() string {
+          return join([]string{
+            "acl haptic_is_http1 fc_http_major 1",
+            "acl haptic_has_grpc_type req.fhdr(content-type) -m reg '^application/grpc($|[+;])'",
+            "acl haptic_has_one_type req.fhdr_cnt(content-type) eq 1",
+          }, "\n    ")
+        }
+      %%}
+
   # After the steps and snippets that choose the backend. HTTP/2 and HTTP/3 can send a body without announcing it.
   # HAProxy adds Upgrade to an HTTP/2 WebSocket. Only over HTTP/1 can a client send that header itself.
   frontend-filters-900-body-hop:
     template: |
       {% import "util-backend" for Profile %}
+      {% import "util-grpc-calls" for GRPCCallACLs, IsGRPCCall %}
       {%%
         // Creates the map before any backend has an entry. See MarkHTTP2.
         Profile("", map[string]any{"settings": map[string]any{"http2": map[string]any{"value": "", "mapOnly": true}}})
         http2Backends := pathResolver.GetPath("haptic-setting-http2.map", "map")
-        // A pod may take any other request for an ordinary upload.
-        const isGRPCCall = "!haptic_is_http1 haptic_has_grpc_type haptic_has_one_type"
         // The frequent cases come first. haptic_has_strict_limit also makes that limit the one to count against.
         uncounted := []string{
           "!haptic_limits_body",
           "haptic_is_http1 !haptic_is_chunked",
           "haptic_has_ended haptic_is_empty",
-          isGRPCCall + " haptic_has_http2_pods !haptic_has_strict_limit",
-          isGRPCCall + " haptic_is_grpc_route !haptic_has_strict_limit",
+          IsGRPCCall + " haptic_has_http2_pods !haptic_has_strict_limit",
+          IsGRPCCall + " haptic_is_grpc_route !haptic_has_strict_limit",
           "haptic_has_upgrade haptic_is_http2",
           "pending",
           // Never true.
@@ -39,15 +53,13 @@ templateSnippets:
       %%}
           # Body size limit: backend body_limit counts a body of unknown length, unless it is a gRPC stream.
           acl haptic_limits_body var(txn.haptic_size_limit) -m found
-          acl haptic_is_http1 fc_http_major 1
+          {{ GRPCCallACLs() }}
           acl haptic_is_http2 fc_http_major 2
           acl haptic_is_chunked req.fhdr_cnt(transfer-encoding) gt 0
           acl haptic_has_ended internal.htx.has_eom
           acl haptic_is_empty req.body_len eq 0
           acl haptic_has_upgrade req.fhdr_cnt(upgrade) gt 0
           acl haptic_is_grpc_route var(txn.route_id) -m beg grpcroute/
-          acl haptic_has_grpc_type req.fhdr(content-type) -m reg '^application/grpc($|[+;])'
-          acl haptic_has_one_type req.fhdr_cnt(content-type) eq 1
           acl haptic_has_http2_pods var(txn.backend_name),map_str({{ http2Backends }}) -m found
           acl haptic_has_strict_limit var(txn.haptic_strict_limit),set-var(txn.haptic_size_limit) -m found
           acl haptic_announces_body fc_http_major 1
@@ -110,6 +122,7 @@ templateSnippets:
   frontends-510-routes-body-limit:
     template: |
       {% import "util-body-hop" for RestoreBodyLimit, SendBodyLimit %}
+      {% import "util-grpc-calls" for GRPCCallACLs, IsGRPCCall %}
       {% import "util-hop" for HopBackendLines, HopFrontendLines %}
       {% import "util-hop-defaults" for HopDefaults %}
       {% import "util-hop-values" for HopValues, RestoreValues, SendValues %}
@@ -119,6 +132,10 @@ templateSnippets:
 
       # Internal: a hop that counts request bodies of unknown length.
       backend body_limit from {{ HopDefaults() }}
+          # Only a client of gRPC or gRPC-Web understands a gRPC status in place of 413.
+          {{ GRPCCallACLs() }}
+          acl haptic_is_grpc_web req.fhdr(content-type) -m beg application/grpc-web
+          http-request unset-var(txn.grpc) unless {{ IsGRPCCall }} || haptic_is_grpc_web haptic_has_one_type
           # A body that exceeds a small, strict limit does not reach the pod at all.
           # A gRPC stream cannot wait for its end.
           acl small var(txn.haptic_strict_limit) -m int lt {{ room }}
