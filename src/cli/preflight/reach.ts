@@ -1,4 +1,5 @@
 /** Finds the objects that send HAProxy somewhere that needs consent or a certificate, and the values that allow it. */
+import { isIPv4 } from "node:net";
 import { asList, getPath } from "../../common/json.ts";
 import { type JsonMap, objectName } from "../../engine/config/index.ts";
 import type { KubeObject } from "../../engine/stores/index.ts";
@@ -91,7 +92,7 @@ const findForeignServices: Finder = (objects, settings) => {
   return { subjects: subjectsOf(uses), values: { sharedServices: addTargets(shared, uses) } };
 };
 
-/** EndpointSlices are not read, so this also names an address of the Service's own pod. */
+/** EndpointSlices are not read, so this also names the Service's own addresses. */
 const findCheckAddresses: Finder = (objects, settings) => {
   const listed = listSetting(settings, "checkAddresses");
   const uses = listServed(objects, settings).flatMap((object) =>
@@ -101,7 +102,8 @@ const findCheckAddresses: Finder = (objects, settings) => {
         getPath(object.spec, "backend", `${check}Check`, "address"),
       ])
       .filter((address) => typeof address === "string")
-      .filter((address) => address !== "" && !listed.includes(address))
+      .filter((address) => isIPv4(address) || /^[-.a-z\d]*[a-z][-.a-z\d]*$/.test(address))
+      .filter((address) => !listed.includes(address))
       .map((address): Use => [objectName(object), address]),
   );
   return { subjects: subjectsOf(uses), values: { checkAddresses: addTargets(listed, uses) } };

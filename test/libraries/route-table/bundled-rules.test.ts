@@ -19,7 +19,7 @@ const objects = [
   service("outside", { type: "ExternalName", externalName: "example.com", ports: [{ port: 80 }] }),
   ingress("outside", { "outside.test/": "outside" }),
   ingress("passed", { "passed.test/": "web" }, {}, native({ "ssl-passthrough": true })),
-  ingress("limited", { "limited.test/": "web" }, {}, native({ "maxconn": 10 })),
+  ingress("limited", { "limited.test/": "web" }, {}, native({ maxconn: 10 })),
   gateway("streams", [listener("tcp", "TCP", 5432), listener("tls", "TLS", 6443, { tls: { mode: "Passthrough" } })]),
   ...["TCPRoute", "TLSRoute"].map((kind) =>
     route("stream", [{ backendRefs: [backendRef("web")] }], { parentRefs: [{ name: "streams" }] }, kind),

@@ -101,7 +101,9 @@ templateSnippets:
           case len(control) > 0:
             return "http.allowedResponseHeaders of the ExternalAuth filter must not list " + control[0] + ". Remove it"
           case len(headers | reject(name => regex_search(name, `^[-.\w]+$`))) > 0:
-            return "the ExternalAuth filter has an invalid header name"
+            invalid := headers | reject(name => regex_search(name, `^[-.\w]+$`))
+            name := toJSON(abbreviate(tostring(invalid[0]), 60))
+            return "the ExternalAuth filter has the invalid header name " + name + ". List each one, without wildcards"
           }
           return ""
         }

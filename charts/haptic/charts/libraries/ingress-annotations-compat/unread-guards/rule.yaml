@@ -177,7 +177,7 @@ templateSnippets:
       {%%-
         if a.unreadCanary and isNil(a.sources.canary) {
           problem := a.unreadCanary + ": it needs the library nginx-ingress, which is off. The canary gets no requests."
-          advice := " Have the operator enable the library, or use haproxy-haptic.org/canary."
+          advice := " Have the operator enable the library, or repeat all canary annotations with haproxy-haptic.org/."
           recordEvent(item, "AnnotationLibraryDisabled", problem + advice, "error")
         }
       -%%}
