@@ -227,8 +227,8 @@
   expr: sum by (pod) (increase(haproxy_process_dropped_logs_total{RELEASE}[15m])) > 0
   labels: {severity: warning}
   annotations:
-    summary: HAProxy dropped access log lines because they were not read in time.
-    description: Check the disk and CPU of the node, or add replicas.
+    summary: HAProxy dropped access log lines because its threads wrote at once, or the log was not read in time.
+    description: Give HAProxy more CPU or fewer threads. If it is not short of CPU, check the node's disk and container runtime.
 # One brief failure, such as a failover, stays in the rate for 5m. Only a lasting or repeated one outlasts `for`.
 - alert: HAProxyRateLimitsPerPod
   expr: sum(rate(haptic_degraded_requests_total{RELEASE,feature="rate-limit",mode="open"}[5m])) > 0

@@ -9,6 +9,8 @@ templateSnippets:
         }
       %%}
 
+  # A thread drops its line if another one holds stdout for too long. A ring with one writer avoids that, but takes more
+  # CPU, and HAProxy stops forwarding it when a worker begins to stop, which loses that worker's remaining lines.
   access-log-target:
     template: |
       {# The length fits the longest request, so that no JSON object is cut off. #}
