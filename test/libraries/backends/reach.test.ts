@@ -246,6 +246,13 @@ test("a grant counts only for its kind, namespace and Service, and only while it
   assert.ok(await isRefused(cluster.remove(grant([INGRESS]))));
 });
 
+test("a GRPCRoute needs consent too", async () => {
+  const cluster = build().put(route("calls", [{ backendRefs: [backendRef("foreign")] }], {}, "GRPCRoute"));
+  assert.is(routeProblems(await cluster.render(), "calls", "GRPCRoute"), "ResolvedRefs=False/RefNotPermitted");
+  cluster.put(grant([[GATEWAY_API, "GRPCRoute"]]));
+  assert.is(routeProblems(await cluster.render(), "calls", "GRPCRoute"), "");
+});
+
 test("a shared Service's own ExternalName needs consent only to leave its namespace", async () => {
   const cluster = probing("front.hr.svc.cluster.local").put(grant([INGRESS], "front"));
   assert.not(await isRefused(cluster.put(alias("hr/front", "payroll.hr.svc.cluster.local", 80))));
