@@ -23,7 +23,7 @@ import { traefikCrds } from "../traefik/objects.ts";
 /** The embedded tests take ten seconds, so they get several unrelated copies at once. */
 const BATCH_SIZE = 4;
 /** Their copies would keep a security fault, so they must not load. */
-const REJECTED = new Set(["frontend-client-address", "util-unread-guards"]);
+const REJECTED = new Set(["frontend-client-address", "util-route-limits", "util-unread-guards"]);
 
 const test = needing(base, testHaproxy("3.4") ? undefined : "HAProxy 3.4 is not installed");
 const wanted = new RegExp(process.env["HAPTIC_SNIPPETS"] ?? "");

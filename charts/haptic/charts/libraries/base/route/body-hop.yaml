@@ -16,16 +16,12 @@ templateSnippets:
   util-grpc-calls:
     template: |
       {%%
-        // A pod may take any other request for an ordinary upload.
-        const IsGRPCCall = "!haptic_is_http1 haptic_has_grpc_type haptic_has_one_type"
+        const hasOneType = "{ req.fhdr_cnt(content-type) eq 1 }"
+        const hasGRPCType = "{ req.fhdr(content-type) -m reg '^application/grpc($|[+;])' }"
 
-        var GRPCCallACLs = func() string {
-          return join([]string{
-            "acl haptic_is_http1 fc_http_major 1",
-            "acl haptic_has_grpc_type req.fhdr(content-type) -m reg '^application/grpc($|[+;])'",
-            "acl haptic_has_one_type req.fhdr_cnt(content-type) eq 1",
-          }, "\n    ")
-        }
+        // Conditions. A pod may take any other request for an ordinary upload.
+        const IsGRPCCall = "!{ fc_http_major 1 } " + hasGRPCType + " " + hasOneType
+        const IsGRPCWebCall = "{ req.fhdr(content-type) -m beg application/grpc-web } " + hasOneType
       %%}
 
   # After the steps and snippets that choose the backend. HTTP/2 and HTTP/3 can send a body without announcing it.
@@ -33,7 +29,7 @@ templateSnippets:
   frontend-filters-900-body-hop:
     template: |
       {% import "util-backend" for Profile %}
-      {% import "util-grpc-calls" for GRPCCallACLs, IsGRPCCall %}
+      {% import "util-grpc-calls" for IsGRPCCall %}
       {%%
         // Creates the map before any backend has an entry. See MarkHTTP2.
         Profile("", map[string]any{"settings": map[string]any{"http2": map[string]any{"value": "", "mapOnly": true}}})
@@ -43,8 +39,7 @@ templateSnippets:
           "!haptic_limits_body",
           "haptic_is_http1 !haptic_is_chunked",
           "haptic_has_ended haptic_is_empty",
-          IsGRPCCall + " haptic_has_http2_pods !haptic_has_strict_limit",
-          IsGRPCCall + " haptic_is_grpc_route !haptic_has_strict_limit",
+          IsGRPCCall + " haptic_may_stream !haptic_has_strict_limit",
           "haptic_has_upgrade haptic_is_http2",
           "pending",
           // Never true.
@@ -53,14 +48,14 @@ templateSnippets:
       %%}
           # Body size limit: backend body_limit counts a body of unknown length, unless it is a gRPC stream.
           acl haptic_limits_body var(txn.haptic_size_limit) -m found
-          {{ GRPCCallACLs() }}
+          acl haptic_is_http1 fc_http_major 1
           acl haptic_is_http2 fc_http_major 2
           acl haptic_is_chunked req.fhdr_cnt(transfer-encoding) gt 0
           acl haptic_has_ended internal.htx.has_eom
           acl haptic_is_empty req.body_len eq 0
           acl haptic_has_upgrade req.fhdr_cnt(upgrade) gt 0
-          acl haptic_is_grpc_route var(txn.route_id) -m beg grpcroute/
-          acl haptic_has_http2_pods var(txn.backend_name),map_str({{ http2Backends }}) -m found
+          acl haptic_may_stream var(txn.route_id) -m beg grpcroute/
+          acl haptic_may_stream var(txn.backend_name),map_str({{ http2Backends }}) -m found
           acl haptic_has_strict_limit var(txn.haptic_strict_limit),set-var(txn.haptic_size_limit) -m found
           acl haptic_announces_body fc_http_major 1
           acl haptic_announces_body method POST PUT PATCH
@@ -122,7 +117,7 @@ templateSnippets:
   frontends-510-routes-body-limit:
     template: |
       {% import "util-body-hop" for RestoreBodyLimit, SendBodyLimit %}
-      {% import "util-grpc-calls" for GRPCCallACLs, IsGRPCCall %}
+      {% import "util-grpc-calls" for IsGRPCCall, IsGRPCWebCall %}
       {% import "util-hop" for HopBackendLines, HopFrontendLines %}
       {% import "util-hop-defaults" for HopDefaults %}
       {% import "util-hop-values" for HopValues, RestoreValues, SendValues %}
@@ -132,10 +127,8 @@ templateSnippets:
 
       # Internal: a hop that counts request bodies of unknown length.
       backend body_limit from {{ HopDefaults() }}
-          # Only a client of gRPC or gRPC-Web understands a gRPC status in place of 413.
-          {{ GRPCCallACLs() }}
-          acl haptic_is_grpc_web req.fhdr(content-type) -m beg application/grpc-web
-          http-request unset-var(txn.grpc) unless {{ IsGRPCCall }} || haptic_is_grpc_web haptic_has_one_type
+          {# Only these clients understand a gRPC status in place of 413. #}
+          http-request unset-var(txn.grpc) unless {{ IsGRPCCall }} || {{ IsGRPCWebCall }}
           # A body that exceeds a small, strict limit does not reach the pod at all.
           # A gRPC stream cannot wait for its end.
           acl small var(txn.haptic_strict_limit) -m int lt {{ room }}
