@@ -186,7 +186,7 @@ test("a route's dashboard page shows its certificate, rule, servers and problems
   assert.is(await text("#routeHealth"), "Warning");
   assert.match(await text("#findings"), /Secret default\/admin: .* Fix Renew/);
   assert.match(await text("#certificate"), "5 days left Secret default/admin Names admin.example.com");
-  assert.is(await text("#rule"), "Rule Host admin.example.com Path / Match path prefix");
+  assert.is(await text("#rule"), "Rule Host admin.example.com Path / Match path prefix Open no Checks basic auth");
   assert.match(await text("#steps"), /^Steps basic auth \w+/);
   assert.match(await text("#servers"), "default/web:80 3 of 3 ready");
   assert.is(await page.locator("#servers li").count(), 3);
