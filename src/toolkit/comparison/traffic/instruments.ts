@@ -20,6 +20,8 @@ export function reportGuards(routeSteps: Catalog): string {
     const names = parseStepFields(fields)
       .filter(({ name, type = "" }) => !ID_FIELD.test(name) && !ID_TYPE.test(type))
       .map(({ name }) => name)
+      // Other controllers' limits count each IPv6 address. The converted ones count networks, which admits no more.
+      .filter((name) => name !== "host_bits")
       // The stand-in of an HTTP auth service reports the Service and the Host that were asked.
       .filter((name, _, all) => name !== "authority" || !all.includes("method"));
     return `${step} = { fields = "${names.join(" ")}", is_limit = ${limit}, has_credential = ${Boolean(credential)} }`;
