@@ -23,12 +23,25 @@ import { traefikCrds } from "../traefik/objects.ts";
 /** The embedded tests take ten seconds, so they get several unrelated copies at once. */
 const BATCH_SIZE = 4;
 /** Their copies would keep a security fault, so they must not load. */
-const REJECTED = new Set(["frontend-client-address", "util-route-limits", "util-unread-guards"]);
+const REJECTED = new Set([
+  "frontend-client-address",
+  "util-route-limits",
+  "util-unread-guards",
+  "util-check-unread-guards",
+]);
 
 const test = needing(base, testHaproxy("3.4") ? undefined : "HAProxy 3.4 is not installed");
 const wanted = new RegExp(process.env["HAPTIC_SNIPPETS"] ?? "");
 const today = readLibraries(ROOT);
-const libraries = ["haproxytech", "nginx-ingress", "shared-address", "spoa-hub", "traefik", "zone-aware-routing"];
+const libraries = [
+  "client-lists",
+  "haproxytech",
+  "nginx-ingress",
+  "shared-address",
+  "spoa-hub",
+  "traefik",
+  "zone-aware-routing",
+];
 const objects = [
   workload(await startBackend("web")),
   site("open", { "cors-enable": "true" }),
