@@ -25,17 +25,20 @@ export const command = defineCommand({
   },
   epilog: "Exit codes: 0 listed, whatever the routes; 1 invalid input or no access; 2 usage error.",
   async run(flags) {
-    const { source, namespace, basis, notChecked, notes } = await loadRoutes(flags);
+    const { source, namespace, basis, notChecked, notes: inputNotes } = await loadRoutes(flags);
     // What has no owner may concern any namespace.
-    const routes = (await listRoutes(source, Date.now()))
-      .filter(({ object }) => namespace === undefined || object === "" || object.includes(` ${namespace}/`))
-      .filter(({ open }) => !flags.open || open !== "no");
+    const all = (await listRoutes(source, Date.now())).filter(
+      ({ object }) => namespace === undefined || object === "" || object.includes(` ${namespace}/`),
+    );
+    const routes = all.filter(({ open }) => !flags.open || open !== "no");
+    // An audit of the wrong namespace or files must not look like a passed one.
+    const notes = all.length === 0 ? [...inputNotes, "Found no routes. Check the namespace or the files."] : inputNotes;
     if (flags.output === "json") {
       printJson({ routes, namespace, basis, notChecked, notes });
       return 0;
     }
     for (const note of notes) say(note);
-    const none = flags.open ? "No route is open.\n" : "There are no routes.\n";
+    const none = all.length > 0 ? "No route is open.\n" : "There are no routes.\n";
     const list = routes.length === 0 ? none : formatRoutes(routes, flags.output === "wide");
     const footer = formatRows({ Namespace: namespace, "Based on": basis.description, "Not checked": notChecked });
     process.stdout.write(`${list}\n${footer}`);

@@ -81,7 +81,7 @@ const BY_REASON: Readonly<Record<string, Wording>> = {
   ],
   client_list_unavailable: [
     "A client list of the route has no addresses: its ConfigMap is missing, or its URL has not answered yet.",
-    "Create the ConfigMap, or see the Events of the HAProxyTemplateConfig. Files have no addresses from a URL. Pass --fetch to download them.",
+    "Create the ConfigMap, or see the Events of the HAProxyTemplateConfig. Files have no addresses from a URL. Pass --fetch to download them. A prediction also lacks the ConfigMaps that you may not read.",
   ],
   client_blocked: [
     "A block list of the cluster rejects the client's address, user agent or referrer.",

@@ -115,15 +115,21 @@ export class GateReader {
   readonly #findAddressList = (id: string): AddressList | undefined =>
     (this.#addressLists ??= readAddressLists(this.#data.readMap("address-lists"))).get(id);
 
-  /** client-lists.map has the lists that could not be loaded, or are outdated. */
+  /**
+   * client-lists.map has the lists that lack addresses. Their source may answer at any time, or a render from files or
+   * for a tenant just could not read it, so they never count as closing a route.
+   */
   readonly #checkClientList = (listName: string, action: string): Check =>
     getOrInsert(this.#clientLists, listName, () => {
-      const named = { name: "client_list", label: `client list ${listName}` };
       const state = this.#data.readMap("client-lists").get(listName);
-      if (state === "missing" || (state !== undefined && action === "allow")) return { ...named, kind: "closed" };
-      const kind = action === "allow" ? "allow list" : "block list";
+      const isUnavailable = state === "missing" || (state !== undefined && action === "allow");
       const map = `client-list-${listName}${action === "allow" ? ".allow" : ""}`;
-      return { ...named, kind, list: readLazily(() => this.#data.readMap(map).keys()) };
+      return {
+        name: "client_list",
+        label: `client ${action} list ${listName}`,
+        kind: action === "allow" ? "allow list" : "block list",
+        list: isUnavailable ? undefined : readLazily(() => this.#data.readMap(map).keys()),
+      };
     });
 
   /** The operator's lists for all routes. */

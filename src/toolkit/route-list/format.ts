@@ -34,6 +34,12 @@ function describeClientCa({ clientCa }: ListedTls): string {
   return subjects.join("; ");
 }
 
+function describeAccess(route: ListedRoute): string {
+  const texts = describeChecks(route);
+  const needsParentheses = (index: number): boolean => texts.length > 1 && route.checks[index]!.length > 1;
+  return route.doubt ?? texts.map((text, index) => (needsParentheses(index) ? `(${text})` : text)).join(", and ");
+}
+
 const COLUMNS: Columns = {
   HOST: ({ host }) => host || "*",
   PATH: describeMatch,
@@ -42,7 +48,7 @@ const COLUMNS: Columns = {
   BACKEND: ({ backends, answers }) =>
     answers === undefined ? backends.map(describeBackend).join(", ") : `(answers ${answers})`,
   OPEN: ({ open }) => open,
-  ACCESS: (route) => route.doubt ?? describeChecks(route).join(", and "),
+  ACCESS: describeAccess,
   CERTIFICATE: describeCertificates,
 };
 

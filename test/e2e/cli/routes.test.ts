@@ -143,6 +143,13 @@ test("with custom templates, --open says unknown instead of listing nothing", as
   assert.deepEqual([...new Set(verdicts)], ["unknown"]);
 });
 
+test("an input without routes does not read as a passed audit", async () => {
+  folder.write({ "secret.yaml": JSON.stringify(objects[0]) });
+  const { out, err } = await routes("-f", "secret.yaml", "--open");
+  assert.match(out, /^There are no routes/);
+  assert.match(err, /Found no routes/);
+});
+
 test("files cannot be combined with a cluster", async () => {
   const { code, err } = await folder.call(["routes", "-f", "all.yaml", "--release-namespace", "edge"]);
   assert.equal(code, 2);

@@ -101,6 +101,27 @@ test("a route's handshake has its certificate, TLS versions and client CA", asyn
   assert.equal(summarize(table), { shop: "no, client certificate" });
 });
 
+test("no state of a client list's source makes a route count as closed", async () => {
+  const everyone = configMap("present", { list: "0.0.0.0/0" });
+  const sources = {
+    present: { configMap: "default/present" },
+    missing: { configMap: "default/missing" },
+    pending: { url: "https://lists.example/" },
+  };
+  for (const action of ["allow", "deny"]) {
+    for (const routes of ["all", "named"]) {
+      for (const [state, source] of Object.entries(sources)) {
+        const extraContext = { clientLists: { some: { action, routes, ...source } } };
+        const annotations = native(routes === "named" ? { "client-lists": "some" } : {});
+        const shop = ingress("shop", { "shop.test/": "web" }, {}, annotations);
+        const table = await tableOf(new Libraries({ libraries: ["client-lists"], extraContext }).put(everyone, shop));
+        const open = action === "allow" && state !== "present" ? "unknown" : "yes";
+        assert.equal(summarize(table), { shop: `${open}, client ${action} list some` }, `${action} ${routes} ${state}`);
+      }
+    }
+  }
+});
+
 test.run();
 
 const OPERATOR = {
@@ -131,8 +152,8 @@ trafficSuite(
       async ({ proxy, rendered }) => {
         const table = RouteTable.of(rendered.result.plan, OPERATOR.extraContext);
         assert.equal(summarize(table), {
-          plain: "yes, client list banned",
-          staff: "no, client list banned, client list staff",
+          plain: "yes, client deny list banned",
+          staff: "no, client deny list banned, client allow list staff",
         });
         const outcomes = { 200: "served", 301: "answered", 403: "refused" };
         for (const podPort of [8080, 8082, 8443]) {
