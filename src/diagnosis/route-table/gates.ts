@@ -2,7 +2,7 @@
 import { getOrInsert } from "../../engine/plan/index.ts";
 import type { Check, Gate } from "./checks.ts";
 import type { Handshake } from "./handshake.ts";
-import { type AddressList, fromPattern, type Network, readAddressLists } from "./maps/address-lists.ts";
+import { type AddressList, fromCidr, fromPattern, type Network, readAddressLists } from "./maps/address-lists.ts";
 import { type ConfigRules, findOwnRules, type OwnRule } from "./maps/config-rules.ts";
 import { type RouteData, stepsOfFlags } from "./maps/route-data.ts";
 import { hasStepTrait } from "./maps/step-descriptions.ts";
@@ -73,9 +73,13 @@ const toOwnCheck = ({ action }: OwnRule, section: string): Check => ({
   label: `${action} in ${section}`,
 });
 
-function readAcl(lines: readonly string[], name: string): string[] {
-  const start = `acl ${name} src `;
-  return lines.filter((line) => line.startsWith(start)).flatMap((line) => fromPattern(line.slice(start.length)));
+/** Reads the lines of SourceACL in base/route/addresses.yaml. A converter after `src` hides the IPv4 clients. */
+function readAcl(lines: readonly string[], name: string): Network[] {
+  return lines.flatMap((line) => {
+    const cidr = line.slice(line.lastIndexOf(" ") + 1);
+    if (line.startsWith(`acl ${name} src,`)) return fromCidr(cidr);
+    return line.startsWith(`acl ${name} src `) ? fromPattern(cidr) : [];
+  });
 }
 
 /** An operator's list can be very long, and only a request's verdict needs the addresses of a block list. */

@@ -1,6 +1,6 @@
 /** Finds the TLS connections that the shared HTTPS port does not decrypt, as the frontend ssl-tcp of ssl/frontend.yaml does. */
 import { decodeRoute, parseRouteId } from "../../common/route-format.ts";
-import { wildcardOf } from "./hosts.ts";
+import { scopeOfHost, wildcardOf } from "./hosts.ts";
 import { findTlsDecision } from "./maps/host-tls.ts";
 import type { RouteData } from "./maps/route-data.ts";
 import { findHostServer } from "./match-gateway.ts";
@@ -12,8 +12,9 @@ export function findPassthrough(data: RouteData, host: string): string | undefin
   if (backends.size === 0) return undefined;
   if (findHostServer(data, host).startsWith("Gateway/")) return undefined;
   // A wildcard does not capture a host that has routes of its own.
-  const backend = backends.get(host) ?? (data.readMap("host").has(host) ? undefined : backends.get(wildcardOf(host)));
-  const root = data.readMap("path-prefix").get(`${host}/`);
+  const name = backends.has(host) || data.readMap("host").has(host) ? host : wildcardOf(host);
+  const backend = backends.get(name);
+  const root = data.readMap("path-prefix").get(`${scopeOfHost(name)}/`);
   const hasForeignRoot =
     root !== undefined && parseRouteId(decodeRoute(root).id).namespace !== findNamespace(data, backend);
   return backend === "ssl-loopback" || hasForeignRoot ? undefined : backend;

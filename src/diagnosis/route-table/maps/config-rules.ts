@@ -52,7 +52,7 @@ const BUNDLED_RULES = [
   /\(txn\.(?:host_match|backend_name|path_match)[\w,]*\) var\(txn\.host[,)].*\/(?:host|ssl-passthrough|gateway-\w+)(?:-regex|-alias-regex)?\.map\)/,
   /\(txn\.backend_name[\w,]*\) var\(txn\.path_match\),field\(2,:\)$/,
   /\(txn\.path_match\) str\(BACKEND:internal_error:/,
-  /unset-var\(txn\.backend_name\) if foreign_root$/,
+  /unset-var\(txn\.backend_name\) if foreign_root\b/,
   /\/tcp-ports\.map\)$|^tcp-request content reject unless \{ var\(txn\.backend_name\) -m found \}$/,
 ];
 

@@ -79,7 +79,7 @@ templateSnippets:
           decision, _ := shared.Select("routes", "host-tls", host)
           passthrough, _ := shared.Select("routes", "host-passthrough", host)
           if passthrough.source == "annotation" {
-            root, _ := shared.Select("routes", "path-prefix.map", host + "/")
+            root, _ := shared.Select("routes", "path-prefix.map", trimPrefix(host, "*") + "/")
             if owner := ReadRoute(tostring(root)).Namespace; owner == "" or owner == passthrough.namespace {
               return merge(decision, HostTLS{passthrough: passthrough})
             }

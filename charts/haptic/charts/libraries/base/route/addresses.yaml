@@ -77,3 +77,16 @@ templateSnippets:
           return id
         }
       %%}
+
+  util-source-acl:
+    template: |
+      {%%
+        // Adds a network to an ACL for the client's address. HAProxy also tries an IPv4 client in its IPv6 form, so
+        // ::/0 would match everyone. The converter leaves no address of such a client.
+        var SourceACL = func(name string, network string) string {
+          if network contains ":" {
+            return sprintf("acl %s src,regsub(.*[.],x) -m ip %s", name, network)
+          }
+          return sprintf("acl %s src %s", name, network)
+        }
+      %%}

@@ -142,6 +142,7 @@ templateSnippets:
       {%- import "util-route-owner" for OwnerID -%}
       {%- import "util-route-rules" for Rule -%}
       {%- import "util-permitted-backend" for UsePermittedService -%}
+      {%- import "util-source-acl" for SourceACL -%}
       {%- import "util-traefik-fields" for CheckFields, ReportClosed -%}
       {%- import "util-traefik-lookup" for LookUp -%}
       {%- import "util-traefik-own-ports" for TCPPortsOf -%}
@@ -173,7 +174,7 @@ templateSnippets:
               return nil, false
             }
             for network in networks {
-              lines = append(lines, sprintf("acl haptic_allowed_%d src %s", i, network))
+              lines = append(lines, SourceACL(sprintf("haptic_allowed_%d", i), network))
             }
             lines = append(lines, sprintf("tcp-request content reject unless haptic_allowed_%d", i))
           }

@@ -21,6 +21,7 @@ templateSnippets:
   # Inherits: add, options, s
   annotation-backend-010-passthrough:
     template: |
+      {%- import "util-source-acl" for SourceACL -%}
       {%%-
         if not options.passthrough {
           return
@@ -34,7 +35,7 @@ templateSnippets:
               if hasPrefix(network, "!") {
                 acl = "not-" + list
               }
-              add("body", sprintf("acl %s src %s", acl, trimPrefix(network, "!")))
+              add("body", SourceACL(acl, trimPrefix(network, "!")))
             }
             add("body", sprintf("tcp-request content reject %s %s !not-%s", test, list, list))
           }
@@ -198,7 +199,10 @@ templateSnippets:
     template: |
       {% import "util-optional-maps" for MapPath %}
       {% owner := "str(namespace/),concat(,txn.backend_name),map_str(" + MapPath("annotation-data") + ",-)" %}
-      {% rootOwner := "var(txn.host),concat(/),map_beg(" + MapPath("path-prefix") + "),field(2,/)" %}
+      {% rootOwner := "concat(/),map_beg(" + MapPath("path-prefix") + "),field(2,/)" %}
+      {% isForeign := rootOwner + ",strcmp(txn.namespace),bool -m bool" %}
           tcp-request content set-var(txn.namespace) {{ owner }}
-          acl foreign_root {{ rootOwner }},strcmp(txn.namespace),bool -m bool
-          tcp-request content unset-var(txn.backend_name) if foreign_root
+          acl foreign_root var(txn.host),{{ isForeign }}
+          acl foreign_wildcard_root var(txn.host),regsub(^[^.]+,),{{ isForeign }}
+          acl passes_own_name var(txn.host),map_str({{ pathResolver.GetPath("ssl-passthrough.map", "map") }}) -m found
+          tcp-request content unset-var(txn.backend_name) if foreign_root || !passes_own_name foreign_wildcard_root
