@@ -24,9 +24,9 @@ export interface SectionChanges {
 
 /**
  * Global directives that no backend depends on. A route change can add or alter them, and that must not cause a check
- * of all backends.
+ * of all backends. Only a Lua script reads that environment variable.
  */
-const INDEPENDENT = /^(?:set-var|set-var-fmt|maxconn|fd-hard-limit)\s/;
+const INDEPENDENT = /^(?:set-var|set-var-fmt|maxconn|fd-hard-limit|setenv HAPTIC_PRIVATE_PORTS)\s/;
 
 /** `wordsInFiles` returns the words of the files that some words name, since an SPOE file can refer to a backend. */
 export function selectSections(

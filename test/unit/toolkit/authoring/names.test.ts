@@ -113,7 +113,7 @@ test("go to definition finds variables, macros, fields and snippets", () => {
     ['{% import "util-own" for Gr‸eet %}', "Greet(name string, times int) %}{{ name }}{% end %}"],
     ['{% import "util-own" %}{{ Make().Ri‸ght }}', "Right string"],
     ['{{ render "util-‸own" }}', "{# Greets a person. #}"],
-    ['{{ render_glob "util-ow‸*" }}', "{# Greets a person. #}"],
+    ['{{ render_glob "util-o‸*wn" }}', "{# Greets a person. #}"],
     ['{% import "util-escape" for Quote %}{{ Quo‸te("") }}', "Quote = func(text string) string {"],
     ["{{ toUp‸per(a) }}"],
   ]) {
