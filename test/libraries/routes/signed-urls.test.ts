@@ -21,7 +21,13 @@ const pods = [auth, grpcAuth, await startBackend("web")].map((backend) => worklo
 const service = { "auth-url": "http://auth.default.svc/" };
 const asSent = { "auth-path-as-sent": true };
 const both = { ...service, ...asSent };
-const filters = [filter("ExternalAuth", { protocol: "HTTP", backendRef: backendRef("auth"), http: {} })];
+const filters = [
+  filter("ExternalAuth", {
+    protocol: "HTTP",
+    backendRef: backendRef("auth"),
+    http: { allowedResponseHeaders: ["x-user"] },
+  }),
+];
 
 function belowGateway(name, inherited, own) {
   const [, route] = site(name, own);
