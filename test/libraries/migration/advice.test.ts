@@ -35,7 +35,7 @@ const EXAMPLES = {
   rewrites: [{ pattern: "^/a", replacement: "/b" }],
   "sourceAddress.allow": ["10.0.0.0/8"],
   CORS: { allowOrigins: ["https://a.test"] },
-  ExternalAuth: { protocol: "HTTP", backendRef: backendRef("web"), http: {} },
+  ExternalAuth: { protocol: "HTTP", backendRef: backendRef("web"), http: { allowedResponseHeaders: ["x-user"] } },
   RequestRedirect: { scheme: "https" },
   URLRewrite: { hostname: "a.test" },
 };
