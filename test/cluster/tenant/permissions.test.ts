@@ -3,7 +3,9 @@
 // runner: limit 400 s
 /** Predictions with the chart's default permissions, and for users who may read only some kinds. */
 import assert from "node:assert/strict";
+import { dirname } from "node:path";
 import { test as base } from "uvu";
+import { programPath } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
 import { GATEWAY_API, missing, site, TenantCluster } from "./harness.ts";
 
@@ -62,7 +64,11 @@ test("by default no tenant may read the configuration, so the prediction assumes
 });
 
 test("--values gives the platform's classes and libraries, and without it an unknown class is in doubt", async () => {
-  const { json } = await owner("explain http://legacy.test/app -n dev --values platform.yaml -o json");
+  const command = `explain http://legacy.test/app -n dev --values platform.yaml -o json --kubeconfig=${owner.kubeconfig}`;
+  const PATH = `${dirname(programPath("helm"))}:${process.env.PATH}`;
+  const { out, err } = await cluster.folder.haptic(command.split(" "), "", { PATH });
+  assert.ok(out, err);
+  const json = JSON.parse(out);
   assert.deepEqual([json.status, json.cause.reason, json.conditions], [403, "address_denied", []]);
   assert.match(json.basis.description, /with the Helm values in platform.yaml$/);
   const guessed = await owner("explain http://legacy.test/app -n dev -o json");
