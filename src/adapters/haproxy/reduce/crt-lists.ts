@@ -5,6 +5,7 @@ import { kindOfEntry } from "./certificate-kind.ts";
 import { firstEntry, newEntries, type Piece, selectEntries } from "./excerpt.ts";
 import type { FileIndex } from "./file-index.ts";
 import { linesOf, referencesOf, type Section } from "./sections.ts";
+import { INDEPENDENT } from "./select-sections.ts";
 import { intersects, wordsOf, wordsOfBlock } from "./words.ts";
 
 /** Bind words that have no effect on how a certificate is loaded. */
@@ -29,7 +30,8 @@ export function bindsOf(list: PlanFile, shared: readonly Section[]): string[] {
 export function tlsSettings(list: PlanFile, shared: readonly Section[]): string {
   const global = shared.flatMap((section) => {
     if (section.keyword === "crt-store") return linesOf(section);
-    return section.keyword === "global" ? linesOf(section).filter((line) => TLS_DIRECTIVE.test(line)) : [];
+    if (section.keyword !== "global") return [];
+    return linesOf(section).filter((line) => TLS_DIRECTIVE.test(line) && !INDEPENDENT.test(line));
   });
   // "$1" keeps the word `quic`, and drops the address and the other options.
   const binds = bindsOf(list, shared).map((line) => line.replace(SOCKET_OPTIONS, "$1"));

@@ -23,10 +23,10 @@ export interface SectionChanges {
 }
 
 /**
- * Global directives that no backend depends on. A route change can add or alter them, and that must not cause a check
+ * Global directives that no backend or certificate needs. A route change can add or alter them, and that must not cause a check
  * of all backends. Only a Lua script reads that environment variable.
  */
-const INDEPENDENT = /^(?:set-var|set-var-fmt|maxconn|fd-hard-limit|setenv HAPTIC_PRIVATE_PORTS)\s/;
+export const INDEPENDENT = /^(?:set-var|set-var-fmt|maxconn|fd-hard-limit|setenv HAPTIC_PRIVATE_PORTS)\s/;
 
 /** `wordsInFiles` returns the words of the files that some words name, since an SPOE file can refer to a backend. */
 export function selectSections(

@@ -203,6 +203,6 @@ templateSnippets:
       {% isForeign := rootOwner + ",strcmp(txn.namespace),bool -m bool" %}
           tcp-request content set-var(txn.namespace) {{ owner }}
           acl foreign_root var(txn.host),{{ isForeign }}
-          acl foreign_wildcard_root var(txn.host),regsub(^[^.]+,),{{ isForeign }}
-          acl passes_own_name var(txn.host),map_str({{ pathResolver.GetPath("ssl-passthrough.map", "map") }}) -m found
-          tcp-request content unset-var(txn.backend_name) if foreign_root || !passes_own_name foreign_wildcard_root
+          acl haptic_foreign_wildcard var(txn.host),regsub(^[^.]+,),{{ isForeign }}
+          acl haptic_own_name var(txn.host),map_str({{ pathResolver.GetPath("ssl-passthrough.map", "map") }}) -m found
+          tcp-request content unset-var(txn.backend_name) if foreign_root || !haptic_own_name haptic_foreign_wildcard
