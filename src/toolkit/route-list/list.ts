@@ -110,12 +110,15 @@ function describeRoute(table: RouteTable, route: Route, row: Row): ListedRoute {
   };
 }
 
+/** Why the first doubtful one of these warnings may not be real. */
+function findDoubtAmong(warnings: Row["warnings"], prediction: Prediction): string | undefined {
+  return warnings.flatMap(({ reason, message }) => findDoubt(prediction, { code: reason, cause: message }) ?? [])[0];
+}
+
 /** A route that is closed only for lack of an object that the user may not read can be open in the cluster. */
 function withDoubt(listed: ListedRoute, { warnings }: Row, prediction: Prediction | undefined): ListedRoute {
   if (prediction === undefined || !listed.checks.flat().some(({ kind }) => kind === "closed")) return listed;
-  const [doubt] = warnings.flatMap(
-    ({ reason, message }) => findDoubt(prediction, { code: reason, cause: message }) ?? [],
-  );
+  const doubt = findDoubtAmong(warnings, prediction);
   return doubt === undefined ? listed : { ...listed, answers: undefined, open: "unknown", checks: [], doubt };
 }
 
@@ -134,10 +137,7 @@ function listUnknown({ object, reason }: Pick<Unserved, "object" | "reason">): L
 function findDoubtful(rows: readonly Row[], prediction: Prediction): Pick<Unserved, "object" | "reason">[] {
   const withoutRoute = new Map(rows.filter(({ match }) => match === "none").map((row) => [row.object, row.warnings]));
   return prediction.objects.flatMap((object) => {
-    const warnings = withoutRoute.get(nameOf(object)) ?? [];
-    const [reason] = warnings.flatMap(
-      ({ reason: code, message }) => findDoubt(prediction, { code, cause: message }) ?? [],
-    );
+    const reason = findDoubtAmong(withoutRoute.get(nameOf(object)) ?? [], prediction);
     return reason === undefined || prediction.undecided.some((each) => each.object === object)
       ? []
       : { object, reason };

@@ -23,8 +23,8 @@ export interface SectionChanges {
 }
 
 /**
- * Global directives that no backend or certificate needs. A route change can add or alter them, and that must not cause a check
- * of all backends. Only a Lua script reads that environment variable.
+ * Global directives that no backend or certificate needs. A route change can add or alter them, and that must not
+ * cause a check of all of those. Only a Lua script reads HAPTIC_PRIVATE_PORTS.
  */
 export const INDEPENDENT = /^(?:set-var|set-var-fmt|maxconn|fd-hard-limit|setenv HAPTIC_PRIVATE_PORTS)\s/;
 
