@@ -53,7 +53,7 @@ templateSnippets:
         isTarget := func(each any) bool {
           return tostring(each.group) == "" and each.kind == "Service" and (not each.name or each.name == to.Name)
         }
-        for _, grant := range resources.referenceGrants.Fetch(to.Namespace) {
+        for grant in toSlice(resources.referenceGrants.Fetch(to.Namespace)) {
           if toSlice(grant.spec.from) | filter(isSource) and toSlice(grant.spec.to) | filter(isTarget) {
             show "true"
           }
