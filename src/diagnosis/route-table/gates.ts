@@ -1,5 +1,6 @@
 /** Lists the gates of a route on one of its ports: those of the handshake, the frontend, the steps and the backends. */
 import { getOrInsert } from "../../engine/plan/index.ts";
+import { NO_GUARDS, type PathVerdict } from "./ambiguity.ts";
 import type { Check, Gate } from "./checks.ts";
 import type { Handshake } from "./handshake.ts";
 import { type AddressList, fromCidr, fromPattern, type Network, readAddressLists } from "./maps/address-lists.ts";
@@ -7,7 +8,7 @@ import { type ConfigRules, findOwnRules, type OwnRule } from "./maps/config-rule
 import { type RouteData, stepsOfFlags } from "./maps/route-data.ts";
 import { hasStepTrait } from "./maps/step-descriptions.ts";
 import type { Port } from "./ports.ts";
-import { hasFlag, type Route } from "./routes.ts";
+import { hasFlag, isErrorBackend, ownPodPortOf, type Route } from "./routes.ts";
 import { isChallenge, listStepGates } from "./step-checks.ts";
 
 /** A route as the clients of one port meet it. */
@@ -20,9 +21,9 @@ export interface Passage {
   readonly backends: readonly string[];
   /** The path of the request. An ACME challenge is never redirected to HTTPS. */
   readonly path: string;
+  readonly pathVerdict: PathVerdict;
 }
 
-const ERROR_BACKEND = /^(service_unavailable|internal_error|haptic-reload-pending)$/;
 const CLIENT_LIST_RULE = /set-var\(txn\.client_list,ifnotset\) str\((?<name>[^)]+)\) if (?<negation>!?)/;
 /** The address lists of TLS passthrough and of IngressRouteTCPs are rules in their backends. */
 const LIST_RULE = /^tcp-request content reject (?<test>if|unless) (?<acl>allowlist|denylist|haptic_allowed_\d+)(?: |$)/;
@@ -40,7 +41,16 @@ const NGINX_BLOCK_LIST: Check = {
   list: undefined,
 };
 
-const isErrorBackend = (name: string): boolean => ERROR_BACKEND.test(name);
+const checkAmbiguousPath = (outcome: "refused" | "unknown"): Check => ({
+  kind: "request",
+  name: "ambiguous_path",
+  label: "ambiguous path",
+  decide: () => outcome,
+});
+
+/** A guard of another route sees the reading of the path that selects that route. */
+const withPath = (check: Check, path: string): Check =>
+  check.kind === "request" ? { ...check, decide: (request) => check.decide({ ...request, path }) } : check;
 
 export function frontendOf(port: Port, hasOwnAddress: boolean): string {
   if (!hasOwnAddress && port.isOffloaded === true) return "http";
@@ -161,9 +171,9 @@ export class GateReader {
   }
 
   list(passage: Passage): Gate[] {
-    const { route, port, portName, handshake, backends, path } = passage;
+    const { route, port, portName, handshake, backends, path, pathVerdict } = passage;
     const data = this.#data;
-    const frontend = frontendOf(port, route.listener !== undefined && route.listener.server === undefined);
+    const frontend = frontendOf(port, ownPodPortOf(route) !== undefined);
     const ownRules = this.#rules.ofFrontend(frontend).own.filter((rule) => appliesTo(rule, route));
     const isExempt = ({ name }: Check): boolean => name === "client_list" && hasFlag(route, "acme-challenge");
     const context = {
@@ -173,11 +183,18 @@ export class GateReader {
       findAddressList: this.#findAddressList,
       checkClientList: this.#checkClientList,
     };
-    const ofSteps = (steps: Route["steps"]): Gate[] =>
-      listStepGates(steps, context).filter(([check]) => check?.kind !== "elsewhere" || !isChallenge(path));
+    const ofSteps = (steps: Route["steps"], seenPath = path): Gate[] =>
+      listStepGates(steps, context).filter(([check]) => check?.kind !== "elsewhere" || !isChallenge(seenPath));
+    const added = typeof pathVerdict === "string" ? NO_GUARDS : pathVerdict;
+    const flags = route.flags + added.flags;
+    const ofOtherRoutes = added.chains.flatMap((other) =>
+      ofSteps(other.steps, other.path).map((gate) => gate.map((check) => withPath(check, other.path))),
+    );
     // The steps of a route with passthrough apply to its plain HTTP requests.
     const isPassedThrough = port.protocol === "tls" && route.listener === undefined;
-    const ofRoute = isPassedThrough ? [] : ofSteps([...stepsOfFlags(route.flags), ...data.steps(route.chain)]);
+    const ofRoute = isPassedThrough
+      ? []
+      : [...ofSteps(stepsOfFlags(flags)), ...ofOtherRoutes, ...ofSteps(data.steps(route.chain))];
     const alwaysAnswers = !isPassedThrough && route.steps.some(({ name }) => hasStepTrait(name, "alwaysAnswers"));
     const filters = route.listener?.filters;
     return [
@@ -185,8 +202,9 @@ export class GateReader {
       ...ownRules.map((rule) => [toOwnCheck(rule, `frontend ${frontend}`)]),
       ...listFrontendReplies(this.#rules.ofFrontend(frontend).replies, passage),
       ...ofSteps(data.steps(filters?.chain ?? "")),
+      ...(typeof pathVerdict === "string" ? [[checkAmbiguousPath(pathVerdict)]] : []),
       ...this.#listFrontendChecks(frontend).flatMap((check) => (isExempt(check) ? [] : [[check]])),
-      ...(route.flags.includes(",waf=") ? [[WAF]] : []),
+      ...(flags.includes(",waf=") ? [[WAF]] : []),
       ...ofRoute,
       ...(alwaysAnswers ? [] : this.#listBackendGates(backends)),
     ];

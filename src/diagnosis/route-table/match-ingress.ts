@@ -1,17 +1,17 @@
 /** Finds a request's route among those of Ingresses and IngressRoutes, as route-match.lua and traefik-match.lua do. */
 import { unescape } from "node:querystring";
-import { isDefaultRouteId, parseRouteId } from "../../common/route-format.ts";
+import { isDefaultRouteId } from "../../common/route-format.ts";
 import { isListedHost, matchesPart, type Query } from "./conditions.ts";
 import { scopeOfHost, wildcardOf } from "./hosts.ts";
 import type { RouteData } from "./maps/route-data.ts";
+import { hasDotSegments } from "./request.ts";
 import type { Acceptance, RouteIndex } from "./route-index.ts";
-import { hasFlag, type Route } from "./routes.ts";
+import { hasFlag, namespaceOf, type Route } from "./routes.ts";
 
 /** `winsTie` is true if the candidate beats a prefix of another namespace that is as long as its literal start. */
 type Ranking = (candidate: Route, best: Route | undefined, winsTie: boolean) => boolean;
 
 const wildcardScopeOf = (host: string): string => scopeOfHost(wildcardOf(host));
-const namespaceOf = ({ id }: Route): string | undefined => parseRouteId(id).namespace;
 
 function readCondition(data: RouteData, { entry }: Route, name: string): Readonly<Record<string, string | undefined>> {
   const condition = entry.conditions.find((each) => each.name === name);
@@ -103,7 +103,7 @@ function matchScope(index: RouteIndex, query: Query, scope: string): Route | und
 }
 
 /** The host's own paths come first, then those of its wildcard, then rules without a host. */
-function matchPath(index: RouteIndex, query: Query): Route | undefined {
+export function matchPath(index: RouteIndex, query: Query): Route | undefined {
   const wildcard = query.data.readMap("host").get(wildcardScopeOf(query.host));
   for (const scope of new Set([query.ownScope, wildcard, ""])) {
     const route = scope === undefined ? undefined : matchScope(index, query, scope);
@@ -121,7 +121,7 @@ function takesDecodedPath(decoded: Route, sent: Route | undefined): boolean {
 
 export function matchIngress(index: RouteIndex, query: Query): Route | undefined {
   const sent = matchPath(index, query);
-  if (!/%(?!20)[2-7]/.test(query.path)) return sent;
+  if (!/%(?!20)[2-7]/.test(query.path) || hasDotSegments(query)) return sent;
   const path = query.path.replaceAll(/%(?!20|7F)[2-7][\dA-F]/g, (escape) => unescape(escape)).replaceAll(/\/+/g, "/");
   const decoded = matchPath(index, { ...query, path });
   return decoded !== undefined && takesDecodedPath(decoded, sent) ? decoded : sent;

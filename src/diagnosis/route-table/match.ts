@@ -1,15 +1,16 @@
 /** Finds the route and the port of a request. */
+import { judgePath, NO_GUARDS, type PathVerdict } from "./ambiguity.ts";
 import { type Query, UndecidedError } from "./conditions.ts";
 import { appliesTo, frontendOf } from "./gates.ts";
 import type { ConfigRules, OwnRule } from "./maps/config-rules.ts";
 import type { RouteData } from "./maps/route-data.ts";
 import { findServer, matchGateway } from "./match-gateway.ts";
-import { findOwnScope, matchIngress } from "./match-ingress.ts";
+import { findOwnScope, matchIngress, matchPath } from "./match-ingress.ts";
 import { findPassthrough, matchPassthrough } from "./passthrough.ts";
 import type { Port, Ports } from "./ports.ts";
 import type { NormalRequest } from "./request.ts";
 import { RouteIndex } from "./route-index.ts";
-import type { Route } from "./routes.ts";
+import { ownPodPortOf, type Route } from "./routes.ts";
 import { mayRouteAgain } from "./step-checks.ts";
 
 export interface Match {
@@ -53,11 +54,34 @@ export class Matcher {
     if (portName === "https" && !isOffloaded && findPassthrough(data, host) !== undefined) {
       return onPort(matchPassthrough(data, entries, host), true);
     }
-    const query: Query = { ...request, data, portName, ownScope: findOwnScope(data, host) };
+    const query = this.#toQuery(request);
     const server = shared && findServer(query);
     if (server === "Ingress") return onPort(matchIngress(this.#index, query));
     const listener = ports.findListener(host, podPort, server);
     return onPort(listener && matchGateway(this.#index, query, listener.id));
+  }
+
+  #toQuery(request: NormalRequest): Query {
+    const { data, ports } = this.#deps;
+    return { ...request, data, portName: ports.findName(request.podPort), ownScope: findOwnScope(data, request.host) };
+  }
+
+  /** What the other readings of its path mean for a request that the route gets. */
+  judgePath(request: NormalRequest, route: Route, port: Port): PathVerdict {
+    if (request.readings === undefined || port.protocol === "tls" || port.protocol === "tcp") return NO_GUARDS;
+    const { data, rules } = this.#deps;
+    const query = this.#toQuery(request);
+    const findRoute = (path: string): Route | undefined =>
+      route.listener === undefined
+        ? matchPath(this.#index, { ...query, path })
+        : matchGateway(this.#index, { ...query, path }, route.listener.id);
+    const { lines } = rules.ofFrontend(frontendOf(port, ownPodPortOf(route) !== undefined));
+    try {
+      return judgePath(route, request.readings, { data, findRoute, lines });
+    } catch (error) {
+      if (error instanceof UndecidedError) return "unknown";
+      throw error;
+    }
   }
 
   /** The rules of users' snippets that the request meets in its frontend. */

@@ -1,4 +1,5 @@
 /** A request or connection, in the form in which the frontends of base/frontends.yaml match it. */
+import { decodeEscapes, listReadings, type Readings } from "./readings.ts";
 
 export interface TableRequest {
   /** The port of the HAProxy pod that gets the request. */
@@ -21,8 +22,8 @@ export interface NormalRequest {
   readonly host: string;
   /** The normal form of RFC 3986, section 6.2.2, without repeated slashes and "." segments. */
   readonly path: string;
-  /** Applications read the path in several ways, so the guards of other routes may apply too. */
-  readonly isAmbiguous: boolean;
+  /** Defined if applications read the path in several ways, so that the guards of other routes may apply too. */
+  readonly readings: Readings | undefined;
   readonly query: string;
   readonly method: string;
   readonly client: string | undefined;
@@ -30,10 +31,9 @@ export interface NormalRequest {
 }
 
 const UNRESERVED = /[-\w.~]/;
-const AMBIGUOUS = /[;\\]|%(?!20|[89A-F])|[^!-~]|\/\.\.(\/|$)/;
 
 function normalizeEscape(escape: string): string {
-  const character = String.fromCodePoint(Number.parseInt(escape.slice(1), 16));
+  const character = decodeEscapes(escape);
   return UNRESERVED.test(character) ? character : escape.toUpperCase();
 }
 
@@ -46,13 +46,15 @@ export function normalizeRequest(request: TableRequest): NormalRequest {
     podPort,
     host: host.toLowerCase().replace(/\.*(:\d*)?$/, ""),
     path,
-    isAmbiguous: AMBIGUOUS.test(path) || /\/%2e(\/|$)/i.test(sent),
+    readings: listReadings(sent, path),
     query,
     method,
     client,
     header: (name) => [allHeaders.get(name.toLowerCase()) ?? []].flat(),
   };
 }
+
+export const hasDotSegments = ({ readings }: NormalRequest): boolean => readings?.resolved !== undefined;
 
 /** The method that a CORS preflight announces. Undefined for other requests. */
 export const findAnnouncedMethod = ({ method, header }: NormalRequest): string | undefined =>

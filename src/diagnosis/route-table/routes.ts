@@ -1,5 +1,5 @@
 /** Reads the routes from the rendered map files. */
-import { decodeRoute, isEncodedRoute, type RouteValue } from "../../common/route-format.ts";
+import { decodeRoute, isEncodedRoute, parseRouteId, type RouteValue } from "../../common/route-format.ts";
 import type { RenderPlan } from "../../engine/plan/index.ts";
 import { coversHost, hostOfScope, scopeOfHost, type WildcardDepth } from "./hosts.ts";
 import { decodeListener, type ListenerValue } from "./maps/listener-entries.ts";
@@ -43,6 +43,11 @@ type Entry = Route["entry"] & Pick<Route, "value">;
 type Place = Pick<Route, "host" | "path" | "match"> & Partial<Pick<Route, "listener" | "portNames">>;
 
 export const hasFlag = ({ flags }: Pick<Route, "flags">, flag: string): boolean => flags.includes(`,${flag},`);
+
+export const namespaceOf = ({ id }: Route): string | undefined => parseRouteId(id).namespace;
+
+export const isErrorBackend = (name: string): boolean =>
+  /^(service_unavailable|internal_error|haptic-reload-pending)$/.test(name);
 
 const wildcardDepthOf = ({ listener }: Pick<Route, "listener">): WildcardDepth =>
   listener === undefined ? "one label" : "any depth";

@@ -8,7 +8,7 @@ import type { AddressList } from "./maps/address-lists.ts";
 import type { RouteData, Step } from "./maps/route-data.ts";
 import { hasStepTrait, stepLabel } from "./maps/step-descriptions.ts";
 import type { Port } from "./ports.ts";
-import { findAnnouncedMethod, type NormalRequest } from "./request.ts";
+import { findAnnouncedMethod, hasDotSegments, type NormalRequest } from "./request.ts";
 import { isBelow } from "./routes.ts";
 
 export interface StepContext {
@@ -54,6 +54,9 @@ function answerStaticPreflight({ origins = "" }: Values, { method, header }: Nor
 
 const answerPreflight: Decide = (_, request) => answerIf(findAnnouncedMethod(request) !== undefined);
 
+/** Dot segments could climb out of a new path, or avoid a location of an NGINX snippet. */
+const refuseDotSegments: Decide = (_, request) => refuseUnless(!hasDotSegments(request));
+
 /** The steps that end a request for what it is, whoever sends it. */
 const REQUEST_STEPS = new Map<string, Decide>(
   Object.entries({
@@ -77,11 +80,19 @@ const REQUEST_STEPS = new Map<string, Decide>(
     cors: answerPreflight,
     preflight: answerPreflight,
     static_cors: answerStaticPreflight,
+    set_path: refuseDotSegments,
+    replace_prefix: refuseDotSegments,
+    rewrite: refuseDotSegments,
+    add_prefix: refuseDotSegments,
+    strip_prefix: refuseDotSegments,
+    strip_pattern: refuseDotSegments,
+    replace_path: refuseDotSegments,
+    nginx_access: refuseDotSegments,
   } satisfies Record<string, Decide>),
 );
 
 /** These guards refuse no single request of a client that names the same host in its handshake. */
-const PASSING_GUARDS = /^(authorize|count_body|require_sni|nginx_access|nginx_auth)$/;
+const PASSING_GUARDS = /^(authorize|count_body|require_sni|nginx_auth)$/;
 /** The directives of an NGINX snippet that can end a request, or give it another route. */
 const DECIDING_DIRECTIVES = /^(access|if|internal|limit_except|location|return|rewrite)$/;
 

@@ -5,6 +5,7 @@
 import { parseRouteId, spellKind } from "../../common/route-format.ts";
 import { getOrInsert, type RenderPlan } from "../../engine/plan/index.ts";
 import { type Access, summarizeAccess } from "./access.ts";
+import { NO_GUARDS, type PathVerdict } from "./ambiguity.ts";
 import { CertificateIndex, type OfferedCertificate } from "./certificates.ts";
 import { type Gate, judgeRequest, listUnrestrictedFamilies, type Verdict } from "./checks.ts";
 import { type Choice, listChoices } from "./choices.ts";
@@ -186,7 +187,12 @@ export class RouteTable {
     );
   }
 
-  #listGates(route: Route, port: Port, { host, path }: Pick<Route, "host" | "path">): Gate[] {
+  #listGates(
+    route: Route,
+    port: Port,
+    { host, path }: Pick<Route, "host" | "path">,
+    pathVerdict: PathVerdict = NO_GUARDS,
+  ): Gate[] {
     const isPassedThrough =
       port.protocol === "tls" && route.listener === undefined && route.entry.map !== "ssl-streams";
     const used = this.backendsOf(route).filter(({ isUnused }) => isUnused !== true);
@@ -198,6 +204,7 @@ export class RouteTable {
       handshake: this.#endsTls(route, port) ? this.#findHandshake(host, crtListOf(route)!) : undefined,
       backends: isPassedThrough ? [findPassthrough(this.data, route.host)!] : used.map(({ name }) => name),
       path,
+      pathVerdict,
     });
   }
 
@@ -224,8 +231,7 @@ export class RouteTable {
 
   /**
    * What happens to a request that has no credentials. It is `served` if it passes all checks, even if the backend has
-   * no ready pod. A path that applications read in several ways must also pass the guards of the other readings, so the
-   * table never calls it served.
+   * no ready pod. A path that applications read in several ways must also pass the guards of the other readings.
    */
   judge(tableRequest: TableRequest): Match & Verdict {
     const request = normalizeRequest(tableRequest);
@@ -238,8 +244,8 @@ export class RouteTable {
     }
     const lacksCertificate = this.#endsTls(route, port) && this.findHandshake(request) === undefined;
     if (lacksCertificate) return { ...match, outcome: "refused" };
-    const verdict = judgeRequest(this.#listGates(route, port, request), request);
-    const isUncertain = request.isAmbiguous && verdict.outcome !== "refused";
-    return { ...match, ...(isUncertain ? { outcome: "unknown" } : verdict) };
+    const resolved = { ...request, path: request.readings?.resolved ?? request.path };
+    const gates = this.#listGates(route, port, resolved, this.#matcher.judgePath(request, route, port));
+    return { ...match, ...judgeRequest(gates, resolved) };
   }
 }

@@ -76,8 +76,11 @@ async function compare(proxy, table, request, id) {
   if (seen.certificate !== undefined && seen.certificate !== (certificate ?? "pod")) faults.push("certificate");
 
   if (seen.isConnected && unknown === undefined) {
-    const wasFiltered = seen.routeId.startsWith("gateway/");
-    if (seen.isStream !== isStream || (!isStream && !wasFiltered && seen.routeId !== (route?.id ?? ""))) {
+    // The log has no route for a request that a listener's filters or its path have stopped.
+    const isPathRefused = seen.reason === "ambiguous_path";
+    const hasRoute = !isStream && !isPathRefused && !seen.routeId.startsWith("gateway/");
+    if (check?.name === "ambiguous_path" && !isPathRefused) faults.push("path");
+    if (seen.isStream !== isStream || (hasRoute && seen.routeId !== (route?.id ?? ""))) {
       faults.push("route");
     }
   }

@@ -16,6 +16,37 @@ const PREFIXES = ["/", "/", "/api", "/api/", "/api/v1", "/apis", "/img"];
 const EXPRESSIONS = ["/api/v[0-9]+", "/api/.*", "/(img|apis)/[a-z]+", "/.*\\.png", "/api(/|$)(.*)"];
 const PATHS = ["/", "/api", "/api/", "/api/v1", "/api/v2/a", "/apis", "/apis/a", "/img/a.png", "/API/v1", "/other"];
 const SPELLINGS = ["//api/./v1", "/%61pi/v1", "/api/a%20b"];
+/** What may take the place of a slash, or end a path, so that applications read it in several ways. */
+const SEPARATORS = [
+  ";a/",
+  ";a/",
+  "%2F",
+  "%2f",
+  "\\",
+  "%5C",
+  "%252F",
+  "%3Ba/",
+  "/a/../",
+  "/%2e/",
+  "/..;/",
+  "/a/%2E%2e/",
+];
+const ENDINGS = [
+  ";a",
+  ";a",
+  ";a",
+  "%3Fa",
+  "%23",
+  "%00",
+  "%2F",
+  "%zz",
+  "%40",
+  "/a/..",
+  "/..",
+  "/../api",
+  "/.;a",
+  "%C3%A4;",
+];
 const INSIDE = "127.0.0.0/9";
 /** The first is in `INSIDE`, and the last is on no list. */
 export const CLIENTS = ["127.1.0.1", "127.2.0.1", "127.200.0.1"];
@@ -156,9 +187,9 @@ function createIngress(dice, index, hasDialects) {
   const isRegex = dice.chance(0.25);
   const ofKind = hasDialects && dice.chance(0.6) ? dice.pick(DIALECT_ANNOTATIONS) : own;
   const regexMark = hasDialects && dice.chance(0.5) ? nginx({ "use-regex": true }) : native({ "path-type": "regex" });
-  const createPath = () =>
+  const createMatch = () =>
     isRegex ? `~${host}${dice.pick(EXPRESSIONS)}` : dice.pick(["", "", "=", "~"]) + host + dice.pick(PREFIXES);
-  const routes = Object.fromEntries(dice.times(2, () => [createPath(), dice.chance(0.05) ? "missing" : "web"]));
+  const routes = Object.fromEntries(dice.times(2, () => [createMatch(), dice.chance(0.05) ? "missing" : "web"]));
   const defaultBackend = dice.chance(0.1) ? { service: { name: "web", port: { number: 80 } } } : undefined;
   return ingress(
     dice.id(`ingress-${index}`),
@@ -311,6 +342,12 @@ const PREFLIGHT = {
   "access-control-request-headers": "x-version",
 };
 
+function createPath(dice) {
+  if (dice.chance(0.7)) return dice.pick(dice.chance(0.1) ? SPELLINGS : PATHS);
+  const path = dice.pick(PATHS).replaceAll(/(?!^)\//g, () => (dice.chance(0.4) ? dice.pick(SEPARATORS) : "/"));
+  return path + dice.some(ENDINGS, 2).join("");
+}
+
 /** Most requests go to the ports with the most routes. */
 export function createRequests(seed, ports, count) {
   const dice = new Dice(seed);
@@ -320,7 +357,7 @@ export function createRequests(seed, ports, count) {
     return {
       port: dice.pick(dice.chance(0.8) ? busy : ports),
       host: dice.pick(HOSTS),
-      target: dice.pick(dice.chance(0.1) ? SPELLINGS : PATHS) + dice.pick(["", "", "?beta=a+b"]),
+      target: createPath(dice) + dice.pick(["", "", "?beta=a+b"]),
       method,
       headers: method === "OPTIONS" ? PREFLIGHT : Object.assign({}, ...dice.some(HEADERS, 2)),
       client: dice.pick(CLIENTS),
