@@ -172,6 +172,27 @@ trafficSuite("forwarded headers", build({ extraContext: { trustedProxies } }), (
 });
 
 const released = await snippetsOf("0.8.0");
+const ALL_OF_IPV6 = ["::/0"];
+const FORGED_HEADER = `PROXY TCP4 ${ALLOWED[0]} 192.0.2.10 1234 80\r\n`;
+
+for (const [name, proxyProtocol] of Object.entries({
+  required: { enabled: true, sources: ALL_OF_IPV6 },
+  optional: { optionalFrom: { http: ALL_OF_IPV6 } },
+})) {
+  const extraContext = { trustedProxies: [NEAREST_PROXY, ...ALL_OF_IPV6], proxyProtocol };
+  trafficSuite(`all of IPv6 as proxies, whose PROXY header is ${name}`, build({ extraContext }), (test) => {
+    onBothApis(test)("no IPv4 client can name its own address", async (get) => {
+      const forged = { from: "127.0.0.2", headers: { "x-forwarded-for": ALLOWED[0] } };
+      assert.is((await get("office", forged)).outcome, 403);
+      assert.is((await get("office", { preamble: FORGED_HEADER })).outcome, 400);
+    });
+
+    onBothApis(test)("an IPv6 proxy is trusted", async (get) => {
+      assert.is(addressIn(await get("open", through(`${ALLOWED[0]}, 2001:db8:b::9`))), ALLOWED[0]);
+    });
+  });
+}
+
 const withOwnHeaderAndOldScripts = build({
   extraContext: { trustedProxies, nginxIngress: { forwardedForHeader: "X-Proxy-Client" } },
   snippets: { ...released("route-access.lua"), ...released("middleware-access.lua") },

@@ -30,10 +30,11 @@ templateSnippets:
     template: |
       {% import "util-escape" for Quote %}
       {% import "util-forwarded-entries" for ForwardedAddress, ForwardedEntry %}
+      {% import "util-source-acl" for ProxyACL %}
       {% if extraContext.trustedProxies %}
           {% const maxHops = 4 %}
           {% for network in extraContext.trustedProxies %}
-          acl trusted_source src {{ network }}
+          {{ ProxyACL("trusted_source", network) }}
           {% end %}
           acl via_proxy var(txn.proxy_address) -m found
           http-request set-var(txn.proxy_address) src if trusted_source

@@ -53,14 +53,18 @@ templateSnippets:
   # Binds whose name starts with "quic" or is "internal" are not behind the load balancer's PROXY protocol.
   frontend-connection:
     template: |
+      {% import "util-source-acl" for ProxyACL %}
       {{ render "frontend-client-limit" }}
       {% if extraContext.proxyProtocol.enabled %}
           {% condition := "!{ so_name -m beg quic } !{ so_name -m str internal }" %}
           {% if extraContext.proxyProtocol.httpPort or extraContext.proxyProtocol.httpsPort %}
           {% condition = "{ so_name -m str proxied }" %}
           {% end %}
-          {% if sources := join(extraContext.proxyProtocol.sources, " "); sources != "" %}
-          {% condition += " { src " + sources + " }" %}
+          {% for network in extraContext.proxyProtocol.sources %}
+          {{ ProxyACL("haptic_sends_proxy_protocol", network) }}
+          {% end %}
+          {% if extraContext.proxyProtocol.sources %}
+          {% condition += " haptic_sends_proxy_protocol" %}
           {% end %}
           tcp-request connection expect-proxy layer4 if {{ condition }}
       {% end %}

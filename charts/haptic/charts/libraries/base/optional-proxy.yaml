@@ -51,6 +51,7 @@ templateSnippets:
 
   frontends-190-optional-proxy:
     template: |
+      {% import "util-source-acl" for ProxyACL %}
       {% import "util-optional-proxy" for OptionalProxyPorts, OptionalProxySocket %}
       {% for port, sources := range OptionalProxyPorts() %}
       {% name := "haptic-optional-proxy-" + port %}
@@ -60,7 +61,7 @@ templateSnippets:
           bind "${HAPTIC_BIND_ADDRESS-*}:{{ port }}" v4v6 tcp-ut {{ extraContext.timeouts.tunnel }}
       {{ render "frontend-connection" }}
           {% for network in sources %}
-          acl haptic_may_send_header src {{ network }}
+          {{ ProxyACL("haptic_may_send_header", network) }}
           {% end %}
           # The first bytes of version 1 and of version 2.
           acl haptic_sends_header req.payload(0,6) -m bin 50524f585920 0d0a0d0a000d

@@ -89,4 +89,13 @@ templateSnippets:
           }
           return sprintf("acl %s src %s", name, network)
         }
+
+        // The same for the operator's proxies. Every request meets these lines, so only a range such as ::/0 gets the
+        // converter.
+        var ProxyACL = func(name string, network any) string {
+          if regex_search(tostring(network), `^[0:]+/`) {
+            return SourceACL(name, tostring(network))
+          }
+          return sprintf("acl %s src %v", name, network)
+        }
       %%}

@@ -7,7 +7,7 @@ validationTests:
     fixtures: {}
     assertions:
       - type: haproxy_valid
-      - {type: contains, pattern: "expect-proxy layer4 .* src 10.0.0.1 "}
+      - {type: contains, pattern: "acl haptic_sends_proxy_protocol src 10.0.0.1"}
       - {type: contains, pattern: "acl trusted_source src 2001:db8::/32"}
   base-step-handlers:
     description: Every step in extraContext.routeSteps has its Lua handlers
