@@ -8,7 +8,7 @@ export class InputError extends Error {
   }
 }
 
-/** One problem per line, with a blank line after multi-line problems. */
+/** One problem per line, with a blank line after multi-line problems. Several templates may report the same one. */
 export function listing(problems: InputError["problems"]): string {
-  return problems.map(({ text }) => `${text}\n${text.includes("\n") ? "\n" : ""}`).join("");
+  return [...new Set(problems.map(({ text }) => `${text}\n${text.includes("\n") ? "\n" : ""}`))].join("");
 }

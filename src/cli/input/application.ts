@@ -3,7 +3,7 @@ import { loadWithDefaults } from "../../toolkit/input/default-libraries.ts";
 import { UsageError } from "../../common/errors.ts";
 import { API_VERSION, type LoadedFiles, type LoadedObject, loadRepository } from "../../engine/config/index.ts";
 import { type Loaded, loadObjects } from "../../toolkit/input/loading.ts";
-import { isGatewayApi } from "../../toolkit/input/model/references.ts";
+import { describeObject, isGatewayApi } from "../../toolkit/input/model/references.ts";
 import { findConfig, renderRelease } from "../preflight/release.ts";
 import type { FlagValues } from "../program/command.ts";
 import { libraryFlag, schemaDirFlag } from "../program/flags.ts";
@@ -45,6 +45,12 @@ function loadPlatform(values: readonly string[]): readonly LoadedObject[] {
     releases.set(key, release.objects.filter(affectsRoutes));
   }
   return releases.get(key)!;
+}
+
+/** The Secrets that the chart generates with these values, as `Secret namespace/name`. */
+export function listChartSecrets(values: readonly string[]): string[] {
+  const objects = values.length === 0 ? [] : loadPlatform(values).map(({ object }) => object);
+  return objects.filter(({ kind }) => kind === "Secret").map(describeObject);
 }
 
 /**

@@ -1,9 +1,11 @@
 /** Finds the files whose routes `haptic routes` lists: the published ones, or else a render. */
 import type { Basis } from "../../diagnosis/explain/basis.ts";
+import { listRejections } from "../../diagnosis/explain/index.ts";
 import { PODS_UNCHECKED, readDeployment } from "../../toolkit/deployment/index.ts";
 import { type Cluster, getConfig } from "../../toolkit/input/cluster.ts";
 import { settingsOf } from "../../toolkit/input/settings.ts";
 import type { RouteSource } from "../../toolkit/route-list/index.ts";
+import { listChartSecrets } from "./application.ts";
 import { type Content, fromCluster, listConfigNotes, mergeConfig } from "./cluster-content.ts";
 import { type ContentFlags, loadContent } from "./content.ts";
 import { httpSources } from "./http.ts";
@@ -17,6 +19,8 @@ interface RouteInput {
   readonly notChecked: readonly string[];
   readonly notes: readonly string[];
 }
+
+type RouteFlags = ContentFlags & { readonly fetch: boolean };
 
 /** Unlike a render, this needs no permission outside the release's namespace. Undefined if nothing can be read. */
 async function fromPublished(cluster: Cluster, name: string | undefined): Promise<RouteInput | undefined> {
@@ -34,14 +38,16 @@ async function fromPublished(cluster: Cluster, name: string | undefined): Promis
   };
 }
 
-async function fromRender(content: Content, fetch: boolean): Promise<RouteInput> {
+async function fromRender(content: Content, { fetch, values }: RouteFlags): Promise<RouteInput> {
   const { loaded, undecided, prediction } = content;
   const notes = [...(content.notes ?? [])];
   const external = httpSources(fetch, (note) => notes.push(note));
   const { outcome, facts } = await renderSubject(content, undefined, external);
   const { plan, effects } = outcome.result!;
+  const faults = listRejections(outcome);
+  const chartSecrets = listChartSecrets(values);
   return {
-    source: { plan, effects, settings: settingsOf(loaded.spec), undecided, prediction },
+    source: { plan, effects, faults, chartSecrets, settings: settingsOf(loaded.spec), undecided, prediction },
     namespace: prediction?.namespace,
     basis: facts!.basis,
     notChecked: facts!.notChecked.filter((line) => line !== PODS_UNCHECKED),
@@ -49,13 +55,12 @@ async function fromRender(content: Content, fetch: boolean): Promise<RouteInput>
   };
 }
 
-export async function loadRoutes(flags: ContentFlags & { readonly fetch: boolean }): Promise<RouteInput> {
+export async function loadRoutes(flags: RouteFlags): Promise<RouteInput> {
   const readRelease = async (cluster: Cluster, name: string | undefined): Promise<RouteInput> => {
-    const input =
-      (await fromPublished(cluster, name)) ?? (await fromRender(await fromCluster(cluster, name), flags.fetch));
+    const input = (await fromPublished(cluster, name)) ?? (await fromRender(await fromCluster(cluster, name), flags));
     // Only the flag narrows the list. The context's namespace must not hide routes from an audit.
     return { ...input, namespace: flags.namespace === cluster.namespace ? undefined : flags.namespace };
   };
   const loaded = await loadContent(flags, { readRelease, guardInputs: true });
-  return "source" in loaded ? loaded : fromRender(loaded, flags.fetch);
+  return "source" in loaded ? loaded : fromRender(loaded, flags);
 }

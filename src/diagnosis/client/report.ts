@@ -109,6 +109,7 @@ export function formatExplanation(explanation: Explanation & Partial<ClientView>
     Redirects: describeRedirects(explanation),
     Conditions: explanation.conditions,
     Client: join(client.address, client.scheme, client.isProxyTrusted ? "through a trusted proxy" : undefined),
+    "Logged by": client.loggedBy?.map((name) => `client list ${name}, which would reject the client without logOnly`),
     Listener: join(listener.owner, listener.frontend && `frontend ${listener.frontend}, pod port ${listener.podPort}`),
     "Also on": limit(explanation.alsoServedBy.map((owner) => `${owner}; select a Gateway with --gateway`)),
     Certificate: certificate && describeCertificate(certificate),

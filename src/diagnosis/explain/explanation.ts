@@ -71,6 +71,8 @@ export interface Explanation extends Partial<Pick<Facts, "basis" | "notChecked">
     /** Undefined with custom templates, and without an HTTP request. */
     readonly scheme: string | undefined;
     readonly isProxyTrusted: boolean;
+    /** The client lists that would reject it without `logOnly`. Absent if there is none. */
+    readonly loggedBy?: readonly string[];
   };
   readonly certificate: Certificate | undefined;
   readonly rule: OwnedRule | undefined;
@@ -196,11 +198,13 @@ async function explainBackend(
 }
 
 function explainClient({ log }: Observation, probe: Probe, steps: readonly ExplainedStep[]): Explanation["client"] {
+  const loggedBy = log.client_lists?.match(/[^,]+(?=:logged)/g) ?? undefined;
   return {
     address: log.policy_client ?? log.client ?? probe.client,
     header: log.policy_client && steps.find(({ name }) => name === "client_header")?.fields["name"],
     scheme: log.scheme,
     isProxyTrusted: log.proxy_address !== undefined,
+    ...(loggedBy && { loggedBy: [...loggedBy] }),
   };
 }
 

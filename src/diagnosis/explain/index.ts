@@ -4,7 +4,7 @@ export { declaredHosts, declaredPorts, inheritsHosts, namesHost } from "./declar
 export { explain, type Explanation, type Subject } from "./explanation.ts";
 export { type Bind, fixRandomFetches, isolateConfig, isolateFiles, STUB_HEADERS } from "./isolate.ts";
 export { findListeners, type Listener, listOwnedListeners, type PortSettings } from "./listeners.ts";
-export { listWarnings, nameOf, needsCluster, type Warning } from "./objects.ts";
+export { listRejections, listWarnings, nameOf, needsCluster, type Warning } from "./objects.ts";
 export { parseClient, parseHeader, parseMethod, parseRequest } from "./request.ts";
 export { EXACT_ONLY, isCatchAll } from "./rules.ts";
 export { BACKEND_HEADER, type Probe, type Observation, type Sandbox, startSandbox } from "./sandbox.ts";

@@ -71,6 +71,7 @@ export const VARIABLES = [
   "scheme",
   "proxy_address",
   "policy_client",
+  "client_lists",
   "haptic_draw",
 ] as const;
 

@@ -36,6 +36,9 @@ export function findMentions(objects: readonly KubeObject[], host: string): Kube
   });
 }
 
+export const listRejections = ({ isolated }: Pick<RenderOutcome, "isolated">): Warning[] =>
+  isolated.map(({ object, problem }) => ({ object: nameOf(object), reason: "Rejected", message: problem.message }));
+
 /** The Events, failed status conditions and render errors of the named objects, in the order of the names. */
 export function listWarnings({ result, isolated }: RenderOutcome, names: ReadonlySet<string>): Warning[] {
   const { events, statusPatches } = result!.effects;
@@ -48,11 +51,7 @@ export function listWarnings({ result, isolated }: RenderOutcome, names: Readonl
       if (!names.has(object)) return [];
       return failedConditions(variants.enforced ?? variants.deployed).map((each) => ({ object, ...each }));
     }),
-    ...isolated.map(({ object, problem }) => ({
-      object: nameOf(object),
-      reason: "Rejected",
-      message: problem.message,
-    })),
+    ...listRejections({ isolated }),
   ];
   const distinct = new Map(all.map((each) => [JSON.stringify(each), each]));
   const byObject = Map.groupBy(distinct.values(), ({ object }) => object);

@@ -22,7 +22,9 @@ export interface ObjectWarnings {
   readonly declarations: ReadonlyMap<string, KubeObject>;
 }
 
-export type WarningSources = Pick<DeployedRender, "plan" | "faults" | "quarantined" | "snapshot">;
+export type WarningSources = Pick<DeployedRender, "plan" | "quarantined" | "snapshot"> & {
+  readonly faults: readonly Warning[];
+};
 
 const MAX_PER_OBJECT = 10;
 const MAX_MESSAGE_LENGTH = 1_000;

@@ -1,6 +1,6 @@
 /** Checks the routes of one namespace in a prediction, for someone who may not read the release. */
 import type { JsonMap } from "../../engine/config/index.ts";
-import { nameOf, needsCluster, type Subject } from "../../diagnosis/explain/index.ts";
+import { listRejections, nameOf, needsCluster, type Subject } from "../../diagnosis/explain/index.ts";
 import { distinctFindings, error, type Finding, fromWarning } from "../../diagnosis/findings/index.ts";
 import { assessRow } from "../../diagnosis/health/index.ts";
 import { buildTable } from "../../diagnosis/routes/index.ts";
@@ -19,9 +19,7 @@ async function predictFindings({ outcome }: Subject, settings: JsonMap, namespac
     loadEffects: async () => effects,
   } as const;
   const { rows } = await buildTable(render, effects, Date.now());
-  const rejected = outcome.isolated.map(({ object, problem }) =>
-    fromWarning({ object: nameOf(object), reason: "Rejected", message: problem.message }),
-  );
+  const rejected = listRejections(outcome).map(fromWarning);
   return (
     distinctFindings([...rejected, ...rows.flatMap((row) => assessRow(row, render).findings)])
       .filter(({ object, code }) => object.includes(` ${namespace}/`) && !needsCluster({ reason: code }))

@@ -10,6 +10,9 @@ const MAX_COLUMN_WIDTH = 48;
 
 const joinDistinct = (texts: readonly string[]): string => [...new Set(texts)].join(", ");
 
+/** Objects must not inject terminal escapes. */
+const removeControls = (text: string): string => text.replaceAll(/\p{Cc}/gu, " ");
+
 function describeMatch({ match, path, conditions }: ListedRoute): string {
   const marks: Partial<Record<ListedRoute["match"], string>> = { exact: "=", regex: "~" };
   const place = match === "default" ? "(default)" : `${marks[match] ?? ""}${path}`;
@@ -59,16 +62,23 @@ const WIDE_COLUMNS: Columns = {
   "CLIENT CA": ({ tls }) => joinDistinct(tls.map(describeClientCa)),
 };
 
+/** An object's routes often have the same cause, which then appears once. */
+function formatCauses(routes: readonly ListedRoute[]): string {
+  const lines = routes.flatMap(({ object, answers, causes = [] }) =>
+    causes.map((cause) => `${removeControls(`${object} answers ${answers}: ${cause}`)}\n`),
+  );
+  return lines.length === 0 ? "" : `\n${[...new Set(lines)].join("")}`;
+}
+
 export function formatRoutes(routes: readonly ListedRoute[], isWide: boolean): string {
   const columns = isWide ? WIDE_COLUMNS : COLUMNS;
-  // Remove control characters, so that objects cannot inject terminal escapes.
   const toCells = (route: ListedRoute): string[] =>
-    Object.values(columns).map((describe) => describe(route).replaceAll(/\p{Cc}/gu, " ") || "-");
+    Object.values(columns).map((describe) => removeControls(describe(route)) || "-");
   const lines = [Object.keys(columns), ...routes.map(toCells)];
   const widths = lines[0]!.map((_, column) =>
     lines.reduce((width, cells) => Math.max(width, Math.min(cells[column]!.length, MAX_COLUMN_WIDTH)), 0),
   );
   const align = (cells: readonly string[]): string =>
     cells.map((cell, column) => cell.padEnd(widths[column]!)).join("  ");
-  return lines.map((cells) => `${align(cells).trimEnd()}\n`).join("");
+  return lines.map((cells) => `${align(cells).trimEnd()}\n`).join("") + formatCauses(routes);
 }

@@ -4,8 +4,10 @@ import type { RenderPlan } from "../../engine/plan/index.ts";
 import type { RenderEffects } from "../../engine/render/types.ts";
 import { STAND_IN_ISSUER } from "../../common/stand-in-issuer.ts";
 import { declaredHosts, nameOf } from "../../diagnosis/explain/index.ts";
+import { fromWarning } from "../../diagnosis/findings/index.ts";
+import { describeFixedError } from "../../diagnosis/health/index.ts";
 import type { Access, Certificate, Port, Route, RouteTable } from "../../diagnosis/route-table/index.ts";
-import { buildTable, type Row } from "../../diagnosis/routes/index.ts";
+import { buildTable, type Row, type WarningSources } from "../../diagnosis/routes/index.ts";
 import { findDoubt, isRouteKind, type Prediction } from "../deployment/index.ts";
 import type { Unserved } from "../input/model/classes.ts";
 
@@ -15,6 +17,10 @@ export interface RouteSource {
   readonly settings: JsonMap;
   /** Published files have none. */
   readonly effects?: RenderEffects | undefined;
+  /** The objects that the render has rejected. */
+  readonly faults?: WarningSources["faults"];
+  /** `Secret namespace/name` of those that the chart generates. A release has others, perhaps under other names. */
+  readonly chartSecrets?: readonly string[];
   /** The objects that the render leaves out, although a cluster may serve them. */
   readonly undecided?: readonly Unserved[] | undefined;
   readonly prediction?: Prediction | undefined;
@@ -48,6 +54,8 @@ export interface ListedRoute
   extends Access, Pick<Row, "object" | "host" | "path" | "match" | "conditions" | "answers"> {
   readonly ports: readonly Pick<Port, "protocol" | "port">[];
   readonly backends: readonly ListedBackend[];
+  /** Why HAProxy answers all requests with a server error. */
+  readonly causes?: readonly string[] | undefined;
   /** Why `open` is unknown, if that is for lack of input. */
   readonly doubt?: string;
   /** For the route's host, and then for each name below its wildcard that has a certificate of its own. */
@@ -67,20 +75,20 @@ const UNKNOWN_ROUTE = {
   tls: [],
 } as const;
 
-function describeCertificate({ object, details }: Certificate): ListedCertificate {
-  const isAssumed = details?.issuer === STAND_IN_ISSUER;
+function describeCertificate({ object, details }: Certificate, { chartSecrets = [] }: RouteSource): ListedCertificate {
+  const isAssumed = details?.issuer === STAND_IN_ISSUER || chartSecrets.includes(object);
   if (isAssumed || details === undefined) return { object, isAssumed };
   return { object, isAssumed, names: details.names, notAfter: details.notAfter };
 }
 
-function listTls(table: RouteTable, route: Route): ListedTls[] {
+function listTls(table: RouteTable, route: Route, source: RouteSource): ListedTls[] {
   return [route.host, ...table.listCertifiedNames(route)].flatMap((host) => {
     const handshake = table.handshakeOf(route, host);
     if (handshake === undefined) return [];
     const { certificates, minVersion, maxVersion, clientCa } = handshake;
     return {
       host,
-      certificates: certificates.map(describeCertificate),
+      certificates: certificates.map((each) => describeCertificate(each, source)),
       minVersion,
       maxVersion,
       clientCa: clientCa && { isRequired: clientCa.isRequired, subjects: clientCa.listSubjects() },
@@ -88,7 +96,17 @@ function listTls(table: RouteTable, route: Route): ListedTls[] {
   });
 }
 
-function describeRoute(table: RouteTable, route: Route, row: Row): ListedRoute {
+/** The errors of the route's object. The published files have none, and a fixed response may be intended. */
+function listCauses(row: Row): string[] | undefined {
+  const { object, answers = 0, warnings } = row;
+  if (answers < 500) return undefined;
+  const errors = warnings
+    .map((each) => fromWarning({ ...each, object }))
+    .filter(({ severity }) => severity === "error");
+  return (errors.length > 0 ? errors : [describeFixedError(row)]).map(({ cause, fix }) => `${cause} ${fix}`);
+}
+
+function describeRoute(table: RouteTable, route: Route, row: Row, source: RouteSource): ListedRoute {
   const { object, host, path, match, conditions, answers } = row;
   const choices = answers === undefined ? table.backendsOf(route) : [];
   return {
@@ -105,8 +123,9 @@ function describeRoute(table: RouteTable, route: Route, row: Row): ListedRoute {
       percent,
     })),
     answers,
+    causes: listCauses(row),
     ...table.accessOf(route),
-    tls: listTls(table, route),
+    tls: listTls(table, route, source),
   };
 }
 
@@ -119,7 +138,9 @@ function findDoubtAmong(warnings: Row["warnings"], prediction: Prediction): stri
 function withDoubt(listed: ListedRoute, { warnings }: Row, prediction: Prediction | undefined): ListedRoute {
   if (prediction === undefined || !listed.checks.flat().some(({ kind }) => kind === "closed")) return listed;
   const doubt = findDoubtAmong(warnings, prediction);
-  return doubt === undefined ? listed : { ...listed, answers: undefined, open: "unknown", checks: [], doubt };
+  return doubt === undefined
+    ? listed
+    : { ...listed, answers: undefined, causes: undefined, open: "unknown", checks: [], doubt };
 }
 
 function listUnknown({ object, reason }: Pick<Unserved, "object" | "reason">): ListedRoute[] {
@@ -145,11 +166,11 @@ function findDoubtful(rows: readonly Row[], prediction: Prediction): Pick<Unserv
 }
 
 export async function listRoutes(source: RouteSource, now: number): Promise<ListedRoute[]> {
-  const { plan, settings, effects, prediction, undecided = prediction?.undecided ?? [] } = source;
-  const { table, rows, sources, isCustom } = await buildTable({ plan, settings, faults: [] }, effects, now);
+  const { plan, settings, effects, faults = [], prediction, undecided = prediction?.undecided ?? [] } = source;
+  const { table, rows, sources, isCustom } = await buildTable({ plan, settings, faults }, effects, now);
   const listed = rows.flatMap((row) => {
     const route = sources.get(row)?.route;
-    return route === undefined ? [] : withDoubt(describeRoute(table, route, row), row, prediction);
+    return route === undefined ? [] : withDoubt(describeRoute(table, route, row, source), row, prediction);
   });
   const unknown = [...undecided, ...(prediction === undefined ? [] : findDoubtful(rows, prediction))];
   const ofTemplates = isCustom ? [{ ...UNKNOWN_ROUTE, doubt: "custom templates can route any request" }] : [];

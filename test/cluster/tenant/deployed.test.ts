@@ -1,5 +1,5 @@
 // runner: tier full
-// runner: needs haproxy, helm, kubernetes
+// runner: needs haproxy, helm, helm3, kubernetes
 // runner: limit 400 s
 /** `haptic routes` on a running release, and a tenant's view of what its controller reports. */
 import assert from "node:assert/strict";

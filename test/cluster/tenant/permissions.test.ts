@@ -1,5 +1,5 @@
 // runner: tier full
-// runner: needs haproxy, helm, kubernetes
+// runner: needs haproxy, helm, helm3, kubernetes
 // runner: limit 400 s
 /** Predictions with the chart's default permissions, and for users who may read only some kinds. */
 import assert from "node:assert/strict";
@@ -30,6 +30,15 @@ const route = (name, gateway, rule) => ({
 });
 const extensionRef = { group: "haproxy-haptic.org", kind: "HAProxyRoutePolicy", name: "limits" };
 const summarize = ({ findings }) => findings.map(({ check, code, object }) => `${check} ${code} ${object}`);
+
+/** Runs a command of the owner with Helm values. */
+async function withValues(command, file = "platform.yaml") {
+  const args = `${command} -n dev --values ${file} --kubeconfig=${owner.kubeconfig}`.split(" ");
+  const PATH = `${dirname(programPath("helm"))}:${process.env.PATH}`;
+  const { out, err } = await cluster.folder.haptic(args, "", { PATH });
+  assert.ok(out, err);
+  return out;
+}
 
 test.before(async () => {
   await cluster.start("127.98.164.2", {});
@@ -64,16 +73,50 @@ test("by default no tenant may read the configuration, so the prediction assumes
 });
 
 test("--values gives the platform's classes and libraries, and without it an unknown class is in doubt", async () => {
-  const command = `explain http://legacy.test/app -n dev --values platform.yaml -o json --kubeconfig=${owner.kubeconfig}`;
-  const PATH = `${dirname(programPath("helm"))}:${process.env.PATH}`;
-  const { out, err } = await cluster.folder.haptic(command.split(" "), "", { PATH });
-  assert.ok(out, err);
-  const json = JSON.parse(out);
+  const json = JSON.parse(await withValues("explain http://legacy.test/app -o json"));
   assert.deepEqual([json.status, json.cause.reason, json.conditions], [403, "address_denied", []]);
   assert.match(json.basis.description, /with the Helm values in platform.yaml$/);
   const guessed = await owner("explain http://legacy.test/app -n dev -o json");
   assert.equal(guessed.json.status, 404);
   assert.deepEqual(guessed.json.conditions, ["The cause may not be real, because you may not read IngressClasses."]);
+});
+
+test("with --values, the chart's default certificate is marked as assumed", async () => {
+  assert.match(await withValues("routes"), /^legacy\.test .* haptic\/haptic-default-certificate \(assumed\)$/m);
+});
+
+test("a client list puts the result in doubt until the user may read it, and one with logOnly is named", async () => {
+  const clientLists = {
+    banned: { action: "deny", routes: "all", configMap: "edge/banned" },
+    trial: { action: "deny", routes: "all", configMap: "dev/trial", logOnly: true },
+    unused: { action: "allow", routes: "named", url: "https://lists.test/unused" },
+  };
+  const controller = {
+    templateLibraries: { clientLists: { enabled: true } },
+    config: { templatingSettings: { extraContext: { clientLists } } },
+  };
+  cluster.folder.write({ "lists.yaml": JSON.stringify({ controller }) });
+  const list = (namespace, name, text) => ({
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    metadata: { namespace, name },
+    data: { text },
+  });
+  cluster.put(list("edge", "banned", "192.0.2.1"), list("dev", "trial", "192.0.2.2"));
+  const explain = (more) => withValues(`explain http://shop.test/app ${more}`, "lists.yaml");
+  const unread = JSON.parse(await explain("-o json"));
+  assert.deepEqual(
+    [unread.outcome, unread.client.loggedBy, unread.conditions],
+    [
+      "forwarded",
+      undefined,
+      ["The result may not be real, because you may not read the ConfigMap edge/banned of the client list banned."],
+    ],
+  );
+  assert.match(await explain("--client 192.0.2.2"), /^Logged by: +client list trial, which would reject the client/m);
+  cluster.addUser("owner", ["configmaps"], "edge");
+  const read = JSON.parse(await explain("-o json"));
+  assert.deepEqual([read.status, read.cause.reason, read.conditions], [403, "client_list", []]);
 });
 
 test("a missing Secret closes a route, and one that the user may not read is assumed", async () => {

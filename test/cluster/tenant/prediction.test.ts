@@ -1,5 +1,5 @@
 // runner: limit 300 s
-// runner: needs haproxy, helm, kubernetes
+// runner: needs haproxy, helm, helm3, kubernetes
 /** `explain`, `doctor` and `routes` for a user who may read one namespace of a real API server. */
 import assert from "node:assert/strict";
 import { test as base } from "uvu";

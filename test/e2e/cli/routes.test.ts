@@ -137,6 +137,39 @@ test("each route has its owner, backends, checks and certificate, and -o wide ad
   assert.match(out, /\nBased on: +a render of the given files\n/);
 });
 
+test("a route that answers 503 has its cause, without the credential that caused it", async () => {
+  const broken = [
+    site("typo", { "allowlist-source-range": "10.0.0.300/8" }),
+    site("url", { "auth-url": `htp://ann:${CREDENTIAL}@auth.test/check?token=${CREDENTIAL}` }),
+    site("header", { "request-set-header": `Authorization:${CREDENTIAL}`, "allowed-methods": "G E T?" }),
+    site("fine"),
+  ];
+  folder.write({ "broken.yaml": broken.map((object) => JSON.stringify(object)).join("\n---\n") });
+  const { out } = await routes("-f", "broken.yaml");
+  assert.match(out, /^Ingress default\/typo answers 503: .*allowlist-source-range/m);
+  assert.match(out, /^Ingress default\/url answers 503: .*auth-url/m);
+  const listed = JSON.parse((await routes("-f", "broken.yaml", "-o", "json")).out).routes;
+  assert.deepEqual(
+    listed.filter(({ causes }) => causes === undefined).map(({ host }) => host),
+    ["fine.test"],
+  );
+});
+
+function writeClientLists(clientLists) {
+  const spec = { templatingSettings: { extraContext: { clientLists } } };
+  const metadata = { name: "haptic" };
+  const config = { apiVersion: "haproxy-haptic.org/v1alpha1", kind: "HAProxyTemplateConfig", metadata, spec };
+  folder.write({ "lists.yaml": JSON.stringify(config) });
+}
+
+test("an invalid client list is reported once, and a missing library with its flag", async () => {
+  writeClientLists({ bots: { action: "block", routes: "all", configMap: "default/bots" } });
+  const command = ["routes", "-f", "all.yaml", "-f", "lists.yaml"];
+  assert.match((await folder.call(command)).err, /pass --library client-lists/);
+  const { code, err } = await folder.call([...command, "--library", "client-lists"]);
+  assert.deepEqual([code, err.match(/bots\.action is missing or invalid/g).length], [1, 1]);
+});
+
 test("with custom templates, --open says unknown instead of listing nothing", async () => {
   const { out } = await routes("-f", join(root, "examples/minimal"), "--open", "-o", "json");
   const verdicts = JSON.parse(out).routes.map(({ open }) => open);

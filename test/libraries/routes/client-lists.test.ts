@@ -271,7 +271,7 @@ trafficSuite("without the library client-lists", withoutLibrary, (test) => {
 
 plain("a list that would not be enforced as written fails the configuration, with its name and the fix", async () => {
   const off = withEdge({ extraContext: { clientLists: allowing } });
-  await rejects(off.render(), /needs the library client-lists\. Set the Helm value/);
+  await rejects(off.render(), /needs the library client-lists\. Set the Helm value .* pass --library client-lists/);
   const valid = fromUrl("deny", "all", "x");
   const cases = [
     [{ ...valid, action: "block" }, /bad\.action is missing or invalid\. Use deny or allow/],

@@ -12,6 +12,7 @@ import { describeUnserved } from "../../input/model/notes.ts";
 import { keyOf, pluralOf } from "../../input/model/references.ts";
 import { allWatches, fillStores } from "../../input/resources.ts";
 import { assumeUnreadable } from "./assumed-objects.ts";
+import { describeUnreadLists, listClientListSources, type ListSource } from "./client-lists.ts";
 import { type HiddenKind, isRouteKind, readObjects } from "./readable-objects.ts";
 import { readReports } from "./reports.ts";
 
@@ -35,6 +36,8 @@ export interface Prediction {
   readonly notes: readonly string[];
   readonly notChecked: readonly string[];
   readonly hidden: readonly HiddenKind[];
+  /** The downloads of client lists, and their ConfigMaps that the user may not read. */
+  readonly unreadLists: readonly ListSource[];
   readonly isConfigGuessed: boolean;
   /** The namespace's objects, without those of other controllers. */
   readonly objects: readonly KubeObject[];
@@ -105,6 +108,9 @@ export async function readTenant(
     }),
     notChecked: ["Routes of other namespaces, which can take the same host or path.", ...describeHidden(unread)],
     hidden,
+    unreadLists: listClientListSources(spec).filter(
+      ({ configMap }) => configMap === undefined || !readable.isKnown("ConfigMap", configMap),
+    ),
     isConfigGuessed: platform.isGuessed ?? false,
     objects,
     undecided,
@@ -154,6 +160,7 @@ export function withPrediction(explanation: ClientExplanation, prediction: Predi
     conditions: [
       ...explanation.conditions,
       ...(doubt === undefined ? [] : [`The cause may not be real, because ${doubt}.`]),
+      ...describeUnreadLists(prediction.unreadLists, explanation),
       ...(reported.length === 0 ? [] : ["The controller reports a problem that this prediction lacks. See Findings."]),
     ],
     findings: [...findings, ...reported],

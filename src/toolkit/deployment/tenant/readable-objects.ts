@@ -6,6 +6,7 @@ import { ignoreNotFound } from "../../../adapters/kube/index.ts";
 import { type Cluster, ifAllowed, listIfAllowed, type ServedConfig } from "../../input/cluster.ts";
 import { listAuthServices } from "../../input/model/auth-services.ts";
 import { keyOf, listBackends, listCertificates, listParents } from "../../input/model/references.ts";
+import { listClientListSources } from "./client-lists.ts";
 
 type Name = Pick<KubeObject["metadata"], "namespace" | "name">;
 
@@ -113,6 +114,9 @@ export async function readObjects(
   others.delete(cluster.namespace);
   const supporting = namespaced.filter(({ kind }) => !isRouteKind(kind) && !PARENT_KINDS.includes(kind));
   for (const namespace of others) await reader.list(supporting, namespace);
+
+  const listMaps = listClientListSources(config.assembled.spec).flatMap(({ configMap }) => configMap ?? []);
+  for (const watched of named("ConfigMap")) await reader.get(watched, listMaps);
 
   const namespaces = [cluster.namespace, ...others].map((name) => ({ name }));
   for (const watched of named("Namespace")) {

@@ -12,6 +12,7 @@ templateSnippets:
       {%%-
         if extraContext.clientLists and templateSnippets not contains "util-client-lists" {
           const value = "controller.templateLibraries.clientLists.enabled"
-          fail("extraContext.clientLists needs the library client-lists. Set the Helm value " + value + ".")
+          const fix = "Set the Helm value " + value + ", or without Helm values, pass --library client-lists."
+          fail("extraContext.clientLists needs the library client-lists. " + fix)
         }
       -%%}
