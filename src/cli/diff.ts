@@ -41,7 +41,10 @@ function parseFailOn(name: string, text: string): string[] {
 }
 
 const flagSpecs = {
-  file: { ...fileFlag, help: "Files common to both sides; with --cluster, --state or --agent, the new files" },
+  file: {
+    ...fileFlag,
+    help: "Files common to both sides; with --cluster, --state or --agent, the new files; with --requests --cluster, an application's manifests, as with --untrusted",
+  },
   requests: { help: "Show what the change does to requests, starting with lost protection" },
   base: {
     value: "ref",
@@ -63,10 +66,16 @@ const flagSpecs = {
   untrusted: {
     help: "With --requests, keep NEW from the environment, other files and the network; its changed templates and snippets are not run",
   },
-  cluster: { help: "Compare with the cluster's configuration, using its resources and libraries" },
+  cluster: {
+    help: "Compare with the cluster's configuration, using its resources and libraries; with --requests, rehearse --values, -f or NEW on the cluster's routes",
+  },
   ...clusterFlags(
     "Namespace of the cluster's configuration (default: from the file, else the current namespace); with --requests, of objects that have none",
   ),
+  "release-namespace": {
+    value: "name",
+    help: "With --requests --cluster, the namespace of the release, if you may read several",
+  },
   "crd-name": { value: "name", help: "Name of the cluster's configuration (default: from the file)" },
   state: { value: "file", help: "Compare with the output of `haptic agent state --plan`; - reads standard input" },
   agent: {
@@ -124,9 +133,17 @@ async function sidesOf(flags: Flags, words: readonly string[]): Promise<Sides> {
 function checkMode(flags: Flags): void {
   const findGiven = (...names: (keyof Flags)[]): string | undefined =>
     names.find((name) => [flags[name]].flat().some(Boolean));
-  const live = findGiven("cluster", "state", "agent");
+  const isRehearsal = flags.requests && flags.cluster;
+  const live = isRehearsal ? findGiven("state", "agent") : findGiven("cluster", "state", "agent");
   const ofFiles = findGiven("requests", "values", "recursive");
-  if (live && ofFiles) throw new UsageError(`--${ofFiles} cannot be combined with --${live}`, "Pass OLD and NEW.");
+  if (live && ofFiles) {
+    const hint = live === "cluster" ? "Add --requests, or pass OLD and NEW." : "Pass OLD and NEW.";
+    throw new UsageError(`--${ofFiles} cannot be combined with --${live}`, hint);
+  }
+  if (isRehearsal && findGiven("base")) throw new UsageError("--base cannot be combined with --cluster");
+  if (!isRehearsal && findGiven("release-namespace")) {
+    throw new UsageError("--release-namespace requires --requests and --cluster");
+  }
   if (flags.requests && findGiven("haproxy-version")) {
     throw new UsageError("--requests cannot be combined with --haproxy-version", "Choose one version with --haproxy.");
   }
@@ -266,7 +283,10 @@ export const command = defineCommand({
     "Show, per HAProxy version, whether a change applies at runtime or needs a reload. Lists the runtime operations, the cause of each reload and how to avoid it. With --requests, shows instead what clients and pods would notice. Changes nothing.",
   args: [
     { name: "[old]", help: "File or directory before the change" },
-    { name: "[new]", help: "File or directory after the change" },
+    {
+      name: "[new]",
+      help: "File or directory after the change. With --requests --cluster, the only argument: your new configuration",
+    },
     { name: "[paths...]", help: "With --base, all arguments are paths; only what uses a file in them is compared" },
   ],
   errorExitCode: 2,
@@ -278,6 +298,10 @@ export const command = defineCommand({
     if (flags.base !== undefined) {
       const { diffRepository } = await import("./diff/repository/command.ts");
       return diffRepository(flags.base, args, { ...flags, output });
+    }
+    if (flags.requests && flags.cluster) {
+      const { diffCluster } = await import("./diff/rehearsal/command.ts");
+      return diffCluster({ ...flags, output }, args);
     }
     if (args.length > 2) {
       throw new UsageError("too many arguments", "Pass OLD and NEW, or --base with any number of paths.");

@@ -8,4 +8,5 @@ export { agentReload } from "./plans/reload-reasons.ts";
 export { readResourceSchemas } from "./config/resource-schemas.ts";
 export type { QuarantineRecord } from "./isolation/records.ts";
 export { type IsolatedRender, type QuarantinedObject, renderOnce } from "./isolation/render-once.ts";
-export { QuarantineStore } from "./isolation/quarantine-store.ts";
+export { QuarantineStore, type StoredContent } from "./isolation/quarantine-store.ts";
+export { AddressListStore } from "./fetch/address-list-store.ts";

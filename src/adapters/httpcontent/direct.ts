@@ -43,3 +43,19 @@ export function directSources(
   };
   return { http, httpPending };
 }
+
+/** Serves only these bodies, which are keyed by `HttpRequest.source`. `onMissing` receives each other URL, redacted. */
+export function storedSources(
+  bodies: ReadonlyMap<string, HttpBody>,
+  onMissing: (url: string) => void,
+): Record<string, ExternalSource> {
+  const read = ({ source, url }: HttpRequest): HttpBody | null => {
+    if (!bodies.has(source)) onMissing(redactUrl(url));
+    return bodies.get(source) ?? null;
+  };
+  const load = (): Promise<never[]> => Promise.resolve([]);
+  return {
+    http: { peek: (_, request) => read(request as HttpRequest), load },
+    httpPending: { peek: (source) => !bodies.has(source), load },
+  };
+}

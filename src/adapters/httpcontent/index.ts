@@ -2,6 +2,6 @@
 export { AllowList, LOCAL_ALLOW_LIST } from "./allow-list.ts";
 export { ClientLists, type ListInUse, NO_LIST } from "./client-lists.ts";
 export { ContentStore, type Contents } from "./content-store.ts";
-export { directSources } from "./direct.ts";
+export { directSources, storedSources } from "./direct.ts";
 export { download } from "./download.ts";
 export { Downloads } from "./downloads.ts";

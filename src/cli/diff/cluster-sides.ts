@@ -8,35 +8,25 @@ import {
   type HAProxyTemplateLibrary,
   type LoadedObject,
   objectName,
-  PODS_ALIAS,
-  qualifiedResource,
-  watchSpecs,
   toTemplateSources,
-  type WatchSpec,
 } from "../../engine/config/index.ts";
 import { readResourceSchemas } from "../../controller/index.ts";
 import { KubeError } from "../../common/errors.ts";
 import { PLAN_ANNOTATION } from "../../adapters/publish/index.ts";
-import { createStoreSet, type KubeObject, ObjectStore } from "../../engine/stores/index.ts";
-import {
-  type Cluster,
-  getConfig,
-  getPublished,
-  mergeLibraries,
-  resolveInCluster,
-} from "../../toolkit/input/cluster.ts";
+import { createStoreSet, ObjectStore } from "../../engine/stores/index.ts";
+import { type Cluster, getConfig, getPublished, mergeLibraries } from "../../toolkit/input/cluster.ts";
+import { ClusterObjects } from "../../toolkit/input/cluster-objects.ts";
 import { allWatches } from "../../toolkit/input/resources.ts";
 import { assertValid } from "../../toolkit/input/problems.ts";
 import { RenderedSide, type Side, type SideContent } from "./rendering.ts";
 
 export class ClusterSides {
   readonly #cluster: Cluster;
-  /** Each resource is listed once, so both sides see the same objects. */
-  readonly #absent = new Set<string>();
-  readonly #lists = new Map<string, readonly KubeObject[]>();
+  readonly #objects: ClusterObjects;
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
+    this.#objects = new ClusterObjects(cluster);
   }
 
   /** The configuration as it is stored in the cluster. */
@@ -63,14 +53,14 @@ export class ClusterSides {
 
   /** Lists the resources that a configuration watches, and loads them into stores. */
   async read(merged: Assembled, files: readonly LoadedObject[] = []): Promise<SideContent> {
-    const assembled = await this.#resolve(merged);
+    const assembled = await this.#objects.resolve(merged);
     const { spec } = assembled;
     const stores = createStoreSet();
     const watches = allWatches(spec);
     for (const watch of watches) {
       const store = new ObjectStore(watch, watch.target.apiVersion);
       stores.attach(watch.alias, store);
-      for (const object of await this.#list(watch)) store.upsert(object);
+      for (const object of await this.#objects.list(watch)) store.upsert(object);
     }
     const { schemas } = await readResourceSchemas(this.#cluster.kube, spec, new AbortController().signal);
     return {
@@ -79,28 +69,5 @@ export class ClusterSides {
       stores,
       schemas,
     };
-  }
-
-  async #resolve(merged: Assembled): Promise<Assembled> {
-    const { assembled, resolution } = await resolveInCluster(this.#cluster.kube, merged);
-    for (const { alias, target } of watchSpecs(assembled.spec)) {
-      if (resolution.empty.includes(alias)) this.#absent.add(qualifiedResource(target));
-    }
-    return assembled;
-  }
-
-  /** `fieldSelector` is left to the store, because it may name fields that the API server cannot filter by. */
-  async #list({ alias, target, labelSelector, namespaces }: WatchSpec): Promise<readonly KubeObject[]> {
-    const { kube, namespace } = this.#cluster;
-    if (this.#absent.has(qualifiedResource(target))) return [];
-    const scoped = alias === PODS_ALIAS ? { ...target, namespace } : target;
-    const key = JSON.stringify([scoped, labelSelector, namespaces]);
-    if (!this.#lists.has(key)) {
-      this.#lists.set(
-        key,
-        (await kube.list(scoped, { namespaces, ...(labelSelector !== "" && { labelSelector }) })).items,
-      );
-    }
-    return this.#lists.get(key)!;
   }
 }

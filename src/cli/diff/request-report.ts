@@ -32,6 +32,7 @@ const CAUSES: Readonly<Record<Unverified["cause"], string>> = {
   class: "only the new version uses its class, which may not exist or may ignore its guards",
   service: "it now leads to a Service that the files do not show",
   unread: "it differs, but was not read",
+  download: "the cluster stores no copy of it, so it counted as not yet downloaded",
   configuration: "the configuration differs outside the routes, and requests may not show the effect",
 };
 

@@ -4,6 +4,7 @@ import { renderForRequests } from "../../toolkit/deployment/index.ts";
 import { forwardedEnvironment } from "../../adapters/haproxy/index.ts";
 import type { RenderProgram } from "../../engine/render/index.ts";
 import { compile } from "../../toolkit/input/compile.ts";
+import type { Templates } from "../../toolkit/input/loading.ts";
 import { type ClusterModel, describeModel, modelVersions } from "../../toolkit/input/model/cluster-model.ts";
 import { listMistakes } from "../../toolkit/input/model/mistakes.ts";
 import { listUnseenServices } from "../../toolkit/input/model/unseen-services.ts";
@@ -11,6 +12,7 @@ import { findHaproxy } from "../input/haproxy.ts";
 import { httpSources } from "../input/http.ts";
 import { printJson, say } from "../output/print.ts";
 import { progressBar, showProgress } from "../output/progress.ts";
+import { failAtSignals } from "../program/signals.ts";
 import { foldNotes } from "./notes.ts";
 import { type LocatedComparison, locateEntries } from "./positions.ts";
 import { identifyConfiguration } from "./rendering.ts";
@@ -32,7 +34,7 @@ export interface RequestOptions {
 /** With fewer rules or objects, a pipeline's log gets no progress lines. */
 const LARGE_INPUT = 400;
 
-function reportProgress(done: number, total: number): void {
+export function reportProgress(done: number, total: number): void {
   if (process.stderr.isTTY) {
     showProgress(progressBar(done, total));
   } else if (total >= LARGE_INPUT && (done * 10) % total < 10) {
@@ -43,7 +45,7 @@ function reportProgress(done: number, total: number): void {
 /** The environments of a repository usually have the same configuration. */
 const programs = new Map<string, Promise<RenderProgram>>();
 
-function compileOnce(loaded: Versions["edited"]): Promise<RenderProgram> {
+export function compileOnce(loaded: Templates): Promise<RenderProgram> {
   const id = identifyConfiguration(loaded);
   if (!programs.has(id)) programs.set(id, compile(loaded));
   return programs.get(id)!;
@@ -94,9 +96,18 @@ export async function compareFiles(
 }
 
 /** Returns the exit code. */
-export async function diffRequests(versions: Versions, options: RequestOptions): Promise<number> {
+export const diffRequests = (versions: Versions, options: RequestOptions): Promise<number> =>
+  runComparison((notes) => compareFiles(versions, options, notes), options);
+
+/** Prints the result of `compare`, and returns the exit code. */
+export async function runComparison(
+  compare: (notes: Set<string>) => Promise<LocatedComparison>,
+  options: RequestOptions,
+): Promise<number> {
+  // The rendered files hold credentials, and are removed when the process exits.
+  failAtSignals();
   const allNotes = new Set<string>();
-  const comparison = await compareFiles(versions, options, allNotes).finally(() => showProgress(""));
+  const comparison = await compare(allNotes).finally(() => showProgress(""));
   const notes = foldNotes(allNotes);
   if (comparison.routes > 0) return printComparison(comparison, notes, options);
   for (const note of notes) say(toOneLine(note));

@@ -55,7 +55,7 @@ function loadUntrusted(flags: VersionFlags, old: string, now: string): [Loaded, 
   return [loaded, loadApplication([...flags.file, now], flags, held.files), held.gaps];
 }
 
-const toUnverified = (cause: Unverified["cause"], gaps: readonly InputGap[]): Unverified[] =>
+export const toUnverified = (cause: Unverified["cause"], gaps: readonly InputGap[]): Unverified[] =>
   gaps.map((gap) => ({ cause, ...gap, isAffected: true, protection: "unverified" }));
 
 export function loadVersions(flags: VersionFlags, [before, after]: readonly string[]): Versions {

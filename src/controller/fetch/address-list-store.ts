@@ -68,6 +68,13 @@ export class AddressListStore {
   /** Asks the API server only if the configuration has lists. Rejects when it cannot be reached. */
   async restore(sources: HttpSources, spec: object | undefined, signal: AbortSignal): Promise<void> {
     if (spec === undefined || !/http\.(Address|Client)List/.test(JSON.stringify(spec))) return;
+    const answers = await this.read(signal);
+    adoptAnswers(sources, answers);
+    if (mentionsAddressList(spec)) restoreContent(sources, answers);
+  }
+
+  /** Rejects when the API server cannot be reached. */
+  async read(signal: AbortSignal): Promise<StoredAnswer[]> {
     const labelSelector = `${CFG_LABEL}=${LABEL_VALUE}`;
     const { items } = await this.#ports.kube.list(this.#target, { labelSelector }, signal);
     this.#stored.clear();
@@ -84,8 +91,7 @@ export class AddressListStore {
         );
       }
     }
-    adoptAnswers(sources, answers);
-    if (mentionsAddressList(spec)) restoreContent(sources, answers);
+    return answers;
   }
 
   /** Writes the lists that have changed, and deletes the Secrets of those that are gone. */

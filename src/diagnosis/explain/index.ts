@@ -3,6 +3,7 @@ export type { Cause } from "./causes.ts";
 export { declaredHosts, declaredPorts, inheritsHosts, namesHost } from "./declared.ts";
 export { explain, type Explanation, type Subject } from "./explanation.ts";
 export { type Bind, fixRandomFetches, isolateConfig, isolateFiles, STUB_HEADERS } from "./isolate.ts";
+export { withStandInKeys } from "./keys.ts";
 export { findListeners, type Listener, listOwnedListeners, type PortSettings } from "./listeners.ts";
 export { listRejections, listWarnings, nameOf, needsCluster, type Warning } from "./objects.ts";
 export { parseClient, parseHeader, parseMethod, parseRequest } from "./request.ts";

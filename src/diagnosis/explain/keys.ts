@@ -2,6 +2,7 @@
 import { X509Certificate } from "node:crypto";
 import { LRUCache } from "lru-cache";
 import { hasPrivateKey } from "../../common/pem.ts";
+import { blockOf, joinBlocks, type PlanFile } from "../../engine/plan/index.ts";
 import type { Authority } from "../../adapters/pki/index.ts";
 import { type CertificateDetails, readCertificate } from "../certificates/index.ts";
 
@@ -40,4 +41,17 @@ export async function replaceKeys(
     if (real !== undefined) certificates.set(fingerprint, { file: path, ...real });
   }
   return { files: replaced, certificates };
+}
+
+/** The same files with the keys that a sandbox would get, for `haproxy -c`. */
+export async function withStandInKeys(files: Iterable<PlanFile>, now: Date): Promise<PlanFile[]> {
+  const all = [...files];
+  const contents = new Map(all.map(({ path, blocks }) => [path, Buffer.from(joinBlocks(blocks))]));
+  const { files: replaced } = await replaceKeys(contents, now);
+  return all.map((file) => {
+    const content = replaced.get(file.path)!;
+    if (content === contents.get(file.path)) return file;
+    const block = blockOf(Buffer.from(content));
+    return { ...file, digest: block.digest, size: block.size, blocks: [block] };
+  });
 }

@@ -90,6 +90,7 @@ export interface Unverified {
    * - `ignored`: the object has annotations of a library that was not loaded.
    * - `service`: a route changes to a Service that is only assumed.
    * - `unread`: a file, a chart or an object such as a HelmRelease differs, but was skipped.
+   * - `download`: a template reads a URL of which the cluster stores no copy.
    * - `configuration`: HAProxy's files differ outside the routes, or a Gateway's Service does.
    */
   readonly cause:
@@ -103,6 +104,7 @@ export interface Unverified {
     | "class"
     | "service"
     | "unread"
+    | "download"
     | "configuration";
   /** A route, a host, an object or a file. */
   readonly subject: string;

@@ -3,6 +3,10 @@ export { type Access, findAccess } from "./access.ts";
 export { type Deployment, readDeployment, readFiles } from "./read.ts";
 export { createSubject, PODS_UNCHECKED } from "./subject.ts";
 export { renderForRequests } from "./request-subject.ts";
+export { completeManifests, holdBackApplication } from "./rehearsal/application.ts";
+export { type ClusterVersion, ClusterVersions } from "./rehearsal/cluster-version.ts";
+export { findRelease, type HelmRelease, isGeneratedSecret, isPrunable } from "./rehearsal/helm-release.ts";
+export { type History, readHistory } from "./rehearsal/history.ts";
 export {
   findDoubt,
   NoAccessError,

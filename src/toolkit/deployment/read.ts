@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { KubeError, messageOf, PublishError } from "../../common/errors.ts";
 import type { HAProxyCfg } from "../../engine/config/index.ts";
-import { type QuarantineRecord, QuarantineStore } from "../../controller/index.ts";
+import { type QuarantineRecord, QuarantineStore, type StoredContent } from "../../controller/index.ts";
 import type { KubeClient } from "../../adapters/kube/index.ts";
 import type { RenderPlan } from "../../engine/plan/index.ts";
 import { readPublication } from "../../adapters/publish/index.ts";
@@ -11,6 +11,7 @@ export interface Deployment {
   /** Undefined if nothing is published, or it cannot be read. */
   readonly published: { readonly cfg: HAProxyCfg; readonly plan: RenderPlan } | undefined;
   readonly records: readonly QuarantineRecord[];
+  readonly keySets: readonly StoredContent[];
   readonly notChecked: readonly string[];
 }
 
@@ -47,16 +48,16 @@ const CAVEATS: Readonly<Record<string, string>> = {
 export async function readDeployment(source: Source, signal: AbortSignal): Promise<Deployment> {
   const notChecked: string[] = [];
   const log = { warn: () => notChecked.push("The quarantine: its Secret cannot be read.") };
-  const [published, { records }] = await Promise.all([
+  const [published, { records, keySets = [] }] = await Promise.all([
     readFiles(source, signal),
     new QuarantineStore({ ...source, haproxyVersion: "", log }).read(signal),
   ]);
   if (published === undefined || published instanceof Error) {
     const cause = published === undefined ? "the controller has published none" : messageOf(published);
-    return { published: undefined, records, notChecked: [`The deployed files: ${cause}.`, ...notChecked] };
+    return { published: undefined, records, keySets, notChecked: [`The deployed files: ${cause}.`, ...notChecked] };
   }
   for (const { type, status, message } of published.cfg.status?.conditions ?? []) {
     if (status === "False" && type in CAVEATS) notChecked.push(`${CAVEATS[type]}: ${message}.`);
   }
-  return { published, records, notChecked };
+  return { published, records, keySets, notChecked };
 }

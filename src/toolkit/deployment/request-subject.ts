@@ -1,20 +1,25 @@
-/** Renders objects from files as the controller would, to send requests through the result. */
+/** Renders objects as the controller would, to send requests through the result. */
 import { ConfigError } from "../../common/errors.ts";
 import { PODS_ALIAS } from "../../engine/config/index.ts";
-import { type QuarantinedObject, renderOnce } from "../../controller/index.ts";
+import { type QuarantinedObject, type QuarantineRecord, renderOnce } from "../../controller/index.ts";
 import { capabilitiesOf, createChecker, createSpawner, type LocatedHaproxy } from "../../adapters/haproxy/index.ts";
 import { compile } from "../input/compile.ts";
 import { InputError } from "../../common/input-error.ts";
-import type { Loaded } from "../input/loading.ts";
+import type { Templates } from "../input/loading.ts";
 import { ofTemplate } from "../input/problems.ts";
-import type { ExternalSource, RenderProgram } from "../../engine/render/index.ts";
+import type { ExternalSource, RenderContext, RenderProgram } from "../../engine/render/index.ts";
 import type { StoreSet } from "../../engine/stores/index.ts";
 import type { RequestSubject } from "../../adapters/validation/index.ts";
-import { isolateFiles } from "../../diagnosis/explain/index.ts";
+import { isolateFiles, withStandInKeys } from "../../diagnosis/explain/index.ts";
 import { loadsForeignCode, toFault } from "./subject.ts";
 
+/** What a cluster's controller remembers of earlier renders. */
+export interface RenderHistory extends Pick<RenderContext, "deployed" | "previousMaps"> {
+  readonly records: readonly QuarantineRecord[];
+}
+
 interface Options {
-  readonly loaded: Loaded;
+  readonly loaded: Templates;
   readonly stores: StoreSet;
   readonly haproxy: LocatedHaproxy;
   /** Milliseconds since 1970. */
@@ -24,11 +29,13 @@ interface Options {
   readonly program?: RenderProgram | undefined;
   /** HAProxy's check gets only these variables, and the sandbox's form of the files, in which it resolves no server. */
   readonly confinedTo?: NodeJS.ProcessEnv | undefined;
+  /** For a cluster's objects. Their private keys are replaced for HAProxy's check. Requires `confinedTo`. */
+  readonly history?: RenderHistory;
 }
 
 /** Throws InputError or ConfigError if a controller would deploy nothing. */
 export async function renderForRequests(
-  { loaded, stores, haproxy, now, external, program, confinedTo }: Options,
+  { loaded, stores, haproxy, now, external, program, confinedTo, history }: Options,
   signal: AbortSignal,
 ): Promise<RequestSubject & { readonly quarantined: readonly QuarantinedObject[] }> {
   const { spec } = loaded;
@@ -49,11 +56,15 @@ export async function renderForRequests(
           renderMode: "reconcile",
           now,
           external,
+          ...(history && { deployed: history.deployed, previousMaps: history.previousMaps }),
         },
-        records: [],
-        check: (files) => checker.check(confinedTo ? isolateFiles(files) : files, signal),
-        // The check would run that code unconfined.
-        needsCheck: (plan) => !loadsForeignCode(plan),
+        records: history?.records ?? [],
+        async check(files) {
+          const written = history ? await withStandInKeys(files, new Date(now)) : files;
+          return checker.check(confinedTo ? isolateFiles(written) : written, signal);
+        },
+        // The code of files is not run unasked. That of a cluster may be an earlier version's, and runs confined.
+        needsCheck: (plan) => history !== undefined || !loadsForeignCode(plan),
       },
       signal,
     );

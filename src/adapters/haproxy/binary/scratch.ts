@@ -3,11 +3,19 @@
  * listens on a socket in its directory, and the next process removes directories whose socket is dead. PIDs would not
  * work, because a container's process has the same one after each restart.
  */
+import { rmSync } from "node:fs";
 import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { connect, createServer, type Server } from "node:net";
 import { join } from "node:path";
 
 const OWNER = ".owner";
+
+/** The directories that are in use. An interrupted command exits without closing them. */
+const open = new Set<string>();
+
+function removeOpen(): void {
+  for (const directory of open) rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
+}
 
 export interface Scratch {
   /** Accessible only to its owner (mode 700). */
@@ -19,12 +27,16 @@ export interface Scratch {
 export async function claimScratch(parent: string, prefix: string): Promise<Scratch> {
   await sweep(parent, prefix).catch(() => undefined);
   const directory = await mkdtemp(join(parent, prefix));
+  if (open.size === 0) process.on("exit", removeOpen);
+  open.add(directory);
   const server = await listen(join(directory, OWNER));
   return {
     directory,
     async close() {
       server?.close();
       await rm(directory, { recursive: true, force: true });
+      open.delete(directory);
+      if (open.size === 0) process.off("exit", removeOpen);
     },
   };
 }

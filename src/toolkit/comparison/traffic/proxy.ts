@@ -36,7 +36,7 @@ export interface ProxySettings extends PortSettings {
 
 export interface ProxyOptions {
   readonly binary: string;
-  readonly runLua: boolean;
+  readonly runLua: boolean | "confined";
   /** Replaces the variables that HAProxy would inherit. */
   readonly environment?: NodeJS.ProcessEnv | undefined;
   /**

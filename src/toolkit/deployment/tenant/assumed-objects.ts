@@ -17,11 +17,9 @@ import {
   listCertificates,
   listParents,
 } from "../../input/model/references.ts";
-import { SecretStandIns } from "../../input/model/secret-stand-ins.ts";
-import { createCertificates, createNamespaces, createServices } from "../../input/model/stand-ins.ts";
-import { listUndeclaredSecrets } from "../../input/model/undeclared-secrets.ts";
-import { keepWatched, listDefaultCertificate } from "../../input/model/versions.ts";
-import { settingsOf } from "../../input/settings.ts";
+import { createNamespaces, createServices } from "../../input/model/stand-ins.ts";
+import { keepWatched } from "../../input/model/versions.ts";
+import { makeUpSecrets } from "../assumed-secrets.ts";
 import type { ReadableObjects } from "./readable-objects.ts";
 
 export interface AssumedObjects {
@@ -73,12 +71,9 @@ export async function assumeUnreadable(
   const indexOf = (service: KubeObject): number => withoutSlices.indexOf(service);
   const slices = add(assumePods(withoutSlices, { history: [], assumed: new Set(withoutSlices), indexOf }).slices);
 
-  const references = [...listCertificates(all), ...listDefaultCertificate(spec)];
-  const standIns = new SecretStandIns(all, references, settingsOf(spec), now);
-  const sources = listUndeclaredSecrets(all, spec).filter(({ metadata }) => isUnknown("Secret", metadata));
-  const credentials = add(await Promise.all(sources.map((source) => standIns.create(source, true))));
-  const unknownCertificates = references.filter(({ namespace, name }) => isUnknown("Secret", { namespace, name }));
-  const certificates = add(await createCertificates(unknownCertificates, now));
+  const secrets = await makeUpSecrets(all, spec, (name) => isUnknown("Secret", name), now);
+  const credentials = add(secrets.credentials);
+  const certificates = add(secrets.certificates);
 
   // Only the labels of a namespace with routes or Gateways have an effect.
   const namespaces = add(createNamespaces(all.filter(({ kind }) => kind !== "Secret")));

@@ -40,7 +40,7 @@ export function describeSource({ object, metadata, isUndeclared }: SecretSource,
   return `valid content in the ${keyOf("Secret", metadata)}, which ${origin}`;
 }
 
-export function describeUnserved(unserved: readonly Unserved[]): string[] {
+export function describeUnserved(unserved: readonly Pick<Unserved, "object" | "reason">[]): string[] {
   return [...Map.groupBy(unserved, ({ reason }) => reason)].map(
     ([reason, same]) => `${nameSome(same.map(({ object }) => describeObject(object)))}: ${reason}`,
   );
