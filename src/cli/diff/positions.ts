@@ -3,7 +3,7 @@ import type { SourcePosition } from "../../engine/config/index.ts";
 import type { Comparison } from "../../toolkit/comparison/index.ts";
 
 type Positions = ReadonlyMap<string | undefined, SourcePosition>;
-type Lists = "changes" | "unverified" | "warnings";
+type Lists = "changes" | "inherited" | "unverified" | "warnings";
 
 /** With --base, an entry names its environments if the repository has several. */
 export type Located<T> = T & Partial<SourcePosition> & { readonly environments?: readonly string[] };

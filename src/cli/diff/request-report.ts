@@ -5,13 +5,18 @@
  *       shop.example.com/admin: 403 becomes 200; the allow list is gone
  *         Ingress default/shop (new.yaml:2)
  */
-import type { Comparison, RouteChange, SettingChange, Unverified } from "../../toolkit/comparison/index.ts";
+import type {
+  Comparison,
+  InheritedChange,
+  RouteChange,
+  SettingChange,
+  Unverified,
+} from "../../toolkit/comparison/index.ts";
 import type { Warning } from "../../diagnosis/explain/index.ts";
+import { describeMembers, type Quote, splitCommon } from "./common-findings.ts";
 import type { Located, LocatedComparison } from "./positions.ts";
 import { inUsersWords } from "./user-words.ts";
 
-/** Marks text that comes from the manifests. */
-type Quote = (text: string) => string;
 /** A headline and its details. */
 type Item = readonly [string, ...string[]];
 type Section = { readonly title: string; readonly items: readonly Item[]; readonly isFolded?: boolean };
@@ -123,34 +128,107 @@ function describeOwners(change: Located<RouteChange>, quote: Quote): string {
   return objects + describePosition(change, quote) + onGateways;
 }
 
+function summarizeChange(change: RouteChange, quote: Quote): string {
+  const statuses = selectExamples(change).filter(({ field }) => field === "status");
+  const summary = new Set([
+    ...statuses.map(({ before, after }) => `${before} becomes ${after}`),
+    ...change.settings.map((setting) => summarizeSetting(setting, quote)),
+  ]);
+  return [...summary].join("; ") || "its requests are handled differently";
+}
+
 function describeChange(change: Located<RouteChange>, quote: Quote): Item {
-  const examples = selectExamples(change);
-  const summary = new Set<string>();
   const details = new Set([
     describeOwners(change, quote),
     ...describeList("edited annotations", change.annotations, quote),
     ...describeList("still served on another listener by", change.servedBy, quote),
     ...change.settings.flatMap((setting) => describeFields(setting, quote)),
+    ...selectExamples(change).map(
+      ({ request, field, before, after }) =>
+        `${quote(request)}: ${quote(field)} ${describeValues(before, after, quote)}`,
+    ),
   ]);
-  for (const { request, field, before, after } of examples) {
-    if (field === "status") summary.add(`${before} becomes ${after}`);
-    details.add(`${quote(request)}: ${quote(field)} ${describeValues(before, after, quote)}`);
-  }
-  for (const setting of change.settings) summary.add(summarizeSetting(setting, quote));
-  const headline = [...summary].join("; ") || "its requests are handled differently";
-  return [`${quote(change.route)}: ${headline}`, ...details];
+  return [`${quote(change.route)}: ${summarizeChange(change, quote)}`, ...details];
 }
 
-/** The routes of an object whose protection changes in the same way share an item. */
+const ownerOf = ({ before, after }: RouteChange): string | undefined => after ?? before;
+
+/** Two changes have the same effect if the same fields differ. Their values are often the route's own. */
+function splitChanges(changes: readonly Located<RouteChange>[]): ReturnType<typeof splitCommon<Located<RouteChange>>> {
+  const effectOf = (change: RouteChange): unknown => {
+    const edited = change.settings.filter((setting) => setting.change === "changed");
+    const fields = edited.flatMap((setting) => setting.fields.map(({ name }) => name));
+    const observed = change.settings.length > 0 ? [] : selectExamples(change).map(({ field }) => field);
+    return [change.isBroken, summarizeChange(inUsersWords(change), asText), fields, [...new Set(observed)].sort()];
+  };
+  return splitCommon(changes, { effectOf, objectOf: ownerOf });
+}
+
+function describeCommonChange(group: readonly Located<RouteChange>[], quote: Quote): Item {
+  const first = inUsersWords(group[0]!);
+  const [, owners, ...details] = describeChange(first, quote);
+  const members = group.map((change) => ({ name: change.route, object: ownerOf(change) }));
+  return [
+    `${count(group.length, "route")}: ${summarizeChange(first, quote)}`,
+    ...describeMembers(members, quote),
+    `the first is of ${owners}`,
+    ...details,
+  ];
+}
+
+/** Equal effects on many objects share an item, and so do the routes of an object whose protection changes alike. */
 function describeChanges(changes: readonly Located<RouteChange>[], quote: Quote): Item[] {
-  const groups = Map.groupBy(changes, (change) => {
+  const { common, single } = splitChanges(changes);
+  const groups = Map.groupBy(single, (change) => {
     const standsAlone = change.protection === "kept" || change.settings.length === 0;
     return standsAlone ? change : JSON.stringify({ ...change, route: "", host: "", requests: [] });
   });
-  return [...groups.values()].map(([first, ...others]) => {
+  const ofObjects = [...groups.values()].map(([first, ...others]): Item => {
     const routes = others.map(({ route }) => route);
     return [...describeChange(inUsersWords(first!), quote), ...describeList("also", routes, quote)];
   });
+  return [...common.map((group) => describeCommonChange(group, quote)), ...ofObjects];
+}
+
+function describeInherited(change: Located<InheritedChange>, quote: Quote): Item {
+  const { setting, before, after, routes } = change;
+  const members = routes.map(({ route, object }) => ({ name: route, object }));
+  const headline = `${quote(setting)}: ${describeValues(before, after, quote)} for ${count(routes.length, "route")}`;
+  return [headline + describePosition(change, quote), ...describeMembers(members, quote)];
+}
+
+/** A message without the names of its own object. */
+function generalize(message: string | undefined, object: string): string | undefined {
+  const names = new Set(object.split(/[ /]/).slice(1));
+  return message?.replaceAll(/[-.a-z\d]+/g, (word) => (names.has(word) ? "" : word));
+}
+
+function splitGaps<T extends Located<Unverified>>(gaps: readonly T[]): ReturnType<typeof splitCommon<T>> {
+  const objectOf = ({ object, subject }: Unverified): string => object ?? subject;
+  const effectOf = (gap: Unverified): unknown => [gap.cause, generalize(gap.detail, objectOf(gap))];
+  return splitCommon(gaps, { effectOf, objectOf });
+}
+
+function describeCommonGap(group: readonly Unverified[], quote: Quote): Item {
+  const { cause, object, detail } = group[0]!;
+  const members = group.map((gap) => ({ name: gap.subject, object: gap.object ?? gap.subject }));
+  const headline = `each of ${count(group.length, object === undefined ? "part" : "route")}: ${CAUSES[cause]}`;
+  return [headline, ...describeMembers(members, quote), ...(detail === undefined ? [] : [quote(detail)])];
+}
+
+function describeWarnings(warnings: readonly Located<Warning>[], quote: Quote): Item[] {
+  const { common, single } = splitCommon(warnings, {
+    effectOf: ({ message, object }) => generalize(message, object),
+    objectOf: ({ object }) => object,
+  });
+  const describeGroup = (group: readonly Warning[]): Item => {
+    const members = group.map(({ object }) => ({ name: object, object }));
+    return [`${count(group.length, "object")}: ${quote(group[0]!.message)}`, ...describeMembers(members, quote)];
+  };
+  const describeOne = (warning: Located<Warning>): Item => [
+    `${quote(warning.object)}${describePosition(warning, quote)}: ${quote(warning.message)}`,
+  ];
+  return [...common.map(describeGroup), ...single.map(describeOne)];
 }
 
 /** Groups the routes of an object that are unverified for the same reason. Those with edited annotations come first. */
@@ -161,7 +239,8 @@ function groupGaps<T extends Unverified>(gaps: readonly T[]): T[][] {
 }
 
 function describeGaps(gaps: readonly Located<Unverified>[], quote: Quote): Item[] {
-  return groupGaps(gaps).map(([first, ...others]) => {
+  const { common, single } = splitGaps(gaps);
+  const ofObjects = groupGaps(single).map(([first, ...others]): Item => {
     const { subject, cause, object, detail, annotations } = first!;
     const position = describePosition(first!, quote);
     const headline = `${quote(subject)}${object === undefined ? position : ""}: ${CAUSES[cause]}`;
@@ -171,6 +250,7 @@ function describeGaps(gaps: readonly Located<Unverified>[], quote: Quote): Item[
     details.push(...describeList("edited annotations", annotations, quote), ...describeList("also", subjects, quote));
     return [headline, ...details];
   });
+  return [...common.map((group) => describeCommonGap(group, quote)), ...ofObjects];
 }
 
 function phraseQuestion({ cause, subject, object = subject }: Unverified, quote: Quote): string {
@@ -183,10 +263,10 @@ function phraseQuestion({ cause, subject, object = subject }: Unverified, quote:
   return `Is the change safe for ${quote(object)}, which could not be compared?`;
 }
 
-/** For each object, a phrase such as `shop.example.com/ and 2 other routes`. */
-function nameRoutesByObject(changes: readonly RouteChange[], quote: Quote): string[] {
-  const byObject = Map.groupBy(changes, ({ before, after }) => after ?? before);
-  return [...byObject.values()].map((group) => {
+/** For each common effect and each other object, a phrase such as `shop.example.com/ and 2 other routes`. */
+function nameRoutes(changes: readonly RouteChange[], quote: Quote): string[] {
+  const { common, single } = splitChanges(changes);
+  return [...common, ...Map.groupBy(single, ownerOf).values()].map((group) => {
     const [first, ...others] = new Set(group.map(({ route }) => route));
     return quote(first!) + (others.length > 0 ? ` and ${count(others.length, "other route")}` : "");
   });
@@ -198,36 +278,38 @@ function listQuestions({ changes, unverified: gaps }: Comparison, quote: Quote):
   const broken = changes.filter(({ isBroken }) => isBroken);
   const riskyGaps = gaps.filter(({ protection }) => protection !== "kept");
   const questions = new Set<string>();
-  for (const routes of nameRoutesByObject(lost, quote)) questions.add(`Should ${routes} admit more requests?`);
-  for (const routes of nameRoutesByObject(unverified, quote)) {
+  for (const routes of nameRoutes(lost, quote)) questions.add(`Should ${routes} admit more requests?`);
+  for (const routes of nameRoutes(unverified, quote)) {
     questions.add(`Are the guards of ${routes} still strict enough?`);
   }
-  for (const [first] of groupGaps(riskyGaps)) questions.add(phraseQuestion(first!, quote));
-  for (const routes of nameRoutesByObject(broken, quote)) questions.add(`Should requests for ${routes} fail?`);
+  const { common, single } = splitGaps(riskyGaps);
+  for (const [first, ...others] of common) {
+    questions.add(phraseQuestion(first!, (text) => `${quote(text)} and ${others.length} more`));
+  }
+  for (const [first] of groupGaps(single)) questions.add(phraseQuestion(first!, quote));
+  for (const routes of nameRoutes(broken, quote)) questions.add(`Should requests for ${routes} fail?`);
   const lines = [...questions].slice(0, MAX_QUESTIONS);
   if (questions.size > MAX_QUESTIONS) lines.push(`See below for ${questions.size - MAX_QUESTIONS} more.`);
   return lines.map((line) => [line]);
 }
 
 function listSections(comparison: LocatedComparison, quote: Quote): Section[] {
-  const { changes, unverified: gaps, warnings } = comparison;
+  const { changes, inherited, unverified: gaps, warnings } = comparison;
   const { lost = [], unverified = [], kept = [] } = Object.groupBy(changes, ({ protection }) => protection);
   const { broken = [], working = [] } = Object.groupBy(kept, ({ isBroken }) => (isBroken ? "broken" : "working"));
   const riskyGaps = gaps.filter(({ protection }) => protection !== "kept");
   const harmlessGaps = gaps.filter(({ protection, isAffected }) => protection === "kept" && isAffected);
   const untouchedGaps = gaps.filter(({ isAffected }) => !isAffected);
   const unverifiedItems = [...describeChanges(unverified, quote), ...describeGaps(riskyGaps, quote)];
-  const describeWarning = (warning: Located<Warning>): Item => [
-    `${quote(warning.object)}${describePosition(warning, quote)}: ${quote(warning.message)}`,
-  ];
   const sections: Section[] = [
     { title: "To decide", items: listQuestions(comparison, quote) },
     { title: "Lost protection", items: describeChanges(lost, quote) },
     { title: "Unverified protection", items: unverifiedItems },
     { title: "Broken", items: describeChanges(broken, quote) },
+    { title: "Inherited settings", items: inherited.map((change) => describeInherited(change, quote)) },
     { title: "Changed", items: describeChanges(working, quote) },
     { title: "Unverified", items: describeGaps(harmlessGaps, quote) },
-    { title: "New warnings", items: warnings.map(describeWarning) },
+    { title: "New warnings", items: describeWarnings(warnings, quote) },
     { title: "Unverified, but not touched by this change", items: describeGaps(untouchedGaps, quote), isFolded: true },
   ];
   return sections.filter(({ items }) => items.length > 0);
@@ -251,7 +333,7 @@ function summarize(comparison: LocatedComparison): string {
   if (routes === 0) return `No route was compared, because none of them is served.${rest}\n`;
   return (
     `Compared ${count(routes, "route")} with ${count(requests, "request")}: ${lost.length} lost protection, ` +
-    `${unverified.length + touched.length} unverified, ${kept.length} changed, ${unchanged} unchanged.${rest}\n`
+    `${unverified.length + touched.length} unverified, ${kept.length + comparison.inheriting} changed, ${unchanged} unchanged.${rest}\n`
   );
 }
 

@@ -120,12 +120,12 @@ export function printComparison(
   notes: readonly string[],
   options: RequestOptions,
 ): number {
-  const { changes, unverified, protection } = comparison;
+  const { changes, inherited, unverified, protection } = comparison;
   if (options.output === "text") for (const note of notes) say(toOneLine(note));
   if (options.output === "json") printJson({ ok: true, ...comparison, notes });
   else process.stdout.write(options.output === "markdown" ? formatMarkdown(comparison, notes) : formatText(comparison));
   const failures: Record<string, boolean> = {
-    change: changes.length > 0 || unverified.some(({ isAffected }) => isAffected),
+    change: changes.length + inherited.length > 0 || unverified.some(({ isAffected }) => isAffected),
     protection: protection !== "kept",
     broken: changes.some(({ isBroken }) => isBroken),
   };

@@ -6,7 +6,15 @@
 import { nameOf } from "../../diagnosis/explain/index.ts";
 import type { ExposureChanges } from "./exposure/changes.ts";
 import type { ObjectChanges } from "./object-changes.ts";
-import { allSettingsOf, gatewayOf, isGuarded, keyOfListener, type Rule, type RuleIndex } from "./rules/rules.ts";
+import {
+  allSettingsOf,
+  forwardsToPods,
+  gatewayOf,
+  isGuarded,
+  keyOfListener,
+  type Rule,
+  type RuleIndex,
+} from "./rules/rules.ts";
 import { compareSettings, PROTECTIONS, worstOf } from "./rules/setting-changes.ts";
 import { ofKind, selectsClients, valueOf } from "./rules/setting.ts";
 import type { Side } from "./sides.ts";
@@ -48,8 +56,6 @@ function wasRefused(status = "", rule: Rule | undefined): boolean {
   if (rule === undefined || rule.isImplicit) return /^40[13]$/.test(status);
   return status.startsWith("4") || (status === "no response" && isGuarded(rule));
 }
-
-const forwardsToPods = (rule: Rule): boolean => !rule.isImplicit && !rule.isClosed && !rule.alwaysAnswers;
 
 /** Examples cannot show that an expression or a condition still matches all that the former rule did. */
 function mayEscapeGuards(before: Rule, after: Rule): boolean {

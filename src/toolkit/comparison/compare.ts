@@ -10,6 +10,7 @@ import { type Delivery, deliveryOf, HiddenPaths } from "./exposure/hidden-paths.
 import { Gaps } from "./gaps.ts";
 import { maskComparison } from "./masking.ts";
 import { ObjectChanges, withoutDuplicates } from "./object-changes.ts";
+import { compareInherited } from "./rules/inherited-settings.ts";
 import { behaviorProbes, plainProbe, routingProbes } from "./rules/probes.ts";
 import { allSettingsOf, coversHost, type Rule, type RuleIndex, sharesListener } from "./rules/rules.ts";
 import { worstOf } from "./rules/setting-changes.ts";
@@ -251,13 +252,17 @@ class Run {
     const partlyRead = new Set(ignored.map(({ subject }) => subject));
     const uncompared = rules.filter((rule) => !this.#reached.has(rule) || rule.isClosed || partlyRead.has(rule.object));
     const routes = matchersOf(rules);
+    const { inherited, matchers: inheriting } = compareInherited(this.#before, this.#after, rules);
+    const withoutChange = routes.difference(matchersOf(uncompared)).difference(this.#changes.matchers);
     return {
       protection: worstOf([...changes, ...unverified]),
       changes,
+      inherited,
       unverified,
       warnings: this.#gaps.newWarnings,
       routes: routes.size,
-      unchanged: routes.difference(matchersOf(uncompared)).difference(this.#changes.matchers).size,
+      unchanged: withoutChange.difference(inheriting).size,
+      inheriting: withoutChange.intersection(inheriting).size,
       requests: this.#results.size,
     };
   }

@@ -12,4 +12,12 @@ export {
   requestsFor,
   snippetPaths,
 } from "./traffic/requests.ts";
-export type { Comparison, Protection, RouteChange, SettingChange, Unverified, Version } from "./types.ts";
+export type {
+  Comparison,
+  InheritedChange,
+  Protection,
+  RouteChange,
+  SettingChange,
+  Unverified,
+  Version,
+} from "./types.ts";

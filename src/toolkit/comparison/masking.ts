@@ -29,7 +29,12 @@ export function maskComparison(comparison: Comparison, objects: readonly KubeObj
   const secrets = listSecretTexts(objects);
   const maskSecret = (text: string, secret: string): string =>
     secret.length >= MIN_LENGTH || secret === text ? text.replaceAll(secret, "***") : text;
-  const mask = (text: string): string => secrets.reduce(maskSecret, text);
+  // A global change repeats the same texts for every route, and a cluster has many Secrets.
+  const masked = new Map<string, string>();
+  const mask = (text: string): string => {
+    if (!masked.has(text)) masked.set(text, secrets.reduce(maskSecret, text));
+    return masked.get(text)!;
+  };
   const maskField = (field: string, value: string): string => {
     if (PLAIN_FIELD.test(field)) return value;
     if (PRIVATE_FIELD.test(field)) return "***";
@@ -59,6 +64,12 @@ export function maskComparison(comparison: Comparison, objects: readonly KubeObj
       route: maskRoute(change.route),
       settings: change.settings.map(maskSetting),
       requests: change.requests.map(maskRequest),
+    })),
+    inherited: comparison.inherited.map((change) => ({
+      ...change,
+      before: change.before && mask(change.before),
+      after: change.after && mask(change.after),
+      routes: change.routes.map((each) => ({ ...each, route: maskRoute(each.route) })),
     })),
     unverified: comparison.unverified.map((each) => ({
       ...each,

@@ -79,6 +79,15 @@ export interface RouteChange {
   readonly requests: readonly RequestDifference[];
 }
 
+/** A directive of haproxy.cfg that routes inherit, such as `timeout server`. A value is undefined if it is not set. */
+export interface InheritedChange {
+  readonly setting: string;
+  readonly before: string | undefined;
+  readonly after: string | undefined;
+  /** Those that have no value of their own. */
+  readonly routes: readonly { readonly route: string; readonly object: string }[];
+}
+
 export interface Unverified {
   /**
    * - `unreached`: no request reached the rule.
@@ -122,12 +131,15 @@ export interface Comparison {
   readonly protection: Protection;
   /** Lost protection comes first. */
   readonly changes: readonly RouteChange[];
+  readonly inherited: readonly InheritedChange[];
   readonly unverified: readonly Unverified[];
   /** Those that only the new version has. */
   readonly warnings: readonly Warning[];
   /** The number of routes in either version, and of those that were reached and showed no change. */
   readonly routes: number;
   readonly unchanged: number;
+  /** The number of routes whose only change is inherited. */
+  readonly inheriting: number;
   /** The number of requests that each version got. */
   readonly requests: number;
 }

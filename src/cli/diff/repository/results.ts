@@ -39,7 +39,7 @@ export function mergeResults(results: readonly Result[], namesEnvironments: bool
       return { ...same[0]!.entry, ...(namesEnvironments && environments.length > 0 && { environments }) };
     });
   };
-  const sum = (field: "routes" | "unchanged" | "requests"): number =>
+  const sum = (field: "routes" | "unchanged" | "inheriting" | "requests"): number =>
     results.reduce((total, { comparison }) => total + (comparison?.[field] ?? 0), 0);
   const changes = merge(({ comparison }) => comparison?.changes);
   const unverified = merge(({ gaps, comparison }) => {
@@ -50,10 +50,12 @@ export function mergeResults(results: readonly Result[], namesEnvironments: bool
   return {
     protection: WORST_FIRST.find((each) => found.has(each)) ?? "kept",
     changes: WORST_FIRST.flatMap((each) => changes.filter(({ protection }) => protection === each)),
+    inherited: merge(({ comparison }) => comparison?.inherited),
     unverified,
     warnings: merge(({ comparison }) => comparison?.warnings),
     routes: sum("routes"),
     unchanged: sum("unchanged"),
+    inheriting: sum("inheriting"),
     requests: sum("requests"),
     assumedClasses: [...new Set(results.flatMap(({ assumedClasses = [] }) => assumedClasses))],
     untouchedRoutes: results.reduce((total, { untouchedRoutes = 0 }) => total + untouchedRoutes, 0),

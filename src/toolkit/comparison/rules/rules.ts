@@ -79,6 +79,8 @@ export const coversByPrefix = (rule: Rule, path: string): boolean => rule.match 
 
 export const allSettingsOf = ({ settings, handshake }: Rule): Setting[] => [...settings, ...handshake];
 
+export const forwardsToPods = (rule: Rule): boolean => !rule.isImplicit && !rule.isClosed && !rule.alwaysAnswers;
+
 export const isGuarded = (rule: Rule): boolean => allSettingsOf(rule).some(({ isGuard }) => isGuard);
 
 /** `Gateway NAMESPACE/NAME`, or undefined for an Ingress. */

@@ -113,6 +113,10 @@ export class Proxy {
     return new Map(owned.map(({ bind, owner }) => [bind.port, owner!.split(" ")[1]!]));
   }
 
+  findFrontend(podPort: number): string | undefined {
+    return this.#sandbox.config.binds.find(({ port }) => port === podPort)?.frontend;
+  }
+
   /** Undefined if the port is closed. */
   #findBind(probe: Probe): Bind | undefined {
     const { scheme, port = publicPort(this.#settings, scheme), gateway = this.#options.gateway } = probe;
