@@ -49,6 +49,18 @@ export function toRecord({ rejection: { input, reason, message, related }, seen 
 export const replacementOf = (record: QuarantineRecord): string =>
   canonicalJson([record.at, record.uid, record.isClosed, digestOf(Object.values(record.retained))]);
 
+const digestInputs = ({ at, related }: QuarantineRecord, catalog: InputCatalog, observed: StoreSnapshot): string =>
+  digestOf(entriesOf(observed, [...catalog.keysOf(at), ...related]).map((entry) => entry.object));
+
+/** The same rejection for the objects as they are now, so that it is restored without another try. */
+export function renewRecord(
+  record: QuarantineRecord,
+  catalog: InputCatalog,
+  observed: StoreSnapshot,
+): QuarantineRecord {
+  return { ...record, digest: digestInputs(record, catalog, observed) };
+}
+
 /**
  * Restores a rejection; undefined if its object was deleted or replaced. `isCurrent` is true if neither it nor its
  * related objects have changed.
@@ -73,6 +85,6 @@ export function fromRecord(
   const isLeftOut = !record.isClosed && Object.keys(record.retained).length === 0 && reason !== "TemplateFailed";
   const fallback = earlier !== undefined || isLeftOut ? retained : catalog.input(at, observed)!.fallback;
   const input: Input = { key: catalog.key(at), object, isDeletion, fallback };
-  const seen = entriesOf(observed, [...keys, ...related]).map((entry) => entry.object);
-  return { rejection: { input, reason, message, related }, isCurrent: digestOf(seen) === record.digest };
+  const isCurrent = digestInputs(record, catalog, observed) === record.digest;
+  return { rejection: { input, reason, message, related }, isCurrent };
 }

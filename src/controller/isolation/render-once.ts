@@ -10,7 +10,7 @@ import { AcceptedInputs } from "./accepted-inputs.ts";
 import { renderFirst } from "./first-render.ts";
 import { describeRejection, type Serving, servingOf } from "./isolator.ts";
 import { createCatalog } from "./policy.ts";
-import type { QuarantineRecord } from "./records.ts";
+import { type QuarantineRecord, renewRecord } from "./records.ts";
 
 export interface RenderOnceOptions {
   readonly spec: HAProxyTemplateConfigSpec;
@@ -18,6 +18,8 @@ export interface RenderOnceOptions {
   readonly context: RenderContext;
   /** The quarantine that a controller has stored. */
   readonly records: readonly QuarantineRecord[];
+  /** Selects the records that hold even if their objects have changed, because `check` cannot repeat them. */
+  readonly isStillRejected?: ((record: QuarantineRecord) => boolean) | undefined;
   readonly check: CheckFiles;
   /** A plan for which this is false counts as valid. */
   readonly needsCheck: (plan: RenderPlan) => boolean;
@@ -40,13 +42,16 @@ export interface IsolatedRender {
 }
 
 export async function renderOnce(options: RenderOnceOptions, signal: AbortSignal): Promise<IsolatedRender> {
-  const { spec, service, context, records, needsCheck } = options;
+  const { spec, service, context, isStillRejected, needsCheck } = options;
   const checker = new PlanChecker({ check: options.check, pause: async () => {} }, () => {});
   const checkWith =
     (method: "checkPlan" | "checkChange"): CheckPlan =>
     async (plan) =>
       needsCheck(plan) ? checker[method](plan, signal) : { passed: true, message: "" };
   const catalog = createCatalog(spec);
+  const records = options.records.map((each) =>
+    isStillRejected?.(each) ? renewRecord(each, catalog, context.snapshot) : each,
+  );
   const inputs = new AcceptedInputs({ catalog, service, observe: () => context, check: checkWith("checkChange") });
   // Like a controller that already serves this configuration, blame the objects however many of them fail.
   const history = { previous: undefined, wasRejected: false, wasValidated: true, records };

@@ -1,4 +1,5 @@
 /** Keeps credentials out of a comparison's result. */
+import { getOrInsert } from "../../engine/plan/index.ts";
 import type { KubeObject } from "../../engine/stores/index.ts";
 import type { RequestDifference } from "./traffic/differences.ts";
 import type { Comparison, SettingChange } from "./types.ts";
@@ -31,10 +32,7 @@ export function maskComparison(comparison: Comparison, objects: readonly KubeObj
     secret.length >= MIN_LENGTH || secret === text ? text.replaceAll(secret, "***") : text;
   // A global change repeats the same texts for every route, and a cluster has many Secrets.
   const masked = new Map<string, string>();
-  const mask = (text: string): string => {
-    if (!masked.has(text)) masked.set(text, secrets.reduce(maskSecret, text));
-    return masked.get(text)!;
-  };
+  const mask = (text: string): string => getOrInsert(masked, text, () => secrets.reduce(maskSecret, text));
   const maskField = (field: string, value: string): string => {
     if (PLAIN_FIELD.test(field)) return value;
     if (PRIVATE_FIELD.test(field)) return "***";

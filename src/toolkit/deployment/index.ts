@@ -6,7 +6,7 @@ export { renderForRequests } from "./request-subject.ts";
 export { completeManifests, holdBackApplication } from "./rehearsal/application.ts";
 export { type ClusterVersion, ClusterVersions } from "./rehearsal/cluster-version.ts";
 export { findRelease, type HelmRelease, isGeneratedSecret, isPrunable } from "./rehearsal/helm-release.ts";
-export { type History, readHistory } from "./rehearsal/history.ts";
+export { type History, keepRejections, readHistory } from "./rehearsal/history.ts";
 export {
   findDoubt,
   NoAccessError,

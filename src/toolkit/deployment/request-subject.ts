@@ -16,6 +16,7 @@ import { loadsForeignCode, toFault } from "./subject.ts";
 /** What a cluster's controller remembers of earlier renders. */
 export interface RenderHistory extends Pick<RenderContext, "deployed" | "previousMaps"> {
   readonly records: readonly QuarantineRecord[];
+  readonly isStillRejected?: (record: QuarantineRecord) => boolean;
 }
 
 interface Options {
@@ -59,6 +60,7 @@ export async function renderForRequests(
           ...(history && { deployed: history.deployed, previousMaps: history.previousMaps }),
         },
         records: history?.records ?? [],
+        isStillRejected: history?.isStillRejected,
         async check(files) {
           const written = history ? await withStandInKeys(files, new Date(now)) : files;
           return checker.check(confinedTo ? isolateFiles(written) : written, signal);

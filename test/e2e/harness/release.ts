@@ -3,7 +3,7 @@
  * service account and certificates. There is no node, so this file writes the Pods and the EndpointSlice that Kubernetes would.
  */
 import { execFile } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -14,6 +14,7 @@ import { createKubeClient, findConnection } from "../../../src/adapters/kube/ind
 import { chart, helm } from "../../cluster/chart/render.ts";
 import { startRealPlane } from "../../cluster/kube/real-plane.ts";
 import { programPath } from "../../parts/index.ts";
+import { releaseSource } from "../../parts/release-source.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { PodKeeper } from "./pods.ts";
 
@@ -26,18 +27,36 @@ export class InstalledRelease {
   /** While false, the HAProxy pod keeps its last status. */
   reportsPodStatus = true;
 
-  /** `prefix` is the first three octets of the loopback addresses. `flags` are for the controller. */
-  async start(prefix, values, { crds = "", flags = [] } = {}) {
+  /**
+   * `prefix` is the first three octets of the loopback addresses. `flags` are for the controller. `version` selects a
+   * release, whose chart and controller are then used.
+   */
+  async start(prefix, values, { crds = "", flags = [], version = undefined } = {}) {
+    const source = version && (await this.#copyRelease(version));
     this.plane = await startRealPlane(`${prefix}.1`);
     this.client = createKubeClient(await findConnection({ kubeconfig: this.plane.kubeconfig }));
     if (crds !== "") await this.kubectl("apply -f", crds);
-    const install = ["install", "haptic", chart, "--namespace=edge", "--create-namespace"];
+    const install = [
+      "install",
+      "haptic",
+      source ? join(source, "charts/haptic") : chart,
+      "--namespace=edge",
+      "--create-namespace",
+    ];
     // No pod runs here, so a Job would never finish.
     const withoutJobs = "--set=preRolloutValidation.enabled=false,crds.upgradeJob.enabled=false";
     await helm([...install, withoutJobs, `--kubeconfig=${this.plane.kubeconfig}`], values);
     await this.kubectl("create serviceaccount default");
     await this.#startHaproxy(`${prefix}.2`);
-    await this.#startController(flags);
+    await this.#startController(flags, source);
+  }
+
+  /** The copy uses today's npm packages. */
+  async #copyRelease(version) {
+    const source = join(this.folder, "release");
+    cpSync(await releaseSource(version), source, { recursive: true, verbatimSymlinks: true });
+    symlinkSync(join(import.meta.dirname, "../../../node_modules"), join(source, "node_modules"));
+    return source;
   }
 
   async kubectl(command, ...args) {
@@ -88,7 +107,7 @@ export class InstalledRelease {
     await this.haproxy.start();
   }
 
-  async #startController(flags) {
+  async #startController(flags, source) {
     const { metadata, spec } = await this.#template("haptic-controller");
     for (const name of ["controller-1", "controller-2"]) {
       await this.client.create(PODS, { apiVersion: "v1", kind: "Pod", metadata: { ...metadata, name }, spec });
@@ -125,7 +144,7 @@ export class InstalledRelease {
     const environment = { ...process.env, POD_NAME: "controller-1" };
     this.controller = this.supervisor.start({
       command,
-      args,
+      args: source ? args.map((word) => word.replace(/^.*(?=\/src\/main\.ts$)/, source)) : args,
       channel: true,
       environment,
       onLine: (line) => this.log.push(line),

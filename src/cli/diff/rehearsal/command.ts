@@ -11,6 +11,7 @@ import {
   completeManifests,
   findAccess,
   type History,
+  keepRejections,
   readHistory,
   renderForRequests,
 } from "../../../toolkit/deployment/index.ts";
@@ -161,11 +162,11 @@ async function compare(
   const haproxy = await findHaproxy(flags.haproxy, { needsLua: true });
   const now = Date.now();
   const rehearsal = await prepare(cluster, flags, path, new Date(now), notes);
-  const { history } = rehearsal;
   const environment = forwardedEnvironment(process.env);
   // The URLs without a stored copy, for each version.
   const missing = [new Set<string>(), new Set<string>()] as const;
   const render = async ({ templates, stores, listObjects }: ClusterVersion, index: number): Promise<Version> => {
+    const history = keepRejections(rehearsal.history, rehearsal.versions[0].stores, stores);
     const external = storedSources(history.downloads, (url) => missing[index]!.add(url));
     const program = await compileOnce(templates);
     const input = { loaded: templates, stores, haproxy, now, external, program, history, confinedTo: environment };

@@ -2,9 +2,11 @@
 import { indexMap } from "../../../common/map-file.ts";
 import { joinBlocks } from "../../../engine/plan/index.ts";
 import { deployedStateFromPlan, type HttpBody, type PreviousMaps } from "../../../engine/render/index.ts";
-import { AddressListStore } from "../../../controller/index.ts";
+import { type KubeObject, sameJson, type StoreSet } from "../../../engine/stores/index.ts";
+import { AddressListStore, type QuarantineRecord } from "../../../controller/index.ts";
 import { readPublishedMap } from "../../../adapters/publish/index.ts";
 import { type Cluster, ifAllowed } from "../../input/cluster.ts";
+import { BOOKKEEPING_KEY } from "../../input/unread/harmless-keys.ts";
 import { readDeployment } from "../read.ts";
 import type { RenderHistory } from "../request-subject.ts";
 
@@ -41,4 +43,26 @@ export async function readHistory(release: Release, signal: AbortSignal): Promis
     downloads: new Map(stored.map(({ source, body }) => [source, body])),
     notChecked,
   };
+}
+
+/** An upgrade rewrites the labels and Helm's annotations of its IngressClass, which every Ingress reads. */
+function contentOf(object: KubeObject | undefined): unknown {
+  const annotations = Object.entries(object?.metadata.annotations ?? {}).filter(([key]) => !BOOKKEEPING_KEY.test(key));
+  // The stub of an on-demand object has no content. A manifest's stub has no resourceVersion.
+  const revision = object && "stubRevision" in object ? object.metadata.resourceVersion : undefined;
+  return object && [Object.fromEntries(annotations), object.spec, object["data"], revision];
+}
+
+/**
+ * The confined check has neither the servers' options nor the real certificates, so it would accept much that HAProxy
+ * has rejected. Such a rejection therefore holds, unless `edited` changes the object or one that it depends on.
+ */
+export function keepRejections(history: History, stored: StoreSet, edited: StoreSet): History {
+  const isStillRejected = ({ reason, at, related }: QuarantineRecord): boolean =>
+    reason === "HAProxyValidationFailed" &&
+    [at, ...related].every(({ alias, id }) => {
+      const [before, after] = [stored, edited].map((stores) => contentOf(stores.snapshot().alias(alias)?.get(id)));
+      return sameJson(before, after);
+    });
+  return { ...history, isStillRejected };
 }
