@@ -1,6 +1,6 @@
 /**
  * The certificates of a development cluster: one CA, the agent's and the controller's mutual TLS identities, and server
- * certificates for the examples' hosts. All use P-256 and are valid for 30 days.
+ * certificates for the examples' hosts. Commands also issue stand-ins here. All use P-256 and are valid for 30 days.
  */
 import "reflect-metadata";
 import type { webcrypto } from "node:crypto";
@@ -15,6 +15,7 @@ import {
   KeyUsageFlags,
   KeyUsagesExtension,
   PemConverter,
+  PublicKey,
   SubjectAlternativeNameExtension,
   SubjectKeyIdentifierExtension,
   type X509Certificate,
@@ -53,10 +54,14 @@ function alternativeNames(names: readonly string[]): SubjectAlternativeNameExten
   );
 }
 
-/** Creates a CA. Its certificates are valid from a day before `now`, to tolerate clock skew. */
+/** It starts a day before `now`, to tolerate clock skew. */
+const validityAt = (now: Date): Record<"notBefore" | "notAfter", Date> => ({
+  notBefore: new Date(now.getTime() - DAY_MS),
+  notAfter: new Date(now.getTime() + 30 * DAY_MS),
+});
+
 export async function createAuthority(name: string, now: Date): Promise<Authority> {
-  const notBefore = new Date(now.getTime() - DAY_MS);
-  const notAfter = new Date(now.getTime() + 30 * DAY_MS);
+  const { notBefore, notAfter } = validityAt(now);
   const keys = await newKeys();
   const root: X509Certificate = await X509CertificateGenerator.createSelfSigned({
     name: `CN=${name}`,
@@ -95,6 +100,36 @@ export async function createAuthority(name: string, now: Date): Promise<Authorit
       });
       return { certificate: certificate.toString("pem"), key: await pemOf(own.privateKey) };
     },
+  };
+}
+
+export type IssueStandIn = (names: readonly string[]) => Promise<Identity>;
+
+const standInKeys = new Set<string>();
+
+/** Whether this process made the PEM key for stand-ins, so that it protects nothing. */
+export const isStandInKey = (key: string): boolean => standInKeys.has(key);
+
+/**
+ * Returns a function that issues server certificates which no client verifies. Commands need thousands, so all have one
+ * key, which also signs them, and no extension but their names.
+ */
+export async function createStandInIssuer(name: string, now: Date): Promise<IssueStandIn> {
+  const keys = await newKeys();
+  const key = await pemOf(keys.privateKey);
+  standInKeys.add(key);
+  const publicKey = await PublicKey.create(keys.publicKey);
+  return async (names) => {
+    const certificate = await X509CertificateGenerator.create({
+      subject: `CN=${names[0]}`,
+      issuer: `CN=${name}`,
+      publicKey,
+      signingKey: keys.privateKey,
+      signingAlgorithm: algorithm,
+      ...validityAt(now),
+      extensions: [alternativeNames(names)],
+    });
+    return { certificate: certificate.toString("pem"), key };
   };
 }
 

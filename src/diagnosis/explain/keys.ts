@@ -1,42 +1,64 @@
 /** Replaces private keys with throwaway ones, so that the real keys are never written to disk. */
-import { X509Certificate } from "node:crypto";
+import { hash, X509Certificate } from "node:crypto";
 import { LRUCache } from "lru-cache";
-import { hasPrivateKey } from "../../common/pem.ts";
 import { blockOf, joinBlocks, type PlanFile } from "../../engine/plan/index.ts";
-import type { Authority } from "../../adapters/pki/index.ts";
+import { hasPrivateKey, replacePemBlocks } from "../../common/pem.ts";
+import { STAND_IN_ISSUER } from "../../common/stand-in-issuer.ts";
+import type { IssueStandIn } from "../../adapters/pki/index.ts";
 import { type CertificateDetails, readCertificate } from "../certificates/index.ts";
 
 export interface Certificate extends CertificateDetails {
   readonly file: string;
 }
 
-/** Issuing is slow, and the two sides of a comparison have mostly the same certificates. */
-const replacements = new LRUCache<string, { readonly pem: string; readonly fingerprint: string }>({ max: 5000 });
+interface Replacement {
+  readonly pem: string;
+  readonly fingerprint: string;
+  readonly real: CertificateDetails | undefined;
+}
+
+/** By path and checksum. Reading and issuing are slow, and the sides of a comparison have mostly the same files. */
+const replacements = new LRUCache<string, Replacement>({ max: 20_000 });
+
+/** That module is large, and many configurations have no key. */
+const loadPki = (): Promise<typeof import("../../adapters/pki/index.ts")> => import("../../adapters/pki/index.ts");
+
+const fingerprintOf = (pem: string): string => new X509Certificate(pem).fingerprint256;
+
+/** Returns the file itself if it has a certificate and a key that this process made up. */
+async function keepStandIn(pem: string, real: CertificateDetails | undefined): Promise<Replacement | undefined> {
+  if (real?.issuer !== STAND_IN_ISSUER) return undefined;
+  const { isStandInKey } = await loadPki();
+  const rest = replacePemBlocks(pem, ({ text }) => (isStandInKey(text) ? "" : text));
+  return hasPrivateKey(rest) ? undefined : { pem, fingerprint: fingerprintOf(pem), real };
+}
 
 /** Returns the files to write, and the real certificates by the SHA-256 fingerprint of their replacements. */
 export async function replaceKeys(
   files: ReadonlyMap<string, Buffer>,
   now: Date,
 ): Promise<{ files: Map<string, Buffer | string>; certificates: Map<string, Certificate> }> {
-  let authority: Authority | undefined;
+  let issue: IssueStandIn | undefined;
+  const reissue = async (real: CertificateDetails | undefined): Promise<Replacement> => {
+    issue ??= await (await loadPki()).createStandInIssuer("haptic-explain", now);
+    // HAProxy may select a certificate by its names.
+    const { certificate, key } = await issue(real?.names.length ? real.names : ["unnamed"]);
+    return { pem: `${certificate}\n${key}\n`, fingerprint: fingerprintOf(certificate), real };
+  };
   const replaced = new Map<string, Buffer | string>(files);
   const certificates = new Map<string, Certificate>();
   for (const [path, content] of files) {
     if (path.endsWith(".map") || path === "haproxy.cfg" || !hasPrivateKey(content.toString())) continue;
-    const real = readCertificate(content);
-    // HAProxy may select a certificate by its names.
-    const names = real?.names.length ? real.names : ["unnamed"];
-    const id = [path, ...names].join(" ");
-    if (!replacements.has(id)) {
-      // That module is large, and many configurations have no key.
-      authority ??= await (await import("../../adapters/pki/index.ts")).createAuthority("haptic-explain", now);
-      const { certificate, key } = await authority.issue(names, "server");
-      replacements.set(id, {
-        pem: `${certificate}\n${key}\n`,
-        fingerprint: new X509Certificate(certificate).fingerprint256,
-      });
+    const id = `${path} ${hash("sha256", content)}`;
+    let replacement = replacements.get(id);
+    if (replacement === undefined) {
+      const real = readCertificate(content);
+      replacement = (await keepStandIn(content.toString(), real)) ?? (await reissue(real));
     }
-    const { pem, fingerprint } = replacements.get(id)!;
+    // Two files can have the same stand-in, but a fingerprint must tell which of them was served.
+    if (certificates.has(replacement.fingerprint)) replacement = await reissue(replacement.real);
+    replacements.set(id, replacement);
+    const { pem, fingerprint, real } = replacement;
     replaced.set(path, pem);
     if (real !== undefined) certificates.set(fingerprint, { file: path, ...real });
   }

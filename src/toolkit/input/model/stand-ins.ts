@@ -31,13 +31,13 @@ export async function createCertificates(
 ): Promise<KubeObject[]> {
   if (references.length === 0) return [];
   // That module is large.
-  const { createAuthority } = await import("../../../adapters/pki/index.ts");
-  const authority = await createAuthority(STAND_IN_ISSUER, now);
+  const { createStandInIssuer } = await import("../../../adapters/pki/index.ts");
+  const issue = await createStandInIssuer(STAND_IN_ISSUER, now);
   return Promise.all(
     groupByTarget(references).map(async ([metadata, same]) => {
       const hosts = new Set(same.flatMap((reference) => reference.hosts));
       const names = [...hosts].filter((host) => /^[-*.a-z\d]+$/.test(host));
-      const { certificate, key } = await authority.issue(names.length > 0 ? names : ["default.invalid"], "server");
+      const { certificate, key } = await issue(names.length > 0 ? names : ["default.invalid"]);
       const data = { "tls.crt": btoa(certificate), "tls.key": btoa(key) };
       return { apiVersion: "v1", kind: "Secret", metadata, type: "kubernetes.io/tls", data };
     }),
