@@ -1,6 +1,7 @@
 /** Describes why HAProxy answered a request itself, and how to fix that. */
 import type { BackendSection } from "./isolate.ts";
-import type { Observation, Probe } from "./sandbox.ts";
+import type { Probe } from "./connection.ts";
+import type { Observation } from "./sandbox.ts";
 import { decodeStep, isImplicitRoute, waitsForPolicies } from "../../common/route-format.ts";
 import { WAITS_FOR_POLICIES } from "../findings/index.ts";
 import { hasStepTrait, stepDescription } from "../route-table/maps/step-descriptions.ts";

@@ -2,7 +2,7 @@
 import { validateHeaderName, validateHeaderValue } from "node:http";
 import { isIP } from "node:net";
 import { UsageError } from "../../common/errors.ts";
-import type { Probe } from "./sandbox.ts";
+import type { Probe } from "./connection.ts";
 
 export function parseHeader(flag: string, text: string): readonly [name: string, value: string] {
   const [, name = "", value = ""] = /^([^:]*):\s*(.*)$/s.exec(text) ?? [];

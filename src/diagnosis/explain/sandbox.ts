@@ -2,38 +2,22 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
-import { createServer, type IncomingMessage, request, type RequestListener } from "node:http";
-import { connect, isIPv6, type Socket } from "node:net";
+import { createServer, type IncomingMessage, type RequestListener } from "node:http";
+import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
-import { finished } from "node:stream/promises";
 import { setTimeout as sleep } from "node:timers/promises";
-import { connect as connectTls, createSecureContext, type TLSSocket } from "node:tls";
 import { ConfigError } from "../../common/errors.ts";
 import { claimScratch, haproxyEnvironment, parseCheckResult } from "../../adapters/haproxy/index.ts";
 import { joinBlocks, type RenderPlan } from "../../engine/plan/index.ts";
+import { Connection, type Probe, type Response } from "./connection.ts";
 import { CUSTOM_METHOD_RULES, restoreMethod } from "./custom-methods.ts";
 import { type Bind, isolateConfig, type IsolatedConfig, PROBE_FILE, STUB_HEADERS, STUB_SOCKET } from "./isolate.ts";
 import { type VARIABLES, withoutNativeRules } from "./isolate.ts";
 import { type Certificate, replaceKeys } from "./keys.ts";
 import { findForeignScripts, PROBE } from "./lua.ts";
 import { RELAY_PREFIX } from "../route-table/maps/route-data.ts";
-
-export interface Probe {
-  readonly tls: boolean;
-  /** The server name of the TLS handshake. */
-  readonly hostname: string;
-  readonly method: string;
-  /** The request target, sent without normalization. */
-  readonly target: string;
-  /** Includes Host. */
-  readonly headers: Readonly<Record<string, string | string[]>>;
-  readonly client: string;
-  readonly body?: string | undefined;
-  /** Sends only the body, without HTTP. */
-  readonly isRaw?: boolean;
-}
 
 type ConnectionField = "frontend" | "client" | "backend" | "server" | "server_timeout" | "termination" | "error";
 type LogField = (typeof VARIABLES)[number] | ConnectionField | "other_routes";
@@ -59,6 +43,8 @@ export interface Observation {
   readonly steps: ReadonlyMap<string, number>;
   /** The candidate rules that were evaluated, by ID, each with the encoded condition that failed, if any. */
   readonly candidates: ReadonlyMap<string, string | undefined>;
+  /** A reused connection ended without a response. It may have been idle for too long, so only a new one can tell. */
+  readonly needsRetry?: boolean;
 }
 
 export interface Sandbox {
@@ -102,79 +88,29 @@ function withPods(config: string): string {
   );
 }
 
-const RESPONSE_TIMEOUT_MS = 20_000;
 const LOG_TIMEOUT_MS = 5_000;
+/** How long a connection stays open while its request has no log record. */
+const OPEN_LOG_TIMEOUT_MS = 20;
 const POLL_MS = 2;
-const MAX_BODY_BYTES = 1 << 20;
+const BODY_LIMIT_BACKEND = "body_limit";
+/**
+ * Matches a log record's client port. A request that passes through an internal relay frontend is logged there too, with
+ * the same port but without its route, so that record does not match.
+ */
+const RECORD = new RegExp(`^\\{"port": ?"?(\\d+)\\b(?!"?, ?"frontend": ?"${RELAY_PREFIX})`);
 const LUA_ERROR = /^Lua (function|sample-fetch|converter|applet)\b/;
 
-/** A post-quantum key share would take most of a request's time, so a server that needs one must ask for it. */
-const secureContext = createSecureContext({ ecdhCurve: "X25519:P-256:P-384:P-521:X448:X25519MLKEM768" });
+const NO_RESPONSE = { status: undefined, location: undefined, headers: {} };
 
-type Exchange = Pick<Observation, "status" | "location" | "forwarded" | "body"> & {
-  readonly headers: IncomingMessage["headersDistinct"];
-  readonly fingerprint: string | undefined;
-};
-
-const NO_RESPONSE = { status: undefined, location: undefined, headers: {}, forwarded: undefined };
-
-async function readBody(response: IncomingMessage, signal: AbortSignal): Promise<string> {
-  const chunks: Buffer[] = [];
-  let size = 0;
-  response.on("data", (chunk: Buffer) => {
-    if ((size += chunk.length) > MAX_BODY_BYTES) response.destroy();
-    chunks.push(chunk);
-  });
-  await finished(response, { signal }).catch(() => {});
-  return Buffer.concat(chunks).toString();
-}
-
-async function exchange(path: string, bind: Bind, probe: Probe, clientPort: number): Promise<Exchange> {
-  const signal = AbortSignal.timeout(RESPONSE_TIMEOUT_MS);
-  const plain = connect(path).on("error", () => {});
-  let socket: Socket = plain;
-  let fingerprint: string | undefined;
-  try {
-    const [family, own] = isIPv6(probe.client) ? ["TCP6", "::1"] : ["TCP4", "127.0.0.1"];
-    const header = `PROXY ${family} ${probe.client} ${own} ${clientPort} ${bind.port}\r\n`;
-    await new Promise((done) => plain.write(header, done));
-    if (probe.isRaw === true) {
-      // HAProxy does not connect to a server for a client that closes without any data.
-      await once(plain.resume().end(probe.body || "\n"), "close", { signal });
-      return { ...NO_RESPONSE, fingerprint };
-    }
-    if (probe.tls && bind.isOffloaded !== true) {
-      const servername = /^[\d.]+$|:/.test(probe.hostname) ? "" : probe.hostname;
-      socket = connectTls({ socket, servername, secureContext, rejectUnauthorized: false }).on("error", () => {});
-      await once(socket, "secureConnect", { signal });
-      fingerprint = (socket as TLSSocket).getPeerCertificate().fingerprint256;
-    }
-    const { method, target, headers } = probe;
-    const sent = request({ createConnection: () => socket, method, path: target, headers, maxHeaderSize: 1 << 17 });
-    sent.on("error", () => {}).end(probe.body === undefined ? undefined : Buffer.from(probe.body));
-    const [response] = (await once(sent, "response", { signal })) as [IncomingMessage];
-    const received = response.headers[STUB_HEADERS.target];
-    const host = response.headers[STUB_HEADERS.host] ?? "";
-    const forwarded = received === undefined ? undefined : { host: String(host), target: String(received) };
-    const { statusCode: status, headersDistinct } = response;
-    const body = await readBody(response, signal);
-    return { status, location: response.headers.location, headers: headersDistinct, body, forwarded, fingerprint };
-  } catch {
-    // There was no response. HAProxy's log record has the reason.
-    return { ...NO_RESPONSE, fingerprint };
-  } finally {
-    socket.destroy();
-    plain.destroy();
-  }
+function readForwarded({ headers }: Response): Observation["forwarded"] {
+  const [host = "", target] = [STUB_HEADERS.host, STUB_HEADERS.target].map((name) => headers[name]?.join(", "));
+  return target === undefined ? undefined : { host, target };
 }
 
 function readLog(lines: readonly string[], clientPort: number): Observation["log"] | undefined {
-  // A request that passes through an internal relay frontend is logged there too, with the same client port but without
-  // its route. Skip that record.
-  const record = new RegExp(`^\\{"port": ?"?${clientPort}\\b(?!"?, ?"frontend": ?"${RELAY_PREFIX})`);
-  const records = lines.filter((each) => record.test(each)).map(parseRecord);
+  const records = lines.filter((each) => Number(RECORD.exec(each)?.[1]) === clientPort).map(parseRecord);
   const outer = records.find(({ frontend }) => frontend !== "body-limit");
-  if (outer?.backend !== "body_limit" || outer.reason !== undefined) return outer;
+  if (outer?.backend !== BODY_LIMIT_BACKEND || outer.reason !== undefined) return outer;
   // The hop that counts a body has passed it on. Its inner end knows what the route's backend did.
   const inner = records.find(({ frontend }) => frontend === "body-limit");
   return inner && { ...outer, ...inner, frontend: outer.frontend! };
@@ -247,16 +183,21 @@ export async function startSandbox(
   let messages = "";
   let hasExited = false;
   const lines: string[] = [];
-  createInterface(child.stdout).on("line", (line) => lines.push(line));
+  /** Wakes the request that waits for its log record. */
+  let onOutput: (value: unknown) => void = () => {};
+  const lastConnections = new Map<Bind, Connection>();
+  createInterface(child.stdout).on("line", (line) => onOutput(lines.push(line)));
   child.stderr.on("data", (chunk: Buffer) => (messages += chunk.toString()));
   child.on("error", (error) => (messages += error.message));
   const exited = new Promise((done) => child.on("close", () => done((hasExited = true))));
+  void exited.then((value) => onOutput(value));
   const kill = (): void => void child.kill("SIGKILL");
   process.on("exit", kill);
   const close = async (): Promise<void> => {
     process.off("exit", kill);
     kill();
     await exited;
+    for (const connection of lastConnections.values()) connection.close();
     pods?.close();
     await scratch.close();
   };
@@ -273,17 +214,40 @@ export async function startSandbox(
   // HAProxy binds the stub's socket last, so it is ready once that exists.
   while (!existsSync(join(directory, STUB_SOCKET))) await sleep(POLL_MS).then(assertRunning);
 
-  let requests = 0;
-  const send = async (bind: Bind, probe: Probe): Promise<Observation> => {
-    // The port identifies the request's log record.
-    const clientPort = 10_000 + (requests++ % 50_000);
-    lines.length = 0;
-    const { fingerprint, ...response } = await exchange(join(directory, bind.socket), bind, probe, clientPort);
-    for (let waited = 0; waited < LOG_TIMEOUT_MS && readLog(lines, clientPort) === undefined; waited += POLL_MS) {
-      await sleep(POLL_MS).then(assertRunning);
+  const waitForLog = async (clientPort: number, timeoutMs: number): Promise<Observation["log"] | undefined> => {
+    let log = readLog(lines, clientPort);
+    if (log !== undefined) return log;
+    let isLate = false;
+    const timer = setTimeout(() => onOutput((isLate = true)), timeoutMs);
+    while (log === undefined && !isLate && !hasExited) {
+      await new Promise((done) => (onOutput = done));
+      log = readLog(lines, clientPort);
     }
-    const certificate = certificates.get(fingerprint ?? "");
-    return { ...response, certificate, log: readLog(lines, clientPort) ?? {}, ...readProbe(lines) };
+    clearTimeout(timer);
+    await assertRunning();
+    return log;
+  };
+  let connections = 0;
+  const connectionFor = (bind: Bind, probe: Probe): Connection => {
+    const last = lastConnections.get(bind);
+    if (last?.canReuse(probe)) return last;
+    last?.close();
+    return new Connection(join(directory, bind.socket), bind, 10_000 + (connections++ % 50_000));
+  };
+  const send = async (bind: Bind, probe: Probe): Promise<Observation> => {
+    const connection = connectionFor(bind, probe);
+    const isReused = connection === lastConnections.get(bind);
+    lastConnections.set(bind, connection);
+    lines.length = 0;
+    const response = await connection.exchange(probe);
+    const certificate = certificates.get(connection.fingerprint ?? "");
+    const seen = { ...NO_RESPONSE, ...response, forwarded: response && readForwarded(response), certificate };
+    if (isReused && response === undefined) return { ...seen, log: {}, ...readProbe([]), needsRetry: true };
+    const early = await waitForLog(connection.clientPort, OPEN_LOG_TIMEOUT_MS);
+    // A TCP frontend logs only when the connection ends. A late record of the body's hop must not count for the next request.
+    if (early === undefined || early.backend === BODY_LIMIT_BACKEND) connection.close();
+    const log = early ?? (await waitForLog(connection.clientPort, LOG_TIMEOUT_MS)) ?? {};
+    return { ...seen, log, ...readProbe(lines) };
   };
   const command = async (text: string): Promise<void> => {
     const socket = connect(join(directory, ADMIN_SOCKET));

@@ -4,7 +4,7 @@ import type { RenderedResource, TemplateEvent } from "../../engine/render/types.
 import type { KubeObject } from "../../engine/stores/index.ts";
 import type { ClientExplanation, ClientSettings } from "../client/index.ts";
 import type { Facts } from "../explain/basis.ts";
-import type { Probe } from "../explain/sandbox.ts";
+import type { Probe } from "../explain/connection.ts";
 
 /** The next part of a file. */
 export interface FilePart {

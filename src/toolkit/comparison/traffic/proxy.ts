@@ -78,6 +78,10 @@ function headerFields(prefix: string, headers: IncomingMessage["headersDistinct"
   });
 }
 
+/** Whether a connection stays open depends on the requests that it has had before. */
+const isAboutReuse = ([name, value]: Field): boolean =>
+  name === "response header connection" && /^(close|keep-alive)$/i.test(value);
+
 export class Proxy {
   readonly #result: RenderResult;
   readonly #settings: ProxySettings;
@@ -225,7 +229,10 @@ export class Proxy {
     const request = { tls: scheme === "https", hostname: serverName, method, target, headers, client };
     const bind = this.#findBind(probe);
     if (bind === undefined) return { outcome: { status: "no response" }, log: {} };
-    const { status = "no response", headers: sent = {}, certificate, log } = await this.#sandbox.send(bind, request);
+    const keepsAlive = !probe.isStream && !probe.passesThrough;
+    const observation = await this.#sandbox.send(bind, { ...request, keepsAlive });
+    if (observation.needsRetry) return this.#send(probe);
+    const { status = "no response", headers: sent = {}, certificate, log } = observation;
     // The stand-in pod does not speak TLS, so only the log tells which one got the connection.
     if (probe.isStream || (probe.passesThrough && request.tls && status === "no response")) {
       return { outcome: this.#describeStream(log), log };
@@ -238,7 +245,7 @@ export class Proxy {
       ["guards", guards.join("; ")],
       ["certificate", certificate?.names.join(" ") ?? ""],
       ...this.#describeReceived(),
-      ...headerFields("response", sent),
+      ...headerFields("response", sent).filter((field) => !isAboutReuse(field)),
     ]);
     return { outcome, log };
   }
