@@ -108,7 +108,7 @@ if (fromSource && !existsSync(join(home, "node_modules"))) {
 }
 
 const flags = nodeFlags(process.argv[2]);
-const environment = withJemalloc(process.argv[2], withMallocSettings(process.env));
+const environment = withJemalloc(process.argv[2], withMallocSettings(process.argv[2], process.env));
 if (!environment.NODE_COMPILE_CACHE) {
   environment.NODE_COMPILE_CACHE = join(
     environment.XDG_CACHE_HOME || join(homedir(), ".cache"),

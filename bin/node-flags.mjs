@@ -7,6 +7,9 @@ function processors() {
   return os.availableParallelism === undefined ? os.cpus().length : os.availableParallelism();
 }
 
+/** These end after one result, so their time counts for more than their memory and their pauses. */
+const BATCH_COMMANDS = ["convert", "diff", "explain", "migrate-check", "render", "routes", "test"];
+
 /** For the process's memory outside the heap, the validation tests, `haproxy -c` and the files that it checks. */
 const CONTROLLER_RESERVE_MIB = 512;
 
@@ -36,18 +39,20 @@ function controllerHeapFlags() {
  * @returns {string[]}
  */
 export function nodeFlags(command) {
-  // An agent runs in every HAProxy pod and has little to do, so its flags favor low memory. That saves 10 MiB.
-  const isAgent = command === "agent";
   const flags = [
     // Templates are compiled with vm.compileFunction in an isolated context. Nothing else may turn text into code.
     "--disallow-code-generation-from-strings",
     "--disable-proto=throw",
-    // A small young generation shortens scavenge pauses from 13 ms to 4 ms.
-    "--max-semi-space-size=" + (isAgent ? 1 : 4),
     // By default, Node starts four threads for garbage collection and compilation. On two processors, they would starve
     // the main thread and HAProxy while the heap is marked (30 ms).
     "--v8-pool-size=" + Math.max(1, Math.min(4, processors() - 1)),
   ];
+  if (BATCH_COMMANDS.includes(command || ""))
+    return flags.concat("--min-semi-space-size=16", "--max-semi-space-size=16");
+  // An agent runs in every HAProxy pod and has little to do, so its flags favor low memory. That saves 10 MiB.
+  const isAgent = command === "agent";
+  // A small young generation shortens scavenge pauses from 13 ms to 4 ms.
+  flags.push("--max-semi-space-size=" + (isAgent ? 1 : 4));
   // Under many changes, the agent's 12 MiB heap would grow to 40 MiB before V8 collects it, although a collection takes
   // only 5 ms. With --expose-gc, the agent collects its young generation itself while it is idle.
   if (isAgent) flags.push("--no-turbofan", "--heap-growing-percent=20", "--expose-gc");
@@ -66,10 +71,12 @@ export function nodeFlags(command) {
  * 70 MiB of such holes in a controller with 10,000 routes, and 20 MiB in the agent. Allocations of 8 KiB or more
  * therefore get their own mapping, up to a maximum count, because the kernel limits the number of mappings.
  *
+ * @param {string | undefined} command
  * @param {Record<string, string | undefined>} environment
  * @returns {Record<string, string | undefined>} A copy with the settings added. Existing values take precedence.
  */
-export function withMallocSettings(environment) {
+export function withMallocSettings(command, environment) {
+  if (BATCH_COMMANDS.includes(command || "")) return Object.assign({}, environment);
   return Object.assign(
     { MALLOC_ARENA_MAX: "2", MALLOC_MMAP_THRESHOLD_: "8192", MALLOC_MMAP_MAX_: "16384" },
     environment,

@@ -2,8 +2,10 @@
 import { constants, type PerformanceEntry, PerformanceObserver } from "node:perf_hooks";
 import { getHeapStatistics } from "node:v8";
 
-/** V8's limit includes three semi-spaces, which hold no lasting objects. bin/node-flags.mjs sets their size. */
-const YOUNG_GENERATION_BYTES = 3 * 4 * 2 ** 20;
+/** bin/node-flags.mjs sets it. */
+const SEMI_SPACE_MIB = Number(/--max-semi-space-size=(\d+)/.exec(process.execArgv.join(" "))?.[1] ?? 4);
+/** V8's limit includes three semi-spaces, which hold no lasting objects. */
+const YOUNG_GENERATION_BYTES = 3 * SEMI_SPACE_MIB * 2 ** 20;
 
 /** V8 aborts the process when its live objects near this size. */
 export const HEAP_LIMIT_BYTES: number = getHeapStatistics().heap_size_limit - YOUNG_GENERATION_BYTES;

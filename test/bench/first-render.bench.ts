@@ -14,7 +14,9 @@ const ROUNDS = 3;
 function measure(kind: "bare" | "annotated") {
   const script = `${import.meta.dirname}/first-render/render-process.ts`;
   const args = [...nodeFlags("run"), "--expose-gc", script, kind, String(ROUTES)];
-  return JSON.parse(execFileSync(process.execPath, args, { encoding: "utf8", env: withMallocSettings(process.env) }));
+  return JSON.parse(
+    execFileSync(process.execPath, args, { encoding: "utf8", env: withMallocSettings("run", process.env) }),
+  );
 }
 
 test("the first render of annotated Ingresses, against bare ones", () => {

@@ -2,7 +2,7 @@
  * Estimates the memory that parsing takes, to reject input before V8 aborts the process for lack of it. Parsed data
  * takes from one to twenty times the size of its text, depending on how many values it has.
  */
-import { getHeapStatistics } from "node:v8";
+import { HEAP_LIMIT_BYTES } from "../../common/heap-size.ts";
 import { MAX_FILE_BYTES, MAX_HEAP_SHARE } from "./limits.ts";
 
 /** Measured with lists of ConfigMaps. A file's text is held up to three times while it is split. */
@@ -35,7 +35,7 @@ export class MemoryBudget {
   readonly #limit: number;
   #used = 0;
 
-  constructor(heapBytes: number = getHeapStatistics().heap_size_limit) {
+  constructor(heapBytes: number = HEAP_LIMIT_BYTES) {
     this.#limit = heapBytes * MAX_HEAP_SHARE;
   }
 
