@@ -3,9 +3,11 @@
  * build`.
  */
 import { execFileSync } from "node:child_process";
-import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { build, type Plugin } from "esbuild";
+import { readCatalog } from "../src/engine/config/index.ts";
+import { LIBRARIES_FOLDER, parseLibrary } from "../src/engine/config/library-files.ts";
 import { compilerVersion, unitFileName } from "../src/engine/templating/cache/locations.ts";
 import { precompile } from "./precompile.ts";
 
@@ -51,7 +53,7 @@ const result = await build({
   sourcesContent: false,
   legalComments: "linked",
   metafile: true,
-  define: { BUNDLED_COMPILER_VERSION: JSON.stringify(compilerVersion()) },
+  define: { BUNDLED_COMPILER_VERSION: JSON.stringify(compilerVersion()), IS_BUNDLED: "true" },
   // RxJS offers Node only its CommonJS build, from which unused operators cannot be removed.
   alias: { rxjs: join(root, "node_modules/rxjs/dist/esm/index.js") },
   plugins: [requireBuiltins],
@@ -84,6 +86,11 @@ execFileSync(process.execPath, [join(root, "tools/bundle-playground.ts"), join(d
   stdio: "inherit",
 });
 
+mkdirSync(join(dist, "libraries"));
+for (const { name } of readCatalog()) {
+  const parsed = parseLibrary(join(root, LIBRARIES_FOLDER, name));
+  writeFileSync(join(dist, "libraries", `${name}.json`), JSON.stringify(parsed));
+}
 await precompile(join(dist, unitFileName()));
 
 const outputs = Object.entries(result.metafile.outputs).filter(([name]) => name.endsWith(".mjs"));

@@ -47,12 +47,14 @@ for (const [kind, schema] of Object.entries(schemas)) {
 
 const code = standalone
   .default(ajv, { validateConfigSpec: "HAProxyTemplateConfig", validateLibrarySpec: "HAProxyTemplateLibrary" })
-  .replace('require("ajv/dist/runtime/ucs2length").default', "ucs2length.default")
+  .replace('require("ajv/dist/runtime/ucs2length").default', "countCharacters")
   .replaceAll(/schemaPath:"[^"]*",/g, "")
   .replaceAll("function validate", "\nfunction validate");
 const text = `// Generated from crds/ by \`npm run generate crds\`. Do not edit.
 // @ts-nocheck
 import ucs2length from "ajv/dist/runtime/ucs2length.js";
+// Ajv's loop is slow for long templates, and only a text with surrogates needs it.
+const countCharacters = (text) => (/[\\ud800-\\udbff]/.test(text) ? ucs2length.default(text) : text.length);
 export const specSchemas: Readonly<Record<string, object>> = ${JSON.stringify(schemas)};
 ${code}
 `;

@@ -4,7 +4,7 @@ import { lookup } from "node:dns";
 import { isIP, type LookupFunction } from "node:net";
 import { pipeline, type Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
-import { Client, type Dispatcher, ProxyAgent } from "undici";
+import type { Dispatcher } from "undici";
 import manifest from "../../../package.json" with { type: "json" };
 import { readAtMost } from "../../common/streams.ts";
 import { type HttpBody, type HttpRequest, redactUrl } from "../../engine/render/index.ts";
@@ -99,7 +99,7 @@ async function fetchWithRedirects(
   let credentials = request.auth?.headers();
   for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
     const cached = previous?.href === url.href ? previous : undefined;
-    const client = connect(url, request, allowList, signal);
+    const client = await connect(url, request, allowList, signal);
     try {
       const response = await client.request({
         origin: url.origin,
@@ -142,7 +142,14 @@ export function redirectTarget(from: URL, location: unknown): URL {
   return to;
 }
 
-function connect(url: URL, { ca, proxy }: HttpRequest, allowList: AllowList, signal: AbortSignal): Dispatcher {
+async function connect(
+  url: URL,
+  { ca, proxy }: HttpRequest,
+  allowList: AllowList,
+  signal: AbortSignal,
+): Promise<Dispatcher> {
+  // That package is large, and most commands download nothing.
+  const { Client, ProxyAgent } = (await import("undici")).default;
   const tls = ca === undefined ? {} : { ca, allowPartialTrustChain: true };
   const socket = { lookup: restrictLookup(url, allowList), autoSelectFamily: true, signal, timeout: 0 };
   if (proxy === undefined) return new Client(url.origin, { connect: { ...socket, ...tls } });

@@ -1,18 +1,15 @@
 /** Loads the template libraries of charts/haptic/charts/libraries without Helm. */
-import { hash } from "node:crypto";
-import { readdirSync, readFileSync } from "node:fs";
-import { basename, join } from "node:path";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { UsageError } from "../../common/errors.ts";
 import { packagePath } from "../../common/package-path.ts";
-import { type Document, parseDocuments, parseYaml, splitField } from "../manifest/index.ts";
-import { findTemplates, type LoadedObject, toConfigProblem } from "./files.ts";
+import { parseYaml } from "../manifest/index.ts";
+import type { LoadedObject } from "./files.ts";
+import { checksumOf, LIBRARIES_FOLDER, type LibraryFiles, loadEditedLibrary, loadLibrary } from "./library-files.ts";
 import { API_VERSION, ISOLATED_TESTS_ANNOTATION } from "./names.ts";
-import { deepMerge, type JsonMap } from "./merge.ts";
-import { assertUsable, type SourcePosition } from "./problems.ts";
-import { distributeRequires } from "./shared-requires.ts";
+import { type JsonMap, mergeAll } from "./merge.ts";
 import type { HAProxyTemplateConfig } from "./types.ts";
 
-const FOLDER = "charts/haptic/charts/libraries";
 /** The `--library` value that adds nothing to the default set. */
 const DEFAULT_SET = "default";
 
@@ -30,31 +27,11 @@ interface ManifestEntry {
   readonly requires?: readonly string[];
 }
 
-interface Library {
-  readonly folder: string;
-  readonly spec: JsonMap & { readonly revision: string };
-  /** A HAProxyTemplateLibrary cannot carry watches, so they go into the configuration. */
-  readonly watchedResources: JsonMap;
-  readonly ignoreFields: readonly string[];
-  readonly fragments: readonly Document[];
-}
-
 export interface BundledConfig {
   readonly config: HAProxyTemplateConfig;
   /** The HAProxyTemplateLibrary objects that `config` refers to, in its namespace. */
   readonly libraries: readonly LoadedObject[];
 }
-
-/** Libraries that are being edited. They are read again for each use. */
-export interface LibraryFiles {
-  /** The folder with libraries.yaml. */
-  readonly folder: string;
-  readonly read: (file: string) => string;
-}
-
-const loaded = new Map<string, Library>();
-/** Saves parsing the files of `LibraryFiles` that have not changed. */
-const editedFragments = new Map<string, { readonly source: string; readonly documents: Document[] }>();
 
 /**
  * Puts the default libraries, the named ones and their requirements underneath a configuration, as the Helm chart does.
@@ -93,7 +70,7 @@ export function withBundledLibraries(
   ];
   return {
     config: { ...config, spec: mergeAll(layers) },
-    libraries: selected.map(({ name, folder, spec, fragments }) => ({
+    libraries: selected.map(({ name, folder, spec, locate, indexTemplates }) => ({
       object: {
         apiVersion: API_VERSION,
         kind: "HAProxyTemplateLibrary",
@@ -105,19 +82,14 @@ export function withBundledLibraries(
         spec,
       },
       position: { file: folder, line: 1 },
-      locate: (field) => locateInFragments(fragments, field),
-      templates: indexTemplates(fragments),
+      locate,
+      templates: indexTemplates(),
     })),
   };
 }
 
-/** Later layers win. */
-export function mergeAll(layers: readonly object[]): JsonMap {
-  return layers.reduce<JsonMap>((merged, layer) => deepMerge(merged, layer as JsonMap) as JsonMap, {});
-}
-
 /** All bundled libraries, in merge order. */
-export function readCatalog(folder = packagePath(FOLDER)): readonly ManifestEntry[] {
+export function readCatalog(folder = packagePath(LIBRARIES_FOLDER)): readonly ManifestEntry[] {
   const manifest = readFileSync(join(folder, "libraries.yaml"), "utf8");
   return (parseYaml(manifest)[0] as { libraries: readonly ManifestEntry[] }).libraries;
 }
@@ -138,18 +110,6 @@ function selectLibraries(names: readonly string[], libraries: readonly ManifestE
   }
   return known.filter((name) => wanted.has(name));
 }
-
-const listFiles = (folder: string): string[] =>
-  readdirSync(folder, { recursive: true, encoding: "utf8" })
-    .filter((file) => /\.(yaml|lua)$/.test(file))
-    .sort()
-    .map((file) => join(folder, file));
-
-/**
- * A Lua file as the chart installs it, with empty lines in place of its comments. Commands load this form too, so that
- * they render the same files as a controller.
- */
-export const withoutLuaComments = (script: string): string => script.replace(/^ *--( .*)?$/gm, "");
 
 /** A line with only `{# … #}` prints nothing, not even its line break, so that comment stays without its text. */
 const withoutTemplateComments = (template: string): string =>
@@ -175,77 +135,5 @@ export function withoutComments(spec: JsonMap): JsonMap {
 export function findBundledSpec(name: string, checksum: string): JsonMap | undefined {
   if (!readCatalog().some((entry) => entry.name === name)) return undefined;
   const { folder, spec } = loadLibrary(name);
-  const checksums = listFiles(folder).map((file) => hash("sha256", readFileSync(file)));
-  return hash("sha256", checksums.join("")) === checksum ? withoutComments(spec) : undefined;
-}
-
-function loadLibrary(name: string): Library {
-  const cached = loaded.get(name);
-  if (cached !== undefined) return cached;
-  const folder = packagePath(`${FOLDER}/${name}`);
-  const fragments = listFiles(folder).flatMap((file) => parseFragment(file, readFileSync(file, "utf8")));
-  const library = mergeFragments(folder, fragments);
-  loaded.set(name, library);
-  return library;
-}
-
-function loadEditedLibrary(name: string, files: LibraryFiles): Library {
-  const folder = join(files.folder, name);
-  const fragments = listFiles(folder).flatMap((file) => {
-    const source = files.read(file);
-    if (editedFragments.get(file)?.source !== source) {
-      editedFragments.set(file, { source, documents: parseFragment(file, source) });
-    }
-    return editedFragments.get(file)!.documents;
-  });
-  return mergeFragments(folder, fragments);
-}
-
-function mergeFragments(folder: string, fragments: readonly Document[]): Library {
-  const {
-    watchedResources = {},
-    watchedResourcesIgnoreFields = [],
-    ...content
-  } = mergeAll(fragments.map(({ value }) => value as JsonMap));
-  return {
-    folder,
-    spec: { ...content, revision: hash("sha256", JSON.stringify(content)).slice(0, 16) },
-    watchedResources: watchedResources as JsonMap,
-    ignoreFields: watchedResourcesIgnoreFields as readonly string[],
-    fragments,
-  };
-}
-
-/** The spec fields of one file. */
-function parseFragment(file: string, source: string): Document[] {
-  if (file.endsWith(".lua")) {
-    const value = { templateSnippets: { [basename(file)]: { template: withoutLuaComments(source) } } };
-    return [{ value, file, line: 1, locate: () => ({ line: 1, valueLine: 1 }) }];
-  }
-  const { documents, problems } = parseDocuments(source, file);
-  assertUsable(problems.map(toConfigProblem));
-  return documents.map((document) => ({
-    ...document,
-    value: distributeRequires(
-      Object.fromEntries(Object.entries(document.value as JsonMap).filter(([key]) => !key.startsWith("_"))),
-    ),
-  }));
-}
-
-function indexTemplates(fragments: readonly Document[]): LoadedObject["templates"] {
-  return new Map(
-    fragments.flatMap(({ value, file, locate }) =>
-      [...findTemplates(value)].map(
-        ([field, text]) => [`spec.${field}`, { text, position: { file, line: locate(field).valueLine } }] as const,
-      ),
-    ),
-  );
-}
-
-/** Locates a field of a library that spans several files, in the file that defines the longest prefix of its path. */
-function locateInFragments(fragments: readonly Document[], field: string): SourcePosition {
-  const path = field.replace(/^spec\./, "");
-  const depth = ({ value }: Document): number => splitField(value, path).length;
-  const { file, locate } = fragments.reduce((best, each) => (depth(each) >= depth(best) ? each : best));
-  return { file, line: locate(path).line };
+  return checksumOf(folder) === checksum ? withoutComments(spec) : undefined;
 }

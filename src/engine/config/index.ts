@@ -1,14 +1,7 @@
 /** Assembles and checks configurations: defaults, libraries, templates and watches. It needs no cluster. */
 export { type Assembled, assemble, hasIsolatedTests, type IsolatedTests, type TemplateField } from "./assemble.ts";
-export {
-  EMPTY_CONFIG,
-  findBundledSpec,
-  type LibraryFiles,
-  mergeAll,
-  readCatalog,
-  withBundledLibraries,
-  withoutLuaComments,
-} from "./bundled.ts";
+export { EMPTY_CONFIG, findBundledSpec, readCatalog, withBundledLibraries } from "./bundled.ts";
+export { type LibraryFiles, withoutLuaComments } from "./library-files.ts";
 export {
   compressionThresholdOf,
   dataplaneOf,
@@ -42,6 +35,6 @@ export { assembleAndCheck } from "./check.ts";
 export { readRemovedSnippets } from "./removed-snippets.ts";
 export { readRenamedSettings, settingAt, withAliases } from "./renamed-settings.ts";
 export { DECLARATIONS, findSettingRule, withRenamedSettings } from "./setting-rules.ts";
-export type { Json, JsonMap } from "./merge.ts";
+export { type Json, type JsonMap, mergeAll } from "./merge.ts";
 export { findRenamedResources } from "./renamed-resources.ts";
 export type { CopyComparison } from "./interface/outdated-effects.ts";

@@ -31,3 +31,8 @@ export function valueAt(root: Json | undefined, ...keys: readonly string[]): Jso
 /** Wraps a value in maps: the keys `a` and `b` give `{a: {b: value}}`. */
 export const nest = (keys: readonly string[], value: Json): Json =>
   keys.reduceRight<Json>((inner, key) => ({ [key]: inner }), value);
+
+/** Later layers win. */
+export function mergeAll(layers: readonly object[]): JsonMap {
+  return layers.reduce<JsonMap>((merged, layer) => deepMerge(merged, layer as JsonMap) as JsonMap, {});
+}

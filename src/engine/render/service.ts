@@ -43,6 +43,8 @@ export interface RenderServiceOptions extends CompileOptions, Partial<SliceOptio
    * in watched objects from forging one. It is random by default, and never appears in the output.
    */
   readonly nonce?: string;
+  /** See `EngineOptions`. */
+  readonly loadsOnDemand?: boolean;
 }
 
 /** A compiled configuration, together with a render service for it. */
@@ -77,7 +79,10 @@ export async function compileProgram(options: RenderServiceOptions): Promise<Cre
   const cache = options.cache ?? openCompileCache();
   const steps = buildProgram(options);
   let step = steps.next();
-  while (step.done !== true) step = steps.next(await createEngineInSlices({ ...step.value, cache }, turns));
+  const { loadsOnDemand } = options;
+  while (step.done !== true) {
+    step = steps.next(await createEngineInSlices({ ...step.value, cache, loadsOnDemand }, turns));
+  }
   cache.save();
   return exposeProgram(step.value, options);
 }

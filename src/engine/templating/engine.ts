@@ -50,6 +50,8 @@ export interface EngineOptions {
   readonly coverage?: Set<string> | undefined;
   /** Supplies units that were compiled before, and receives the new ones. */
   readonly cache?: CompileCache | undefined;
+  /** V8 compiles a unit when it first runs, not beforehand. That suits a process which renders only a few times. */
+  readonly loadsOnDemand?: boolean | undefined;
 }
 
 /** Checks and compiles the templates. Template errors are returned in `problems`, never thrown. */
@@ -67,7 +69,9 @@ export async function createEngineInSlices(
   const steps = compiler.compileAll();
   let step = steps.next();
   for (; step.done !== true; step = steps.next()) if (slices.due()) await slices.pause();
-  if (compiler.problems.length === 0) for (const _ of step.value.loadAll()) if (slices.due()) await slices.pause();
+  if (compiler.problems.length === 0 && !options.loadsOnDemand) {
+    for (const _ of step.value.loadAll()) if (slices.due()) await slices.pause();
+  }
   return new Engine(compiler, step.value, options);
 }
 

@@ -8,7 +8,9 @@ export async function compile(
   templates: Parameters<typeof compileConfiguration>[0] & Pick<RenderServiceOptions, "locateSetting">,
   options: Partial<RenderServiceOptions> = {},
 ): Promise<RenderProgram> {
-  const program = await compileConfiguration(templates, { locateSetting: templates.locateSetting, ...options });
+  // A profile must not count the loading of a template as its time.
+  const defaults = { locateSetting: templates.locateSetting, loadsOnDemand: options.profile === undefined };
+  const program = await compileConfiguration(templates, { ...defaults, ...options });
   if (program.problems.length > 0) throw new InputError(program.problems.map(ofTemplate));
   return program;
 }

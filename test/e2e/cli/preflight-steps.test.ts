@@ -9,7 +9,7 @@ import { parse } from "yaml";
 import { findEvidence } from "../../../src/cli/preflight/upgrade-conditions.ts";
 import { RELEASES } from "../../../src/cli/preflight/upgrade-steps.generated.ts";
 import { formatUpgradeSteps } from "../../../src/cli/preflight/upgrade-steps.ts";
-import { mergeAll, readCatalog } from "../../../src/engine/config/bundled.ts";
+import { mergeAll, readCatalog } from "../../../src/engine/config/index.ts";
 import { readRouteCatalog, withBundledLibraries } from "../../../src/engine/config/index.ts";
 import { startEmbeddedApi } from "../../../src/toolkit/devcluster/api/index.ts";
 import { testHaproxy } from "../../support/parts.ts";

@@ -3,7 +3,7 @@ import { globSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { isRecord } from "../../../src/common/json.ts";
 import { findAclNames } from "../../../src/engine/config/acl-names.ts";
-import { mergeAll } from "../../../src/engine/config/bundled.ts";
+import { mergeAll } from "../../../src/engine/config/index.ts";
 import type { HAProxyTemplateConfigSpec } from "../../../src/engine/config/index.ts";
 import { DECLARATIONS } from "../../../src/engine/config/setting-rules.ts";
 import { parseYaml } from "../../../src/engine/manifest/index.ts";

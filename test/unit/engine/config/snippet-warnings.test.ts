@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "uvu";
 import { findAclNames } from "../../../../src/engine/config/acl-names.ts";
-import { EMPTY_CONFIG, mergeAll, withBundledLibraries } from "../../../../src/engine/config/bundled.ts";
+import { EMPTY_CONFIG, mergeAll, withBundledLibraries } from "../../../../src/engine/config/index.ts";
 import { assembleAndCheck } from "../../../../src/engine/config/check.ts";
 
 const specOf = (snippets: Record<string, string>) => ({
