@@ -22,7 +22,7 @@ import {
   suggestSettings,
 } from "../toolkit/migration/check/index.ts";
 import { printJson, say } from "./output/print.ts";
-import { progressBar, showProgress } from "./output/progress.ts";
+import { progressBar, showProgress, withProgress } from "./output/progress.ts";
 import { defineCommand } from "./program/command.ts";
 import { haproxyFlag, ingressInputFlags, libraryFlag, outputFlag } from "./program/flags.ts";
 
@@ -122,7 +122,7 @@ export const command = defineCommand({
       given ??
       (members.length + library.length > 0
         ? { libraries: library, extraContext: {} }
-        : await suggestSettings(input, rules, { classes, namespace }));
+        : await withProgress("Choosing the settings", () => suggestSettings(input, rules, { classes, namespace })));
     const haproxy = await findHaproxy(flags.haproxy, { needsLua: true });
     const installation = await Installation.open({
       ...source,

@@ -9,6 +9,7 @@ import { findHaproxy } from "./input/haproxy.ts";
 import { fetchFlag, httpSources } from "./input/http.ts";
 import { renderSubject } from "./input/subject.ts";
 import { printJson, say } from "./output/print.ts";
+import { withProgress } from "./output/progress.ts";
 import { defineCommand } from "./program/command.ts";
 import { haproxyFlag, outputFlag } from "./program/flags.ts";
 
@@ -38,7 +39,9 @@ export const command = defineCommand({
     const external = httpSources(flags.fetch, (note) => notes.push(note));
     const subject = await renderSubject(content, haproxy, external, flags["run-lua"]);
     const result = subject.outcome.result!;
-    const sandbox = await startSandbox(result.plan, haproxy.path, flags["run-lua"]);
+    const sandbox = await withProgress("Starting HAProxy", () =>
+      startSandbox(result.plan, haproxy.path, flags["run-lua"]),
+    );
     try {
       const settings = content.loaded.spec.templatingSettings?.extraContext ?? {};
       const observed = await explainForClient(subject, sandbox, settings, { ...probe, gateway: flags.gateway });

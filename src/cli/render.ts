@@ -16,6 +16,7 @@ import { findHaproxy } from "./input/haproxy.ts";
 import { fetchFlag, httpSources } from "./input/http.ts";
 import { load, type Loaded } from "../toolkit/input/loading.ts";
 import { say } from "./output/print.ts";
+import { withProgress } from "./output/progress.ts";
 import { loadStores } from "../toolkit/input/resources.ts";
 import { warnAboutStaleFiles } from "./output/stale-files.ts";
 import { createOutputDirectory } from "./output/directory.ts";
@@ -107,7 +108,9 @@ export const command = defineCommand({
       renderMode: "reconcile",
       external: httpSources(flags.fetch, (note) => httpNotes.push(note)),
     };
-    const outcome = await program.createService().render(context, new AbortController().signal);
+    const outcome = await withProgress("Rendering", () =>
+      program.createService().render(context, new AbortController().signal),
+    );
     const { result } = outcome;
 
     const planFiles = [...(result?.plan.files.values() ?? [])];

@@ -5,6 +5,7 @@ import { loadsLua } from "../adapters/haproxy/index.ts";
 import { applicationFlags, loadApplication } from "./input/application.ts";
 import { findHaproxy } from "./input/haproxy.ts";
 import { printJson, say } from "./output/print.ts";
+import { progressBar, showProgress } from "./output/progress.ts";
 import { defineCommand } from "./program/command.ts";
 import { haproxyFlag, outputFlag } from "./program/flags.ts";
 import { runInterruptibly } from "./program/signals.ts";
@@ -49,6 +50,8 @@ export const command = defineCommand({
     const haproxy = await findHaproxy(flags.haproxy, { needsLua: loadsLua(loaded.spec) });
     const notes = new Set<string>();
     const warnings = new Set<string>();
+    const total = files.flatMap(({ tests }) => tests).length;
+    let done = 0;
     return runInterruptibly(async (signal) => {
       const result = await runTestFiles(files, {
         loaded,
@@ -58,7 +61,9 @@ export const command = defineCommand({
         signal,
         note: (text) => sayOnce(notes, text),
         warn: (text) => sayOnce(warnings, text, "warning: "),
-      });
+        onRender: () => showProgress("Rendering"),
+        onTest: () => showProgress(`Testing ${progressBar(++done, total)}`),
+      }).finally(() => showProgress(""));
       const failsStrict = flags.strict && warnings.size > 0;
       const ok = result.failedTests === 0 && !failsStrict;
       if (flags.output === "json") printJson({ ok, ...result, notes: [...notes], warnings: [...warnings] });

@@ -36,7 +36,7 @@ const LARGE_INPUT = 400;
 
 export function reportProgress(done: number, total: number): void {
   if (process.stderr.isTTY) {
-    showProgress(progressBar(done, total));
+    showProgress(`Sending requests ${progressBar(done, total)}`);
   } else if (total >= LARGE_INPUT && (done * 10) % total < 10) {
     say(`sending requests: ${Math.floor((100 * done) / total)}%`);
   }
@@ -63,12 +63,15 @@ export async function compareFiles(
   const models = await modelVersions(old, edited, { standIns: true, guardInputs: true, isIncomplete, now });
   const external = httpSources(options.fetch, (note) => notes.add(note));
   const program = identifyConfiguration(old) === identifyConfiguration(edited) ? await compileOnce(edited) : undefined;
+  // Each render then continues the one before it, as in a controller, and costs only what differs.
+  const service = program?.createService();
   const given = new Set([...old.resources, ...edited.resources]);
   const render = async (model: ClusterModel, name: "old" | "new"): Promise<Version> => {
     const { loaded, objects, stores, warnings } = model;
     for (const note of [...warnings.map(({ text }) => text), ...describeModel(model)]) notes.add(note);
-    if (loaded.resources.length >= LARGE_INPUT) say(`rendering the ${name} version`);
-    const input = { loaded, stores, haproxy, now, external, program, confinedTo: environment };
+    if (process.stderr.isTTY) showProgress(`Rendering the ${name} version`);
+    else if (loaded.resources.length >= LARGE_INPUT) say(`rendering the ${name} version`);
+    const input = { loaded, stores, haproxy, now, external, service, confinedTo: environment };
     const { outcome, extraContext } = await renderForRequests(input, new AbortController().signal);
     const unserved = model.unserved.map((object) => ({ object, reason: FOREIGN_CLASS }));
     const assumed = loaded.resources.filter((each) => !given.has(each)).map(({ object }) => object);
@@ -83,6 +86,7 @@ export async function compareFiles(
     isAffected: true,
     protection: "unverified",
   }));
+  showProgress("Starting HAProxy");
   const comparison = await compareVersions(before, after, {
     binary: haproxy.path,
     runLua: options["run-lua"],

@@ -9,6 +9,7 @@ import type { Content } from "./cluster-content.ts";
 import { compile } from "../../toolkit/input/compile.ts";
 import { InputError } from "../../common/input-error.ts";
 import { ofTemplate } from "../../toolkit/input/problems.ts";
+import { withProgress } from "../output/progress.ts";
 import { shortenPath } from "../render/explain-lines.ts";
 
 /**
@@ -39,9 +40,20 @@ export async function renderSubject(
   const spawner = createSpawner();
   const checker = haproxy && createChecker({ binary: haproxy.path, spawner });
   try {
-    const subject = await createSubject(
-      { spec: loaded.spec, service: program.createService(), context, checker, deployment, prediction, runLua, locate },
-      new AbortController().signal,
+    const subject = await withProgress("Rendering", () =>
+      createSubject(
+        {
+          spec: loaded.spec,
+          service: program.createService(),
+          context,
+          checker,
+          deployment,
+          prediction,
+          runLua,
+          locate,
+        },
+        new AbortController().signal,
+      ),
     );
     if (subject.outcome.result === undefined) throw new InputError(subject.outcome.problems.map(ofTemplate));
     return subject;

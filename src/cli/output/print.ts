@@ -1,6 +1,8 @@
 /** Results go to standard output, and messages to standard error. */
+import { showProgress } from "./progress.ts";
 
 export function say(line: string): void {
+  showProgress("");
   process.stderr.write(`${line}\n`);
 }
 

@@ -96,7 +96,10 @@ export class Evaluator {
       const { loaded, stores, assumed } = await modelCluster(this.#load(files), { standIns: true, now });
       const program = await compile(loaded, { cache: this.#cache });
       const external = mockSources(loaded.merged);
-      const subject = await renderForRequests({ loaded, stores, haproxy, now, external, program }, signal);
+      const subject = await renderForRequests(
+        { loaded, stores, haproxy, now, external, service: program.createService() },
+        signal,
+      );
       const suite = { spec: loaded.spec, schemas: loaded.schemas, program, haproxy, evaluateRequests, signal };
       return { ...subject, assumed, loaded, suite };
     } catch (error) {

@@ -7,7 +7,7 @@ import { compile } from "../input/compile.ts";
 import { InputError } from "../../common/input-error.ts";
 import type { Templates } from "../input/loading.ts";
 import { ofTemplate } from "../input/problems.ts";
-import type { ExternalSource, RenderContext, RenderProgram } from "../../engine/render/index.ts";
+import type { ExternalSource, RenderContext, RenderService } from "../../engine/render/index.ts";
 import type { StoreSet } from "../../engine/stores/index.ts";
 import type { RequestSubject } from "../../adapters/validation/index.ts";
 import { isolateFiles, withStandInKeys } from "../../diagnosis/explain/index.ts";
@@ -26,8 +26,8 @@ interface Options {
   /** Milliseconds since 1970. */
   readonly now: number;
   readonly external: Record<string, ExternalSource>;
-  /** The compiled templates of `loaded`. */
-  readonly program?: RenderProgram | undefined;
+  /** For the templates of `loaded`. It may have rendered other objects, but must be idle. */
+  readonly service?: RenderService | undefined;
   /** HAProxy's check gets only these variables, and the sandbox's form of the files, in which it resolves no server. */
   readonly confinedTo?: NodeJS.ProcessEnv | undefined;
   /** For a cluster's objects. Their private keys are replaced for HAProxy's check. Requires `confinedTo`. */
@@ -36,11 +36,11 @@ interface Options {
 
 /** Throws InputError or ConfigError if a controller would deploy nothing. */
 export async function renderForRequests(
-  { loaded, stores, haproxy, now, external, program, confinedTo, history }: Options,
+  { loaded, stores, haproxy, now, external, service: given, confinedTo, history }: Options,
   signal: AbortSignal,
 ): Promise<RequestSubject & { readonly quarantined: readonly QuarantinedObject[] }> {
   const { spec } = loaded;
-  const service = (program ?? (await compile(loaded))).createService();
+  const service = given ?? (await compile(loaded)).createService();
   const snapshot = stores.snapshot();
   const capabilities = capabilitiesOf(haproxy.version, haproxy.features);
   const spawner = createSpawner(confinedTo && { ...confinedTo, HAPTIC_WORKER_SOCKET: "worker" });

@@ -28,6 +28,9 @@ interface Options {
   /** For the files that set no time. */
   readonly now: number;
   readonly signal: AbortSignal;
+  /** Called before each file's render, and after each test. */
+  readonly onRender?: () => void;
+  readonly onTest?: () => void;
   /** Receives what was assumed or left out, once for each file. */
   readonly note: (text: string) => void;
   /** Receives the problems of the manifests, once for each file. */
@@ -81,13 +84,16 @@ async function runFile(file: TestFile, program: RenderProgram, options: Options)
   const { loaded, stores } = model;
   for (const text of describeModel(model)) note(text);
   const external = mockSources(loaded.merged, file.httpResources, note);
-  const subject = await renderForRequests({ loaded, stores, haproxy, now, external, program }, signal);
+  const service = program.createService();
+  options.onRender?.();
+  const subject = await renderForRequests({ loaded, stores, haproxy, now, external, service }, signal);
   for (const text of listProblems(subject, model)) warn(text);
   const assertions = tests.map(({ assertion }) => assertion);
   const durations: number[] = [];
   let elapsed = startStopwatch();
   const failures = await evaluateRequests(subject, assertions, (index) => {
     durations[index] = elapsed();
+    options.onTest?.();
     elapsed = startStopwatch();
   });
   // The plan does not list a backend that a snippet writes as text.

@@ -64,15 +64,16 @@ async function renderWithout(candidates: readonly TextGuard[], draft: Draft, ren
   return { ...version, outcome, textGuards: guards, warnings: [...(version.warnings ?? []), ...ofGuards] };
 }
 
-/** Calls `render` a second time for a version that has such guards, because only a render tells which they are. */
+/**
+ * Calls `render` a second time for a version that has such guards, because only a render tells which they are. The calls
+ * do not overlap.
+ */
 export async function renderVersions(
   [before, after]: readonly [ClusterModel, ClusterModel],
   render: Render,
 ): Promise<[Version, Version]> {
-  const [old, edited] = await Promise.all([
-    renderAsWritten(before, "old", render),
-    renderAsWritten(after, "new", render),
-  ]);
+  const old = await renderAsWritten(before, "old", render);
+  const edited = await renderAsWritten(after, "new", render);
   const guards = edited.guards.filter((guard) => canSetAside(guard, old));
-  return Promise.all([renderWithout(old.guards, old, render), renderWithout(guards, edited, render)]);
+  return [await renderWithout(old.guards, old, render), await renderWithout(guards, edited, render)];
 }
