@@ -24,6 +24,7 @@ import { decodeResources } from "../../../toolkit/input/resources.ts";
 import type { ApplicationFlags } from "../../input/application.ts";
 import { listConfigNotes, mergeConfig } from "../../input/cluster-content.ts";
 import { findHaproxy } from "../../input/haproxy.ts";
+import { showProgress } from "../../output/progress.ts";
 import { type LocatedComparison, locateEntries } from "../positions.ts";
 import { compileOnce, reportProgress, type RequestOptions, runComparison } from "../requests.ts";
 import { toUnverified } from "../versions.ts";
@@ -161,6 +162,7 @@ async function compare(
 ): Promise<LocatedComparison> {
   const haproxy = await findHaproxy(flags.haproxy, { needsLua: true });
   const now = Date.now();
+  showProgress("Reading the cluster");
   const rehearsal = await prepare(cluster, flags, path, new Date(now), notes);
   const environment = forwardedEnvironment(process.env);
   // The URLs without a stored copy, for each version.
@@ -168,18 +170,20 @@ async function compare(
   const render = async ({ templates, stores, listObjects }: ClusterVersion, index: number): Promise<Version> => {
     const history = keepRejections(rehearsal.history, rehearsal.versions[0].stores, stores);
     const external = storedSources(history.downloads, (url) => missing[index]!.add(url));
-    const program = await compileOnce(templates);
-    const input = { loaded: templates, stores, haproxy, now, external, program, history, confinedTo: environment };
+    const service = (await compileOnce(templates)).createService();
+    const input = { loaded: templates, stores, haproxy, now, external, service, history, confinedTo: environment };
     const { outcome, extraContext } = await renderForRequests(input, new AbortController().signal);
     const objects = listObjects();
     return { outcome, extraContext, objects, unserved: findUnserved(objects, templates.spec) };
   };
+  showProgress("Rendering both versions");
   const [before, after] = withoutForeignRoutes(await Promise.all(rehearsal.versions.map(render)), rehearsal, notes);
   const [oldUrls, newUrls] = missing;
   const downloads = [...oldUrls.union(newUrls)].map((subject): Unverified => {
     const isAffected = oldUrls.has(subject) !== newUrls.has(subject);
     return { cause: "download", subject, isAffected, protection: isAffected ? "unverified" : "kept" };
   });
+  showProgress("Starting HAProxy");
   const comparison = await compareVersions(before!, after!, {
     binary: haproxy.path,
     // An earlier version's Lua differs from the bundled one. An application's files cannot add any.
