@@ -114,6 +114,8 @@ export interface Manifest {
   worker_ops_plan_proof?: string;
   /** The controller's opaque description of the worker before and after `in_place_ops`, for the `WorkerRecord`. */
   worker_update?: { base_plan_id: string; views: string };
+  /** The controller's opaque description of how new the plan's inputs can be, for its successor. */
+  input_versions?: string;
   /** The request's part `plan` is a delta from `expected_prev_plan_id`, not a snapshot. */
   plan_is_delta?: boolean;
   /** A plan that passed `haproxy -c`. If it is the applied plan, the agent promotes it to last known good. */
@@ -259,6 +261,8 @@ export interface AgentState extends PodPlans {
   applied_plan_recorded?: boolean;
   /** Only if the query has `worker=1`. Absent if no reload is pending, or if the worker's state is unknown. */
   worker_record?: WorkerRecord;
+  /** From the last apply that this agent process admitted as a change. */
+  input_versions?: string;
   files: Record<string, { digest: string; size: number }>;
   runtime_inventory?: RuntimeInventory;
   reload_pending_at?: string;

@@ -13,7 +13,7 @@ import { renderGateMachine, renderGateReads } from "../../machines/controller/le
 import type { CheckVerdict } from "../../machines/controller/leader/renderGate.ts";
 import { schedulerMachine, schedulerReads } from "../../machines/controller/leader/scheduler.ts";
 import { onBus } from "./actors/component.ts";
-import { readDeployedPlan } from "./fast-lane/takeover.ts";
+import { readDeployedPlan, readPodPositions } from "./deploy/inherited-state.ts";
 import { wireCoordinator } from "./render/coordinator.ts";
 import { wireDiscovery } from "./deploy/agents/discovery.ts";
 import { haveOnlyServersChanged } from "./validate/server-changes.ts";
@@ -78,6 +78,7 @@ export function createRootActor(services: ControllerServices, components: readon
             wallClock: ports.wallClock,
             pause: ports.pause,
             readDeployedPlan: (signal) => readDeployedPlan(services, signal),
+            readPodPositions: (signal) => readPodPositions(services, signal),
           },
           bus,
           actors,

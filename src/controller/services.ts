@@ -153,6 +153,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     plans,
     epoch: () => term.epoch,
     seq: () => term.seq,
+    inputVersions: (): string | undefined => iterations.serving?.watchPositions(),
     now: () => clock.now(),
     pause: ports.pause,
     pauseBackground: background.pause,

@@ -278,6 +278,7 @@ export class FakeAgent {
   token = { leader_epoch: 0, render_seq: 0 };
   /** For each plan, a snapshot and the deltas that lead from it to that plan. */
   readonly plans = new Map<string, Buffer[]>();
+  #inputVersions: string | undefined;
   #workerRecord: WorkerRecord | undefined;
   files: Record<string, { digest: string; size: number }> = {};
   /** Applies that changed or reloaded something. */
@@ -364,6 +365,7 @@ export class FakeAgent {
       lkg_plan_id: this.lastGood,
       applied_token: this.token,
       ...(withPlan && snapshot && { applied_plan: snapshot.toString("base64") }),
+      input_versions: this.#inputVersions,
       applied_plan_stored: snapshot !== undefined,
       applied_plan_recorded: this.plans.has(this.applied),
       ...(withWorker && isReloadPending && { worker_record: this.#workerRecord }),
@@ -416,6 +418,7 @@ export class FakeAgent {
     this.#workerRecord = update && { ...update, plan_id: planId, missed_ops: [] };
     this.applied = manifest.plan_id;
     this.token = manifest.token;
+    this.#inputVersions = manifest.input_versions;
     this.changes += 1;
     const needsReload = manifest.mode === "reload" || this.refusedOp !== undefined;
     if (needsReload && this.defersReloads) return this.#result(manifest, "scheduled");

@@ -157,6 +157,7 @@ export function stateOf(store: StateStore, extras: StateExtras): AgentState {
   const reloadReason = recoveryReason(model);
   if (reloadReason !== undefined) state.reload_owed = reloadReason;
   if (extras.ownReload !== undefined) state.own_reload = extras.ownReload;
+  if (store.inputVersions !== undefined) state.input_versions = store.inputVersions;
   if (store.lastApply !== undefined) state.last_apply = store.lastApply;
   if (extras.violation !== undefined) state.invariant_violation = extras.violation;
   return state;

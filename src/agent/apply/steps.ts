@@ -52,6 +52,7 @@ export async function stageApply(
     takeToken(store, manifest);
     return { kind: "noop" };
   }
+  store.inputVersions = manifest.input_versions;
   if (verdict.way === "revert") {
     // `filesOf` compares with the last checkpoint, so the checkpoint must be current.
     await store.checkpoint();

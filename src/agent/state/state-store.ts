@@ -59,6 +59,8 @@ export class StateStore {
   session: RuntimeSession | undefined;
   inventory: Inventory = emptyInventory();
   lastApply: ApplyResult | undefined;
+  /** The `input_versions` of the last change. It is not stored, because a leader can do without it. */
+  inputVersions: string | undefined;
   readonly knownBad = new RejectionCache();
   /** Operations that the worker accepted, and whose effect has not been read back from it and verified yet. */
   operated: Op[] = [];

@@ -54,6 +54,7 @@ export function checkManifest(manifest: Manifest, reserved: ReadonlySet<string>)
   checkBatches(manifest.op_batches);
   checkChecksums(manifest);
   checkRecordFields(manifest);
+  need(typeof (manifest.input_versions ?? "") === "string", "input_versions is not a string");
   need(typeof (manifest.keep_removed ?? false) === "boolean", "keep_removed is not a boolean");
   need(typeof (manifest.keep_worker ?? false) === "boolean", "keep_worker is not a boolean");
   const { definitions = {}, linger_ms: lingerMs = 0 } = manifest;

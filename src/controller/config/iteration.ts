@@ -23,7 +23,7 @@ import type { PlanChecker } from "../validate/plan-checker.ts";
 import type { WatchHealth } from "../../../machines/controller/watcher.ts";
 import type { Clock } from "../../adapters/kube/index.ts";
 import { UnconfirmedChanges } from "../watch/unconfirmed-changes.ts";
-import { findLagging, type TermWatches } from "../watch/lagging-watches.ts";
+import { encodePositions, findLagging, type ReadPodPositions, type TermWatches } from "../watch/lagging-watches.ts";
 import type { StaleScope } from "../watch/watch-record.ts";
 import type { Acquired, WatchPool, WatchRequest } from "../watch/watch-pool.ts";
 import { type DeployedStateSource, mentionsDeployedState } from "../plans/deployed-state.ts";
@@ -191,11 +191,15 @@ export class Iteration {
   }
 
   watchVersions(): ReadonlyMap<string, string> {
-    return new Map(this.#watches.map(({ watch: { value } }) => [value.alias, value.newestChange()]));
+    return new Map(this.#watches.map(({ watch: { value } }) => [value.alias, value.position().version]));
   }
 
-  findLagging(term: TermWatches): Promise<string[]> {
-    return findLagging(this.#watches, term);
+  watchPositions(): string {
+    return encodePositions(this.#watches);
+  }
+
+  findLagging(term: TermWatches, readPodPositions: ReadPodPositions): Promise<string[]> {
+    return findLagging(this.#watches, term, readPodPositions);
   }
 
   get driftIntervalMs(): number {

@@ -30,6 +30,8 @@ export interface PodSessionsDeps {
   readonly epoch: () => number;
   /** The number of the newest render since this replica became leader. */
   readonly seq: () => number;
+  /** How far the watches have got, for a successor. */
+  readonly inputVersions?: () => string | undefined;
   readonly now: () => number;
   /** Called for every apply response, including promotions and reverts. */
   readonly onApply: (record: ApplyRecord) => void;
@@ -348,7 +350,9 @@ export class PodSessions {
     const { manifest, parts, reasons, blob } = request;
     const startedAt = this.#deps.now();
     const isReload = reasons.length > 0 && session.state?.applied !== manifest.plan_id;
-    const response = await session.port.apply(manifest, parts, signal, blob).catch((error: unknown) => {
+    const versions = this.#deps.inputVersions?.();
+    const sent = versions === undefined ? manifest : { ...manifest, input_versions: versions };
+    const response = await session.port.apply(sent, parts, signal, blob).catch((error: unknown) => {
       // Record the epoch although the request failed. The agent may have applied it, and this epoch on the pod is then
       // no sign of a second leader.
       this.#lastWrittenEpoch = Math.max(this.#lastWrittenEpoch, manifest.token.leader_epoch);

@@ -2,50 +2,11 @@
 import type { RenderPlan } from "../../engine/plan/types.ts";
 import type { OverlayEntry, StoreSnapshot } from "../../engine/stores/types.ts";
 import type { Iteration } from "../config/iteration.ts";
-import { podStateOf } from "../deploy/apply-request.ts";
-import { PodRecord } from "../deploy/pod-record.ts";
 import { entriesOf } from "../isolation/inputs.ts";
 import type { PlanWithInputs } from "../isolation/recent-renders.ts";
 import { structuralDistance } from "../plans/structure.ts";
-import type { ControllerPorts } from "../ports.ts";
-import type { IterationManager } from "../config/iteration-manager.ts";
-import type { PlanCache } from "../plans/plan-cache.ts";
 
-interface TakeoverDeps {
-  readonly ports: ControllerPorts;
-  readonly iterations: IterationManager;
-  readonly plans: PlanCache;
-}
-
-/** An agent that does not respond must not delay the other pods' endpoints for long. */
-const STATE_TIMEOUT_MS = 2_000;
 const MAX_TRIALS = 64;
-
-/** The plan of the pod that was updated last. Undefined if no agent can describe it. */
-export async function readDeployedPlan(
-  { ports, iterations, plans }: TakeoverDeps,
-  signal: AbortSignal,
-): Promise<RenderPlan | undefined> {
-  const agents = (iterations.candidates() ?? []).map(({ address }) => ports.connect(address));
-  const timeout = new AbortController();
-  const timer = ports.clock.setTimeout(() => timeout.abort(), STATE_TIMEOUT_MS);
-  try {
-    const results = await Promise.allSettled(
-      agents.map(async (agent) => {
-        const state = await agent.state({ verify: false, plan: false }, AbortSignal.any([signal, timeout.signal]));
-        return { agent, ...podStateOf(state) };
-      }),
-    );
-    const [newest] = results
-      .flatMap((result) => (result.status === "fulfilled" ? result.value : []))
-      .sort(({ token: a }, { token: b }) => b.leader_epoch - a.leader_epoch || b.render_seq - a.render_seq);
-    if (newest === undefined) return undefined;
-    return await new PodRecord(newest.agent, plans, ports.pause).readBaseline(newest, signal).catch(() => undefined);
-  } finally {
-    ports.clock.clearTimeout(timer);
-    await Promise.allSettled(agents.map((agent) => agent.close()));
-  }
-}
 
 /** The changes that the render at `index` may lack, the likeliest first. */
 function* listChanges(

@@ -11,6 +11,7 @@ import { restoreContent } from "../fetch/stored-content.ts";
 import type { AddressListStore } from "../fetch/address-list-store.ts";
 import type { Term } from "../leader/term.ts";
 import type { QuarantineStore } from "../isolation/quarantine-store.ts";
+import type { ReadPodPositions } from "../watch/lagging-watches.ts";
 import { findOutdated } from "../watch/watch-record.ts";
 
 /** The timeout for reading the previous leader's record. It is short, because all endpoint updates wait for it. */
@@ -27,6 +28,7 @@ export interface CatchUpDeps {
   readonly quarantineStore: QuarantineStore;
   readonly addressListStore: AddressListStore;
   readonly readDeployedPlan: (signal: AbortSignal) => Promise<RenderPlan | undefined>;
+  readonly readPodPositions: (signal: AbortSignal) => ReturnType<ReadPodPositions>;
   readonly http: HttpSources;
   readonly faultReporter: FaultReporter;
 }
@@ -56,7 +58,7 @@ export async function restore(deps: CatchUpDeps, signal: AbortSignal): Promise<H
 
 /** Returns and reports the stale or lagging aliases of which the pods may have newer objects. */
 export async function compareWatches(
-  { term, iterations, pause, faultReporter }: CatchUpDeps,
+  { term, iterations, pause, faultReporter, readPodPositions }: CatchUpDeps,
   handover: Handover | undefined,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
@@ -65,7 +67,7 @@ export async function compareWatches(
   // Both start in one turn, so that each watch is either stale for the first, or compared by the second.
   const checks = [
     findOutdated(serving, handover, pause),
-    hasPredecessor ? serving.findLagging(term) : Promise.resolve([]),
+    hasPredecessor ? serving.findLagging(term, () => readPodPositions(signal)) : Promise.resolve([]),
   ];
   const aliases = (await unlessAborted(Promise.all(checks), signal)).flat();
   signal.throwIfAborted();

@@ -48,6 +48,15 @@ export interface WatchRequest {
   readonly windowMs: number;
 }
 
+/** How far a watch has got. Bookmarks do not count, as each replica gets them at other times. */
+export interface WatchPosition {
+  /** The resourceVersion of the newest list or change. */
+  readonly version: string;
+  /** That of the newest object that was listed, changed or deleted. */
+  readonly newestObject: string;
+  readonly size: number;
+}
+
 export interface Watch {
   readonly id: string;
   /** The alias of the first request. */
@@ -58,8 +67,7 @@ export interface Watch {
   /** Whether it is stale because a request failed or timed out, and not only because a connection was dropped. */
   isFailing(): boolean;
   readonly reads: WatchReads;
-  /** The resourceVersion of the newest list or change. Bookmarks do not count, as each replica gets them at other times. */
-  newestChange(): string;
+  position(): WatchPosition;
   /** Asks for a render, because a read has ended. */
   announceProgress(): void;
   /** The last fault, until the stream recovers. */
@@ -211,6 +219,9 @@ function isRejection(error: Error): boolean {
   return [400, 403, 404, 422].includes((error as { status?: number }).status ?? 0);
 }
 
+const newerOf = (version: string, other: string | undefined): string =>
+  isOlderVersion(version, other) ? other! : version;
+
 /** How many changed objects an event names. */
 const NAMED_OBJECTS = 3;
 
@@ -264,7 +275,8 @@ function openWatch(
   let isDirtyReported = false;
   let health: WatchHealth = "listing";
   let isFailing = false;
-  let newestChange = "0";
+  let newestList = "0";
+  let newestObject = "0";
   let fault: Error | undefined;
   const listeners = new Set<() => void>();
   const take = (): Tally => {
@@ -332,9 +344,11 @@ function openWatch(
           fault = undefined;
           reportIfOpen();
         }
-        const listedAt = signal.type === "SYNCED" ? signal.resourceVersion : undefined;
-        const version = "object" in signal ? signal.object.metadata.resourceVersion : listedAt;
-        if (isOlderVersion(newestChange, version)) newestChange = version!;
+        if (signal.type === "SYNCED") newestList = newerOf(newestList, signal.resourceVersion);
+        const objects = signal.type === "PAGE" ? signal.objects : [];
+        for (const { metadata } of "object" in signal ? [signal.object] : objects) {
+          newestObject = newerOf(newestObject, metadata.resourceVersion);
+        }
         switch (signal.type) {
           case "RELIST":
             for (const store of stores) store.beginReplace();
@@ -429,7 +443,11 @@ function openWatch(
     health: () => health,
     isFailing: () => isFailing,
     reads,
-    newestChange: () => newestChange,
+    position: () => ({
+      version: newerOf(newestList, newestObject),
+      newestObject,
+      size: stores.reduce((sum, { size }) => sum + size, 0),
+    }),
     announceProgress: () => actor.send({ type: "FRESHNESS.CHANGED" }),
     fault: () => fault,
     onStatus: (listener) => {

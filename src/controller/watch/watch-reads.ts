@@ -85,6 +85,14 @@ export class WatchReads {
     return this.#streams.keys().every((stream) => this.#isConnected(stream));
   }
 
+  get hasOpenStream(): boolean {
+    return !this.#isAbsent && this.#streams.values().some(({ phase }) => phase === "open");
+  }
+
+  awaitOpenStream(signal: AbortSignal): Promise<void> {
+    return this.#until(() => this.hasOpenStream, signal);
+  }
+
   hasReached(namespace: string, version: string): boolean {
     const own = this.#streams.get(this.#streamOf(namespace))?.version;
     return own !== undefined && !isOlderVersion(own, version);
@@ -104,11 +112,13 @@ export class WatchReads {
     }
   }
 
-  /** Resolves when the watch has every change in the namespace, including deletions, or has ended. */
-  awaitCurrent(namespace: string, onFailure?: () => void): Promise<void> {
+  /** Resolves when the watch has every change in the namespace, including deletions, or has ended, or on `cancel`. */
+  awaitCurrent(namespace: string, onFailure?: () => void, cancel?: AbortSignal): Promise<void> {
     return new Promise((resolve) => {
       const onResult = (isConfirmed: boolean): void => (isConfirmed ? resolve() : onFailure?.());
-      this.request([{ namespace, trustsWatch: true, awaitsDeletions: true, onResult, onStop: resolve }]);
+      const request = { namespace, trustsWatch: true, awaitsDeletions: true, onResult, onStop: resolve };
+      cancel?.addEventListener("abort", () => resolve(this.withdraw(request)));
+      this.request([request]);
     });
   }
 
@@ -134,6 +144,11 @@ export class WatchReads {
       for (const request of requests) request.onStop?.();
     }
     this.#scopes.clear();
+  }
+
+  /** Rejects when aborted. */
+  #until(isReached: () => boolean, signal: AbortSignal): Promise<void> {
+    return firstValueFrom(this.#progress.pipe(filter(isReached), takeUntil(fromEvent(signal, "abort"))));
   }
 
   #streamOf(namespace: string): string {
@@ -172,7 +187,7 @@ export class WatchReads {
         if (!this.#isConnected(stream) || isOlderVersion(status?.version, version)) return false;
         return !batch.some(({ awaitsDeletions }) => awaitsDeletions) || !this.#storesDeleted(namespace, scope);
       };
-      return firstValueFrom(this.#progress.pipe(filter(hasCaughtUp), takeUntil(fromEvent(signal, "abort"))));
+      return this.#until(hasCaughtUp, signal);
     });
     const machine = confirmationMachine.provide({
       actors: { list, catchUp },
@@ -220,7 +235,9 @@ export class WatchReads {
   /** Answers requests while the scope's reads fail. */
   #answer(namespace: string, scope: Scope, requests: readonly ReadRequest[]): void {
     const { status, message } = scope.failure!;
-    const mayTrust = status === 429 && this.#isConnected(this.#streamOf(namespace));
+    // An API server that lags can answer 429 too.
+    const isThrottled = status === 429 && !/too large resource version/i.test(message);
+    const mayTrust = isThrottled && this.#isConnected(this.#streamOf(namespace));
     for (const request of requests) {
       const isConfirmed = mayTrust && request.trustsWatch;
       if (isConfirmed) scope.requests.delete(request);

@@ -19,6 +19,7 @@ function start(answers: Record<string, string[] | number>, namespaces?: string[]
     const namespace = target.namespace ?? options.namespaces?.join() ?? "everywhere";
     seen.push(`list ${namespace}`);
     const answer = answers[`${namespace} ${target.apiVersion}`] ?? answers[namespace] ?? [];
+    if (answer instanceof Error) throw answer;
     if (typeof answer === "number") throw new KubeError("HAPTIC_E_KUBE_UNAVAILABLE", "failed", { status: answer });
     return { items: answer.map(objectAt), resourceVersion: "20" };
   };
@@ -53,6 +54,7 @@ function start(answers: Record<string, string[] | number>, namespaces?: string[]
     alias: "policies",
     reads,
     health: () => "current",
+    position: () => ({ size: stored.length }),
     announceProgress: () => seen.push("render"),
   };
   const watches = [{ watch: { value: watch }, requests: [{ namespaces }] }];
@@ -135,7 +137,7 @@ for (const [missed, listed, versions] of [
     const { reads, request, clock, stored, watches } = start({ everywhere: listed });
     stored.push(...versions.map(objectAt));
     const term = new Term();
-    const lagging = findLagging(watches, term);
+    const lagging = findLagging(watches, term, async () => []);
     assert.equal(await request(), ["list everywhere"]);
     clock.increment(2_000);
     clock.increment(2_000);
@@ -159,6 +161,32 @@ test("a new leader lists only if its watch is behind the version that the previo
     const lagging = findLagging(watches, term);
     assert.equal([await request(), await lagging], [requests, []]);
   }
+});
+
+const atPod = (version, newestObject, size) => JSON.stringify({ policies: { version, newestObject, size } });
+
+/** The watch is at version 9, and has no object. */
+for (const [what, positions, lagging] of [
+  ["is as new as every pod", [atPod("9", "9", 1), atPod("7", "7", 2)], []],
+  ["has the objects of a leader that listed later", [atPod("15", "0", 0)], []],
+  ["has missed a new object", [atPod("9", "9", 0), atPod("10", "10", 1)], ["policies"]],
+  ["has missed a deletion", [atPod("10", "10", 0)], ["policies"]],
+  ["has other objects than a leader that listed later", [atPod("15", "8", 1)], ["policies"]],
+  ["cannot be compared with one pod", [atPod("9", "9", 0), undefined], ["policies"]],
+  ["has no pod to compare with", [], ["policies"]],
+]) {
+  test(`if its list fails, a new leader ${lagging.length > 0 ? "waits for" : "trusts"} a watch that ${what}`, async () => {
+    const { reads, watches } = start({ everywhere: 500 });
+    assert.equal(await findLagging(watches, new Term(), async () => positions), lagging);
+    assert.is(reads.interrupted.length, lagging.length);
+  });
+}
+
+test("the 429 of an API server that lags confirms no watch", async () => {
+  const message = "list policies: 429 TooManyRequests: Too large resource version: 12, current: 9";
+  const { request } = start({ shop: new KubeError("HAPTIC_E_KUBE_UNAVAILABLE", message, { status: 429 }), busy: 429 });
+  const seen = await request("shop trusting", "busy trusting");
+  assert.equal(seen.slice(2), ["shop trusting failed", "busy trusting confirmed"]);
 });
 
 test("a new leader does not wait for a watch that has ended", async () => {
