@@ -7,7 +7,7 @@
 import type { CheckPlan } from "../../engine/render/index.ts";
 import type { RenderContext, RenderOutcome, RenderService, TransactionSource } from "../../engine/render/types.ts";
 import type { StoreSnapshot } from "../../engine/stores/types.ts";
-import type { AwaitPolicies } from "../watch/unconfirmed-changes.ts";
+import type { AwaitPolicies } from "../watch/held-render.ts";
 import type { Rejection } from "./attribution.ts";
 import { RevisionHistory } from "./history.ts";
 import { exclude, isRetained } from "./inputs.ts";

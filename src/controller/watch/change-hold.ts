@@ -1,48 +1,57 @@
 /** Runs the `changeHold` machine. See docs/adr/0096-hold-changes-in-order.md. */
-import { type Actor, createActor, waitFor } from "xstate";
-import { type ChangeHoldEvent, changeHoldMachine } from "../../../machines/controller/changeHold.ts";
+import { type Actor, createActor, fromPromise, waitFor } from "xstate";
+import { type ChangeHoldEvent, changeHoldMachine, type PassResult } from "../../../machines/controller/changeHold.ts";
 import type { Clock } from "../../adapters/kube/index.ts";
 import { type ActorRegistry, registered } from "../actors/component.ts";
 
+export interface AwaitedRead {
+  /** Resolves when it has succeeded or failed. */
+  readonly answered: Promise<void>;
+  readonly confirmed: Promise<void>;
+}
+
+export interface Pass extends PassResult {
+  readonly reads: readonly AwaitedRead[];
+  readonly awaitConnection: (signal: AbortSignal) => Promise<unknown>;
+}
+
+/** After `repeat`, the hold may go on for the edits of a newer snapshot. After `repeatOnce` it cannot. */
+export type HoldDecision = "release" | "repeat" | "repeatOnce";
+
 export class ChangeHold {
   readonly #actor: Actor<typeof changeHoldMachine>;
+  /** It stays out of the events, which the live page shows. */
+  #pass: Pass | undefined;
 
   constructor(clock: Clock, registry: ActorRegistry) {
-    const machine = registered(changeHoldMachine.provide({}), registry);
-    this.#actor = createActor(machine, { id: machine.id, clock }).start();
+    const machine = changeHoldMachine.provide({
+      actors: {
+        awaitAnswers: fromPromise<unknown>(() => Promise.all(this.#pass!.reads.map(({ answered }) => answered))),
+        awaitConfirmations: fromPromise<unknown>(() =>
+          Promise.all(this.#pass!.reads.map(({ confirmed }) => confirmed)),
+        ),
+        awaitConnection: fromPromise(({ signal }) => this.#pass!.awaitConnection(signal)),
+      },
+    });
+    this.#actor = createActor(registered(machine, registry), { id: machine.id, clock }).start();
   }
 
-  get isHolding(): boolean {
-    const state = this.#actor.getSnapshot();
-    return state.status === "active" && state.matches({ enabled: "holding" });
+  async decide(pass: Pass, signal: AbortSignal): Promise<HoldDecision> {
+    const { needsNewRead, hasFailingRead, isCutOff } = pass;
+    this.#pass = pass;
+    this.#send({ type: "PASS.ENDED", needsNewRead, hasFailingRead, isCutOff });
+    if (!this.#actor.getSnapshot().hasTag("holdsResult")) return "release";
+    const state = await waitFor(this.#actor, (each) => !each.hasTag("holdsResult"), { signal });
+    return state.matches({ enabled: "holding" }) ? "repeat" : "repeatOnce";
   }
 
-  /** Holds the running render, if it may be held. All holds of one render share one time limit. */
-  begin(): void {
-    this.#send("RENDER.HELD");
-  }
-
-  end(): void {
-    this.#send("RENDER.ENDED");
-  }
-
-  /** Resolves with `answers`, or earlier if the hold ends. */
-  async until(answers: Promise<unknown>, signal: AbortSignal): Promise<void> {
-    const finished = new AbortController();
-    const options = { signal: AbortSignal.any([signal, finished.signal]) };
-    try {
-      await Promise.race([answers, waitFor(this.#actor, () => !this.isHolding, options)]);
-    } finally {
-      finished.abort();
-    }
-  }
-
-  noteFailingRead(): void {
-    this.#send("READ.FAILING");
+  noteRenderEnded(): void {
+    this.#pass = undefined;
+    this.#send({ type: "RENDER.ENDED" });
   }
 
   noteEditsServed(): void {
-    this.#send("EDITS.SERVED");
+    this.#send({ type: "EDITS.SERVED" });
   }
 
   stop(): void {
@@ -50,7 +59,7 @@ export class ChangeHold {
   }
 
   /** At shutdown, reads and renders can end after the actor. */
-  #send(type: ChangeHoldEvent["type"]): void {
-    if (this.#actor.getSnapshot().status === "active") this.#actor.send({ type });
+  #send(event: ChangeHoldEvent): void {
+    if (this.#actor.getSnapshot().status === "active") this.#actor.send(event);
   }
 }

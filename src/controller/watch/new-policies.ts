@@ -2,8 +2,8 @@
 import type { RenderTransaction } from "../../engine/render/types.ts";
 import type { OverlayEntry, StoreSnapshot } from "../../engine/stores/types.ts";
 
-/** A render that waits for policies, and the watched objects that it has rendered. */
-export interface HeldRender extends Pick<RenderTransaction, "hasReaders"> {
+/** One pass of a render, and the watched objects that it has rendered. */
+export interface RenderedPass extends Pick<RenderTransaction, "hasReaders"> {
   readonly watched: StoreSnapshot;
 }
 
@@ -17,7 +17,7 @@ export interface HeldRender extends Pick<RenderTransaction, "hasReaders"> {
  * - if the held render has missed one of the objects. That would open an older route, which may since have got a guard.
  */
 export function listNewPolicies(
-  held: HeldRender,
+  held: RenderedPass,
   newest: StoreSnapshot,
   namespaces: ReadonlySet<string>,
   attachesTo: (alias: string) => readonly string[],

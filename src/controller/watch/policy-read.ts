@@ -2,8 +2,9 @@
 import { type Actor, createActor } from "xstate";
 import { policyReadMachine } from "../../../machines/controller/policyRead.ts";
 import type { Clock } from "../../adapters/kube/index.ts";
-import type { AliasView, ChangeState, StoreChange, StoreSnapshot } from "../../engine/stores/types.ts";
+import type { AliasView, ChangeState, StoreSnapshot } from "../../engine/stores/types.ts";
 import { type ActorRegistry, registered } from "../actors/component.ts";
+import type { AwaitedRead } from "./change-hold.ts";
 import type { ReadRequest, WatchReads } from "./watch-reads.ts";
 
 export interface PolicyReadOptions {
@@ -11,8 +12,6 @@ export interface PolicyReadOptions {
   readonly alias: string;
   readonly namespace: string;
   readonly trustsWatch: boolean;
-  /** True if the watch is that of a changed policy's targets, whose deletions count too. */
-  readonly awaitsDeletions: boolean;
   readonly clock: Clock;
   readonly registry: ActorRegistry;
   /** The policies that the watch has now. Undefined if their kind is not installed. */
@@ -22,14 +21,14 @@ export interface PolicyReadOptions {
 
 let serial = 0;
 
-export class PolicyRead implements ReadRequest {
+export class PolicyRead implements ReadRequest, AwaitedRead {
   readonly reads: WatchReads;
   readonly namespace: string;
   readonly trustsWatch: boolean;
-  readonly awaitsDeletions: boolean;
   readonly #currentPolicies: PolicyReadOptions["currentPolicies"];
   readonly #actor: Actor<typeof policyReadMachine>;
   readonly #answer = Promise.withResolvers<void>();
+  readonly #confirmation = Promise.withResolvers<void>();
   #confirmedPolicies: AliasView | undefined;
   /** The number of objects that need this read. */
   #users = 0;
@@ -39,7 +38,6 @@ export class PolicyRead implements ReadRequest {
     this.reads = options.reads;
     this.namespace = namespace;
     this.trustsWatch = options.trustsWatch;
-    this.awaitsDeletions = options.awaitsDeletions;
     this.#currentPolicies = options.currentPolicies;
     const id = `${policyReadMachine.id}:${alias}/${namespace}/${++serial}`;
     this.#actor = createActor(registered(policyReadMachine.provide({}), registry), { id, clock }).start();
@@ -49,6 +47,10 @@ export class PolicyRead implements ReadRequest {
   /** Resolves at the first result, or when no object needs one any more. */
   get answered(): Promise<void> {
     return this.#answer.promise;
+  }
+
+  get confirmed(): Promise<void> {
+    return this.#confirmation.promise;
   }
 
   get state(): ChangeState {
@@ -73,8 +75,7 @@ export class PolicyRead implements ReadRequest {
     const confirmed = this.#confirmedPolicies;
     const rendered = confirmed && snapshot.alias(confirmed.alias);
     if (confirmed === undefined || rendered === undefined || rendered.revision >= confirmed.revision) return this.state;
-    const { written, changed } = findOutdatedNamespaces(rendered, confirmed);
-    const outdated = this.awaitsDeletions ? changed : written;
+    const outdated = findOutdatedNamespaces(rendered, confirmed);
     // Cluster-scoped policies have the namespace "".
     const lacksPolicy = this.namespace === "" ? outdated.size > 0 : outdated.has(this.namespace) || outdated.has("");
     return lacksPolicy ? "pending" : "confirmed";
@@ -84,6 +85,7 @@ export class PolicyRead implements ReadRequest {
     if (isConfirmed) this.#confirmedPolicies = this.#currentPolicies();
     this.#actor.send({ type: isConfirmed ? "READ.CONFIRMED" : "READ.FAILED" });
     this.#answer.resolve();
+    if (isConfirmed) this.#confirmation.resolve();
   }
 
   noteMissed(): void {
@@ -104,25 +106,20 @@ export class PolicyRead implements ReadRequest {
     this.reads.withdraw(this);
     this.#actor.stop();
     this.#answer.resolve();
+    this.#confirmation.resolve();
   }
 }
 
-/** The namespaces in which an object was created or edited between two views, and those with any change. */
-type Outdated = Readonly<Record<"written" | "changed", ReadonlySet<string>>>;
-
 /** All reads of a batch compare the same two views. */
-const outdatedNamespaces = new WeakMap<AliasView, WeakMap<AliasView, Outdated>>();
+const outdatedNamespaces = new WeakMap<AliasView, WeakMap<AliasView, ReadonlySet<string>>>();
 
-const namespacesOf = (changes: readonly StoreChange[]): Set<string> =>
-  new Set(changes.map(({ id }) => id.slice(0, id.indexOf("/"))));
-
-function findOutdatedNamespaces(older: AliasView, newer: AliasView): Outdated {
-  const known = outdatedNamespaces.get(older) ?? new WeakMap<AliasView, Outdated>();
+/** The namespaces in which an object was created or edited between two views. */
+function findOutdatedNamespaces(older: AliasView, newer: AliasView): ReadonlySet<string> {
+  const known = outdatedNamespaces.get(older) ?? new WeakMap<AliasView, ReadonlySet<string>>();
   outdatedNamespaces.set(older, known);
   if (!known.has(newer)) {
-    const changes = newer.changesSince(older);
-    const written = changes.filter(({ after }) => after !== undefined);
-    known.set(newer, { written: namespacesOf(written), changed: namespacesOf(changes) });
+    const written = newer.changesSince(older).filter(({ after }) => after !== undefined);
+    known.set(newer, new Set(written.map(({ id }) => id.slice(0, id.indexOf("/")))));
   }
   return known.get(newer)!;
 }

@@ -6,9 +6,9 @@ import { type Clock, sleep } from "../../adapters/kube/index.ts";
 import { findChange, type KubeObject, originalOf } from "../../engine/stores/index.ts";
 import type { ChangeQuery, ChangeState, StoreSnapshot } from "../../engine/stores/types.ts";
 import type { ActorRegistry } from "../actors/component.ts";
-import type { ChangeHold } from "./change-hold.ts";
-import { DeletedPolicies } from "./deleted-policies.ts";
-import { type HeldRender, listNewPolicies } from "./new-policies.ts";
+import type { AwaitedRead, ChangeHold } from "./change-hold.ts";
+import { type AwaitPolicies, HeldRender, type HeldRenderDeps } from "./held-render.ts";
+import { KeptPolicies, type Withdrawal } from "./kept-policies.ts";
 import { PolicyRead } from "./policy-read.ts";
 import { advanceServed, type Served, Tracker } from "./tracker.ts";
 import { type Acquired, isUpToDate, type Watch, type WatchRequest } from "./watch-pool.ts";
@@ -38,16 +38,6 @@ export interface UnconfirmedChangesDeps {
   readonly graceMs?: number | undefined;
 }
 
-/**
- * Called after each pass of a render, which rendered `accept(pass.watched)`. Resolves with the watched objects for
- * another pass, if one is needed. `observe` returns the newest ones.
- */
-export type AwaitPolicies = (
-  pass: HeldRender,
-  accept: (watched: StoreSnapshot) => StoreSnapshot,
-  observe: () => StoreSnapshot,
-) => Promise<StoreSnapshot | undefined>;
-
 /** An ordinary read answers within this time, so its batch is rendered only once. Trials wait no longer. */
 const GRACE_MS = 100;
 /** For a template that cannot tell a pending read from a failed one. */
@@ -57,11 +47,11 @@ export class UnconfirmedChanges {
   readonly #sources: ReadonlyMap<string, Source>;
   readonly #deps: UnconfirmedChangesDeps;
   readonly #changes = new Map<KubeObject, Change>();
-  readonly #deletedPolicies: DeletedPolicies;
+  readonly #keptPolicies: KeptPolicies;
   /** Until this configuration is active, the active one goes on serving changes. */
   #served: () => Served | undefined = () => undefined;
   #isStopped = false;
-  #joined: KubeObject[] = [];
+  #joined: readonly KubeObject[] = [];
   #last: { readonly plain: StoreSnapshot; readonly tracked: StoreSnapshot } | undefined;
 
   constructor(watches: readonly Acquired[], deps: UnconfirmedChangesDeps) {
@@ -70,12 +60,13 @@ export class UnconfirmedChanges {
       requests.map((request): Source => ({ request, watch, reads: watch.reads })),
     );
     this.#sources = new Map([...watched, ...deps.uninstalled].map((source) => [source.request.alias, source]));
-    this.#deletedPolicies = new DeletedPolicies({
+    this.#keptPolicies = new KeptPolicies({
       attachesTo: deps.attachesTo,
-      confirm: (alias, namespace) => {
+      now: () => deps.clock.now(),
+      confirm: (alias, namespace, onFailure) => {
         const { reads, request } = this.#sources.get(alias)!;
         const namespaces = namespace === "" ? (request.namespaces ?? [""]) : [namespace];
-        return Promise.all(namespaces.map((each) => reads.awaitCurrent(each)));
+        return Promise.all(namespaces.map((each) => reads.awaitCurrent(each, onFailure)));
       },
       requestRender: (alias) => this.#sources.get(alias)!.watch?.announceProgress(),
     });
@@ -87,10 +78,10 @@ export class UnconfirmedChanges {
 
   /** Call it once every watch is up to date, or was used by the previous configuration. */
   start(previous: UnconfirmedChanges | undefined): void {
-    if (previous !== undefined) this.#deletedPolicies.continueFrom(previous.snapshot());
+    if (previous !== undefined) this.#keptPolicies.continueFrom(previous.snapshot());
     this.#served =
       previous === undefined
-        ? constant({ snapshot: this.#deletedPolicies.addTo(this.#deps.snapshot()), peers: new Map() })
+        ? constant({ snapshot: this.#keptPolicies.addTo(this.#deps.snapshot()), peers: new Map() })
         : () => previous.#served();
   }
 
@@ -101,7 +92,7 @@ export class UnconfirmedChanges {
 
   /** The stores, with the tracker that templates ask. The result stays the same object while neither changes. */
   snapshot(): StoreSnapshot {
-    const plain = this.#deletedPolicies.addTo(this.#deps.snapshot());
+    const plain = this.#keptPolicies.addTo(this.#deps.snapshot());
     const served = this.#served();
     if (served === undefined) return plain;
     if (this.#last?.plain !== plain || this.#last.tracked.tracker?.served !== served.snapshot) {
@@ -117,54 +108,26 @@ export class UnconfirmedChanges {
 
   /** Runs a render whose result is held back until the policies of all its edits are known, or the hold ends. */
   async inOrder<T>(render: (awaitPolicies: AwaitPolicies) => Promise<T>, signal: AbortSignal): Promise<T> {
-    const { hold, attachesTo } = this.#deps;
-    const heldFor = new Set<PolicyRead>();
-    let hasHeld = false;
-    this.#joined = [];
-    // A deleted policy that is still kept would close its routes if its Secret was deleted next.
-    const awaitDeletions = async (): Promise<void> => {
+    const takeNewWithdrawals = (): Withdrawal[] => {
       this.snapshot();
-      const reads = this.#deletedPolicies.takeNewReads();
-      const targets = this.#sources.keys().flatMap(attachesTo);
-      if (reads.length === 0 || targets.some((each) => this.#sources.get(each)?.watch?.health() === "stale")) return;
-      hasHeld = true;
-      hold.begin();
-      await hold.until(Promise.all(reads), signal);
-      return awaitDeletions();
+      return this.#keptPolicies.takeNewWithdrawals();
     };
-    const awaitPolicies: AwaitPolicies = async (pass, accept, observe) => {
-      const { watched } = pass;
-      if (this.#reads().some((read) => read.isFailing)) hold.noteFailingRead();
-      const missed = this.#missedReads(accept(watched)).difference(heldFor);
-      if (missed.size === 0) return undefined;
-      hold.begin();
-      if (!hold.isHolding) return undefined;
-      hasHeld = true;
-      for (const read of missed) heldFor.add(read);
-      await hold.until(Promise.all(missed.values().map(({ answered }) => answered)), signal);
-
-      const hasPolicies = (snapshot: StoreSnapshot): boolean => {
-        const accepted = accept(snapshot);
-        return heldFor.values().every((read) => read.stateIn(accepted) === read.state);
-      };
-      if (hasPolicies(watched)) return watched;
-      await awaitDeletions();
-      // The newest snapshot can bring further edits to wait for, so first try without its routes.
-      const newest = observe();
-      const namespaces = new Set(heldFor.values().map(({ namespace }) => namespace));
-      const joining = listNewPolicies(pass, newest, namespaces, attachesTo);
-      const joined = watched.overlay(joining);
-      if (hasPolicies(joined)) {
-        this.#joined.push(...joining.flatMap(({ object }) => object ?? []));
-        return joined;
-      }
-      return hold.isHolding ? newest : watched;
+    const withdrawals = takeNewWithdrawals();
+    if (withdrawals.length > 0) await this.#awaitBriefly(withdrawals);
+    const deps: HeldRenderDeps = {
+      ...this.#deps,
+      watches: [...this.#sources.values()].flatMap(({ watch }) => watch?.reads ?? []),
+      takeNewWithdrawals,
+      listMissedReads: (snapshot) => this.#missedReads(snapshot),
+      hasFailingRead: () => this.#reads().some((read) => read.isFailing),
     };
+    const unconfirmed = withdrawals.filter((each) => !each.isConfirmed);
+    const held = new HeldRender(deps, [...unconfirmed, ...takeNewWithdrawals()], signal);
+    this.#joined = held.joined;
     try {
-      await awaitDeletions();
-      return await render(awaitPolicies);
+      return await render((...pass) => held.awaitPolicies(...pass));
     } finally {
-      if (hasHeld) hold.end();
+      held.end();
     }
   }
 
@@ -240,12 +203,13 @@ export class UnconfirmedChanges {
     for (const query of queries) this.#addReads(query, snapshot, batch);
     const added = [...batch.values()];
     for (const [reads, requests] of Map.groupBy(added, (read) => read.reads)) reads.request(requests);
-    const limitMs = queries.some(({ namespace }) => namespace === undefined)
-      ? BLOCKING_MS
-      : (this.#deps.graceMs ?? GRACE_MS);
+    await this.#awaitBriefly(added, queries.some(({ namespace }) => namespace === undefined) ? BLOCKING_MS : undefined);
+  }
+
+  async #awaitBriefly(reads: readonly AwaitedRead[], limitMs = this.#deps.graceMs ?? GRACE_MS): Promise<void> {
     const ended = new AbortController();
     await Promise.race([
-      Promise.all(added.map(({ answered }) => answered)),
+      Promise.all(reads.map(({ answered }) => answered)),
       sleep(this.#deps.clock, limitMs, ended.signal),
     ]);
     ended.abort();
@@ -280,7 +244,6 @@ export class UnconfirmedChanges {
       alias,
       namespace,
       trustsWatch,
-      awaitsDeletions: this.#deps.attachesTo(target).includes(alias),
       clock,
       registry,
       currentPolicies: () => snapshot().alias(alias),

@@ -147,6 +147,8 @@ export class Libraries {
   #deployed: DeployedState | undefined;
   readonly #features: readonly string[] | undefined;
   readonly #wallClock: () => number;
+  /** Changes the objects that are rendered, as a controller does for kept policies. */
+  prepare = (snapshot) => snapshot;
   readonly #external: ReturnType<typeof mockHttp>;
 
   constructor({ version = "3.4", features, wallClock = Date.now, http = {}, ...configuration }: Options = {}) {
@@ -208,7 +210,7 @@ export class Libraries {
 
   #context() {
     return {
-      snapshot: this.#stores.snapshot().withTracker(this.tracker),
+      snapshot: this.prepare(this.#stores.snapshot()).withTracker(this.tracker),
       haproxyPods: this.#stores.snapshot().alias(PODS_ALIAS),
       external: this.#external,
       deployed: this.#deployed,

@@ -16,7 +16,7 @@ import {
 } from "../gateway/objects.ts";
 import { reasons, type Rendered } from "../harness/index.ts";
 import { serve } from "../harness/proxy.ts";
-import { policy as routePolicy, routeTarget, serviceOf, startPod, target } from "./fixtures.ts";
+import { serviceOf, startPod } from "./fixtures.ts";
 
 const test = needing(base, missingHaproxy("3.4"));
 const web = await startPod("web");
@@ -51,7 +51,7 @@ async function interrupt(alias: string, state = "failed"): Promise<void> {
   await libraries.render();
   asked.clear();
   const stateOf = ({ watch, namespace }) => (asked.add(`${watch} ${namespace}`), watch === alias ? state : "confirmed");
-  libraries.tracker = { served: libraries.snapshot(), stateOf, isPolicyKind: (alias) => alias === "routePolicies" };
+  libraries.tracker = { served: libraries.snapshot(), stateOf, isPolicyKind: () => false };
 }
 
 const asked = new Set<string>();
@@ -315,27 +315,5 @@ test("an edited Gateway keeps its listeners' auth services, and a new one waits 
   recover();
   await assertAnswers({ "moved/filtered": "web" });
 });
-
-const guard = (targets: object, uid = "first") => {
-  const policy = routePolicy("guard", { ...targets, sourceAddress: { allow: ["192.0.2.1"] } });
-  return { ...policy, metadata: { ...policy.metadata, uid } };
-};
-const DROPPED = {
-  "a route that it has dropped": [routeTarget("first"), guard(routeTarget("second")), "default"],
-  "the route of its predecessor": [routeTarget("first"), guard(routeTarget("second"), "recreated"), "default"],
-  "the routes of a listener that it has dropped": [target("edge", "a"), guard(routeTarget("second")), ""],
-};
-
-for (const [what, [before, after, namespace]] of Object.entries(DROPPED)) {
-  test(`a policy guards ${what} until the watch of routes is current`, async () => {
-    libraries.put(site("first"), site("second"), guard(before));
-    await interrupt("httpRoutes");
-    libraries.put(after);
-    await assertAnswers({ "a/first": 403, "a/second": 403 });
-    assert.ok(asked.has(`httpRoutes ${namespace}`));
-    recover();
-    await assertAnswers({ "a/first": "web", "a/second": 403 });
-  });
-}
 
 test.run();

@@ -25,6 +25,8 @@ export const EXTERNAL_FIELDS: readonly string[] = [
   ...words("defaultProtocol defaultServer ordered"),
   // The controller sets it if a user's copy of a snippet is outdated.
   "unenforcedSettings",
+  // The controller's marker on a kept policy.
+  ...words("deleted ownTargets"),
   // Fields of a route's native form, which rules read through NativeField and NativeACLs.
   ...words("access_edits after_host before_host filter_edits keeps_host keeps_uri offset origin_edits padding"),
   ...words("clears_cors ignores_client request_edits set_uri users"),

@@ -141,10 +141,9 @@ const MEANWHILE = {
     ({ addPolicy }) => addPolicy("shop", "old"),
     800,
   ],
-  "a deleted policy needs the newest snapshot too, and a read of its targets": [
+  "a deleted policy needs the newest snapshot too, in which it is kept": [
     ({ deletePolicy }) => deletePolicy("shop", "old"),
     1_200,
-    2,
   ],
   "a policy that an older route names needs the newest snapshot, because it would open that route": [
     ({ addPolicy }) => addPolicy("shop", "named"),

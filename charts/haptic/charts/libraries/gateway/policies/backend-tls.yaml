@@ -12,6 +12,7 @@ templateSnippets:
       {%- import "util-gateway" -%}
       {%- import "util-gateway-certificates" for RegisterCAs -%}
       {%- import "util-gateway-unknown-fields" for ClosingMessage, UnknownFields -%}
+      {%- import "util-kept-policies" for KeptRank, OwnTargets -%}
       {%- import "util-names" for AgeRank, IsHostname -%}
       {%%-
         var object any = item
@@ -51,19 +52,22 @@ templateSnippets:
           names = []string{}
         }
 
-        targets := []string{}
-        for _, ref := range object.spec.targetRefs {
-          if not ref.group and ref.kind == "Service" {
-            targets = append(targets, object.metadata.namespace + "/" + ref.name + "/" + tostring(ref.sectionName))
-          }
+        targetsOf := func(refs []any) []string {
+          services := refs | filter(ref => not ref.group and ref.kind == "Service")
+          return services | map(ref => object.metadata.namespace + "/" + ref.name + "/" + tostring(ref.sectionName))
         }
+        targets := targetsOf(OwnTargets(object))
         policy := map[string]any{
           "key": ObjectKey(object), "targets": targets, "rejected": rejected, "unresolved": unresolved,
           "hostname": validation.hostname, "caFile": caFile, "names": join(names, ","),
         }
         shared.Publish("policies", ObjectKey(object), policy)
-        for _, target := range targets {
-          shared.PublishRanked("targets", target, AgeRank(object), policy)
+        for _, target := range targetsOf(toSlice(object.spec.targetRefs)) {
+          rank := KeptRank(object)
+          if targets contains target {
+            rank = AgeRank(object)
+          }
+          shared.PublishRanked("targets", target, rank, policy)
           shared.Publish("targeted-services", join(split(target, "/")[:2], "/"), true)
         }
       -%%}

@@ -50,7 +50,7 @@ templateSnippets:
       {%%-
         closeIfListenerIsMissing := func(set string) {
           for _, target := range shared.SelectValues("route-inputs", "route-policies-of/" + set) {
-            if target.section == "" {
+            if target.section == "" or target.hasMoved {
               continue
             }
             parent, _ := SelectListeners(set, ParentRef{sectionName: target.section}, nil)

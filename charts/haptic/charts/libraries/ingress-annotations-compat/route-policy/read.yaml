@@ -34,7 +34,7 @@ templateSnippets:
       runsWhenRejected: true
     template: |
       {%- import "util-gateway" for Problem -%}
-      {%- import "util-gateway-aliases" for AliasOf -%}
+      {%- import "util-kept-policies" -%}
       {%- import "util-names" for AgeRank -%}
       {%- import "util-route-policy-checks" for CombinationError -%}
       {%- import "util-route-policy-fields" for ReadSections -%}
@@ -69,7 +69,7 @@ templateSnippets:
         }
         if policy.problem and renderSubject.mode == "admission" {
           fail(policy.problem.message + ".")
-        } else if policy.problem {
+        } else if policy.problem and not IsDeletedPolicy(object) {
           recordEvent(object, "InvalidRoutePolicy", policy.problem.message + ". Its routes return 503.", "error")
         }
 
@@ -82,22 +82,16 @@ templateSnippets:
         }
         shared.Publish("route-policies", policy.id, policy)
 
-        // A watch that lags may still have a route that was deleted before the policy dropped it.
-        refs := toSlice(object.spec.targetRefs)
-        namespace, name := object.metadata.namespace, object.metadata.name
-        earlier, _ := servedRevision("routePolicies", namespace, name)
-        for ref in toSlice(dig(earlier, "spec", "targetRefs")) | reject(each => toJSON(refs) contains toJSON(each)) {
-          kinds, within := []string{tostring(ref.kind)}, namespace
-          if not hasSuffix(ref.kind, "Route") {
-            kinds, within = append(kinds, "ListenerSet", "HTTPRoute", "GRPCRoute", "TLSRoute", "TCPRoute"), ""
-          }
-          states := kinds | map(kind => confirmPolicies(AliasOf(kind), within, "routePolicies", namespace, name, true))
-          if states | reject(state => state == "confirmed") {
-            refs = append(refs, ref)
-          }
-        }
-        for _, ref := range refs {
+        ownTargets := OwnTargets(object)
+        for position, ref := range toSlice(object.spec.targetRefs) {
           target := map[string]any{"id": policy.id, "age": policy.age, "section": tostring(ref.sectionName)}
+          if object.spec.authentication {
+            target["methods"] = keys(object.spec.authentication) | reject(each => each == "satisfy")
+          }
+          if position >= len(ownTargets) {
+            target["age"], target["isKept"] = KeptRank(object), true
+            target["hasMoved"] = len(ownTargets | filter(own => own.kind == ref.kind and own.name == ref.name)) > 0
+          }
           key := ref.kind + "/" + object.metadata.namespace + "/" + ref.name
           shared.Publish("route-policies-of/" + key, policy.id + " " + target.section, target)
         }

@@ -10,10 +10,14 @@ templateSnippets:
       {%- import "util-gateway-cells" for SelectParent -%}
       {%- import "util-gateway-records" -%}
       {%- import "util-gateway-status-entries" for PatchStatusEntries -%}
+      {%- import "util-kept-policies" for IsDeletedPolicy, OwnTargets -%}
       {%- import "util-route-policy-targets" for MayProtect, TargetingPolicies -%}
       {%%-
         const maxAncestors = 16
         var object any = item
+        if IsDeletedPolicy(object) {
+          return
+        }
         id := object.metadata.namespace + "/" + object.metadata.name
         policy, _ := shared.Select("route-inputs", "route-policies", id)
 
@@ -83,7 +87,7 @@ templateSnippets:
           wide, _ := TargetingPolicies(gateway, "")
           addEntry(gateway, "", policy.problem, append([]string{id, "the route's and listener's policies"}, wide...))
         }
-        for _, ref := range object.spec.targetRefs {
+        for _, ref := range OwnTargets(object) {
           if ref.kind != "Gateway" and ref.kind != "ListenerSet" {
             addRouteTarget(ref)
             continue

@@ -24,9 +24,20 @@ templateSnippets:
     template: |
       {%- import "util-route-policy-sections" for TargetsOf -%}
       {%%
+        // Whether a kept policy has a successor that asks for the same kind of credentials. No client could pass both.
+        var isReplaced = func(target any, targets []any) bool {
+          if not target.isKept {
+            return false
+          }
+          successors := targets | filter(each => not each.isKept and each.section == target.section)
+          methods := successors | flat_map(each => toSlice(each.methods))
+          return len(toSlice(target.methods) | filter(each => methods contains each)) > 0
+        }
+
         // The ids of the policies for a whole parent or route, and for one of its listeners or rules, oldest first.
         var TargetingPolicies = func(key string, section string) ([]string, []string) {
-          targets := TargetsOf(key, section) | sort_by([]string{"age"})
+          all := TargetsOf(key, section)
+          targets := all | reject(each => isReplaced(each, all)) | sort_by([]string{"age"})
           wide := targets | filter(each => each.section == "")
           narrow := targets | filter(each => section != "" and each.section == section)
           return toStringSlice(map_extract(wide, "id")), toStringSlice(map_extract(narrow, "id"))
@@ -58,7 +69,8 @@ templateSnippets:
         rules := route.spec.rules | map(rule => tostring(rule.name))
         gateways := unique(attachments | map(each => each.Gateway.key))
         shared.Publish("route-policy-targets", ObjectKey(route), map[string]any{"gateways": gateways, "rules": rules})
-        for target in targets | reject(each => each.section == "" or rules contains tostring(each.section)) {
+        ofRules := targets | reject(each => each.section == "" or each.hasMoved)
+        for target in ofRules | reject(each => rules contains tostring(each.section)) {
           if policy, _ := shared.Select("route-inputs", "route-policies", target.id); gateways and MayProtect(policy) {
             options["lacksGuardedRule"] = true
             problem := sprintf("HAProxyRoutePolicy %s guards the rule %q, which is missing.", target.id, target.section)
