@@ -1,3 +1,5 @@
+// runner: tier full
+// runner: own process
 /** The simulation is deterministic, and finds the faults that earlier releases are known to have. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";

@@ -1,5 +1,4 @@
 /** Generates stories, and shortens one that breaks a promise. */
-import { isDeepStrictEqual } from "node:util";
 import { Release } from "../../e2e/system/whole-edits/release.ts";
 import { generator, sampleOf } from "../../support/random.ts";
 import type { Fault } from "./api-link.ts";
@@ -21,9 +20,11 @@ export const FAULTS: readonly Fault[] = [
 export const describeFault = ({ type, resource, latencyMs }: Fault): string =>
   [resource, type, latencyMs && `${latencyMs} ms`].filter(Boolean).join(" ");
 
-export function describeStory({ seed, edit, path, tool, fault, faultStart, onlyStandby, incident }: Story): string {
+export function describeStory(story: Story): string {
+  const { seed, edit, nextEdit, path, tool, fault, faultStart, onlyStandby, incident } = story;
+  const edits = nextEdit === undefined ? edit : `${edit} and ${nextEdit}`;
   const when = `${faultStart} it${onlyStandby ? ", on the standby" : ""}`;
-  return `${edit} ${path} with ${tool}; ${describeFault(fault)} ${when}; ${incident}; seed ${seed}`;
+  return `${edits} ${path} with ${tool}; ${describeFault(fault)} ${when}; ${incident}; seed ${seed}`;
 }
 
 /** The seed chooses everything but the edit and the fault. Half of the stories have steady controllers. */
@@ -42,18 +43,14 @@ export function storyOf(edit: string, fault: Fault, seed: number): Story {
     faultStart: fault.type === "unreachable" ? "during" : pick(["before", "before", "during"]),
     onlyStandby: hasFailover && fault.type.startsWith("watch") && pick([true, false]),
     incident,
+    nextEdit: pick([undefined, undefined, pick(Object.keys(EDITS).slice(1))]),
   };
 }
 
-/** For each edit and fault, the two orders of deletions without further trouble, and a seeded story. */
+/** A seeded story for each edit and fault. */
 export function listPairs(firstSeed: number): Story[] {
   const pairs = Object.keys(EDITS).flatMap((edit) => FAULTS.map((fault) => ({ edit, fault })));
-  return pairs.flatMap(({ edit, fault }, index) => {
-    const seeded = storyOf(edit, fault, firstSeed + index);
-    const faultStart = fault.type === "unreachable" ? "during" : "before";
-    const plain = { ...seeded, faultStart, onlyStandby: false, incident: "steady" };
-    return [{ ...plain, tool: "argo" }, { ...plain, tool: "kubectl" }, seeded];
-  });
+  return pairs.map(({ edit, fault }, index) => storyOf(edit, fault, firstSeed + index));
 }
 
 /** Each edit once, and each fault at least once. */
@@ -65,6 +62,7 @@ export function listSample(firstSeed: number): Story[] {
 const SIMPLER: readonly Partial<Story>[] = [
   { incident: "steady", onlyStandby: false },
   { fault: { type: "none" }, onlyStandby: false, faultStart: "before" },
+  { nextEdit: undefined },
   { edit: "none" },
   { onlyStandby: false },
   { tool: "helm" },
@@ -75,7 +73,7 @@ export async function shrink(story: Story, fails: (story: Story) => Promise<bool
   let shortest = story;
   for (const change of SIMPLER) {
     const candidate = { ...shortest, ...change };
-    if (!isDeepStrictEqual(candidate, shortest) && (await fails(candidate))) shortest = candidate;
+    if (describeStory(candidate) !== describeStory(shortest) && (await fails(candidate))) shortest = candidate;
   }
   return shortest;
 }

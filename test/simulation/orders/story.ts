@@ -19,6 +19,8 @@ export interface Story {
   /** For the order of kubectl's files, the delays of the watches, and the controllers' jitter. */
   readonly seed: number;
   readonly edit: string;
+  /** A further edit, which follows after `SERIES_MS`. */
+  readonly nextEdit?: string | undefined;
   readonly path: string;
   readonly tool: "helm" | "kubectl" | "argo";
   readonly fault: Fault;
@@ -32,6 +34,7 @@ export interface Story {
 export interface Write {
   readonly object: object;
   readonly isDeletion: boolean;
+  readonly startsEdit?: boolean;
 }
 
 export interface Recording {
@@ -41,6 +44,7 @@ export interface Recording {
   readonly states: readonly { readonly answers: Answer[]; readonly rules: string[] }[];
   /** For each pod, its answers whenever it got an update. `stateCount` of the states existed by then. */
   readonly updates: readonly { readonly time: number; readonly stateCount: number; readonly answers: Answer[] }[][];
+  readonly lastWriteTime: number;
   readonly endTime: number;
   /** By the name of the change. Infinity if it never arrived. */
   readonly bystanderDelays: Record<string, number>;
@@ -48,6 +52,7 @@ export interface Recording {
 }
 
 const WRITE_MS = 40;
+const SERIES_MS = 700;
 const DELIVERY_MS = 200;
 const FAULT_MS = 45_000;
 const RECOVERY_MS = 70_000;
@@ -106,8 +111,12 @@ async function renderStates(initial, storedWrites, requests) {
 export async function play(product, story: Story): Promise<Recording> {
   const site = createSite();
   const before = structuredClone(site.objects());
-  EDITS[story.edit]!(site, story.path);
-  const writes = listWrites(before, site.objects(), story);
+  const writes = [story.edit, story.nextEdit ?? "none"].flatMap((edit) => {
+    const earlier = structuredClone(site.objects());
+    EDITS[edit]!(site, story.path);
+    const own = listWrites(earlier, structuredClone(site.objects()), story);
+    return own.map((write, index) => ({ ...write, startsEdit: index === 0 }));
+  });
   const requests = listRequests(site);
 
   const cluster = new SimulatedCluster(product, story.seed);
@@ -143,12 +152,13 @@ export async function play(product, story: Story): Promise<Recording> {
     cluster.setFault(story.fault, story);
   };
   if (story.faultStart === "before") startFault();
-  for (const { object, isDeletion } of writes) {
-    await clock.advance(WRITE_MS);
+  for (const { object, isDeletion, startsEdit } of writes) {
+    await clock.advance(startsEdit && storedWrites.length > 0 ? SERIES_MS : WRITE_MS);
     if (!isDeletion) objects.apply(object);
     storedWrites.push({ object: readStored(object), isDeletion });
     if (isDeletion) objects.delete(nameOf(object));
   }
+  const lastWriteTime = clock.now();
   if (story.faultStart === "during") cluster.onList = startFault;
   await clock.advance(DELIVERY_MS);
   cluster.onList();
@@ -165,5 +175,5 @@ export async function play(product, story: Story): Promise<Recording> {
   const log = [...cluster.log];
   await cluster.close();
   const states = await renderStates(initial, storedWrites, requests);
-  return { writes, requests, states, updates, endTime, bystanderDelays, log };
+  return { writes, requests, states, updates, lastWriteTime, endTime, bystanderDelays, log };
 }

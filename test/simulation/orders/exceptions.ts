@@ -1,0 +1,93 @@
+/** The rows of the table "What can fail or wait" in docs/concepts/lost-inputs.md. */
+import { pluralOf } from "../../libraries/harness/render.ts";
+import type { Recording, Story } from "./story.ts";
+
+const PROMPT_MS = 1200;
+const HOLD_MS = 4000;
+/** Until another replica has the Lease. */
+const INCIDENT_MS = { steady: 0, "new configuration": 2500, "drained leader": 7500, crash: 36_500, restart: 23_500 };
+/** A longer read does not end within the hold. */
+const SLOW_MS = 2000;
+
+const writesKind = ({ writes }: Recording, kind: RegExp): boolean =>
+  writes.some(({ object, isDeletion }) => !isDeletion && kind.test(object.kind));
+const changes = ({ writes }: Recording, resource: string | undefined): boolean =>
+  writes.some(({ object }) => pluralOf(object.kind) === resource);
+
+const hindersWatch = ({ fault }: Story): boolean => fault.type.startsWith("watch");
+const hindersLists = ({ fault }: Story, resource: RegExp): boolean =>
+  fault.latencyMs > SLOW_MS || resource.test(fault.resource ?? "");
+const hasNewLeader = ({ incident }: Story): boolean => incident !== "steady" && incident !== "new configuration";
+
+/** A replica that has just started needs every kind. A standby needs a watch that is as new as the pods' inputs. */
+function stopsNewLeader(story: Story, recording: Recording): boolean {
+  const { fault, incident } = story;
+  const isBehind =
+    hindersWatch(story) && (story.onlyStandby || fault.resource === "secrets" || changes(recording, fault.resource));
+  return fault.resource !== undefined && (incident === "restart" || (hasNewLeader(story) && isBehind));
+}
+
+function hasNewRule({ states }: Recording, index: number): boolean {
+  return states.some(({ rules }) => rules[index] !== states[0]!.rules[index]);
+}
+
+/** Whether the last state lets an anonymous client through, without TLS to the pod. */
+function endsUnguarded({ requests, states }: Recording, index: number): boolean {
+  const { host, path } = requests[index]!;
+  const anonymous = requests.findIndex((each) => each.host === host && each.path === path && each.key === undefined);
+  return /^(blue|green)$/.test(String(states.at(-1)!.answers[anonymous]));
+}
+
+interface Exception {
+  /** A request that `fails` may get 503 although it is served before and after. One that `waits` keeps a recent answer. */
+  readonly effect: "fails" | "waits";
+  readonly applies: (story: Story, recording: Recording, index: number) => boolean;
+}
+
+export const EXCEPTIONS: Record<string, Exception> = {
+  "The API server is unreachable": { effect: "waits", applies: ({ fault }) => fault.type === "unreachable" },
+  "The watch of a changed kind fails or lags": {
+    effect: "waits",
+    applies: (story, recording) => hindersWatch(story) && changes(recording, story.fault.resource),
+  },
+  "The policies of a new rule cannot be listed": {
+    effect: "fails",
+    applies: (story, recording, index) => hasNewRule(recording, index) && hindersLists(story, /policies/),
+  },
+  "A new Secret cannot be read": {
+    effect: "fails",
+    applies({ fault: { type, latencyMs, resource } }, recording, index) {
+      const needsSecret = /private|reports|slow|new/.test(recording.requests[index]!.path);
+      const isSlow = type === "slow" && latencyMs > SLOW_MS;
+      const isHindered = type === "unreachable" || isSlow || (resource === "secrets" && type.startsWith("watch"));
+      return needsSecret && writesKind(recording, /Secret/) && isHindered;
+    },
+  },
+  "The targets of a removed policy cannot be listed": {
+    effect: "waits",
+    applies: (story, recording, index) =>
+      recording.writes.some(({ object }) => object.kind.endsWith("Policy")) &&
+      hindersLists(story, /httproutes/) &&
+      endsUnguarded(recording, index),
+  },
+  "A new leader lacks a kind": { effect: "waits", applies: stopsNewLeader },
+};
+
+/** `reads` is the number of requests that a change needs in turn. A replica that starts, or takes over, needs more. */
+function limitMs(story: Story, recording: Recording, reads: number): number {
+  const hold = writesKind(recording, /Route$|Gateway|Service$/) ? HOLD_MS : 0;
+  const requests = reads + (hasNewLeader(story) ? 10 : 0);
+  return PROMPT_MS + hold + INCIDENT_MS[story.incident] + requests * (story.fault.latencyMs ?? 0);
+}
+
+/** An edit may need a Secret, the policies of its routes and the targets of its policies. */
+export const editLimitMs = (story: Story, recording: Recording): number => limitMs(story, recording, 3);
+
+/** How long another team's change of this resource may take. Infinity if it may wait for the end of the fault. */
+export function bystanderLimitMs(story: Story, recording: Recording, resource: string): number {
+  const { fault } = story;
+  const isFaultOnOwnKind = fault.resource === resource && hindersWatch(story);
+  if (fault.type === "unreachable" || isFaultOnOwnKind || stopsNewLeader(story, recording)) return Infinity;
+  // A Secret's content is read on demand, perhaps after another read.
+  return limitMs(story, recording, resource === "secrets" && fault.type === "slow" ? 2 : 0);
+}
