@@ -21,7 +21,9 @@ export interface PathContext {
   readonly lines: readonly string[];
 }
 
-interface Protection extends Pick<Route, "flags"> {
+interface Protection {
+  /** The own route gains those of the others. */
+  flags: string;
   readonly steps: readonly Step[];
   /** The access checks before an `authorize` step are one guard. */
   readonly guards: ReadonlySet<string>;
@@ -91,7 +93,7 @@ function listStepsToRun(data: RouteData, own: Protection, { steps }: Protection)
 
 /** `others` has the other routes that the readings select, each with its first reading. */
 function collectGuards(data: RouteData, route: Route, others: readonly [Route, string][]): PathVerdict {
-  let own = describeProtection(data, route);
+  const own = describeProtection(data, route);
   let hasConnectionLimit = false;
   const chains = [];
   for (const [otherRoute, path] of others.filter(([each]) => !hasFlag(each, "implicit"))) {
@@ -106,7 +108,7 @@ function collectGuards(data: RouteData, route: Route, others: readonly [Route, s
     if (hasConnectionLimit && countsConnections(other)) return "refused";
     hasConnectionLimit ||= countsConnections(other);
     if (needsSteps) chains.push({ path, steps: listStepsToRun(data, own, other) });
-    own = { ...own, flags: `${own.flags},${flags.join(",")},` };
+    own.flags += `,${flags.join(",")},`;
   }
   return { flags: own.flags, chains };
 }

@@ -185,6 +185,7 @@ test("the controller's unresolved Events and current conditions are added", asyn
   });
   cluster.put(
     event("active", "shop", "RouteConflict", "An older Ingress has the path.", 1),
+    event("rival", "office", "RouteConflict", "spec.rules[0]: HTTPRoute/payroll/wages has the same host.", 1),
     event("old", "shop", "InvalidHost", "Long ago.", 30),
     event("mended", "shop", "InvalidPath", "A typo.", 3),
     event("resolution", "shop", "Resolved", "InvalidPath is resolved: A typo.", 2, { type: "Normal" }),
@@ -196,8 +197,13 @@ test("the controller's unresolved Events and current conditions are added", asyn
   const doctor = await owner("doctor -n dev -o json");
   assert.deepEqual(
     summarize(doctor.json).filter((line) => line.startsWith("reported")),
-    ["reported NoMatchingParent HTTPRoute dev/current", "reported RouteConflict Ingress dev/shop"],
+    [
+      "reported NoMatchingParent HTTPRoute dev/current",
+      "reported RouteConflict Ingress dev/shop",
+      "reported RouteConflict Ingress dev/office",
+    ],
   );
+  assert.match(doctor.out, /spec.rules\[0\]: a route of another namespace has the same host/);
   const { out } = await owner("explain http://shop.test/app -n dev");
   assert.match(out, /^Result: .*\(conditional\)\nFindings: +Ingress dev\/shop: An older Ingress has the path/);
 });

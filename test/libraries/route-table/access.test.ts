@@ -52,6 +52,19 @@ const sites = [
 const withSnippets = (snippets) => tableOf(new Libraries({ snippets }).put(sites));
 const request = { podPort: 8080, host: "plain.test", client: "192.0.2.1" };
 
+test("an ambiguous path that may select another route is refused if a rule guards all routes", async () => {
+  const judge = async (rule) => {
+    const snippets = { "frontend-extra-500-own": rule };
+    const paths = ingress("paths", { "plain.test/": "web", "plain.test/a": "web" });
+    const table = await tableOf(new Libraries({ snippets }).put(paths));
+    return ["/a;b", "/b;a"].map((target) => table.judge({ ...request, target }).outcome);
+  };
+  const rule = "http-request set-var(txn.all_routes_guarded) int(1)";
+  assert.equal(await judge(""), ["served", "served"]);
+  assert.equal(await judge(rule), ["refused", "served"]);
+  assert.equal(await judge(`${rule} if { ssl_fc }`), ["unknown", "served"]);
+});
+
 test("a user's rule that can refuse makes access unknown, and its text is not shown", async () => {
   const table = await withSnippets({
     "frontend-filters-200-own": "http-request deny unless { hdr(x-key) -m str s3cret }",

@@ -34,7 +34,8 @@ function listUnresolved(events: readonly Event[], now: number): Event[] {
   });
 }
 
-const ROUTE_NAME = /(?:the )?\b(?:ingress|\w*route\w*) ([-a-z\d]+)\/[-.a-z\d]*[a-z\d]/gi;
+/** Such as `The ingress shop/web` and `HTTPRoute/shop/web`. */
+const ROUTE_NAME = /(?:the )?\b(?:ingress |\w*route\w* |(?:http|grpc|tls|tcp)route\/)([-a-z\d]+)\/[-.a-z\d]*[a-z\d]/gi;
 
 /** The report of a conflict names the route that wins. A tenant's output leaves out the routes of others. */
 function withoutOthersRoutes(finding: Finding, ownNamespace: string): Finding {
