@@ -1,4 +1,7 @@
-/** Sends requests to every HAProxy pod. A request is written as `HOST/PATH`, `HOST/PATH API_KEY` or `tls HOST`. */
+/**
+ * Sends requests to every HAProxy pod. A request is written as `HOST/PATH`, `HOST/PATH API_KEY`,
+ * `HOST/PATH USER:PASSWORD` or `tls HOST`.
+ */
 import { setTimeout as sleep } from "node:timers/promises";
 import { send } from "../../libraries/harness/index.ts";
 import { eventually, type System } from "./system.ts";
@@ -8,11 +11,14 @@ export type Answer = string | number;
 /** A list allows any of its answers. */
 export type Expected = Record<string, Answer | readonly Answer[]>;
 
+const headersFor = (credential: string): object =>
+  credential.includes(":") ? { authorization: `Basic ${btoa(credential)}` } : { "x-api-key": credential };
+
 export async function ask(address: string, request: string): Promise<Answer> {
   const [target, argument] = request.split(" ") as [string, string?];
   if (target === "tls") return (await send(address, { host: argument, tls: true })).certificate!;
   const [, host, port, path] = /^([^/:]*)(?::(\d+))?(.*)$/.exec(target)!;
-  const headers = argument === undefined ? {} : { "x-api-key": argument };
+  const headers = argument === undefined ? {} : headersFor(argument);
   return (await send(address, { host, path, headers, ...(port && { port: Number(port) }) })).outcome;
 }
 

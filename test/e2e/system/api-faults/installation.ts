@@ -15,7 +15,7 @@ import { ADMISSION_MS, CONFIG, NAMESPACE, WEBHOOK_SECONDS, webhookRegistration }
 import { InProcessCluster, readObjects, type Replica } from "../../harness/in-process.ts";
 import { eventually } from "../system.ts";
 import { checkAlerts } from "./alerts.ts";
-import { type Fault, FaultProxy } from "./proxy.ts";
+import { type Congestion, type Fault, FaultProxy } from "./proxy.ts";
 import { releaseSource } from "../../../parts/release-source.ts";
 import { importFrom } from "../../../support/last-release.ts";
 import type { Version } from "../../../support/releases.ts";
@@ -51,6 +51,7 @@ const LEASE_TIMES = { leaseDuration: "5s", renewDeadline: "4s", retryPeriod: "50
 const CLIENT_OPTIONS = { requestTimeoutMs: 8_000, backoff: { baseMs: 100, capMs: 500, livedMs: 1_000 } };
 /** The pause between two runs of promtool or the doctor, which would otherwise keep a core busy. */
 const COSTLY_POLL_MS = 500;
+const AGENT_METRICS_PORT = 5557;
 
 export interface Controller {
   readonly proxy: FaultProxy;
@@ -136,6 +137,14 @@ export class Installation extends InProcessCluster {
     await this.#registerWebhook(await this.leader());
   }
 
+  /** The leader neither releases the Lease nor finishes a write. */
+  async crashLeader(): Promise<void> {
+    const leader = await this.leader();
+    leader.proxy.cutOff();
+    await this.stop(leader);
+    await this.#registerWebhook(await this.leader());
+  }
+
   /** Leaves no controller that knows the earlier objects. */
   async restart(): Promise<void> {
     await Promise.all(this.controllers.map((controller) => this.stop(controller)));
@@ -145,6 +154,19 @@ export class Installation extends InProcessCluster {
   async fail(resource: string, fault: Fault): Promise<void> {
     for (const { proxy } of this.controllers) proxy.fail(resource, fault);
     await this.#triggerDiscovery();
+  }
+
+  congest(congestion: Congestion): void {
+    for (const { proxy } of this.controllers) proxy.congestion = congestion;
+  }
+
+  /** The reloads of each pod so far. */
+  countReloads(): Promise<number[]> {
+    const count = async ({ address }: Pod): Promise<number> => {
+      const metrics = await (await fetch(`http://${address}:${AGENT_METRICS_PORT}/metrics`)).text();
+      return Number(/^haptic_agent_reloads_total\{result="loaded"\} (\d+)$/m.exec(metrics)![1]);
+    };
+    return Promise.all(this.pods.map(count));
   }
 
   /** Ends all faults, and waits until both controllers are ready and miss no input. */
@@ -223,7 +245,9 @@ export class Installation extends InProcessCluster {
 
   async #startServingPod(): Promise<Pod> {
     const index = this.#podCount++;
-    const pod = await this.startPod(`haproxy-${index}`, this.#addresses.pod(index % 4));
+    const pod = await this.startPod(`haproxy-${index}`, this.#addresses.pod(index % 4), {
+      metricsPort: AGENT_METRICS_PORT,
+    });
     await eventually("the new pod serves", () =>
       send(pod.address, {}).catch(() => {
         throw new Error(JSON.stringify(this.controllers.map(({ replica }) => replica?.faults())));

@@ -9,9 +9,10 @@ import type { Plane } from "../../../cluster/kube/plane.ts";
 
 /**
  * `undiscovered` hides the resource from discovery, and `gone` also answers 404 for it. `silent` answers no
- * new request, and `frozen` also keeps the running watches open without their events.
+ * new request, and `frozen` also keeps the running watches open without their events. With `lagging`,
+ * no watch gets events, but other reads work.
  */
-export type Fault = "undiscovered" | "gone" | 403 | 404 | 500 | "silent" | "frozen";
+export type Fault = "undiscovered" | "gone" | 403 | 404 | 500 | "silent" | "frozen" | "lagging";
 
 /** Faults of a busy API server. Leases are exempt, as they are in its default priority levels. */
 export interface Congestion {
@@ -19,6 +20,11 @@ export interface Congestion {
   readonly throttled?: RegExp;
   /** Delays each new request. */
   readonly latencyMs?: number;
+  /** Hinders only the lists whose path matches. */
+  readonly lists?: { readonly pattern: RegExp } & (
+    | { readonly latencyMs: number }
+    | { readonly fault: 429 | 500 | "hang" }
+  );
   /** Delays each line of the responses for these resources, and so their watch events. */
   readonly lagMs?: Readonly<Record<string, number>>;
 }
@@ -32,6 +38,12 @@ export interface Detour {
 }
 
 const PATH = /^\/(?:api|apis\/[^/]+)\/[^/?]+(?:\/(?:namespaces\/[^/]+\/)?([^/?]+))?/;
+
+const COLLECTION = /^\/(?:api|apis\/[^/]+)\/[^/]+\/(?:namespaces\/[^/]+\/)?[^/?]+(?:\?|$)/;
+
+const isWatch = ({ url }: IncomingMessage): boolean => url!.includes("watch=true");
+const isList = (incoming: IncomingMessage): boolean =>
+  incoming.method === "GET" && COLLECTION.test(incoming.url!) && !isWatch(incoming);
 
 /** kube-apiserver rejects loopback endpoints, so they are stored in this form, and the proxy translates them back. */
 export const routable = (loopback: string): string => loopback.replace(/^127\./, "10.");
@@ -53,6 +65,7 @@ async function* mapLines(
 
 function refuse(response: ServerResponse, code: number, message: string): void {
   const status = { kind: "Status", status: "Failure", code, message };
+  if (code === 429) response.setHeader("retry-after", 1);
   response.writeHead(code, { "content-type": "application/json" }).end(JSON.stringify(status));
 }
 
@@ -60,6 +73,8 @@ export class FaultProxy {
   url = "";
   congestion: Congestion = {};
   detour: Detour | undefined;
+  /** Called before a list is forwarded. */
+  onList: ((path: string) => void) | undefined;
   /** Namespaces in which the controller has lost its Role. New requests get 403, also after `heal`. */
   readonly forbidden = new Set<string>();
   readonly #plane: Plane;
@@ -68,6 +83,7 @@ export class FaultProxy {
   /** The unfinished reads, with their resources. */
   readonly #reads = new Map<ServerResponse, string>();
   readonly #frozen = new WeakSet<ServerResponse>();
+  #isReachable = true;
   readonly #server = createServer({ keepAliveTimeout: 120_000 }, (incoming, response) =>
     this.#admit(incoming, response),
   );
@@ -86,7 +102,13 @@ export class FaultProxy {
   /** `resource` is a plural, or the discovery path of a group version. */
   fail(resource: string, fault: Fault): void {
     this.#faults.set(resource, fault);
-    if (fault !== "undiscovered" && fault !== "frozen") this.#disconnect(resource);
+    if (!["undiscovered", "frozen", "lagging"].includes(fault)) this.#disconnect(resource);
+  }
+
+  /** Ends every connection and request, also those for Leases. */
+  cutOff(): void {
+    this.#isReachable = false;
+    this.resetConnections();
   }
 
   /** The running watches lose their events, but new ones work. */
@@ -95,7 +117,7 @@ export class FaultProxy {
   }
 
   get openWatches(): number {
-    return [...this.#reads.keys()].filter(({ req }) => req.url!.includes("watch=true")).length;
+    return [...this.#reads.keys()].filter(({ req }) => isWatch(req)).length;
   }
 
   resetConnections(): void {
@@ -105,8 +127,10 @@ export class FaultProxy {
   heal(): void {
     this.congestion = {};
     this.detour = undefined;
+    this.onList = undefined;
+    this.#isReachable = true;
     for (const [resource, fault] of this.#faults) {
-      if (fault === "silent" || fault === "frozen") this.#disconnect(resource);
+      if (["silent", "frozen", "lagging"].includes(fault)) this.#disconnect(resource);
     }
     this.#faults.clear();
   }
@@ -121,9 +145,14 @@ export class FaultProxy {
   }
 
   #admit(incoming: IncomingMessage, response: ServerResponse): void {
-    const { throttled, latencyMs } = incoming.url!.includes("/leases") ? {} : this.congestion;
+    if (isList(incoming)) this.onList?.(incoming.url!);
+    const { throttled, lists, ...ofAll } = incoming.url!.includes("/leases") ? {} : this.congestion;
+    const { fault, latencyMs } = isList(incoming) && lists?.pattern.test(incoming.url!) ? lists : ofAll;
+    if (fault === "hang") return;
     const namespace = /\/namespaces\/([^/?]+)\//.exec(incoming.url!)?.[1];
-    if (throttled?.test(incoming.url!)) refuse(response.setHeader("retry-after", 1), 429, "too many requests");
+    if (!this.#isReachable) response.destroy();
+    else if (throttled?.test(incoming.url!)) refuse(response, 429, "too many requests");
+    else if (fault !== undefined) refuse(response, fault, "the list failed in the proxy");
     else if (this.forbidden.has(namespace)) refuse(response, 403, `forbidden in the namespace ${namespace}`);
     else if (latencyMs === undefined) this.#handle(incoming, response);
     else setTimeout(() => response.destroyed || this.#handle(incoming, response), latencyMs);
@@ -144,10 +173,13 @@ export class FaultProxy {
     } else if (match !== null && resource === "") {
       this.#forward(incoming, response, (line) => this.#hide(line));
     } else {
-      this.#forward(incoming, response, (line) =>
-        this.#faults.get(resource) === "frozen" || this.#frozen.has(response) ? undefined : line,
-      );
+      this.#forward(incoming, response, (line) => (this.#withholds(resource, response) ? undefined : line));
     }
+  }
+
+  #withholds(resource: string, response: ServerResponse): boolean {
+    const fault = this.#faults.get(resource);
+    return fault === "frozen" || (fault === "lagging" && isWatch(response.req)) || this.#frozen.has(response);
   }
 
   #hide(discovery: string): string {

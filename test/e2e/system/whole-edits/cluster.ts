@@ -1,13 +1,12 @@
 /** The default installation, on which teams upgrade their releases under traffic. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
-import { eventually as poll } from "../../../support/poll.ts";
 import { generator, sampleOf } from "../../../support/random.ts";
 import type { Version } from "../../../support/releases.ts";
-import { ask, readAnswers } from "../answers.ts";
-import { Installation } from "../api-faults/installation.ts";
-import { type Congestion, routable } from "../api-faults/proxy.ts";
-import { clusterObjects, endpoints, httpRoute, ingress, workload } from "../objects.ts";
+import { ask } from "../answers.ts";
+import { MarkedInstallation, storable } from "../api-faults/marked-installation.ts";
+import type { Congestion } from "../api-faults/proxy.ts";
+import { clusterObjects, httpRoute } from "../objects.ts";
 import { eventually } from "../system.ts";
 import { EDITS } from "./edits.ts";
 import { findViolations, type Upgrade } from "./reference.ts";
@@ -24,13 +23,12 @@ const SERVICES = { apiVersion: "v1", resource: "services", namespace: "default" 
 const keyOf = ({ kind, metadata }): string => `${kind} ${metadata.namespace}/${metadata.name}`;
 const common = await clusterObjects();
 
-export class UpgradedCluster extends Installation {
+export class UpgradedCluster extends MarkedInstallation {
   readonly releases = ["ann", "bob", "cat", "dan", "eve"].map((name) => new Release(name));
   readonly #random: () => number;
   readonly #ports = new Map<string, number>();
   /** With their creation times, which decide conflicts. */
   readonly #stored = new Map<string, object>();
-  #marks = 0;
   #busyEdits = 0;
   #settling: Promise<void> = Promise.resolve();
 
@@ -41,7 +39,7 @@ export class UpgradedCluster extends Installation {
 
   async install(): Promise<void> {
     const objects = this.releases.flatMap((release) => release.objects());
-    await this.start([...common, ...workload("marker"), ingress("marker", "site", ["/"]), ...objects].map(storable));
+    await this.start([...common, ...objects]);
     for (const object of objects) {
       const target = await this.targetOf(object.apiVersion, object.kind, object.metadata.namespace);
       this.#remember(object, await this.admin.get(target, object.metadata.name));
@@ -53,32 +51,6 @@ export class UpgradedCluster extends Installation {
       this.#ports.set(release.name, spec.ports[0].targetPort);
     }
     await this.settle();
-  }
-
-  congest(congestion: Congestion): void {
-    for (const { proxy } of this.controllers) proxy.congestion = congestion;
-  }
-
-  async leaderStates(): Promise<Record<string, unknown>> {
-    return (await this.leader()).replica!.states();
-  }
-
-  /** Moves another tenant's endpoint, and waits until every pod follows. */
-  async moveEndpoint(): Promise<void> {
-    const color = ++this.#marks % 2 === 0 ? "blue" : "green";
-    await this.apply(storable(endpoints("marker", color)));
-    await poll("the endpoint has reached every pod", () => readAnswers(this, { "marker.test/": color }), 60_000, 20);
-  }
-
-  /** Waits until the pods serve all writes so far. */
-  async settle(): Promise<void> {
-    await this.moveEndpoint();
-    await eventually("no edit waits for policies", async () =>
-      Object.keys(await this.leaderStates()).every((name) => !name.startsWith("confirmation:")),
-    );
-    await this.moveEndpoint();
-    // An update changes servers before maps.
-    await this.moveEndpoint();
   }
 
   /** Gives each release one of the edits, and returns the responses that no state of the cluster explains. */
@@ -198,9 +170,4 @@ export class UpgradedCluster extends Installation {
   #remember(object: object, { metadata: { creationTimestamp, uid } }): void {
     this.#stored.set(keyOf(object), { ...object, metadata: { ...object.metadata, creationTimestamp, uid } });
   }
-}
-
-function storable(object: object): object {
-  if (object.kind !== "EndpointSlice") return object;
-  return { ...object, endpoints: object.endpoints.map(({ addresses }) => ({ addresses: addresses.map(routable) })) };
 }
