@@ -16,7 +16,7 @@ import { CONFIG } from "../harness/configuration.ts";
 import { awaitAnswers, type Expected, whileAnswering } from "./answers.ts";
 import { promtool } from "./api-faults/alerts.ts";
 import { config, gatewayCrds, Installation, watched } from "./api-faults/installation.ts";
-import { type Congestion, type Fault, routable } from "./api-faults/proxy.ts";
+import { type Fault, routable } from "./api-faults/proxy.ts";
 import * as objects from "./objects.ts";
 import { eventually } from "./system.ts";
 
@@ -26,7 +26,7 @@ const PAUSED = "HAProxyControllerDeploymentsPaused";
 const POLICIES = "haproxyroutepolicies";
 const FAULTS: readonly Fault[] = ["undiscovered", 403, 404, 500, "silent"];
 const SAMPLE =
-  /^haproxyroutepolicies (undiscovered|frozen):|^endpointslices 403:|^haproxyroutepolicies gone, |ReferenceGrant CRD|reads are throttled|delivers late/;
+  /^haproxyroutepolicies (undiscovered|frozen):|^endpointslices 403:|^haproxyroutepolicies gone, |ReferenceGrant CRD|reads are throttled/;
 const selection = new RegExp(process.env["HAPTIC_CASES"] ?? (isFullTier ? "" : SAMPLE));
 const SERVICES = { apiVersion: "v1", resource: "services", namespace: "default" };
 
@@ -275,8 +275,6 @@ scenario("a new route waits for the policy that a dead connection has missed", a
   });
 });
 
-const congest = (congestion: Congestion): void =>
-  cluster.controllers.forEach(({ proxy }) => (proxy.congestion = congestion));
 const requestsOf = (verb: string): number[] =>
   cluster.controllers.map(({ replica }) => replica!.kube.counters.requests[verb]);
 
@@ -302,7 +300,7 @@ async function prepareMove(name: string): Promise<object> {
 scenario("while reads are throttled, no watch is closed, a backend moves, and a new route waits", async (name) => {
   const moved = await prepareMove(name);
   const watches = await renewWatches();
-  congest({ throttled: /policies/ });
+  cluster.congest({ throttled: /policies/ });
   await whileAnswering(cluster, { [`${host}/${name}`]: ["blue", "green"] }, async () => {
     await cluster.apply(moved, route(`${name}-more`));
     await awaitAnswers(cluster, { [`${host}/${name}`]: "green", [`${host}/${name}-more`]: 503 });
@@ -313,7 +311,7 @@ scenario("while reads are throttled, no watch is closed, a backend moves, and a 
 });
 
 scenario("a policy that its watch delivers late guards the first request of its route", async (name) => {
-  congest({ lagMs: { [POLICIES]: 1_000 } });
+  cluster.congest({ lagMs: { [POLICIES]: 1_000 } });
   await whileAnswering(cluster, { [`${host}/${name}`]: [404, 503, 403] }, async () => {
     await cluster.apply(guard(name), route(name));
     await awaitAnswers(cluster, { [`${host}/${name}`]: 403 });

@@ -11,7 +11,7 @@ import { missingRealPlane } from "../../cluster/kube/real-plane.ts";
 import { generator, sampleOf } from "../../support/random.ts";
 import { needing } from "../../support/skip.ts";
 import { scenarioSeeds } from "../../support/tier.ts";
-import { backendTlsCrd, INCIDENTS, LEAVING, SLOW_INCIDENTS } from "./api-faults/incidents.ts";
+import { backendTlsCrd, INCIDENTS, LEAVING, FULL_TIER_INCIDENTS } from "./api-faults/incidents.ts";
 import { config, Installation } from "./api-faults/installation.ts";
 import { Team } from "./api-faults/team.ts";
 import { Traffic } from "./api-faults/traffic.ts";
@@ -19,7 +19,7 @@ import * as objects from "./objects.ts";
 
 const isLong = process.env["HAPTIC_SCENARIOS"] !== undefined;
 const selection = new RegExp(process.env["HAPTIC_CASES"] ?? "");
-const incidents = Object.entries({ ...INCIDENTS, ...(isLong && SLOW_INCIDENTS) }).filter(([name]) =>
+const incidents = Object.entries({ ...INCIDENTS, ...(isLong && FULL_TIER_INCIDENTS) }).filter(([name]) =>
   selection.test(name),
 );
 const TEAMS = ["ann", "bob"];

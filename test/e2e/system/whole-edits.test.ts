@@ -1,3 +1,4 @@
+// runner: tier full
 // runner: needs kubernetes, haproxy
 // runner: limit 1200 s
 // runner: seeds 2

@@ -2,7 +2,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { eventually } from "../system.ts";
 import { gatewayCrds, type Installation } from "./installation.ts";
-import type { Congestion } from "./proxy.ts";
 
 interface Life {
   readonly cluster: Installation;
@@ -39,10 +38,6 @@ export function backendTlsCrd(served: "v1" | "v1alpha3") {
   return { ...crd, spec: { ...crd.spec, versions } };
 }
 
-function congest({ controllers }: Installation, congestion: Congestion): void {
-  for (const { proxy } of controllers) proxy.congestion = congestion;
-}
-
 function resetConnections({ controllers }: Installation): void {
   for (const { proxy } of controllers) proxy.resetConnections();
 }
@@ -66,12 +61,8 @@ async function deleteNamespace(cluster: Installation, name: string): Promise<voi
 }
 
 export const INCIDENTS: Record<string, Incident> = {
-  throttling: async (life) => {
-    congest(life.cluster, { throttled: /./ });
-    await editAndHold(life);
-  },
   "slow answers": async (life) => {
-    congest(life.cluster, { latencyMs: 700, lagMs: { haproxyroutepolicies: 1_000 } });
+    life.cluster.congest({ latencyMs: 700, lagMs: { haproxyroutepolicies: 1_000 } });
     await editAndHold(life);
   },
   "reset connections": async ({ cluster, edit }) => {
@@ -93,26 +84,37 @@ export const INCIDENTS: Record<string, Incident> = {
     await sleep(1_000);
     await edit();
   },
-  "a failover": ({ cluster, edit }) => Promise.all([cluster.failOver(), edit()]),
+  "an outage": async ({ cluster, edit }) => {
+    const editing = edit();
+    await sleep(100);
+    for (const { proxy } of cluster.controllers) proxy.cutOff();
+    await sleep(HOLD_MS);
+    await Promise.all([cluster.recover(), editing]);
+  },
 };
 
-/** These take too long for CI. */
-export const SLOW_INCIDENTS: Record<string, Incident> = {
+/** CI has no time for these. Its simulation and `api-faults.test.ts` have throttling and failovers. */
+export const FULL_TIER_INCIDENTS: Record<string, Incident> = {
+  throttling: async (life) => {
+    life.cluster.congest({ throttled: /./ });
+    await editAndHold(life);
+  },
+  "a failover": ({ cluster, edit }) => Promise.all([cluster.failOver(), edit()]),
   "a restarted API server": ({ cluster, edit }) => Promise.all([cluster.plane!.restart(), sleep(500).then(edit)]),
   "throttling after reset connections": async (life) => {
-    congest(life.cluster, { throttled: /./ });
+    life.cluster.congest({ throttled: /./ });
     resetConnections(life.cluster);
     await editAndHold(life);
   },
   "a failover during throttling": async (life) => {
-    congest(life.cluster, { throttled: /./ });
+    life.cluster.congest({ throttled: /./ });
     await life.edit();
     await life.cluster.failOver();
     await editAndHold(life);
   },
   "restarted controllers that cannot read Secrets": async (life) => {
     const { cluster } = life;
-    congest(cluster, { throttled: /\/namespaces\/(?!default\/)[^/]+\/secrets\// });
+    cluster.congest({ throttled: /\/namespaces\/(?!default\/)[^/]+\/secrets\// });
     await Promise.all([cluster.restart(), life.edit()]);
     await eventually("the controllers are ready", () => cluster.controllers.every(({ replica }) => replica!.ready()));
     await cluster.leader();

@@ -35,7 +35,7 @@ export function describeScenario(scenario: Scenario): string {
 
 const newRoute = { edit: "addRouteWithBodyLimit", path: "/upload", tool: "helm", latencyMs: 400 } as const;
 
-/** CI runs the first. */
+/** The short form of `whole-edits.test.ts` runs only the first. */
 export const FIXED_SCENARIOS: readonly Scenario[] = [
   ...Object.keys(SERIES).map((edit) => ({ edit, latencyMs: 400 })),
   { edit: "syncRoutesWithPolicies", latencyMs: 400, usesWebhook: true },
