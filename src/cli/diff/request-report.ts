@@ -206,7 +206,10 @@ function generalize(message: string | undefined, object: string): string | undef
 function splitGaps<T extends Located<Unverified>>(gaps: readonly T[]): ReturnType<typeof splitCommon<T>> {
   const objectOf = ({ object, subject }: Unverified): string => object ?? subject;
   const effectOf = (gap: Unverified): unknown => [gap.cause, generalize(gap.detail, objectOf(gap))];
-  return splitCommon(gaps, { effectOf, objectOf });
+  const { common, single } = splitCommon(gaps, { effectOf, objectOf });
+  // Of the files that an upgrade changes, this is the one to name.
+  const isMainFile = ({ subject }: Unverified): number => Number(subject === "haproxy.cfg");
+  return { common: common.map((group) => group.toSorted((a, b) => isMainFile(b) - isMainFile(a))), single };
 }
 
 function describeCommonGap(group: readonly Unverified[], quote: Quote): Item {
