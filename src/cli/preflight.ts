@@ -63,6 +63,8 @@ const flagSpecs = {
  */
 const WORKERS = 4;
 
+const REHEARSAL = "haptic diff --requests --cluster --values FILE";
+
 /** Undefined if there is nothing to check. */
 function readRelease(flags: FlagValues<typeof flagSpecs>): LoadedFiles | undefined {
   const hasValues = flags.values.length + flags.set.length > 0;
@@ -95,13 +97,12 @@ export const command = defineCommand({
   description:
     "Render the Helm chart, compile its templates against the cluster's schemas and run their validation tests. Print the upgrade steps that apply.",
   flags: flagSpecs,
-  epilog:
-    "It changes nothing in the cluster. Exit codes: 0 passed; 1 the values, a template, a test or a resource failed; 2 usage error.",
+  epilog: `It changes nothing in the cluster. The tests use fixtures; \`${REHEARSAL}\` shows the effect on the cluster's routes. Exit codes: 0 passed; 1 the values, a template, a test or a resource failed; 2 usage error.`,
   async run(flags) {
     if (flags["resources-from-cluster"]) {
       throw new UsageError(
         "--resources-from-cluster is not supported",
-        "Save the watched objects with `kubectl get KINDS -A -o yaml`, and pass that file with --resources.",
+        `Run \`${REHEARSAL}\`. Or save the watched objects with \`kubectl get KINDS -A -o yaml\`, and pass that file with --resources.`,
       );
     }
     if (flags.from !== undefined && !VERSION.test(flags.from)) {
@@ -147,6 +148,11 @@ export const command = defineCommand({
         ? "The templates compile. They have no validation tests.\n"
         : formatSummary(result, false),
     );
+    if (!installed.isNew) {
+      process.stdout.write(
+        `The tests use fixtures. To rehearse the change on the cluster's routes, run: ${REHEARSAL}\n`,
+      );
+    }
     const areResourcesValid = flags.resources.length === 0 || (await checkResources(loaded, flags));
     return checkStrict(flags.strict, warnings, result) && areResourcesValid && result.failedTests === 0 ? 0 : 1;
   },
