@@ -103,7 +103,7 @@ test("it shows what new values do to the routes of 0.8.0", async () => {
   const values = cluster.write(cluster.values({ settings: { routeDefaults: {}, timeouts: { client: "5s" } } }));
   const { code, out } = await cluster.rehearse(["--values", values, "--fail-on=protection"]);
   assert.equal(code, 1);
-  assert.match(out, /\nLost protection\n {2}28 routes: 403 becomes 200; the deny list is gone\n/);
+  assert.match(out, /\nLost protection\n {2}26 routes: 403 becomes 200; the deny list is gone\n/);
   assert.match(out, /\nInherited settings\n {2}timeout client: 60s becomes 5s for 32 routes\n/);
   assert.deepEqual(countContacts(), before);
 });

@@ -72,4 +72,8 @@ for (const [title, status, args, exitCode, pattern] of [
   });
 }
 
+test("preflight points to the rehearsal", async () => {
+  assert.match((await preflight("200")).out, "haptic diff --requests --cluster --values");
+});
+
 test.run();
