@@ -240,7 +240,7 @@ class Run {
     const ignored = this.#gaps.listIgnored(rules, isNearChange);
     const gaps = [
       this.#listOpenings(changes),
-      inputGaps,
+      inputGaps.map((gap) => this.#gaps.withSharedChanges(gap)),
       ignored,
       this.#gaps.shared,
       this.#gaps.listChangedServices(),

@@ -124,6 +124,11 @@ export class Gaps {
     this.#repairs = new Repairs(before, after, changedObjects, this.#warnings, this.shared.length > 0);
   }
 
+  /** A gap of the input that both versions have can still hide the effect of a change that concerns every route. */
+  withSharedChanges(gap: Unverified): Unverified {
+    return this.shared.length > 0 ? toGap({ ...gap, isAffected: true }) : gap;
+  }
+
   /** For versions in which no route differs, so that no route accounts for other rules in haproxy.cfg. */
   listUnexplained(): Unverified[] {
     const isUnexplained = hasOtherSections(this.#before, this.#after) && this.shared.length === 0;

@@ -83,11 +83,7 @@ test("a user who may not read Secrets gets assumed ones, and is told so", async 
   assert.deepEqual(listAffected(json), []);
   assert.match(json.notes.join("\n"), /^assuming valid content in the \d+ Secrets .* you may not list Secrets$/m);
   const untouched = json.unverified.map(({ cause, subject }) => `${cause} ${subject.replace(/^http.*\//, "")}`);
-  assert.deepEqual(untouched.sort(), [
-    "closed banning-9.apps.test/",
-    "download partners",
-    "unserved HTTPRoute team-1/rival",
-  ]);
+  assert.deepEqual(untouched.sort(), ["download partners", "unserved HTTPRoute team-1/rival"]);
 });
 
 test("objects that the upgrade adds and deletes count, and a new list is not downloaded", async () => {
@@ -102,11 +98,13 @@ test("objects that the upgrade adds and deletes count, and a new list is not dow
   clientLists.bans = { action: "deny", routes: "named", url: `http://${address}:${port}/bans` };
   const { code, json, err } = await cluster.rehearse(["--values", cluster.write(values), "--json"]);
   assert.equal(code, 1, err);
-  assert.ok(summarize(json).includes("foreign.apps.test/ Ingress team-0/foreign kept"));
-  assert.ok(
-    json.changes.some(({ route, isBroken }) => route === "plain-0.apps.test/" && isBroken),
-    JSON.stringify([summarize(json), json.warnings]),
-  );
+  assert.deepEqual(summarize(json), [
+    "keys-4.apps.test/ Ingress team-0/keys-4 unverified",
+    "foreign.apps.test/ Ingress team-0/foreign kept",
+  ]);
+  // Only the published record of served classes keeps these routes.
+  const orphans = json.warnings.filter(({ reason }) => reason === "IngressClassDeleted").map(({ object }) => object);
+  assert.ok(orphans.includes("Ingress team-0/plain-0"));
   assert.ok(listAffected(json).includes(`download http://${address}:${port}/bans`));
   assert.equal(counts.connections, connections);
 });

@@ -88,9 +88,9 @@ test("a user who may only read rehearses the upgrade, which contacts no server a
   const { code, out, err } = await startCommand(haproxy.binary, await cluster.addReader("reader")).ended;
   assert.equal(code, 1, err);
   const { routes, unchanged, changes, unverified, notes } = JSON.parse(out);
-  // The routes with a client list count as unchanged only if its stored copy was read. They are closed otherwise.
   assert.deepEqual([routes, unchanged, changes, notes], [32, 32, [], []]);
-  assert.ok(unverified.some(({ cause, subject }) => cause === "configuration" && subject.endsWith(".lua")));
+  // No `download` is among them, because the client list has a stored copy.
+  assert.deepEqual(new Set(unverified.map(({ cause }) => cause)), new Set(["configuration", "unserved"]));
 
   assert.deepEqual(countContacts(), before);
   assert.deepEqual(new Set(haproxy.listStarts().map(({ mode }) => mode)), new Set(["check", "run"]));

@@ -14,7 +14,7 @@ const site = async (id, annotations = {}) => {
 
 test("an inherited setting is named once, without the routes that have their own, and equal effects are one item", async () => {
   const objects = [await site("shop/a"), await site("shop/b"), await site("hr/c", { "timeout-server": "5m" })];
-  const extraContext = { timeouts: { server: "2s", "http-request": "1s" }, routeDefaults: { "rate-limit-rps": "5" } };
+  const extraContext = { timeouts: { server: "2s", httpRequest: "1s" }, routeDefaults: { "rate-limit-rps": "5" } };
   const comparison = await compare(await versionOf(objects), await versionOf(objects, { extraContext }));
   const text = formatText(comparison);
   assert.match(

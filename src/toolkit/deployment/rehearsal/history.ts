@@ -55,14 +55,14 @@ function contentOf(object: KubeObject | undefined): unknown {
 
 /**
  * The confined check has neither the servers' options nor the real certificates, so it would accept much that HAProxy
- * has rejected. Such a rejection therefore holds, unless `edited` changes the object or one that it depends on.
+ * has rejected. Such a rejection therefore holds, unless `edited` rewrites the object or one that it depends on.
  */
 export function keepRejections(history: History, stored: StoreSet, edited: StoreSet): History {
   const isStillRejected = ({ reason, at, related }: QuarantineRecord): boolean =>
     reason === "HAProxyValidationFailed" &&
     [at, ...related].every(({ alias, id }) => {
       const [before, after] = [stored, edited].map((stores) => contentOf(stores.snapshot().alias(alias)?.get(id)));
-      return sameJson(before, after);
+      return after === undefined || sameJson(before, after);
     });
   return { ...history, isStillRejected };
 }
