@@ -68,7 +68,7 @@ export class RehearsalCluster {
   }
 
   /** `prefix` is the first three octets of the loopback addresses. */
-  async start(prefix, routeCount, version = undefined) {
+  async start(prefix, routeCount, version) {
     const [pod, auth, mirror, list] = await Promise.all(["pod", "", "", "127.0.0.0/8\n10.0.0.0/8\n"].map(startServer));
     this.servers = { pod, auth, mirror, list };
     this.routes = listRoutes(routeCount);
@@ -161,7 +161,7 @@ export class RehearsalCluster {
   }
 
   /** The result has `json` if the arguments have `--json`. */
-  async rehearse(args, kubeconfig = undefined) {
+  async rehearse(args, kubeconfig) {
     const ran = await this.folder.haptic(this.command(args, kubeconfig), "", this.environment);
     return { ...ran, json: args.includes("--json") && ran.code !== 2 ? JSON.parse(ran.out) : undefined };
   }

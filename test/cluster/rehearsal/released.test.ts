@@ -117,7 +117,7 @@ for (const [stage, mode, count] of [
     const { pid, ended } = startCommand(haproxy.binary);
     const hasStarted = () => haproxy.listStarts().filter((start) => start.mode === mode).length >= count;
     await eventually(`${stage} has begun`, hasStarted, 180_000, 50);
-    process.kill(-pid, "SIGINT");
+    process.kill(-Number(pid), "SIGINT");
     assert.equal((await ended).code, 130);
     assertNothingStays(haproxy.listStarts());
   });

@@ -31,7 +31,7 @@ export class InstalledRelease {
    * `prefix` is the first three octets of the loopback addresses. `flags` are for the controller. `version` selects a
    * release, whose chart and controller are then used.
    */
-  async start(prefix, values, { crds = "", flags = [], version = undefined } = {}) {
+  async start(prefix, values, { crds = "", flags = [], version } = {}) {
     const source = version && (await this.#copyRelease(version));
     this.plane = await startRealPlane(`${prefix}.1`);
     this.client = createKubeClient(await findConnection({ kubeconfig: this.plane.kubeconfig }));

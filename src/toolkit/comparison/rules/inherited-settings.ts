@@ -92,12 +92,14 @@ export function compareInherited(
   after: Side,
   rules: readonly Rule[],
 ): { inherited: InheritedChange[]; matchers: Set<string> } {
-  const [readOld, readNew] = [createReader(before), createReader(after)];
+  const readOld = createReader(before);
+  const readNew = createReader(after);
   const found = [...new Set(rules.map(({ key }) => key))].flatMap((key) => {
     const old = before.rules.byKey.get(key);
     const rule = after.rules.byKey.get(key);
     if (!(old && rule && forwardsToPods(old) && forwardsToPods(rule))) return [];
-    const [former, current] = [readOld(old), readNew(rule)];
+    const former = readOld(old);
+    const current = readNew(rule);
     const isOverridden = (name: string): boolean =>
       former.own.has(name) || current.own.has(name) || hasOwnValue(old, name) || hasOwnValue(rule, name);
     return listDifferentKeys(former.inherited, current.inherited)

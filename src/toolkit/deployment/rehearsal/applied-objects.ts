@@ -6,7 +6,7 @@ import { isService } from "../../input/model/pods.ts";
 import { describeObject } from "../../input/model/references.ts";
 
 /** The API server assigns these fields of a Service, unless its manifest has them. */
-const ASSIGNED_FIELDS = ["clusterIP", "clusterIPs", "ipFamilies", "ipFamilyPolicy"];
+const ASSIGNED_FIELDS = new Set(["clusterIP", "clusterIPs", "ipFamilies", "ipFamilyPolicy"]);
 
 /** Knative has a kind `Service` too. */
 export const identifyObject = (object: KubeObject): string =>
@@ -14,7 +14,7 @@ export const identifyObject = (object: KubeObject): string =>
 
 function keepAssignedFields({ spec }: KubeObject, stored: KubeObject): unknown {
   if (!isRecord(spec) || !isRecord(stored.spec) || spec["type"] === "ExternalName") return spec;
-  const assigned = Object.entries(stored.spec).filter(([field]) => ASSIGNED_FIELDS.includes(field));
+  const assigned = Object.entries(stored.spec).filter(([field]) => ASSIGNED_FIELDS.has(field));
   return { ...Object.fromEntries(assigned), ...spec };
 }
 
