@@ -81,8 +81,9 @@ function readShipped(name: string): ParsedLibrary | undefined {
 
 /** Unless the files have changed since they were `parsed`, they are parsed again only to locate a problem. */
 export function openLibrary(folder: string, parsed?: ParsedLibrary): Library {
-  if (parsed === undefined || parsed.checksum !== checksumOf(folder))
+  if (parsed === undefined || parsed.checksum !== checksumOf(folder)) {
     return fromFragments(folder, readFragments(folder));
+  }
   let fragments: Document[] | undefined;
   return {
     ...parsed.content,
@@ -92,6 +93,7 @@ export function openLibrary(folder: string, parsed?: ParsedLibrary): Library {
   };
 }
 
+/** @internal Only the build calls this, to ship each library parsed. */
 export function parseLibrary(folder: string): ParsedLibrary {
   const fragments = readFragments(folder);
   return { checksum: checksumOf(folder), content: mergeFragments(fragments), starts: findStarts(folder, fragments) };

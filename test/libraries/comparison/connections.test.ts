@@ -36,7 +36,8 @@ async function send(changes = {}) {
 }
 
 test("a client's requests for one host share a connection, and each has its own log record", async () => {
-  const [first, second] = [await send({ target: "/1" }), await send({ target: "/2" })];
+  const first = await send({ target: "/1" });
+  const second = await send({ target: "/2" });
   assert.equal([first.path, second.path, second.certificate], ["/1", "/2", "a.test"]);
   assert.match(first.connection, /^port \d+$/);
   assert.is(second.connection, first.connection);
@@ -56,7 +57,8 @@ test("a request that fails only on a used connection is repeated on a new one", 
 
 test("that HAProxy closes a connection is no part of the outcome", async () => {
   const unknown = { scheme: "http", host: "unknown.test" };
-  const [first, second] = [await send(unknown), await send(unknown)];
+  const first = await send(unknown);
+  const second = await send(unknown);
   assert.equal([second.status, second["response header connection"]], ["404", undefined]);
   assert.is.not(second.connection, first.connection);
 });

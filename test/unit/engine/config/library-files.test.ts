@@ -12,7 +12,8 @@ test.after(() => folder.remove());
 
 /** Installs a library in another folder than the one in which it was parsed. */
 function install(name) {
-  const [source, path] = [packagePath(`${LIBRARIES_FOLDER}/${name}`), join(folder.path, name)];
+  const source = packagePath(`${LIBRARIES_FOLDER}/${name}`);
+  const path = join(folder.path, name);
   cpSync(source, path, { recursive: true });
   return { path, shipped: JSON.parse(JSON.stringify(parseLibrary(source))) };
 }
