@@ -4,8 +4,9 @@ import { LRUCache } from "lru-cache";
 import { blockOf, joinBlocks, type PlanFile } from "../../engine/plan/index.ts";
 import { hasPrivateKey, replacePemBlocks } from "../../common/pem.ts";
 import { STAND_IN_ISSUER } from "../../common/stand-in-issuer.ts";
-import type { IssueStandIn } from "../../adapters/pki/index.ts";
+import type * as Pki from "../../adapters/pki/index.ts";
 import { type CertificateDetails, readCertificate } from "../certificates/index.ts";
+import { overwriteKeys } from "./embedded-keys.ts";
 
 export interface Certificate extends CertificateDetails {
   readonly file: string;
@@ -21,7 +22,7 @@ interface Replacement {
 const replacements = new LRUCache<string, Replacement>({ max: 20_000 });
 
 /** That module is large, and many configurations have no key. */
-const loadPki = (): Promise<typeof import("../../adapters/pki/index.ts")> => import("../../adapters/pki/index.ts");
+const loadPki = (): Promise<typeof Pki> => import("../../adapters/pki/index.ts");
 
 const fingerprintOf = (pem: string): string => new X509Certificate(pem).fingerprint256;
 
@@ -33,12 +34,21 @@ async function keepStandIn(pem: string, real: CertificateDetails | undefined): P
   return hasPrivateKey(rest) ? undefined : { pem, fingerprint: fingerprintOf(pem), real };
 }
 
-/** Returns the files to write, and the real certificates by the SHA-256 fingerprint of their replacements. */
+/** Whether HAProxy may load the file as a certificate or key, so that its stand-in must be a valid one. */
+function isKeyFile(path: string, text: string): boolean {
+  if (path.endsWith(".map") || path === "haproxy.cfg" || !hasPrivateKey(text)) return false;
+  return text.trimStart().startsWith("-----BEGIN ") || /^-----BEGIN CERTIFICATE-----\s*$/m.test(text);
+}
+
+/**
+ * No file keeps a real key. Returns the files to write, and the real certificates by the SHA-256 fingerprint of their
+ * replacements.
+ */
 export async function replaceKeys(
   files: ReadonlyMap<string, Buffer>,
   now: Date,
 ): Promise<{ files: Map<string, Buffer | string>; certificates: Map<string, Certificate> }> {
-  let issue: IssueStandIn | undefined;
+  let issue: Pki.IssueStandIn | undefined;
   const reissue = async (real: CertificateDetails | undefined): Promise<Replacement> => {
     issue ??= await (await loadPki()).createStandInIssuer("haptic-explain", now);
     // HAProxy may select a certificate by its names.
@@ -48,7 +58,12 @@ export async function replaceKeys(
   const replaced = new Map<string, Buffer | string>(files);
   const certificates = new Map<string, Certificate>();
   for (const [path, content] of files) {
-    if (path.endsWith(".map") || path === "haproxy.cfg" || !hasPrivateKey(content.toString())) continue;
+    if (!isKeyFile(path, content.toString())) {
+      const text = content.toString("latin1");
+      const overwritten = overwriteKeys(text);
+      if (overwritten !== text) replaced.set(path, Buffer.from(overwritten, "latin1"));
+      continue;
+    }
     const id = `${path} ${hash("sha256", content)}`;
     let replacement = replacements.get(id);
     if (replacement === undefined) {

@@ -144,7 +144,8 @@ export async function startSandbox(
   instruments?: Instruments,
 ): Promise<Sandbox> {
   const rendered = new Map([...plan.files.values()].map(({ path, blocks }) => [path, Buffer.from(joinBlocks(blocks))]));
-  const config = isolateConfig(rendered.get("haproxy.cfg")!.toString());
+  const { files, certificates } = await replaceKeys(rendered, new Date());
+  const config = isolateConfig(files.get("haproxy.cfg")!.toString());
   const foreign = runLua ? [] : findForeignScripts(config.scripts, rendered);
   if (foreign.length > 0) {
     throw new ConfigError(
@@ -153,7 +154,6 @@ export async function startSandbox(
       "It would run on this machine with your permissions. If you trust it, pass --run-lua.",
     );
   }
-  const { files, certificates } = await replaceKeys(rendered, new Date());
   const rules = instruments?.rules === "deployed" ? config.text : withoutNativeRules(config.text);
   const text = instruments?.rewrite?.(rules) ?? rules;
   files.set("haproxy.cfg", instruments === undefined ? text : withPods(text));

@@ -45,8 +45,8 @@ exec ${testHaproxy("3.4")} "$@"
 }
 
 /** In a process group of its own, as a shell would start it. */
-function startCommand(binary, kubeconfig) {
-  const args = cluster.command(["--values", cluster.write(cluster.values()), "--json"], kubeconfig, binary);
+function startCommand(binary, kubeconfig, values = cluster.values()) {
+  const args = cluster.command(["--values", cluster.write(values), "--json"], kubeconfig, binary);
   const env = { ...process.env, ...cluster.environment, HOME: home, XDG_CACHE_HOME: home, TMPDIR: home };
   const options = { cwd: cluster.folder.path, env, detached: true };
   const child = spawn(process.execPath, [join(root, "bin/haptic.mjs"), ...args], options);
@@ -106,6 +106,29 @@ test("it shows what new values do to the routes of 0.8.0", async () => {
   assert.match(out, /\nLost protection\n {2}26 routes: 403 becomes 200; the deny list is gone\n/);
   assert.match(out, /\nInherited settings\n {2}timeout client: 60s becomes 5s for 32 routes\n/);
   assert.deepEqual(countContacts(), before);
+});
+
+test("a key that a template writes into haproxy.cfg, a map or a page is not written either", async () => {
+  const template = `{%- var key = b64decode(resources.secrets.GetSingle("team-0", "tls").data["tls.key"]) -%}
+{%- var line = replace(key, "\\n", " ") -%}
+{%- var keys, _ = fileRegistry.Register("map", "own-keys.map", "plain-0.apps.test " + line + "\\n") -%}
+{%- var page, _ = fileRegistry.Register("file", "own-key.txt", "The key:\\n" + key) -%}
+http-response set-header x-map %[var(txn.host),map({{ keys }})] if { var(txn.host) -m beg plain-0. }
+http-response set-header x-config "{{ line }}" if { var(txn.host) -m beg plain-0. }
+http-request return status 200 content-type text/plain file {{ page }} if { path /key }
+`;
+  const haproxy = watchHaproxy();
+  const values = cluster.values({ snippets: { "frontend-filters-300-keys": { template } } });
+  const { code, out, err } = await startCommand(haproxy.binary, undefined, values).ended;
+  assert.equal(code, 1, err);
+  const [{ route, requests }, ...others] = JSON.parse(out).changes;
+  assert.deepEqual([route, others], ["plain-0.apps.test/", []]);
+  assert.deepEqual(
+    new Set(requests.map(({ field }) => field)),
+    new Set(["response header x-config", "response header x-map"]),
+  );
+  assertNothingStays(haproxy.listStarts());
+  assert.ok(!(out + err).includes(PRIVATE_KEY));
 });
 
 for (const [stage, mode, count] of [
