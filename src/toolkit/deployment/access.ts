@@ -67,7 +67,8 @@ function selectConfig(readable: readonly KubeObject[], name: string | undefined)
 export async function findAccess(cluster: Cluster, selection: Selection, signal: AbortSignal): Promise<Access> {
   const { configName, releaseNamespace } = selection;
   if (releaseNamespace !== undefined) {
-    return { role: "tenant", config: await getConfig({ ...cluster, namespace: releaseNamespace }, configName) };
+    const hint = "Pass the namespace of HAPTIC's release as --release-namespace, or omit that flag.";
+    return { role: "tenant", config: await getConfig({ ...cluster, namespace: releaseNamespace }, configName, hint) };
   }
   if (await hasRelease(cluster, signal)) return { role: "release" };
   const all = await listIfAllowed(cluster.kube, CONFIGS, signal);

@@ -74,15 +74,19 @@ function hapticTarget({ namespace }: Cluster, resource: string): ResourceTarget 
   return { apiVersion: API_VERSION, resource, namespace };
 }
 
-/** Without a name, the namespace must have exactly one configuration. */
-export async function getConfig(cluster: Cluster, name: string | undefined): Promise<HAProxyTemplateConfig> {
+/** Without a name, the namespace must have exactly one configuration. `hintIfNone` is for the error if it has none. */
+export async function getConfig(
+  cluster: Cluster,
+  name: string | undefined,
+  hintIfNone = "Select another namespace with --namespace.",
+): Promise<HAProxyTemplateConfig> {
   const target = hapticTarget(cluster, "haproxytemplateconfigs");
   if (name !== undefined) return (await cluster.kube.get(target, name)) as HAProxyTemplateConfig;
-  const { items } = await cluster.kube.list(target);
+  const items = (await ignoreNotFound(cluster.kube.list(target)))?.items ?? [];
   if (items.length === 1) return items[0] as HAProxyTemplateConfig;
   const hint =
     items.length === 0
-      ? "Select another namespace with --namespace."
+      ? hintIfNone
       : `Select one with --crd-name: ${items.map(({ metadata }) => metadata.name).join(", ")}.`;
   throw new ConfigError(`namespace ${cluster.namespace} has ${items.length} ${CONFIG_KIND} objects`, [], hint);
 }

@@ -110,7 +110,11 @@ test("objects that the upgrade adds and deletes count, and a new list is not dow
 });
 
 test("a command that cannot work says what to pass", async () => {
+  const values = cluster.write(cluster.values());
   const expected = {
+    [values]: /input-\d+\.yaml:1: .*\n.*pass it with --values/,
+    [`-f ${values}`]: /input-\d+\.yaml:1: .*\n.*pass it with --values/,
+    "--values=x --release-namespace=team-0": /namespace team-0 has 0 .*\n.* as --release-namespace/,
     "": /requires the change: --values FILE/,
     "old new": /the cluster is OLD/,
     "--values=x --fetch": /copies in the cluster/,
@@ -124,6 +128,15 @@ test("a command that cannot work says what to pass", async () => {
     const { code, err } = await cluster.rehearse(args.match(/\S+/g) ?? []);
     assert.equal(code, 2, args);
     assert.match(err, message);
+  }
+});
+
+test("a cluster without a release, or without its CRD, is named as the cause", async () => {
+  for (const object of ["haproxytemplateconfig haptic", "crd haproxytemplateconfigs.haproxy-haptic.org"]) {
+    await cluster.release.kubectl(`delete ${object}`);
+    const { code, err } = await cluster.rehearse(["--values=x"]);
+    assert.equal(code, 2);
+    assert.match(err, /No installed release was found/);
   }
 });
 

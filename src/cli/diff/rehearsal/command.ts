@@ -80,7 +80,11 @@ async function findInstalled(
 ): Promise<HAProxyTemplateConfig> {
   const selection = { configName: flags["crd-name"], releaseNamespace: flags["release-namespace"] };
   const access = await findAccess(cluster, selection, signal);
-  if (access.role === "release") return getConfig(cluster, selection.configName);
+  if (access.role === "release") {
+    const hint =
+      "No installed release was found. Select another cluster with --context, or compare files: haptic diff --requests OLD NEW.";
+    return getConfig(cluster, selection.configName, hint);
+  }
   if (access.config !== undefined) return access.config;
   throw new UsageError(
     `you may not read the cluster's ${CONFIG_KIND}`,

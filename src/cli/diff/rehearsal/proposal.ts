@@ -18,7 +18,7 @@ import {
 } from "../../../toolkit/deployment/index.ts";
 import { type Cluster, listLibraries } from "../../../toolkit/input/cluster.ts";
 import { type Loaded, loadObjects, withPosition } from "../../../toolkit/input/loading.ts";
-import { assertValid } from "../../../toolkit/input/problems.ts";
+import { assertValid, ofConfig } from "../../../toolkit/input/problems.ts";
 import { compareUnread, type InputGap } from "../../../toolkit/input/unread/unread.ts";
 import { assertNoEscapingLinks } from "../../../toolkit/input/untrusted/links.ts";
 import type { ApplicationFlags } from "../../input/application.ts";
@@ -37,6 +37,14 @@ const NO_FILES: LoadedFiles = { objects: [], problems: [], notes: [] };
 
 const isConfig = ({ object }: LoadedObject): boolean => object.kind === CONFIG_KIND;
 const isMember = (source: LoadedObject): boolean => isConfig(source) || source.object.kind === LIBRARY_KIND;
+
+/** `helm` and `haptic preflight` take values with -f, so users try that here too. */
+function loadManifests(paths: readonly string[], recursive: boolean): LoadedFiles {
+  const files = loadRepository(paths, recursive);
+  const values = files.problems.find(({ message }) => message.endsWith("missing apiVersion, kind, metadata.name"));
+  if (values === undefined) return files;
+  throw new UsageError(ofConfig(values).text, "If the file has Helm values, pass it with --values.");
+}
 
 function requireRelease(config: HAProxyTemplateConfig): HelmRelease {
   const { name, namespace } = findRelease(config);
@@ -74,7 +82,7 @@ export async function loadPlatform(
 ): Promise<Platform> {
   const release = flags.values.length > 0 ? requireRelease(config) : undefined;
   const chart = release === undefined ? NO_FILES : await renderUpgrade(cluster, release, flags.values);
-  const own = path === undefined ? NO_FILES : loadRepository([path], flags.recursive);
+  const own = path === undefined ? NO_FILES : loadManifests([path], flags.recursive);
   const given = [...chart.objects, ...own.objects];
   const installed = given.some(isConfig) ? [] : [withPosition(config, { file: "the cluster", line: 1 })];
   const loaded = loadObjects({ ...own, objects: [...installed, ...given] }, path ?? "the release", {
@@ -95,7 +103,7 @@ export function withoutKeptSecrets(loaded: Loaded, mayExist: (secret: KubeObject
 /** The files of `-f`, which are read before the cluster is. Throws InputError. */
 export function readApplication(paths: readonly string[], recursive: boolean): LoadedFiles {
   for (const path of paths) assertNoEscapingLinks(path);
-  const files = loadRepository(paths, recursive);
+  const files = loadManifests(paths, recursive);
   assertValid(files.problems);
   if (files.objects.length > 0 && files.objects.every(isMember)) {
     throw new UsageError(
