@@ -136,6 +136,7 @@ test("after a rejected reload, every certificate is loaded until a plan passes",
   const checker = newChecker();
   const countLoaded = async (settings) => (await compare(checker, planOf(settings))).runs.flat().length;
   assert.equal([await countLoaded(), await countLoaded({ global: "maxconn 50" })], [3, 1]);
+  assert.is(await countLoaded({ global: "setenv HAPTIC_PRIVATE_PORTS 9000" }), 1);
   checker.noteRejectedReload();
   assert.equal([await countLoaded({ rest: "nosuch" }), await countLoaded(), await countLoaded()], [3, 3, 1]);
 });

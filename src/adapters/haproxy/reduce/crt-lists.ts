@@ -12,7 +12,9 @@ import { intersects, wordsOf, wordsOfBlock } from "./words.ts";
 const SOCKET_OPTIONS = /^bind\s+"?(quic)?\S*|\s(?:name\s+\S+|accept-proxy|v4v6|v6only|strict-sni)(?=\s|$)/g;
 
 /** Global directives that can affect how a certificate is loaded, including conditionals and variables. */
-export const TLS_DIRECTIVE = /^(?:\.|(?:no\s+)?\S*(?:ssl|tls|crt|ca-|key|issuers|ocsp|quic|acme|env|default-path))/;
+const TLS_DIRECTIVE = /^(?:\.|(?:no\s+)?\S*(?:ssl|tls|crt|ca-|key|issuers|ocsp|quic|acme|env|default-path))/;
+
+export const isTlsSetting = (line: string): boolean => TLS_DIRECTIVE.test(line) && !INDEPENDENT.test(line);
 
 /** `kindOfEntry` blocks the event loop for about half a millisecond, so only this many entries are classified. */
 const MAX_KINDS = 64;
@@ -31,7 +33,7 @@ export function tlsSettings(list: PlanFile, shared: readonly Section[]): string 
   const global = shared.flatMap((section) => {
     if (section.keyword === "crt-store") return linesOf(section);
     if (section.keyword !== "global") return [];
-    return linesOf(section).filter((line) => TLS_DIRECTIVE.test(line) && !INDEPENDENT.test(line));
+    return linesOf(section).filter(isTlsSetting);
   });
   // "$1" keeps the word `quic`, and drops the address and the other options.
   const binds = bindsOf(list, shared).map((line) => line.replace(SOCKET_OPTIONS, "$1"));

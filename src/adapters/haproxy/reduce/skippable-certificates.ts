@@ -4,7 +4,7 @@
  */
 import { baseName, sha256 } from "../../../engine/plan/index.ts";
 import type { PlanFile, RenderPlan } from "../../../engine/plan/types.ts";
-import { bindsOf, TLS_DIRECTIVE } from "./crt-lists.ts";
+import { bindsOf, isTlsSetting } from "./crt-lists.ts";
 import { firstEntry, withText } from "./excerpt.ts";
 import { FileIndex, isCompanion } from "./file-index.ts";
 import { loadsDirectory, sharedSections } from "./reduce.ts";
@@ -87,7 +87,7 @@ function filesNamedByConfiguration(spans: readonly Span[], files: FileIndex): Pl
 function digestSettings(list: PlanFile, shared: readonly Section[], files: FileIndex): string | undefined {
   const binds = bindsOf(list, shared);
   if (binds.length === 0) return undefined;
-  const lines = [...globalLines(shared).filter((line) => TLS_DIRECTIVE.test(line)), ...binds];
+  const lines = [...globalLines(shared).filter(isTlsSetting), ...binds];
   const namedFiles = files.named(wordsOf(lines.join("\n"))).filter(({ kind }) => kind !== "crtlist");
   // HAProxy does not finish the TLS setup of a disabled frontend.
   const disabled = shared.filter((section) => linesOf(section).includes("disabled")).map(({ name }) => name);
