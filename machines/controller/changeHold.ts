@@ -71,6 +71,7 @@ export const changeHoldMachine = setup({
             awaitingRetries: {
               tags: "holdsResult",
               invoke: { id: "awaitRetries", src: "awaitConfirmations", onDone: "repeating", onError: "repeating" },
+              on: { "RENDER.ENDED": "#changeHold.enabled.interrupted" },
             },
             repeating: {
               on: {

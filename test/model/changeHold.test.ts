@@ -31,7 +31,7 @@ modelTests({
     ),
     "only an outage is remembered for the next render": whenever(
       ["on RENDER.ENDED", "in enabled.interrupted"],
-      anyOf("from enabled.disconnected", "from enabled.interrupted"),
+      anyOf("from enabled.disconnected", "from enabled.holding.awaitingRetries"),
     ),
     "a wait that ends releases its pass": whenever(
       anyOf(...WAITS.map((id) => `failed ${id}`)),
