@@ -19,13 +19,20 @@ const hindersLists = ({ fault }: Story, resource: RegExp): boolean =>
   fault.latencyMs > SLOW_MS || resource.test(fault.resource ?? "");
 const hasNewLeader = ({ incident }: Story): boolean => incident !== "steady" && incident !== "new configuration";
 
-/** A replica that has just started needs every kind. A standby needs a watch that is as new as the pods' inputs. */
+/**
+ * A replica that has just started needs every kind. A standby needs a watch that is as new as the pods' inputs, and
+ * the policies of an edit that its predecessor may have served.
+ */
 function stopsNewLeader(story: Story, recording: Recording): boolean {
-  const { fault, incident } = story;
-  const isBehind =
-    hindersWatch(story) && (story.onlyStandby || fault.resource === "secrets" || changes(recording, fault.resource));
+  const { fault, incident, onlyStandby } = story;
+  const hasChanged = onlyStandby || fault.resource === "secrets" || changes(recording, fault.resource);
+  const lacksPolicies = /policies/.test(fault.resource ?? "") && writesKind(recording, /Route$|Gateway/);
+  const isBehind = (hindersWatch(story) && hasChanged) || lacksPolicies;
   return fault.resource !== undefined && (incident === "restart" || (hasNewLeader(story) && isBehind));
 }
+
+const needsSecret = ({ requests }: Recording, index: number): boolean =>
+  /private|reports|slow|new/.test(requests[index]!.path);
 
 function hasNewRule({ states }: Recording, index: number): boolean {
   return states.some(({ rules }) => rules[index] !== states[0]!.rules[index]);
@@ -40,7 +47,7 @@ function endsUnguarded({ requests, states }: Recording, index: number): boolean 
 
 interface Exception {
   /** A request that `fails` may get 503 although it is served before and after. One that `waits` keeps a recent answer. */
-  readonly effect: "fails" | "waits";
+  readonly effect: "fails" | "fails briefly" | "waits";
   readonly applies: (story: Story, recording: Recording, index: number) => boolean;
 }
 
@@ -50,6 +57,13 @@ export const EXCEPTIONS: Record<string, Exception> = {
     effect: "waits",
     applies: (story, recording) => hindersWatch(story) && changes(recording, story.fault.resource),
   },
+  "The same, and the edit also changes another kind": {
+    effect: "fails",
+    applies: (story, recording) =>
+      hindersWatch(story) &&
+      changes(recording, story.fault.resource) &&
+      recording.writes.some(({ object }) => pluralOf(object.kind) !== story.fault.resource),
+  },
   "The policies of a new rule cannot be listed": {
     effect: "fails",
     applies: (story, recording, index) => hasNewRule(recording, index) && hindersLists(story, /policies/),
@@ -57,11 +71,23 @@ export const EXCEPTIONS: Record<string, Exception> = {
   "A new Secret cannot be read": {
     effect: "fails",
     applies({ fault: { type, latencyMs, resource } }, recording, index) {
-      const needsSecret = /private|reports|slow|new/.test(recording.requests[index]!.path);
       const isSlow = type === "slow" && latencyMs > SLOW_MS;
       const isHindered = type === "unreachable" || isSlow || (resource === "secrets" && type.startsWith("watch"));
-      return needsSecret && writesKind(recording, /Secret/) && isHindered;
+      return needsSecret(recording, index) && writesKind(recording, /Secret/) && isHindered;
     },
+  },
+  "A policy drops a target and then loses its Secret": {
+    effect: "fails",
+    applies(story, recording, index) {
+      const deletesSecret = recording.writes.some(({ object, isDeletion }) => isDeletion && object.kind === "Secret");
+      const isKept = story.nextEdit !== undefined && hindersLists(story, /httproutes/);
+      return needsSecret(recording, index) && deletesSecret && isKept;
+    },
+  },
+  "A new rule waits for HAProxy's check or reload": {
+    effect: "fails briefly",
+    applies: (story, recording, index) =>
+      hasNewRule(recording, index) && (story.incident !== "steady" || story.fault.type === "unreachable"),
   },
   "The targets of a removed policy cannot be listed": {
     effect: "waits",
@@ -76,8 +102,9 @@ export const EXCEPTIONS: Record<string, Exception> = {
 /** `reads` is the number of requests that a change needs in turn. A replica that starts, or takes over, needs more. */
 function limitMs(story: Story, recording: Recording, reads: number): number {
   const hold = writesKind(recording, /Route$|Gateway|Service$/) ? HOLD_MS : 0;
+  const secretWait = writesKind(recording, /Secret/) && story.fault.type === "slow" ? HOLD_MS : 0;
   const requests = reads + (hasNewLeader(story) ? 10 : 0);
-  return PROMPT_MS + hold + INCIDENT_MS[story.incident] + requests * (story.fault.latencyMs ?? 0);
+  return PROMPT_MS + hold + secretWait + INCIDENT_MS[story.incident] + requests * (story.fault.latencyMs ?? 0);
 }
 
 /** An edit may need a Secret, the policies of its routes and the targets of its policies. */

@@ -18,6 +18,8 @@ export interface Verdict {
 }
 
 const REQUEST_INTERVAL_MS = 100;
+/** A simulated check takes less. */
+const BRIEF_MS = 100;
 
 const isServed = (answer: Answer): boolean => typeof answer === "string";
 const isRefusal = (answer: Answer): boolean => [401, 403, 404].includes(answer as number);
@@ -26,9 +28,11 @@ const describe = ({ host, path, key }): string => `${host}${path}${key === undef
 function checkRequest(story: Story, recording: Recording, updates, index: number) {
   const name = describe(recording.requests[index]);
   const real = recording.states.map(({ answers }) => answers[index]!);
-  const exceptions = Object.values(EXCEPTIONS).filter(({ applies }) => applies(story, recording, index));
-  const mayFail = exceptions.some(({ effect }) => effect === "fails");
-  const deadline = exceptions.length > 0 ? Infinity : recording.lastWriteTime + editLimitMs(story, recording);
+  const applying = Object.values(EXCEPTIONS).filter(({ applies }) => applies(story, recording, index));
+  const effects = new Set(applying.map(({ effect }) => effect));
+  const mayFailFor = (ms: number): boolean => effects.has("fails") || (effects.has("fails briefly") && ms <= BRIEF_MS);
+  const mayWait = effects.has("fails") || effects.has("waits");
+  const deadline = mayWait ? Infinity : recording.lastWriteTime + editLimitMs(story, recording);
   const violations: Violation[] = [];
   let failedMs = 0;
   /** A pod that has refused the request as this state does must not go back to an earlier one. */
@@ -42,10 +46,11 @@ function checkRequest(story: Story, recording: Recording, updates, index: number
       if (isRefusal(answer)) oldestState = Math.max(oldestState, real.indexOf(answer, oldestState));
     } else if (isServed(answer)) {
       violations.push({ promise: "no guard opens", text });
-    } else if (recent.every(isServed) && !mayFail) {
+    } else if (recent.every(isServed) && !mayFailFor(until - time)) {
       violations.push({ promise: "no served request fails", text });
     }
-    if (!isServed(answer) && isServed(real[0]!) && isServed(real.at(-1)!)) failedMs += until - time;
+    const isFailure = !isServed(answer) && !(isRefusal(answer) && recent.includes(answer));
+    if (isFailure && isServed(real[0]!) && isServed(real.at(-1)!)) failedMs += until - time;
     if (answer !== real.at(-1) && (until > deadline || until === recording.endTime)) {
       const late = `${name} gets ${answer} instead of ${real.at(-1)} for ${until - recording.lastWriteTime} ms`;
       violations.push({ promise: "the edit arrives", text: late });

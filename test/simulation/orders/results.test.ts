@@ -3,7 +3,7 @@
 // runner: limit 900 s
 /**
  * No cell of results.md may get worse. `UPDATE_GOLDEN=1` rewrites this version's column, or with `HAPTIC_COMPARE=0.8.0`
- * that release's.
+ * that release's. `HAPTIC_CASES=REGEX` selects edits.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { test } from "uvu";
@@ -15,7 +15,7 @@ import { play } from "./story.ts";
 const EDITS = {
   "Add a route": { edit: "addRoute" },
   "Rename a route": { edit: "renameRoute" },
-  "Rename a guarded rule": { edit: "renameRule", path: "/staff" },
+  "Rename a listener": { edit: "renameListener" },
   "Rename a Service": { edit: "renameService" },
   "Add a guard": { edit: "addKeysToRoute" },
   "Remove a guard": { edit: "removeKeys" },
@@ -39,7 +39,7 @@ const PLAIN = { seed: 1, path: "/api", tool: "argo", faultStart: "before", onlyS
 const COLUMNS = ["0.7.0", "0.8.0", undefined];
 
 const FILE = new URL("results.md", import.meta.url);
-const { HAPTIC_COMPARE: version, UPDATE_GOLDEN: isUpdating } = process.env;
+const { HAPTIC_CASES: selection = "", HAPTIC_COMPARE: version, UPDATE_GOLDEN: isUpdating } = process.env;
 const product = await loadProduct(version);
 const column = COLUMNS.indexOf(version);
 
@@ -62,6 +62,7 @@ const isWorse = (now: number, before: number, slack: number): boolean => !(now <
 
 for (const [editName, edit] of Object.entries(EDITS)) {
   for (const [faultName, fault] of Object.entries(FAULTS)) {
+    if (!new RegExp(selection).test(editName)) continue;
     test(`${editName}: ${faultName}`, async () => {
       const story = { ...PLAIN, ...edit, ...fault };
       const { violations, failedRequests, bystanderDelayMs } = judge(story, await play(product, story));
