@@ -338,7 +338,13 @@ export interface OutcomeReport {
   has_endings: boolean;
   /** True if the agent and the configuration count by route. */
   has_routes: boolean;
-  readings: readonly { age_ms: number; backends: readonly Outcome[]; routes?: readonly RouteOutcome[] }[];
+  readings: readonly {
+    age_ms: number;
+    backends: readonly Outcome[];
+    routes?: readonly RouteOutcome[];
+    /** The answers to requests that matched no route. */
+    unrouted?: readonly RouteEnding[];
+  }[];
 }
 
 /** Body of a 409 response when the apply comes from a former leader or expects another state than the pod has. */

@@ -7,7 +7,9 @@ import { LocalLock } from "./http/control-socket.ts";
 import { createHandlers, handleLocalRequest } from "./http/handlers.ts";
 import { parseListen } from "./http/listen-address.ts";
 import { createAgentServer } from "./http/server.ts";
-import { serveDrain } from "./lifecycle/drain.ts";
+import { trackConfirmation } from "./lifecycle/confirmation.ts";
+import type { Deadline } from "./lifecycle/deadline.ts";
+import { type DrainOptions, serveDrain } from "./lifecycle/drain.ts";
 import type { Prepared, PrepareOptions } from "./lifecycle/prepare.ts";
 import { agentPaths } from "./options.ts";
 import { AgentServices } from "./services.ts";
@@ -60,7 +62,8 @@ async function start(services: AgentServices, lock: LocalLock): Promise<RunningA
   actor.subscribe({
     error: (error) => log.fatal({ event: "agent.crashed", err: error }, "Agent state machine crashed"),
   });
-  const { server, url } = await serveApi(services);
+  const deadline = await watchController(services);
+  const { server, url } = await serveApi(services, deadline);
   const drains = await serveDrainSocket(services);
   const exposition = await serveMetrics(services);
   monitor.countWith(exposition?.metrics);
@@ -81,6 +84,7 @@ async function start(services: AgentServices, lock: LocalLock): Promise<RunningA
     metricsPort: exposition?.port ?? 0,
     close: async () => {
       actor.stop();
+      deadline?.stop();
       ejection.stop();
       oldWorkers.stop();
       await exposition?.close();
@@ -105,7 +109,7 @@ function hostInUrl(host: string): string {
   return host.includes(":") ? `[${host}]` : host;
 }
 
-async function serveApi(services: AgentServices) {
+async function serveApi(services: AgentServices, deadline: Deadline | undefined) {
   const { options, log } = services;
   const { monotonic } = options;
   const server = await createAgentServer({
@@ -117,7 +121,7 @@ async function serveApi(services: AgentServices) {
         { event: "tls.reload_failed", err: error },
         "Failed to load new certificates; keeping the previous ones",
       ),
-    handlers: createHandlers(services),
+    handlers: createHandlers(services, deadline?.renew),
   });
   const { host, port } = parseListen("--listen", options.listen ?? ":5555");
   await new Promise<void>((resolve, reject) => {
@@ -130,14 +134,35 @@ async function serveApi(services: AgentServices) {
   return { server, url };
 }
 
+function drainOptionsOf({ options, paths: { workerSocket, masterSocket } }: AgentServices): DrainOptions {
+  return { ...drainDefaults, ...options.drain, workerSocket, masterSocket };
+}
+
+function detach(services: AgentServices): void {
+  services.log.info({ event: "agent.detaching" }, "HAProxy is stopping; disconnecting");
+  services.isReady = false;
+  services.store.detach();
+  services.actor.send({ type: "WORKER.LOST" });
+}
+
 async function serveDrainSocket(services: AgentServices) {
-  const { drainSocket, workerSocket, masterSocket } = services.paths;
+  const { drainSocket } = services.paths;
   if (drainSocket === undefined) return undefined;
-  return serveDrain(drainSocket, { ...drainDefaults, ...services.options.drain, workerSocket, masterSocket }, () => {
-    services.log.info({ event: "agent.detaching" }, "HAProxy is stopping; disconnecting");
-    services.isReady = false;
-    services.store.detach();
-    services.actor.send({ type: "WORKER.LOST" });
+  return serveDrain(drainSocket, drainOptionsOf(services), () => detach(services));
+}
+
+/** Imported lazily, because only a trial pod needs it. */
+async function watchController(services: AgentServices): Promise<Deadline | undefined> {
+  const { options, store, log } = services;
+  if (options.controllerTimeoutMs === undefined) return undefined;
+  const { startDeadline } = await import("./lifecycle/deadline.ts");
+  const isConfirmed = trackConfirmation(store);
+  return startDeadline({
+    timeoutMs: options.controllerTimeoutMs,
+    drain: drainOptionsOf(services),
+    isConfigured: () => store.recovered && isConfirmed(),
+    detach: () => detach(services),
+    log,
   });
 }
 

@@ -23,6 +23,8 @@ export interface AgentSettings extends PathFlags {
   readonly removalGraceMs?: number | undefined;
   /** Lets a starting controller send files before their check. `/readyz` then also waits for a leader. */
   readonly allowsPreload?: boolean;
+  /** For a trial pod: HAProxy drains and stops if no controller applies or reads outcomes for this long. */
+  readonly controllerTimeoutMs?: number | undefined;
   /** Timeouts for request bodies. Default: `BODY_TIMES`. */
   readonly bodyTimes?: BodyTimeouts;
   /** Drain settings. Default: `drainDefaults`. */

@@ -72,6 +72,11 @@ const flagSpecs = {
     parse: milliseconds,
     help: "Cut the streams of a removed server after this time (default: never)",
   },
+  "controller-timeout": {
+    value: "duration",
+    parse: milliseconds,
+    help: "For a trial pod: drain and stop HAProxy after this time without a controller (default: never)",
+  },
   "allow-preload": {
     help: "Load the first configuration during its check; the pod's readiness probe must use /readyz",
   },
@@ -174,6 +179,7 @@ Socket and state file paths are relative to the base directory.`,
       reloadIntervalMs: flags["reload-interval-min"],
       pacing: { mostMs: flags["reload-interval-max"], memoryBytes: flags["old-workers-memory"] },
       reloadTimeoutMs: flags["reload-timeout"],
+      controllerTimeoutMs: flags["controller-timeout"],
       allowsPreload: flags["allow-preload"],
       removalGraceMs: flags["removal-grace"],
     });

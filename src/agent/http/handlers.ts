@@ -13,7 +13,8 @@ import { takeRefreshRequests } from "../worker/refresh-requests.ts";
 import { readPlan, storePlan } from "./plan-requests.ts";
 import { EarlyResponse, type ServerHandlers, type StateQuery } from "./server.ts";
 
-export function createHandlers(services: AgentServices): ServerHandlers {
+/** `noteController` is called for the requests that show that a controller looks after this pod. */
+export function createHandlers(services: AgentServices, noteController?: () => void): ServerHandlers {
   const { store, plans, handler, monitor, actor, ejector, paths } = services;
   const { monotonic, allowsPreload = false } = services.options;
   const isConfirmed = trackConfirmation(store);
@@ -33,7 +34,10 @@ export function createHandlers(services: AgentServices): ServerHandlers {
     isReady: () => services.isReady && (!allowsPreload || isConfirmed()),
     state: (query) => readState(services, query),
     failingServers: () => failingServers.list(),
-    outcomes: (cursor) => outcomes.report(cursor),
+    outcomes: (cursor) => {
+      noteController?.();
+      return outcomes.report(cursor);
+    },
     takeRefreshRequests: () => connectWorker(paths).then(takeRefreshRequests, () => []),
     preview: (candidate) => {
       checkManifest(candidate, reserved);
@@ -43,6 +47,7 @@ export function createHandlers(services: AgentServices): ServerHandlers {
     },
     stagingPath: () => store.tree.stagingPath(),
     apply: async (body) => {
+      noteController?.();
       const { id, response: promised } = handler.open(body);
       const before = monitor.observe(store);
       actor.send({ type: "APPLY.REQUESTED", id });

@@ -63,6 +63,16 @@ function subtract(now: BackendStats, known: BackendStats | undefined): Outcome {
   };
 }
 
+/** Answers without a route get a field of their own, so that no controller makes a finding of them. */
+function splitUnrouted(
+  outcomes: readonly RouteOutcome[],
+): Pick<OutcomeReport["readings"][number], "routes" | "unrouted"> {
+  const unrouted = outcomes.find(({ route }) => route === "")?.endings;
+  return unrouted === undefined
+    ? { routes: outcomes }
+    : { routes: outcomes.filter(({ route }) => route !== ""), unrouted };
+}
+
 export class Outcomes {
   readonly #deps: OutcomesDeps;
   /** Tells this process's cursors from those of an earlier one. */
@@ -101,7 +111,7 @@ export class Outcomes {
       has_routes: this.#routes.isAvailable,
       readings: this.#readings
         .filter((reading) => reading.sequence > after)
-        .map(({ at, backends, routes }) => ({ age_ms: Math.round(now - at), backends, routes })),
+        .map(({ at, backends, routes }) => ({ age_ms: Math.round(now - at), backends, ...splitUnrouted(routes) })),
     };
   }
 

@@ -6,8 +6,8 @@ const SUCCESS_TABLE = "haptic-successes";
 const ENDINGS_MAP_ID = /^(\d+) \((?:\S*\/)?route-endings\)/m;
 /** A line of `show table`: the route, and its total of successful requests. */
 const SUCCESSES = / key=(\S+) .* gpc0=(\d+)$/gm;
-/** A line of `show map`: `ROUTE|BACKEND|SERVER|STATE|STATUS|GRPC_STATUS|CLIENT_GROUP|REASON COUNT`. */
-const ENDING = /^\S+ ([^|\s]+)\|([^|\s]*)\|([^|\s]*)\|([A-Za-z-]{2})\|(\d+)\|(\d*)\|([0-7]?)\|(.*) (\d+)$/gm;
+/** A line of `show map`: `ROUTE|BACKEND|SERVER|STATE|STATUS|GRPC_STATUS|CLIENT_GROUP|REASON COUNT`. ROUTE may be empty. */
+const ENDING = /^\S+ ([^|\s]*)\|([^|\s]*)\|([^|\s]*)\|([A-Za-z-]{2})\|(\d+)\|(\d*)\|([0-7]?)\|(.*) (\d+)$/gm;
 /** Reading costs time for each entry, so many entries are read less often. */
 const INTERVAL_MS_PER_ENTRY = 4;
 const MAX_INTERVAL_MS = 60_000;
