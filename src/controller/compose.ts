@@ -9,7 +9,7 @@ import { type ControllerStatus, readStatus } from "./observe/controller-status.t
 import { debugVariables } from "./observe/debug-vars.ts";
 import type { DeployedRender } from "./report/traffic/deployed-render.ts";
 import { followDeployedRender } from "./report/traffic/deployed-plan.ts";
-import { features } from "./features.ts";
+import { selectFeatures } from "./features.ts";
 import { createRootActor } from "./root.ts";
 import { createServices } from "./services.ts";
 
@@ -34,7 +34,7 @@ export function createController(ports: ControllerPorts): ControllerCore {
   const services = createServices(ports);
   const { bus, actors, faults, source, iterations, sessions, observation } = services;
   const { log } = ports;
-  const enabled = features.map((create) => create(services));
+  const enabled = selectFeatures(ports).map((create) => create(services));
   followElectionSettings(source, ports, bus);
   const stopped = new Promise<void>((resolve) => {
     bus.subscribe("stopped", ["CONTROLLER.STOPPED"], () => {

@@ -16,6 +16,7 @@ import { heapShrinkerFeature } from "./memory/feature.ts";
 import { lowMemoryFeature } from "./memory/low-memory.ts";
 import type { Feature } from "./actors/feature.ts";
 import { serverMonitorFeature } from "./report/traffic/feature.ts";
+import type { ControllerPorts } from "./ports.ts";
 import type { ControllerServices } from "./services.ts";
 import { eventRecorderFeature } from "./report/status/event-recorder.ts";
 import { planFaultsFeature } from "./report/status/plan-faults.ts";
@@ -25,7 +26,9 @@ import { statusWriterFeature } from "./report/status/status-writer.ts";
 import { writeBackFeature } from "./report/writeback/feature.ts";
 import { rolloutMonitorFeature } from "./report/writeback/rollout-monitor.ts";
 
-export const features: readonly ((services: ControllerServices) => Feature)[] = [
+type CreateFeature = (services: ControllerServices) => Feature;
+
+const features: readonly CreateFeature[] = [
   apiMonitorFeature,
   watchMetricsFeature,
   logLevelFeature,
@@ -48,3 +51,17 @@ export const features: readonly ((services: ControllerServices) => Feature)[] = 
   lowMemoryFeature,
   ({ background }) => background.feature,
 ];
+
+/** These write to the cluster, or read what the installed release has written for its own pods. */
+const NOT_IN_TRIALS: ReadonlySet<CreateFeature> = new Set<CreateFeature>([
+  quarantineWriterFeature,
+  retainedConfigFeature,
+  statusWriterFeature,
+  eventRecorderFeature,
+  publisherFeature,
+  serverMonitorFeature,
+  writeBackFeature,
+]);
+
+export const selectFeatures = ({ trialPod }: ControllerPorts): readonly CreateFeature[] =>
+  trialPod === undefined ? features : features.filter((create) => !NOT_IN_TRIALS.has(create));

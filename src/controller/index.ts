@@ -1,5 +1,8 @@
 /** Public API of the controller. */
-export { startController } from "./start.ts";
+export { type ControllerHandle, type ControllerOptions, startController } from "./start.ts";
+export type { AgentConnect, AgentPort } from "./agent-port.ts";
+export { connectAgents } from "./deploy/agents/connection.ts";
+export { candidatesOf } from "./watch/pod-candidates.ts";
 export type { ControllerStatus } from "./observe/controller-status.ts";
 export type { DeployedRender } from "./report/traffic/deployed-render.ts";
 export type { Problem, Problems } from "./report/traffic/problem-reporter.ts";

@@ -59,6 +59,8 @@ export interface ControllerPorts {
   readonly findProblems?: FindProblems | undefined;
   /** Absent if the controller cannot start a garbage collection. */
   readonly heap?: Heap | undefined;
+  /** Set in a trial, whose controller deploys only to this pod and reports nothing to the cluster. */
+  readonly trialPod?: string | undefined;
   /** Yields to the event loop. */
   readonly pause: () => Promise<void>;
 }

@@ -184,6 +184,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
       configName,
       compile: ports.compile,
       policyGraceMs: ports.policyGraceMs,
+      trialPod: ports.trialPod,
       onTypings: (typings) => {
         configWarnings.noteTypings(typings);
       },

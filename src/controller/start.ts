@@ -76,6 +76,7 @@ export interface ControllerOptions {
   /** The election timings to use where the configuration sets none. */
   readonly leaseTimes?: LeaseTimes;
   readonly policyGraceMs?: number;
+  readonly trialPod?: ControllerPorts["trialPod"];
   readonly log: Log;
   readonly clock?: Clock;
   /** 0 ≤ value < 1. */
@@ -215,6 +216,7 @@ async function openPorts(options: ControllerOptions, closers: Closer[]): Promise
     httpAllowList: options.httpAllowList,
     findProblems: options.findProblems,
     ...(options.agentPort !== undefined && { agentPort: options.agentPort }),
+    trialPod: options.trialPod,
     heap: findProcessHeap(),
     pause: () =>
       new Promise((resolve) => {

@@ -104,9 +104,9 @@ export class IterationManager {
   /** Returns the candidate HAProxy pods of the active configuration, or of the tested one while none is active. */
   candidates(): readonly PodCandidate[] | undefined {
     const iteration = this.#serving ?? this.#tried?.iteration;
-    const pods = iteration?.pods();
+    const pods = iteration?.ownPods();
     if (iteration === undefined || pods === undefined) return undefined;
-    return candidatesOf(pods.list(), this.#agentPort ?? iteration.agentPort);
+    return candidatesOf(pods, this.#agentPort ?? iteration.agentPort);
   }
 
   close(): void {

@@ -28,6 +28,8 @@ import type { StaleScope } from "../watch/watch-record.ts";
 import type { Acquired, WatchPool, WatchRequest } from "../watch/watch-pool.ts";
 import { type DeployedStateSource, mentionsDeployedState } from "../plans/deployed-state.ts";
 import type { PreviousMapSource } from "../plans/previous-maps.ts";
+import { trialOf } from "../../common/trial.ts";
+import type { KubeObject } from "../../engine/stores/types.ts";
 import { PODS_ALIAS } from "../watch/watch-requests.ts";
 
 export interface CompiledConfig {
@@ -54,6 +56,7 @@ export interface IterationDeps {
   readonly pool: WatchPool;
   readonly clock: Clock;
   readonly policyGraceMs?: number | undefined;
+  readonly trialPod?: string | undefined;
   readonly resolver: ApiResolver;
   readonly namespace: string;
   /** Name of the configuration object, for messages. */
@@ -111,6 +114,7 @@ export class Iteration {
   readonly #watches: readonly Acquired[];
   readonly #stores: StoreSet;
   readonly #pods: StoreSet;
+  readonly #trialPod: string | undefined;
   readonly #deployed: DeployedStateSource | undefined;
   readonly #previousMaps: PreviousMapSource;
   #rendering: Promise<void> | undefined;
@@ -128,6 +132,7 @@ export class Iteration {
     this.agentPort = dataplaneOf(config.assembled.spec).port;
     this.service = service;
     this.#watches = watches;
+    this.#trialPod = deps.trialPod;
     this.#deployed = mentionsDeployedState(config.assembled.spec) ? deps.deployed : undefined;
     this.#previousMaps = deps.previousMaps;
     const stores = watches.flatMap(({ watch: { value }, requests: streamRequests }) =>
@@ -208,6 +213,13 @@ export class Iteration {
 
   pods(): AliasView | undefined {
     return this.#pods.snapshot().alias(PODS_ALIAS);
+  }
+
+  /** The pods that this controller deploys to. Templates see a trial pod too, because it takes traffic. */
+  ownPods(): readonly KubeObject[] | undefined {
+    return this.pods()
+      ?.list()
+      .filter((pod) => trialOf(pod) === this.#trialPod);
   }
 
   snapshot(): StoreSnapshot {

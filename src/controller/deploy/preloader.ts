@@ -40,7 +40,7 @@ export class Preloader {
     this.#hasStarted = true;
     const { agentPort = iteration.agentPort, connect, clock, log, leaseTimes } = this.#ports;
     const { spec } = iteration.config.assembled;
-    const pods = candidatesOf(iteration.pods()?.list() ?? [], agentPort);
+    const pods = candidatesOf(iteration.ownPods() ?? [], agentPort);
     const { enabled: usesElection, leaseName } = electionSettings(spec, leaseTimes);
     if (pods.length === 0 || (usesElection && (await this.#mayHaveLeader(leaseName, checkEnded)))) return;
     if (new UnclosedQuotes().of(plan)) return;

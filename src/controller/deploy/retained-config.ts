@@ -7,6 +7,7 @@ import type { RetainedConfigEmitted } from "../../../machines/controller/events.
 import { retainedConfigMachine, retainedConfigReads } from "../../../machines/controller/leader/retainedConfig.ts";
 import { dataplaneOf } from "../../engine/config/index.ts";
 import { ControllerError } from "../../common/errors.ts";
+import { TRIAL_LABEL } from "../../common/trial.ts";
 import type { RenderPlan } from "../../engine/plan/types.ts";
 import { readPublished } from "../../adapters/publish/index.ts";
 import { candidatesOf } from "../watch/pod-candidates.ts";
@@ -61,7 +62,7 @@ async function listAgents({ ports, source, iterations }: RetainedConfigDeps): Pr
   let candidates = iterations.candidates();
   if (candidates === undefined && spec !== undefined && labels.length > 0) {
     const pods = { apiVersion: "v1", resource: "pods", namespace: ports.namespace };
-    const { items } = await ports.kube.list(pods, { labelSelector: labels.join(",") });
+    const { items } = await ports.kube.list(pods, { labelSelector: [...labels, `!${TRIAL_LABEL}`].join(",") });
     candidates = candidatesOf(items, ports.agentPort ?? dataplaneOf(spec).port);
   }
   return candidates?.map(({ address }) => address) ?? [];

@@ -36,7 +36,7 @@ export function planStorePorts({ ports, iterations, term, plans, planChecker }: 
     },
     attemptedInputs: () => iterations.serving?.inputs.attempted,
     isCached: (planId) => plans.has(planId),
-    listPods: () => iterations.serving?.pods()?.list().map(toListedPod) ?? [],
+    listPods: () => iterations.serving?.ownPods()?.map(toListedPod) ?? [],
     now: () => ports.clock.now(),
     wallClock: ports.wallClock,
   };
