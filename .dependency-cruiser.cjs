@@ -17,7 +17,7 @@ const layers = {
   "src/toolkit": [
     ["authoring"],
     ["migration"],
-    ["doctor", "comparison", "repository", "route-list", "route-tests"],
+    ["doctor", "comparison", "repository", "route-list", "route-tests", "trial"],
     ["deployment"],
     ["input"],
     ["devcluster"],

@@ -61,7 +61,7 @@ export function nodeFlags(command) {
   // which delays a change that arrives just then by up to 130 ms.
   else flags.push("--heap-growing-percent=40", "--no-memory-reducer");
   // The controller compacts its heap itself, rarely and only while it is idle.
-  if (command === "run") flags.push("--expose-gc", ...controllerHeapFlags());
+  if (command === "run" || command === "trial") flags.push("--expose-gc", ...controllerHeapFlags());
   return flags;
 }
 

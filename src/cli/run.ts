@@ -2,6 +2,7 @@
 import { hostname } from "node:os";
 import { pino } from "pino";
 import manifest from "../../package.json" with { type: "json" };
+import type { ClientTls } from "../agent/client.ts";
 import { type LeaseTimes, parseDuration } from "../engine/config/index.ts";
 import { startController } from "../controller/index.ts";
 import { UsageError } from "../common/errors.ts";
@@ -12,7 +13,7 @@ import { isLogLevel, LOG_LEVELS } from "../adapters/observe/index.ts";
 import { clusterFlags, haproxyFlag, inspectFlag, milliseconds, port } from "./program/flags.ts";
 import { findProblems, LiveRoutes } from "../diagnosis/routes/index.ts";
 import { stopSignal } from "./program/signals.ts";
-import { defineCommand } from "./program/command.ts";
+import { defineCommand, type FlagValues } from "./program/command.ts";
 
 const AGENT_TLS_DIR = "/etc/haptic/controller-tls/..data";
 
@@ -20,7 +21,8 @@ const connectionFlags = clusterFlags(
   "Namespace of the configuration and the HAProxy pods; defaults to the current namespace",
 );
 
-const flagSpecs = {
+/** `haptic trial` shares some of these. */
+export const flagSpecs = {
   "crd-name": { value: "name", env: "CRD_NAME", default: "haproxy-config", help: "Name of the HAProxyTemplateConfig" },
   ...connectionFlags,
   namespace: { ...connectionFlags.namespace, env: "POD_NAMESPACE" },
@@ -149,6 +151,16 @@ function chosenSecret(isTlsOff: boolean, name: string | undefined, hasTls: boole
   return name;
 }
 
+export function readAgentTls(
+  flags: Pick<FlagValues<typeof flagSpecs>, "agent-tls-dir" | "agent-tls-name">,
+  namespace: string,
+): ClientTls {
+  return {
+    dir: flags["agent-tls-dir"] ?? AGENT_TLS_DIR,
+    serverName: flags["agent-tls-name"] ?? `haptic-agent.${namespace}.svc`,
+  };
+}
+
 /** The API server's webhook timeout is at most 30 s. */
 function readAdmissionTimeout(name: string, text: string): number {
   const ms = milliseconds(name, text);
@@ -205,15 +217,7 @@ export const command = defineCommand({
       namespace,
       configName: flags["crd-name"],
       httpAllowList: flags["http-fetch-allow"],
-      agents:
-        basicSecret === undefined
-          ? {
-              tls: {
-                dir: tlsDir ?? AGENT_TLS_DIR,
-                serverName: tlsName ?? `haptic-agent.${namespace}.svc`,
-              },
-            }
-          : { basicSecret },
+      agents: basicSecret === undefined ? { tls: readAgentTls(flags, namespace) } : { basicSecret },
       haproxyBinary: haproxy.path,
       identity: env["POD_NAME"] ?? hostname(),
       alwaysRunTests: flags["always-run-tests"],

@@ -33,6 +33,7 @@ export const commands: CommandTable = {
   },
   completion: { summary: "Print a shell completion script", load: () => import("../completion.ts") },
   preflight: { summary: "Check Helm values before an install or upgrade", load: () => import("../preflight.ts") },
+  trial: { summary: "Try an upgrade on one additional pod", load: () => import("../trial.ts") },
   doctor: { summary: "Check an installed release", load: () => import("../doctor.ts") },
   live: { summary: "Open the live page of an installed release", load: () => import("../live.ts") },
   "migrate-check": {

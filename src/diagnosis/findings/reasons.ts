@@ -249,12 +249,20 @@ const CONTROLLER = {
   HTTPContentRevoked: warns("Correct the content at the URL."),
 };
 
+const TRIALS = {
+  TrialWithdrawn: warns("Correct or revert the change, or list its intended answers in trial.expect."),
+  TrialInconclusive: warns("Remove the cause and upgrade again, or rehearse the change and skip the trial."),
+  TrialPassed: warns("For quiet routes and lost guards, rehearse changes with `haptic diff --requests --cluster`."),
+  TrialSkipped: warns("None is needed. The next change is tried."),
+};
+
 export const REASONS: Readonly<Record<string, Advice>> = {
   ...ROUTES,
   ...CERTIFICATES,
   ...GATEWAY_API,
   ...FEATURES,
   ...CONTROLLER,
+  ...TRIALS,
 };
 
 /** Users' templates may raise any reason. */

@@ -10,6 +10,7 @@ import {
   type ResolvedConfig,
 } from "../../engine/config/index.ts";
 import { UsageError } from "../../common/errors.ts";
+import { trialOf } from "../../common/trial.ts";
 import { ignoreNotFound, type KubeClient, type ResourceTarget } from "../../adapters/kube/index.ts";
 import { CONFIG_LABEL, readPublishedCertificates } from "../../adapters/publish/index.ts";
 import type { KubeObject } from "../../engine/stores/index.ts";
@@ -131,9 +132,11 @@ export class Release {
 
   readonly allControllerPods = once(async () => this.allPods((await this.controller()).spec.selector.matchLabels));
 
-  readonly allHaproxyPods = once(async () =>
-    this.allPods((await this.resolved()).assembled.spec.podSelector?.matchLabels),
-  );
+  /** A trial pod runs another release, so it is left out. */
+  readonly allHaproxyPods = once(async () => {
+    const pods = await this.allPods((await this.resolved()).assembled.spec.podSelector?.matchLabels);
+    return pods.filter((pod) => trialOf(pod) === undefined);
+  });
 
   readonly controllerPods = once(async () => withoutTerminating(await this.allControllerPods()));
 

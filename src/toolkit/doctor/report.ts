@@ -14,6 +14,7 @@ import { checkBackends, checkInputs, checkObjects, checkWrites } from "./checks/
 import { checkRoutes } from "./checks/routes.ts";
 import { checkServices } from "./checks/services.ts";
 import { checkCache, checkStore } from "./checks/shared-services.ts";
+import { checkTrial, listTrialNotes } from "./checks/trial.ts";
 import { checkWebhook } from "./checks/webhook.ts";
 import type { Finding } from "../../diagnosis/findings/index.ts";
 import { formatRows } from "../../diagnosis/client/index.ts";
@@ -31,6 +32,7 @@ const CHECKS: Readonly<Record<string, (release: Release) => AsyncIterable<Findin
   certificates: checkCertificates,
   fleet: checkFleet,
   versions: checkVersions,
+  trial: checkTrial,
   classes: checkClasses,
   quarantine: checkQuarantine,
   store: checkStore,
@@ -109,6 +111,7 @@ export async function diagnose(release: Release): Promise<Report> {
   const hints = [
     ...(await listNodeNotes(release).catch(() => [])),
     ...(await listCertificateNotes(release).catch(() => [])),
+    ...(await listTrialNotes(release).catch(() => [])),
   ];
   const notes = hints.map(({ code, object, cause, fix }) => ({ code, object, message: cause, fix }));
   return withVerdict({ namespace: release.namespace, checks: Object.keys(CHECKS), findings, notes, incomplete });

@@ -122,7 +122,7 @@ test.after(async () => {
 test("haptic doctor reports no problem for a healthy Helm release", async () => {
   assert.deepEqual(await doctor("--strict"), {
     code: 0,
-    out: "No problems found in namespace edge (22 checks).\n",
+    out: "No problems found in namespace edge (23 checks).\n",
     err: "",
   });
 });
