@@ -556,6 +556,20 @@ preRolloutValidation:
     requests: {cpu: 200m, memory: 256Mi}
     limits: {memory: 1Gi}
 
+trial:
+  # Try each upgrade on one additional HAProxy pod first, and fail it if that pod answers differently.
+  enabled: false
+  # How long to compare. Helm's timeout must be several minutes longer.
+  duration: 3m
+  # With fewer requests on the trial pod or on the others, the trial is inconclusive.
+  minRequests: 500
+  # Fail or Proceed.
+  whenInconclusive: Fail
+  # Intended new answers, such as `{status: 403, reason: office_only}`.
+  expect: []
+  # Raise it to repeat a withdrawn trial.
+  attempt: 1
+
 crds:
   upgradeJob:
     # Apply the image's CRDs in a Job before an install or upgrade. Requires rbac.create.

@@ -10,6 +10,7 @@ Every template starts with this. It computes .haptic once:
   webhook    webhook rules; empty if there is no webhook
   telemetry  the values of the telemetry sidecar; empty if it is off
   signIn     the same for the sign-in sidecar
+  trial      the values of `trial`; empty if it is off
   services   the values of HAProxy's Services
 */}}
 {{- define "haptic.init" -}}
@@ -19,6 +20,7 @@ Every template starts with this. It computes .haptic once:
   {{- include "haptic.moveWebhookPort" . -}}
   {{- include "haptic.initTelemetry" . -}}
   {{- include "haptic.initSignIn" . -}}
+  {{- include "haptic.initTrial" . -}}
   {{- include "haptic.initServices" . -}}
   {{- include "haptic.checks" . -}}
   {{- $_ := set .haptic "controllerRevision" (include "haptic.controllerRevision" .) -}}

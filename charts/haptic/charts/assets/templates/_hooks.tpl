@@ -5,11 +5,11 @@
   "helm.sh/hook-weight" (toString (index . 3))
   "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded"
   "helm.sh/hook-output-log-policy" "hook-failed" -}}
-{{- if eq (len .) 5 }}{{ $annotations = merge $annotations (last .) }}{{ end -}}
+{{- if eq (len .) 5 }}{{ $annotations = merge dict (last .) $annotations }}{{ end -}}
 {{- include "haptic.metadata" (append (slice . 0 3) (dict "annotations" $annotations)) -}}
 {{- end -}}
 
-{{/* A Job that runs the image where controllers may run. (dict root, component, weight, values, account, args, env, mounts, volumes) */}}
+{{/* A Job that runs the image where controllers may run. (dict root, component, weight, values, account, args, env, mounts, volumes, annotations, podSpec) */}}
 {{- define "haptic.hookJob" -}}
 {{- $root := .root -}}
 {{- $controller := $root.Values.controller -}}
@@ -18,7 +18,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "haptic.hookMetadata" (list $root (printf "%s-%s" (include "haptic.fullname" $root) .component) .component .weight) | nindent 2 }}
+  {{- include "haptic.hookMetadata" (list $root (printf "%s-%s" (include "haptic.fullname" $root) .component) .component .weight (default dict .annotations)) | nindent 2 }}
 spec:
   backoffLimit: {{ .values.backoffLimit }}
   activeDeadlineSeconds: {{ .values.activeDeadlineSeconds }}
@@ -34,6 +34,7 @@ spec:
       restartPolicy: Never
       serviceAccountName: {{ .account }}
       {{- include "haptic.podSettings" (list $root $placement) | nindent 6 }}
+      {{- with .podSpec }}{{ toYaml . | nindent 6 }}{{ end }}
       containers:
         - name: {{ .component }}
           image: {{ include "haptic.image" $root }}

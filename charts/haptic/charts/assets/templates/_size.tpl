@@ -21,6 +21,7 @@ compress, so the size is estimated. test/cluster/chart/size.test.ts compares the
 {{- define "haptic.releaseSize" -}}
 {{- /* The chart's templates, default values and schema, and the workloads of all features. */ -}}
 {{- $size := 42000 -}}
+{{- if .haptic.trial }}{{ $size = add $size 3000 }}{{ end -}}
 {{- range .Files }}{{ $size = addf $size (mulf (len .) 0.45) }}{{ end -}}
 {{- $objects := .haptic.objects -}}
 {{- if include "haptic.storesCopies" . }}{{ $objects = concat $objects (include "haptic.preflightObjects" . | fromJsonArray) }}{{ end -}}

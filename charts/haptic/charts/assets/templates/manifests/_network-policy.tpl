@@ -61,6 +61,9 @@ spec:
         - podSelector:
             matchLabels:
               {{- include "haptic.selector" (list . "controller") | nindent 14 }}
+        {{- if .haptic.trial }}
+        - podSelector: {matchLabels: {{ include "haptic.selector" (list . "trial") | fromYaml | toJson }}}
+        {{- end }}
       ports: [{port: {{ $haproxy.agent.port }}}]
     - from: {{ toJson $values.monitoringFrom }}
       ports: [{port: {{ $haproxy.ports.status }}}, {port: {{ $haproxy.agent.metricsPort }}}{{ with .haptic.telemetry }}, {port: {{ .metricsPort }}}{{ end }}{{ with .haptic.signIn }}, {port: {{ .metricsPort }}}{{ end }}]

@@ -38,7 +38,7 @@ kind: Service
 metadata:
   {{- include "haptic.metadata" (list $ $varnish.originServiceName "cache") | nindent 2 }}
 spec:
-  selector: {{ $haproxy }}
+  selector: {{ merge (fromJson $haproxy) (include "haptic.cacheOriginLabel" $ | fromYaml) | toJson }}
   ports: [{name: origin, port: {{ int $varnish.loopbackPort }}}]
 ---
 {{- $replicas := include "haptic.replicas" (list $ $kind $name $varnish.replicas $varnish.autoscaling) }}

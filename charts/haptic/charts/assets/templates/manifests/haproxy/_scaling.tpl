@@ -52,5 +52,8 @@ spec:
   selector:
     matchLabels:
       {{- include "haptic.selector" (list . "loadbalancer") | nindent 6 }}
+    {{- if .haptic.trial }}
+    matchExpressions: [{key: haproxy-haptic.org/trial, operator: DoesNotExist}]
+    {{- end }}
 {{- end }}
 {{ end -}}

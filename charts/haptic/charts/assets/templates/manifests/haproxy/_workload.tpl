@@ -35,6 +35,7 @@ spec:
     metadata:
       labels:
         {{- include "haptic.podLabels" (list . "loadbalancer") | nindent 8 }}
+        {{- with include "haptic.cacheOriginLabel" . }}{{ nindent 8 . }}{{ end }}
         {{- with $values.podLabels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

@@ -61,5 +61,6 @@ subjects:
   "env" (fromYamlArray $env)
   "mounts" (append (default list $haproxy.extraVolumeMounts) (dict "name" "haptic-release" "mountPath" "/etc/haptic/release"))
   "volumes" (append (default list $haproxy.extraVolumes) (dict "name" "haptic-release" "projected" (dict "sources" $sources)))) }}
+{{- if .haptic.trial }}{{ include "haptic.manifests.hooks.trial" (list . (without (rest $args) "--skip-if-missing") $sources) }}{{ end }}
 {{- end }}
 {{ end -}}

@@ -1,0 +1,2 @@
+{{- /* See charts/assets/templates/manifests/_trial.tpl. */ -}}
+{{- include "haptic.manifests.trial" . -}}
