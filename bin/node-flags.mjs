@@ -8,7 +8,7 @@ function processors() {
 }
 
 /** These end after one result, so their time counts for more than their memory and their pauses. */
-const BATCH_COMMANDS = ["convert", "diff", "explain", "migrate-check", "render", "routes", "test"];
+const BATCH_COMMANDS = new Set(["convert", "diff", "explain", "migrate-check", "render", "routes", "test"]);
 
 /** For the process's memory outside the heap, the validation tests, `haproxy -c` and the files that it checks. */
 const CONTROLLER_RESERVE_MIB = 512;
@@ -47,8 +47,9 @@ export function nodeFlags(command) {
     // the main thread and HAProxy while the heap is marked (30 ms).
     "--v8-pool-size=" + Math.max(1, Math.min(4, processors() - 1)),
   ];
-  if (BATCH_COMMANDS.includes(command || ""))
+  if (BATCH_COMMANDS.has(command || "")) {
     return flags.concat("--min-semi-space-size=16", "--max-semi-space-size=16");
+  }
   // An agent runs in every HAProxy pod and has little to do, so its flags favor low memory. That saves 10 MiB.
   const isAgent = command === "agent";
   // A small young generation shortens scavenge pauses from 13 ms to 4 ms.
