@@ -162,7 +162,7 @@ test("the metric series of an HAProxy pod are removed when the pod is gone", asy
 
 test("the dashboard's architecture diagram shows every state machine of the controller and the events that it receives", async () => {
   const charts = (await loadMachines()).filter(
-    ({ file }) => !/^(agent|dev|ratelimit|retry|signin|telemetry)|supervisor/.test(file),
+    ({ file }) => !/^(agent|dev|ratelimit|retry|signin|telemetry|trial)|supervisor/.test(file),
   );
   const shown = nodes.filter((node) => node.outside === undefined).map((node) => node.id);
   assert.equal(shown.toSorted(), charts.map(({ machine }) => machine.id).toSorted());
