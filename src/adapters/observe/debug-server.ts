@@ -2,9 +2,9 @@
  * Serves `/debug`, the live page and the health endpoints. `/debug` and `/live` accept only loopback connections whose
  * Host is localhost or an IP address, which blocks DNS rebinding. Values are computed on request and hold no secrets.
  */
-import { createServer } from "node:http";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
+import { createServer } from "../../common/node-http.ts";
 import { readAtMost } from "../../common/streams.ts";
 import type { PastEvent } from "./tracing/event-history.ts";
 import type { LiveServer } from "./live/server.ts";

@@ -1,9 +1,10 @@
 /** A client's connection to the sandboxed HAProxy. A PROXY header gives it any source address. */
 import { once } from "node:events";
-import { Agent, type IncomingMessage, request } from "node:http";
+import type { IncomingMessage } from "node:http";
 import { connect, isIPv6, type Socket } from "node:net";
 import { finished } from "node:stream/promises";
 import { connect as connectTls, createSecureContext } from "node:tls";
+import { Agent, request } from "../../common/node-http.ts";
 import type { Bind } from "./isolate.ts";
 
 export interface Probe {
@@ -59,7 +60,7 @@ export class Connection {
   readonly #bind: Bind;
   readonly #plain: Socket;
   #socket: Socket;
-  #agent: Agent | undefined;
+  #agent: InstanceType<typeof Agent> | undefined;
   /** Set by the first probe. */
   #id: string | undefined;
 

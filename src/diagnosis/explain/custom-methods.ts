@@ -1,5 +1,6 @@
 /** Node's HTTP parser rejects methods that it does not know, such as LIST, so they reach stand-in pods in a header. */
-import { type IncomingMessage, METHODS } from "node:http";
+import type { IncomingMessage } from "node:http";
+import { METHODS } from "../../common/node-http.ts";
 
 const METHOD_HEADER = "haptic-explain-method";
 const UNLESS_KNOWN = `unless { method ${METHODS.join(" ")} }`;

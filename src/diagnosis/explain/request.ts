@@ -1,6 +1,6 @@
 /** Turns the arguments of `haptic explain` into a request. */
-import { validateHeaderName, validateHeaderValue } from "node:http";
 import { isIP } from "node:net";
+import { validateHeaderName, validateHeaderValue } from "../../common/node-http.ts";
 import { UsageError } from "../../common/errors.ts";
 import type { Probe } from "./connection.ts";
 

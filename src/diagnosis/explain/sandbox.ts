@@ -2,12 +2,13 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
-import { createServer, type IncomingMessage, type RequestListener } from "node:http";
+import type { IncomingMessage, RequestListener } from "node:http";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
+import { createServer } from "../../common/node-http.ts";
 import { ConfigError } from "../../common/errors.ts";
 import { claimScratch, haproxyEnvironment, parseCheckResult } from "../../adapters/haproxy/index.ts";
 import { joinBlocks, type RenderPlan } from "../../engine/plan/index.ts";
