@@ -77,7 +77,7 @@ export function nodeFlags(command) {
  * @returns {Record<string, string | undefined>} A copy with the settings added. Existing values take precedence.
  */
 export function withMallocSettings(command, environment) {
-  if (BATCH_COMMANDS.includes(command || "")) return Object.assign({}, environment);
+  if (BATCH_COMMANDS.has(command || "")) return Object.assign({}, environment);
   return Object.assign(
     { MALLOC_ARENA_MAX: "2", MALLOC_MMAP_THRESHOLD_: "8192", MALLOC_MMAP_MAX_: "16384" },
     environment,
