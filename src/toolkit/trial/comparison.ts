@@ -1,5 +1,5 @@
 /** Provides the actors of the `trial` state machine, and runs it beside a controller for the trial pod alone. */
-import { createActor, fromPromise, toPromise } from "xstate";
+import { createActor, fromPromise, matchesState, type StateValue, toPromise } from "xstate";
 import { trialMachine, type TrialProgress, type TrialResult } from "../../../machines/trial/trial.ts";
 import { ControllerError } from "../../common/errors.ts";
 import { trialOf } from "../../common/trial.ts";
@@ -12,11 +12,20 @@ import { describeCrash, describeWait, hasStopped, type TrialPod } from "./trial-
 import { decide } from "./verdict.ts";
 
 /** With one of these faults, the trial pod may miss a revocation that the others get. */
-const FALLING_BEHIND = new Set(["WatchFailed", "ComponentFailed", "DeploymentsPaused", "PodLagging", "ApplyFailed"]);
+const FALLING_BEHIND = new Set([
+  "WatchFailed",
+  "ValidatorUnavailable",
+  "ComponentFailed",
+  "DeploymentsPaused",
+  "PodLagging",
+  "ApplyFailed",
+]);
 /** The same if the configuration has them. A tenant's object with such a fault is only quarantined. */
 const NOT_RENDERING = /^(Config(Invalid|Held)|\w+Failed|RenderRefusedByHAProxy)$/;
 /** For the kubelet to report a pod that it has killed at the end of its grace period. */
 const REPORT_SECONDS = 10;
+
+type Fault = ReturnType<ControllerHandle["faults"]>[number];
 
 export interface ComparisonDeps {
   readonly plan: TrialPlan;
@@ -31,18 +40,23 @@ export interface ComparisonDeps {
   readonly stop: AbortSignal;
 }
 
-function assertUpToDate(controller: ControllerHandle): void {
-  const fault = controller
-    .faults()
-    .find(
-      ({ object, reason }) =>
-        FALLING_BEHIND.has(reason) || (object.startsWith(CONFIG_KIND) && NOT_RENDERING.test(reason)),
-    );
-  if (fault === undefined) return;
-  throw new ControllerError(
-    `The new release cannot keep a pod up to date. ${fault.reason}: ${fault.object}: ${fault.message}`,
-  );
+const isRejection = ({ object, reason }: Fault): boolean =>
+  object.startsWith(CONFIG_KIND) && NOT_RENDERING.test(reason);
+const describeFault = ({ reason, object, message }: Fault): string => `${reason}: ${object}: ${message}`;
+
+function findFault(controller: ControllerHandle): Fault | undefined {
+  const faults = controller.faults();
+  return faults.find(isRejection) ?? faults.find(({ reason }) => FALLING_BEHIND.has(reason));
 }
+
+/** A configuration is also reported as invalid if a step of its check could not run. The controller then repeats that. */
+function isRetrying(controller: ControllerHandle): boolean {
+  const state = controller.states()["controller"] as StateValue;
+  return ["configuration.untried", "configuration.trying"].some((each) => matchesState(each, state));
+}
+
+const failWith = (fault: Fault): ControllerError =>
+  new ControllerError(`The new release cannot keep a pod up to date. ${describeFault(fault)}`);
 
 async function readPods({ listPods, pod, agentPort }: ComparisonDeps) {
   const pods = await listPods();
@@ -54,9 +68,12 @@ async function readPods({ listPods, pod, agentPort }: ComparisonDeps) {
 
 async function join(deps: ComparisonDeps, signal: AbortSignal): Promise<string | undefined> {
   const { controller, pod, counts } = deps;
-  assertUpToDate(controller);
-  if (!controller.ready()) return "the controller has not loaded the new configuration";
   const { object, own, others } = await readPods(deps);
+  const fault = findFault(controller);
+  if (fault !== undefined && isRejection(fault) && !isRetrying(controller)) throw failWith(fault);
+  // A pod without traffic misses nothing, so other faults have until the start limit to clear.
+  if (fault !== undefined && object === undefined) return describeFault(fault);
+  if (!controller.ready()) return "the controller has not loaded the new configuration";
   // The pod gets no traffic unless there is something to compare it with.
   await counts.readOthers(others);
   signal.throwIfAborted();
@@ -66,7 +83,7 @@ async function join(deps: ComparisonDeps, signal: AbortSignal): Promise<string |
   if (own?.isReady !== true) {
     // The agent must hear from the trial, although it has no counts before HAProxy runs.
     if (own !== undefined) await Promise.allSettled([counts.readTrialPod(own)]);
-    return describeWait(object);
+    return fault === undefined ? describeWait(object) : describeFault(fault);
   }
   await counts.readTrialPod(own);
   counts.startCounting();
@@ -79,7 +96,8 @@ async function compare(deps: ComparisonDeps, progress: TrialProgress): Promise<T
   const { object, own, others } = await readPods(deps);
   const crash = object && describeCrash(object);
   if (crash !== undefined) return { result: "Withdrawn", message: crash };
-  assertUpToDate(controller);
+  const fault = findFault(controller);
+  if (fault !== undefined) throw failWith(fault);
   if (own?.isReady !== true) throw new ControllerError("The trial pod is no longer ready.");
   await Promise.all([counts.readTrialPod(own), counts.readOthers(others)]);
   return decide(counts.sides, progress, plan.minRequests);
@@ -88,9 +106,15 @@ async function compare(deps: ComparisonDeps, progress: TrialProgress): Promise<T
 /** Resolves once the trial pod has stopped. `onResult` is called before it drains. */
 export async function runComparison(deps: ComparisonDeps): Promise<void> {
   const { plan, pod, stop, onResult } = deps;
+  let lastObstacle: string | undefined;
   const machine = trialMachine.provide({
     actors: {
-      join: fromPromise(({ signal }) => join(deps, signal)),
+      join: fromPromise(async ({ signal }) => {
+        const obstacle = await join(deps, signal);
+        if (obstacle !== undefined && obstacle !== lastObstacle) deps.say(`Waiting for the trial pod: ${obstacle}`);
+        lastObstacle = obstacle;
+        return obstacle;
+      }),
       compare: fromPromise(({ input }) => compare(deps, input)),
       removePod: fromPromise(() => pod.remove()),
     },

@@ -98,12 +98,15 @@ export class TrialJob {
       }
     };
     this.requests = sendRequests();
-    await eventually(
-      () => `the comparison has begun: ${this.log.join("\n")}`,
-      () => this.log.some((line) => line.includes("serves the new release")),
+    await this.untilLogged("serves the new release");
+  }
+
+  untilLogged = (text) =>
+    eventually(
+      () => `the Job logs "${text}": ${this.log.join("\n")}`,
+      () => this.log.some((line) => line.includes(text)),
       60_000,
     );
-  }
 
   /** Resolves with the exit code once the Job has ended. */
   async finish() {

@@ -3,6 +3,7 @@
 // runner: limit 400 s
 /** `haptic trial` on a real kube-apiserver, with real agents under traffic. test/e2e/install/trial adds Helm and a node. */
 import assert from "node:assert/strict";
+import { join } from "node:path";
 import { test as base } from "uvu";
 import { missingHaproxy } from "../../support/parts.ts";
 import { eventually } from "../../support/poll.ts";
@@ -17,6 +18,7 @@ import { statusOf, TrialJob } from "./trial-job.ts";
 const network = await isolated(import.meta.filename);
 const test = needing(base, network.missing ?? apiServers.real.missing ?? missingHaproxy("3.4"));
 const HOST = "app.example";
+const VALIDATOR = join(import.meta.dirname, "../../../examples/validator/validator.mjs");
 const cluster = new Cluster({ api: apiServers.real, version: "3.4", pods: 1, prefix: network.prefix, webhook: false });
 
 const addHeader = (spec) => {
@@ -66,6 +68,36 @@ test("a setting that drops all Ingresses is withdrawn, and neither controller to
   assert.match(message, /^no route: 404 from HAProxy/m);
   assert.equal(await describeRelease(), before);
   assert.doesNotMatch(await cluster.kubectl(["get", "pods"]), /lost-haproxy/);
+});
+
+test("a configuration that the controller rejects gets no pod", async () => {
+  const job = new TrialJob(cluster, "invalid", (spec) => {
+    spec.templateSnippets["frontend-filters-500-own"] = { template: "http-request misspelled\n" };
+  });
+  assert.equal(await job.finish(), 1);
+  assert.match((await readResult()).message, /cannot keep a pod up to date. HAProxyValidationFailed[^]*500-own/);
+});
+
+test("a trial waits for its validator to start, and ends when it stops", async () => {
+  const socketPath = join(cluster.folder, "domains.sock");
+  const job = new TrialJob(cluster, "checked", (spec) => {
+    spec.validators = [{ name: "domains", socketPath, files: ["maps/host.map"] }];
+  });
+  await job.untilLogged("Waiting for the trial pod: ConfigInvalid");
+  const validator = cluster.supervisor.start({
+    command: process.execPath,
+    args: [VALIDATOR, socketPath, "example"],
+    channel: false,
+    environment: {},
+    onLine: () => {},
+  });
+  await job.serve(HOST);
+  assert.equal(await statusOf(job.address, HOST), 200);
+  await validator.end(5_000);
+  await job.untilLogged("Inconclusive");
+  assert.equal(await job.finish(), 1);
+  assert.match((await readResult()).message, /cannot keep a pod up to date. ValidatorUnavailable/);
+  assert.doesNotMatch(await cluster.kubectl(["get", "pods"]), /checked-haproxy/);
 });
 
 test("an allow list reaches the trial pod, and a failing watch ends the trial", async () => {
