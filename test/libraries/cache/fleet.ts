@@ -54,8 +54,8 @@ async function startFleet(version, objects, options) {
   const block = await takeAddresses();
   const addresses = Array.from({ length: count }, (_, i) => block.pod(i));
   const sharedCache = { enabled: true, responseTimeoutMs };
-  const render = (routes) =>
-    withEdge({ version, snippets, libraries, extraContext: { sharedCache, ...extraContext } })
+  const render = (routes, ownSnippets = snippets) =>
+    withEdge({ version, snippets: ownSnippets, libraries, extraContext: { sharedCache, ...extraContext } })
       .put(
         workload(web),
         service("haptic-cache"),
