@@ -29,7 +29,7 @@ export const command = defineCommand({
     plan: { value: "file", help: "The trial's settings and the pod's template, as the chart writes them" },
     rendered: { value: "path", multiple: true, help: "The configuration and the libraries of the new release" },
     "stored-release": { value: "file", help: "Read them from this file of a mounted Helm release Secret instead" },
-    job: { value: "name", help: "This Job, so that an uninstall removes it after a failure" },
+    job: { value: "name", help: "This Job, so that an uninstall removes it" },
     ...clusterFlags("Namespace of the release"),
     haproxy: haproxyFlag,
     "agent-tls-dir": runFlags["agent-tls-dir"],

@@ -62,7 +62,7 @@ export class Records {
     if (outcome.written === "failed") throw outcome.error;
   }
 
-  /** Helm keeps a failed Job for its log, and would leave it behind at an uninstall. */
+  /** Helm leaves the Job if either of them fails or is killed, and an uninstall would not remove it. */
   async adoptJob(name: string): Promise<void> {
     const { kube, namespace } = this.#deps;
     const jobs = { apiVersion: "batch/v1", resource: "jobs", namespace };

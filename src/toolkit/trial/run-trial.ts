@@ -94,7 +94,7 @@ async function report(
   records?: Records,
   history: History = {},
 ): Promise<boolean> {
-  const { plan, job, jobPod, say } = options;
+  const { plan, jobPod, say } = options;
   const outcome = withAdvice(found, options);
   const isAllowed = mayUpgrade(outcome, options);
   say(`${outcome.result}: ${outcome.message}`);
@@ -102,7 +102,6 @@ async function report(
   const noted = noteResult(history, plan, outcome);
   const writes = [records.writeHistory(noted)];
   if (noted !== history) writes.push(records.writeEvent(outcome, jobPod.name));
-  if (!isAllowed && job !== undefined) writes.push(records.adoptJob(job));
   for (const write of await Promise.allSettled(writes)) {
     if (write.status === "rejected") say(`Failed to record the result: ${messageOf(write.reason)}`);
   }
@@ -111,9 +110,12 @@ async function report(
 
 /** Resolves with whether the upgrade may go on. */
 export async function runTrial(options: TrialOptions): Promise<boolean> {
-  const { plan, config, controller } = options;
+  const { plan, config, controller, job, say } = options;
   const records = await Records.open({ ...controller, configName: config.metadata.name });
   if (records === undefined) return report(skipped("No release with trial.enabled is installed yet."), options);
+  if (job !== undefined) {
+    await records.adoptJob(job).catch((error: unknown) => say(`An uninstall will leave this Job: ${messageOf(error)}`));
+  }
   const stored = await records.readHistory();
   if (!(await hasReadyPod(options))) {
     return report(skipped("The installed release has no ready HAProxy pod."), options, records, stored);
