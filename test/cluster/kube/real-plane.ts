@@ -47,7 +47,11 @@ export const missingRealPlane = (): string | undefined => missingPrograms("kube-
 /** The same for `startIsolatedPlane`. */
 export const missingIsolatedPlane = (): string | undefined => missingRoot() ?? missingPrograms(...CONTROL_PLANE);
 
-function schemalessCrd(apiVersion: string, kind: string, { scope = "Namespaced", hasStatus = true }: KindOptions) {
+export function schemalessCrd(
+  apiVersion: string,
+  kind: string,
+  { scope = "Namespaced", hasStatus = true }: KindOptions,
+) {
   const [group, name] = apiVersion.split("/");
   const plural = `${kind.toLowerCase().replace(/s$/, "se")}s`;
   const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };

@@ -19,13 +19,13 @@ export class ArgoCD {
     symlinkSync(programPath("helm3"), join(home, "helm"));
     this.#git("init", "--initial-branch=main");
     // Argo CD writes its status with the object.
-    cluster.plane.defineKinds(apiVersion, ["Application", "AppProject"], { hasStatus: false });
+    await cluster.plane.defineKinds(apiVersion, ["Application", "AppProject"], { hasStatus: false });
     const permissions = {
       sourceRepos: ["*"],
       destinations: [{ server: "*", namespace: "*" }],
       clusterResourceWhitelist: [{ group: "*", kind: "*" }],
     };
-    cluster.apply(
+    await cluster.apply(
       { apiVersion: "v1", kind: "Namespace", metadata: { name: "argocd" } },
       { ...documented("ConfigMap"), metadata: named("argocd-cm") },
       {
@@ -59,20 +59,21 @@ export class ArgoCD {
     return execFileSync("git", ["-C", this.repository, ...author, ...args], { encoding: "utf8" }).trim();
   }
 
-  /** Commits the repository, and waits until the Application has synced that commit. */
-  async sync(application) {
+  /** Commits the repository, and waits until the Application's sync of that commit has this result. Returns its status. */
+  async sync(application, phase = "Succeeded") {
     this.#git("add", "--all");
     // Right after a release, an upgrade changes only the Application's image tag.
     this.#git("commit", "--quiet", "--allow-empty", "--message=Change");
     const targetRevision = this.#git("rev-parse", "HEAD");
     const source = { ...application.spec.source, repoURL: `file://${this.repository}`, targetRevision };
-    this.cluster.apply({ ...application, spec: { ...application.spec, source } });
-    await this.#waitFor(
+    await this.cluster.apply({ ...application, spec: { ...application.spec, source } });
+    const state = phase === "Succeeded" ? "Synced" : "OutOfSync";
+    return this.#waitFor(
       application.metadata.name,
-      "Synced",
+      state,
       ({ sync, operationState }) =>
-        sync.status === "Synced" &&
-        operationState.phase === "Succeeded" &&
+        sync.status === state &&
+        operationState.phase === phase &&
         operationState.syncResult.revision === targetRevision,
     );
   }
@@ -89,7 +90,7 @@ export class ArgoCD {
       const facts = [status.sync.status, status.operationState?.message, JSON.stringify(status.conditions)];
       throw new Error([...facts, ...listUnhealthy(status), ...this.cluster.log.slice(-10)].join("\n"));
     };
-    return eventually(`the Application ${name} is ${state}`, check, 240_000, 500);
+    return eventually(`the Application ${name} is ${state}`, check, 240_000, 1_000);
   }
 }
 

@@ -16,6 +16,7 @@ import { startRealPlane } from "../../cluster/kube/real-plane.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { eventually } from "../../support/poll.ts";
 import { PodKeeper } from "../harness/pods.ts";
+import { issueSecret } from "./certificates.ts";
 
 export const POD_ADDRESS = "10.123.0.2";
 const namespace = "haptic-system";
@@ -103,15 +104,8 @@ export class ProcessCluster {
     }
   }
 
-  async #issue({ spec }) {
-    if (spec.isCA) return READY;
-    const { certificate, key } = await this.authority.issue(
-      spec.dnsNames,
-      spec.usages?.includes("client auth") ? "client" : "server",
-    );
-    const stringData = { "tls.crt": certificate, "tls.key": key, "ca.crt": this.authority.certificate };
-    const metadata = { name: spec.secretName, namespace, labels: spec.secretTemplate?.labels };
-    this.apply({ apiVersion: "v1", kind: "Secret", type: "kubernetes.io/tls", metadata, stringData });
+  async #issue(certificate) {
+    if (!certificate.spec.isCA) this.apply(await issueSecret(this.authority, certificate));
     return READY;
   }
 

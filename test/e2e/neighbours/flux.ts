@@ -21,6 +21,12 @@ function crdFolder(controller): string {
   return join(goModule(module.replace(" ", "@")), "config/crd/bases");
 }
 
+const withLocalImage = (values: object) => ({
+  ...documented("HelmRelease").spec.values,
+  ...values,
+  image: { repository: "localhost/haptic" },
+});
+
 export const conditionOf = (status, type: string) => status.conditions.find((each) => each.type === type);
 
 export class Flux {
@@ -72,17 +78,22 @@ export class Flux {
     return this.#git("rev-parse", "HEAD").slice(0, 12);
   }
 
-  /** Creates the guide's objects, with the local repository and image. */
-  async createDocumented(): Promise<void> {
+  /** Creates the guide's objects, with the local repository and image, and these further values. */
+  async createDocumented(values = {}): Promise<void> {
     const items = ["GitRepository", "HelmRelease"].map((kind) => structuredClone(documented(kind)));
     const [source, release] = items;
     source.spec.url = `http://127.0.0.1:${GIT_PORT}/haptic`;
-    release.spec.values.image.repository = "localhost/haptic";
+    release.spec.values = withLocalImage(values);
     await this.#node.exec(["kubectl", "create", "-f-"], JSON.stringify({ apiVersion: "v1", kind: "List", items }));
   }
 
   editRelease = (spec: object): Promise<string> =>
     this.#kubectl("patch", `helmrelease/${name}`, "--type=merge", `--patch=${JSON.stringify({ spec })}`);
+
+  replaceValues(values: object): Promise<string> {
+    const patch = [{ op: "replace", path: "/spec/values", value: withLocalImage(values) }];
+    return this.#kubectl("patch", `helmrelease/${name}`, "--type=json", `--patch=${JSON.stringify(patch)}`);
+  }
 
   /** Makes Flux read the repository now, instead of at its next interval. */
   fetch = (): Promise<string> => this.#requestReconcile("gitrepository");

@@ -1,4 +1,5 @@
 /** A release with trials on a real node, the routes of routes.yaml, and their traffic. */
+import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { timeoutFlag } from "../../../parts/timeout-flag.ts";
@@ -25,8 +26,10 @@ export const VALUES = {
     replicas: 1,
     templateLibraries: Object.fromEntries(WITHOUT_TESTS.map((name) => [name, { tests: false }])),
   },
-  haproxy: { resources: { requests: { cpu: "50m" } } },
+  haproxy: { resources: { requests: { cpu: "50m" } }, drain: { quietPeriod: "2s" } },
 };
+
+export const gitOpsValues = (config = {}) => ({ ...VALUES, controller: { ...VALUES.controller, config } });
 
 export const SHORT_TIMEOUT = { templatingSettings: { extraContext: { timeouts: { server: "200ms" } } } };
 export const withRules = (...rules) => ({
@@ -34,11 +37,16 @@ export const withRules = (...rules) => ({
 });
 export const withHeader = (value) => withRules(`http-after-response set-header X-Release ${value}`);
 
+export const OFFICE_ONLY = withRules(
+  `http-request set-var(txn.reason) str(office_only) if { req.hdr(host) -m beg ${SLOW} }`,
+  `http-request deny if { req.hdr(host) -m beg ${SLOW} }`,
+);
+
 export class TrialSite {
   readonly release = new Release();
 
-  async start() {
-    await this.release.start();
+  async start(archives = []) {
+    await this.release.start(archives);
     const { kubectl } = this.release.node;
     await kubectl("create", "-f", join(import.meta.dirname, "../../../../examples/gateway/crds.yaml"));
     await kubectl("wait", "--for=condition=Established", "crd", "--all", timeoutFlag(30));
@@ -69,6 +77,18 @@ export class TrialSite {
     await until("the Gateway is served", async () => answers(await this.gatewayAddress(), HOST), 180);
   }
 
+  /** Waits until all pods send this value of `withHeader`, or none. */
+  untilHeaderIs = (value?) =>
+    until(
+      `X-Release is ${value}`,
+      async () => {
+        const ask = ({ status }) => this.request(`${status.podIP}:8080`, HOST, "--include");
+        const answers = await Promise.all((await this.haproxyPods()).map(ask));
+        return answers.every((answer) => answer.endsWith(" 200") && /^x-release: (\S+)/im.exec(answer)?.[1] === value);
+      },
+      180,
+    );
+
   /** Returns the failed requests. `slowStatuses` count as successes of the slow route. */
   async failuresDuring(action, slowStatuses = [200]) {
     const address = await this.release.address();
@@ -83,6 +103,35 @@ export class TrialSite {
     );
     console.log(`\n  note: ${h1.failed + h2.failed} of ${h1.requests + h2.requests} requests failed`);
     return [...h1.failures, ...h2.failures];
+  }
+
+  #describeRelease = async () => [
+    await this.release.get("htplcfg,deployments", "{.items[*].metadata.generation}"),
+    await this.release.get("haproxycfgs", "{.items[*].spec.checksum}"),
+    await this.release.get("lease/haptic", "{.spec.holderIdentity} {.spec.leaseTransitions}"),
+    await this.release.podsOf("loadbalancer"),
+  ];
+
+  /** Returns the result's message. Only the slow route may fail meanwhile, with this status. */
+  async assertWithdrawn(action, status) {
+    const before = await this.#describeRelease();
+    const message = await this.#assertResult("Withdrawn", action, [200, status]);
+    assert.deepEqual(await this.#describeRelease(), before);
+    assert.deepEqual(await this.trialPods(), []);
+    return message;
+  }
+
+  assertPasses = (action, slowStatuses?) => this.#assertResult("Passed", action, slowStatuses);
+
+  async #assertResult(expected, action, slowStatuses) {
+    const failures = await this.failuresDuring(action, slowStatuses).catch(async (error) => {
+      const log = await this.release.kubectl("logs", "job/haptic-trial").catch(String);
+      throw new Error(`${error.message}\n${log}`, { cause: error });
+    });
+    const { result, message } = await this.result();
+    assert.equal(result, expected, message);
+    assert.deepEqual(failures, []);
+    return message;
   }
 
   #list = async (...args) => JSON.parse(await this.release.kubectl("get", ...args, "--output=json")).items;

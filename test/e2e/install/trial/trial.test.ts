@@ -1,63 +1,73 @@
+// runner: needs policy-engine
 // runner: limit 1800 s
-/** The trial of an upgrade with Helm, on a real node under traffic. The tests build on one another. */
+/** The trial of an upgrade with Helm, on a real node under traffic and NetworkPolicies. The tests build on one another. */
 import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { test as base } from "uvu";
+import { enforcePolicies, missingPolicyEngine, policyEngineImage } from "../../../parts/policy-engine/index.ts";
 import { provideNode } from "../../../parts/real-node.ts";
 import { needing } from "../../../support/skip.ts";
 import { hapticCommand } from "../../../../src/toolkit/devcluster/host/self-command.ts";
+import { containerPeer } from "../network-policies/peers.ts";
 import { chart, NAMESPACE, until } from "../release.ts";
-import { SHORT_TIMEOUT, SLOW, TrialSite, VALUES, withHeader, withRules } from "./site.ts";
+import { OFFICE_ONLY, SHORT_TIMEOUT, SLOW, TrialSite, VALUES, withHeader } from "./site.ts";
 
-const test = needing(base, (await provideNode())?.reason);
+const test = needing(base, (await provideNode())?.reason ?? missingPolicyEngine());
 const site = new TrialSite();
 const { release } = site;
 const { kubectl, get } = release;
 
-const IS_SLOW = `{ req.hdr(host) -m beg ${SLOW} }`;
-const OFFICE_ONLY = withRules(
-  `http-request set-var(txn.reason) str(office_only) if ${IS_SLOW}`,
-  `http-request deny if ${IS_SLOW}`,
-);
+const folder = mkdtempSync(join(tmpdir(), "haptic-trial-"));
+const WEBHOOK_PORT = 9443;
+
+const VALIDATOR = join(import.meta.dirname, "../../../../examples/validator/validator.mjs");
+const socketPath = "/var/run/haptic-validators/domains.sock";
+const VALIDATOR_PODS = {
+  "controller.extraVolumes": [{ name: "script", configMap: { name: "domain-validator" } }],
+  "controller.sidecars": [
+    {
+      name: "domains",
+      image: "localhost/haptic:test",
+      command: ["node", "/validator/validator.mjs", socketPath, "example.com"],
+      securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ["ALL"] } },
+      volumeMounts: [
+        { name: "validators", mountPath: "/var/run/haptic-validators" },
+        { name: "script", mountPath: "/validator" },
+      ],
+    },
+  ],
+};
 
 const valuesWith = (config, more = {}) => ({ ...VALUES, "controller.config": config, ...more });
 const upgrade = (config = {}, more = {}) => release.upgrade(valuesWith(config, more));
-const describeRelease = async () => [
-  await get("htplcfg,deployments", "{.items[*].metadata.generation}"),
-  await get("haproxycfgs", "{.items[*].spec.checksum}"),
-  await get("lease/haptic", "{.spec.holderIdentity} {.spec.leaseTransitions}"),
-  await release.podsOf("loadbalancer"),
-];
 const doctor = () => release.node.exec(hapticCommand(["doctor", "-n", NAMESPACE])).catch(String);
 const untilTrialPodIsGone = () =>
   until("the trial pod is gone", async () => (await site.trialPods()).length === 0, 120);
 
-/** Returns the result's message. Only the slow route may fail meanwhile. */
-async function assertWithdrawn(config, status) {
-  const before = await describeRelease();
-  const failures = await site.failuresDuring(() => assert.rejects(upgrade(config), /haptic-trial/), [200, status]);
-  const { result, message } = await site.result();
-  assert.equal(result, "Withdrawn", message);
-  assert.deepEqual(failures, []);
-  assert.deepEqual(await describeRelease(), before);
-  assert.deepEqual(await site.trialPods(), []);
-  return message;
-}
+const assertWithdrawn = (config, status) =>
+  site.assertWithdrawn(() => assert.rejects(upgrade(config), /haptic-trial/), status);
 
-async function assertPasses(action, slowStatuses?) {
-  const failures = await site.failuresDuring(action, slowStatuses);
-  const { result, message } = await site.result();
-  assert.equal(result, "Passed", message);
-  assert.deepEqual(failures, []);
-  return message;
-}
-
-test.before(() => site.start());
-test.after(() => release.stop());
+test.before(async () => {
+  await site.start([(await policyEngineImage(folder)).archive]);
+  await enforcePolicies(release.node, WEBHOOK_PORT);
+});
+test.after(async () => {
+  await release.stop();
+  rmSync(folder, { recursive: true, force: true });
+});
 
 test("a first installation is not tried", async () => {
   await upgrade();
   await site.untilServed();
   assert.equal(await site.countTrials(), 0);
+});
+
+test("the policies keep other pods from the agents, which each trial's Job must reach", async () => {
+  const [{ status }] = await site.haproxyPods();
+  const stranger = containerPeer(release.node, "default", "deployment/web", "web");
+  assert.deepEqual(await stranger.connect([{ name: "agent", host: status.podIP, port: 5555 }]), { agent: "dropped" });
 });
 
 test("a bad timeout fails the upgrade, leaves the release untouched, and is explained everywhere", async () => {
@@ -85,7 +95,7 @@ test("a blocking snippet fails the upgrade", async () => {
 
 test("the same snippet passes once its 403 is announced, and its revert is not tried", async () => {
   const announced = { "trial.expect": [{ status: 403, reason: "office_only" }] };
-  assert.match(await assertPasses(() => upgrade(OFFICE_ONLY, announced), [200, 403]), /matched trial.expect/);
+  assert.match(await site.assertPasses(() => upgrade(OFFICE_ONLY, announced), [200, 403]), /matched trial.expect/);
   const address = await release.address();
   await until("the guard is active", async () => (await site.request(address, SLOW)).endsWith(" 403"));
   const trials = await site.countTrials();
@@ -95,10 +105,19 @@ test("the same snippet passes once its 403 is announced, and its revert is not t
   await site.untilServed();
 });
 
-test("a new image with a harmless header passes, and fails no request", async () => {
+test("a harmless header and a validator sidecar pass, and fail no request", async () => {
+  await kubectl("create", "configmap", "domain-validator", `--from-file=${VALIDATOR}`);
+  const config = { ...withHeader("harmless"), validators: [{ name: "domains", socketPath, files: ["maps/host.map"] }] };
+  await site.assertPasses(async () => {
+    await upgrade(config, VALIDATOR_PODS);
+    await site.untilHeaderIs("harmless");
+  });
+});
+
+test("a new image passes, and fails no request, also on a Gateway's port", async () => {
   await release.node.exec(["ctr", "-n", "k8s.io", "images", "tag", "localhost/haptic:test", "localhost/haptic:next"]);
   const upgradeImage = () => release.upgrade(valuesWith(withHeader("next")), chart, "--set=image.tag=next");
-  const message = await assertPasses(async () => {
+  const message = await site.assertPasses(async () => {
     const upgrading = upgradeImage();
     await Promise.race([upgrading, site.untilTrialServes()]);
     const [{ spec, status }] = await site.trialPods();
@@ -143,6 +162,7 @@ test("during a trial, revocations reach every pod, and after the Job is killed i
     // Without a chance to delete the pod, as when the Job runs out of memory.
     await kubectl("exec", "job/haptic-trial", "--", "sh", "-c", "kill -9 $(cat /proc/1/task/1/children)").catch(String);
     assert.match(String(await upgrading), /haptic-trial/);
+    assert.equal(await get("job/haptic-trial", "{.metadata.ownerReferences[*].name}"), "haptic-trial");
     await until("the trial pod has ended", async () => (await site.trialPods())[0].status.phase === "Succeeded", 150);
   });
   assert.deepEqual(failures, []);
@@ -168,7 +188,7 @@ test("after Helm is interrupted and the Job deleted, the pod drains and goes", a
   assert.match((await site.result()).message, /The Job was stopped/);
 });
 
-test("changed ports are inconclusive, and an uninstall leaves nothing of the trials", async () => {
+test("changed ports are inconclusive, and an uninstall leaves nothing", async () => {
   await assert.rejects(upgrade({}, { "haproxy.ports.http": 8088 }), /haptic-trial/);
   assert.match((await site.result()).message, /cannot be tried, because it changes the pods' ports/);
   await release.helm("uninstall");
@@ -176,7 +196,7 @@ test("changed ports are inconclusive, and an uninstall leaves nothing of the tri
   let left;
   await until(
     () => `nothing is left: ${left}`,
-    async () => (left = (await kubectl("get", kinds, "--output=name")).match(/.*haptic-trial.*/g)) === null,
+    async () => (left = (await kubectl("get", kinds, "--output=name")).match(/.*haptic.*/g)) === null,
   );
 });
 
