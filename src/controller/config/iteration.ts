@@ -23,7 +23,13 @@ import type { PlanChecker } from "../validate/plan-checker.ts";
 import type { WatchHealth } from "../../../machines/controller/watcher.ts";
 import type { Clock } from "../../adapters/kube/index.ts";
 import { UnconfirmedChanges } from "../watch/unconfirmed-changes.ts";
-import { encodePositions, findLagging, type ReadPodPositions, type TermWatches } from "../watch/lagging-watches.ts";
+import {
+  encodePositions,
+  findAsNewAsPods,
+  findLagging,
+  type ReadPodPositions,
+  type TermWatches,
+} from "../watch/lagging-watches.ts";
 import type { StaleScope } from "../watch/watch-record.ts";
 import type { Acquired, WatchPool, WatchRequest } from "../watch/watch-pool.ts";
 import { type DeployedStateSource, mentionsDeployedState } from "../plans/deployed-state.ts";
@@ -205,6 +211,15 @@ export class Iteration {
 
   findLagging(term: TermWatches, readPodPositions: ReadPodPositions): Promise<string[]> {
     return findLagging(this.#watches, term, readPodPositions);
+  }
+
+  /** Of these stale aliases, those that need not stop a new leader. An edit that waits for a list of one still does. */
+  findAsNewAsPods(aliases: readonly string[], readPodPositions: ReadPodPositions): Promise<string[]> {
+    const candidates = this.#watches.filter(
+      ({ watch, requests }) =>
+        requests.some(({ alias }) => aliases.includes(alias)) && !this.changes.waitsFor(watch.value),
+    );
+    return findAsNewAsPods(candidates, readPodPositions);
   }
 
   get driftIntervalMs(): number {

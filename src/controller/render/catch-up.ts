@@ -64,11 +64,14 @@ export async function compareWatches(
 ): Promise<readonly string[]> {
   const serving = requireServing(iterations);
   const hasPredecessor = term.epoch > 1;
+  const readPositions = (): ReturnType<ReadPodPositions> => readPodPositions(signal);
+  const findStaleAndOlder = async (): Promise<string[]> => {
+    const outdated = await findOutdated(serving, handover, pause);
+    const asNew = await serving.findAsNewAsPods(outdated, readPositions);
+    return outdated.filter((alias) => !asNew.includes(alias));
+  };
   // Both start in one turn, so that each watch is either stale for the first, or compared by the second.
-  const checks = [
-    findOutdated(serving, handover, pause),
-    hasPredecessor ? serving.findLagging(term, () => readPodPositions(signal)) : Promise.resolve([]),
-  ];
+  const checks = [findStaleAndOlder(), hasPredecessor ? serving.findLagging(term, readPositions) : Promise.resolve([])];
   const aliases = (await unlessAborted(Promise.all(checks), signal)).flat();
   signal.throwIfAborted();
   const message = `the new leader cannot watch ${aliases.join(", ")}, and the pods may have newer objects. No change is deployed until it can`;

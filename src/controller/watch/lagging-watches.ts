@@ -28,6 +28,23 @@ function hasReached(watch: Watch, namespace: string, encoded: string | undefined
   return hasSameObjects || watch.reads.hasReached(namespace, position.version);
 }
 
+const isAsNewAs = (watch: Watch, namespace: string, positions: readonly (string | undefined)[]): boolean =>
+  positions.length > 0 && positions.every((each) => hasReached(watch, namespace, each));
+
+/** Returns the aliases of the connected watches that are as new as the pods' inputs, even if their lists fail. */
+export async function findAsNewAsPods(
+  watches: readonly Acquired[],
+  readPodPositions: ReadPodPositions,
+): Promise<string[]> {
+  const connected = watches.filter(({ watch }) => watch.value.reads.hasOpenStream && watch.value.reads.isConnected);
+  const positions = connected.length === 0 ? [] : await readPodPositions();
+  return connected
+    .filter(({ watch, requests }) =>
+      (requests[0]!.namespaces ?? [""]).every((each) => isAsNewAs(watch.value, each, positions)),
+    )
+    .flatMap(({ requests }) => requests.map(({ alias }) => alias));
+}
+
 /**
  * Returns the aliases whose watch looks healthy, but is not confirmed in time. Their reads go on, and ask for a render
  * when they succeed. Each stream is confirmed once in a term.
@@ -40,10 +57,8 @@ export async function findLagging(
   const { confirmedStreams: confirmed, previousVersions } = term;
   const lagging = new Set<string>();
   let podPositions: ReturnType<ReadPodPositions> | undefined;
-  const isAsNewAsPods = async (watch: Watch, namespace: string): Promise<boolean> => {
-    const positions = await (podPositions ??= readPodPositions());
-    return positions.length > 0 && positions.every((each) => hasReached(watch, namespace, each));
-  };
+  const isAsNewAsPods = async (watch: Watch, namespace: string): Promise<boolean> =>
+    isAsNewAs(watch, namespace, await (podPositions ??= readPodPositions()));
   const confirm = (watch: Watch, namespace: string): Promise<void> => {
     const stream = `${watch.id}/${namespace}`;
     const previous = previousVersions.get(watch.alias);

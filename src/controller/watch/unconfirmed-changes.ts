@@ -76,6 +76,11 @@ export class UnconfirmedChanges {
     return this.#sources.values().some((each) => each.watch === watch);
   }
 
+  /** Whether an edit waits for a list of this watch. */
+  waitsFor(watch: Watch): boolean {
+    return this.#reads().some(({ reads, state }) => reads === watch.reads && state !== "confirmed");
+  }
+
   /** Call it once every watch is up to date, or was used by the previous configuration. */
   start(previous: UnconfirmedChanges | undefined): void {
     if (previous !== undefined) this.#keptPolicies.continueFrom(previous.snapshot());

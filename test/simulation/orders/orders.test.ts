@@ -14,15 +14,26 @@ import { isFullTier, isOwnShare, testSeed } from "../../support/tier.ts";
 import { EXCEPTIONS } from "./exceptions.ts";
 import { loadProduct } from "./product.ts";
 import { judge } from "./promises.ts";
-import { describeStory, listPairs, listSample, shrink } from "./stories.ts";
+import { describeStory, listPairs, listSample, shrink, storyOf } from "./stories.ts";
 import { play } from "./story.ts";
 
 const { HAPTIC_CASES: selection, HAPTIC_COMPARE: version } = process.env;
 const product = await loadProduct(version);
 const findViolations = async (story) => judge(story, await play(product, story)).violations;
 
+/** Orders that few seeds choose. */
+const RARE = [
+  // The standby's own list, for the targets of the removed policy, already fails when it takes over.
+  {
+    ...storyOf("renameTlsPolicy", { type: "lists hang", resource: "httproutes" }, 1),
+    faultStart: "during",
+    incident: "crash",
+    nextEdit: undefined,
+  },
+];
+
 const playsPairs = isFullTier || selection !== undefined;
-const stories = (playsPairs ? listPairs : listSample)(testSeed(1)).filter(
+const stories = [...(playsPairs ? listPairs : listSample)(testSeed(1)), ...RARE].filter(
   (story, index) => isOwnShare(index) && new RegExp(selection ?? "").test(describeStory(story)),
 );
 
