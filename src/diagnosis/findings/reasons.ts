@@ -24,6 +24,7 @@ const ROUTES = {
   IngressClassDeleted: warns("Create the class again, or move the Ingress to another one."),
   ClassOfAnotherRelease: fails("Give each release its own ingressClass.controller."),
   InvalidHost: fails("Use a lower-case DNS name as the host."),
+  InvalidSetting: fails("Correct or remove the custom route's setting that the message names."),
   InvalidPath: fails("Correct the path."),
   InvalidRule: fails("Correct the rule of the IngressRoute or IngressRouteTCP that the message names."),
   UnknownEntryPoint: warns("Name another entry point, or give this one a port in extraContext.traefik.entryPoints."),

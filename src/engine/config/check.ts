@@ -9,6 +9,7 @@ import { checkOverrides } from "./overrides.ts";
 import { type ConfigProblem, objectName } from "./problems.ts";
 import { checkSettingReads } from "./setting-reads.ts";
 import { locateSharedRequires } from "./shared-requires.ts";
+import { checkSkippedDefaults } from "./skipped-defaults.ts";
 import { checkStructure } from "./structure.ts";
 import { checkTemplateWarnings } from "./template-warnings.ts";
 import type { HAProxyTemplateConfig, HAProxyTemplateLibrary } from "./types.ts";
@@ -35,6 +36,7 @@ export function assembleAndCheck(
     ...checkSettingReads(assembled, bundled),
     ...checkAnnotationReads(assembled, bundled),
     ...checkTemplateWarnings(assembled, bundled),
+    ...checkSkippedDefaults(assembled, bundled),
     ...checkDeclarations(assembled, bundled),
     ...checkArguments(assembled, bundled),
     ...checkAclCollisions(assembled, libraries),

@@ -32,6 +32,7 @@ export const featureNamed = (name) => features.find((feature) => feature.name ==
 export function formsOf(feature, kind) {
   if (feature.rule) return kind === "HTTPRoute" ? ["rule"] : [];
   if (kind === "Ingress") return ["annotation"];
+  if (kind === "Site") return feature.annotations["auth-tls-secret"] ? [] : ["annotation"];
   return [
     ...(feature.isIngressOnly ? [] : ["annotation", "Gateway annotation"]),
     ...(feature.policy ? ["policy", "Gateway policy"] : []),

@@ -1,6 +1,7 @@
 // runner: tier ci
-/** A feature behaves the same as an annotation and as a field of an HAProxyRoutePolicy, and guards keep their order. */
+/** A feature behaves the same as an annotation, a policy's field and a custom route's setting, and guards keep their order. */
 import * as assert from "uvu/assert";
+import { withSites } from "./custom-resource.ts";
 import { featureNamed, features, isReported, pairsOf, placementsOf } from "./features.ts";
 import { oneThread } from "./one-thread.ts";
 import { collectFaults, faultsOf, featureSuite, isRejection, sendTo, sitesOf, violate } from "./routes.ts";
@@ -60,7 +61,7 @@ const ordered = ORDERS.flatMap(([kind, order]) => {
     )
     .map((placed) => ({ kind, placed }));
 });
-const single = features.flatMap((row) => ["Ingress", "HTTPRoute"].flatMap((kind) => placementsOf([row], kind)));
+const single = features.flatMap((row) => ["Ingress", "HTTPRoute", "Site"].flatMap((kind) => placementsOf([row], kind)));
 const sites = sitesOf([...single, ...ordered]);
 const alone = sites.slice(0, single.length);
 const inOrder = sites.slice(single.length);
@@ -86,14 +87,14 @@ function defineTests(test) {
     assert.is(await collectFaults(alone, (site) => faultsOf(context, site)), "");
   });
 
-  test("a route policy gives the same responses as the equivalent Ingress annotations", async (context) => {
+  test("a route policy or a custom route gives the same responses as the equivalent Ingress annotations", async (context) => {
     const responsesOf = async (site) => {
       const responses = [await sendTo(context, site), await sendTo(context, site, { tls: true })];
       for (const rejection of site.placed[0].rejects ?? []) responses.push(await violate(context, site, rejection));
       return responses.map(comparable);
     };
-    const byPolicy = alone.filter(({ placed }) => placed[0].form.endsWith("policy"));
-    const differences = await collectFaults(byPolicy, async (site) => {
+    const others = alone.filter(({ kind, placed }) => kind === "Site" || placed[0].form.endsWith("policy"));
+    const differences = await collectFaults(others, async (site) => {
       const reference = alone.find(({ kind, placed }) => kind === "Ingress" && placed[0].name === site.placed[0].name);
       const expected = await responsesOf(reference);
       const actual = await responsesOf(site);
@@ -112,7 +113,7 @@ function defineTests(test) {
   });
 }
 
-featureSuite("forms of route features", sites, defineTests, oneThread);
+featureSuite("forms of route features", sites, defineTests, { ...oneThread, ...withSites });
 
 /** One form for each feature and kind of route. */
 const firstForms = features.flatMap((row) =>

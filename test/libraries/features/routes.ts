@@ -5,6 +5,7 @@ import { ingress, issue, reasons, secret, trafficSuite } from "../harness/index.
 import { KIND, policy, target, withKeySet } from "../policies/fixtures.ts";
 import { sessionCookie, signInContext } from "../routes/sessions.ts";
 import { annotated } from "../routes/site.ts";
+import { customResource } from "./custom-resource.ts";
 import { isOnGateway, isReported } from "./features.ts";
 import { arrivals, copies, dependencies } from "./pods.ts";
 
@@ -45,6 +46,10 @@ function routeObjects(site) {
   Object.assign(annotations, ...inForm("annotation", "otherAnnotations"));
   const service = placed.find((row) => row.service)?.service ?? "web";
   const objects = placed.flatMap((row) => row.objects?.(host) ?? []);
+  if (kind === "Site") {
+    const settings = Object.fromEntries(Object.entries(annotations).map(([key, text]) => [key.split("/")[1], text]));
+    return [customResource(name, { host, service, settings }), ...objects];
+  }
   if (kind === "Ingress") {
     const tls = [{ hosts: [host, `alias.${host}`], secretName: "default-certificate" }];
     return [ingress(name, { [`${host}/`]: service }, { tls }, annotations), ...objects];
@@ -109,7 +114,7 @@ function newClient({ proxy, rendered }, site) {
       pace: request.pace,
       tls: tls && (identity ?? true),
       from: addressHeader ? undefined : address,
-      port: site.kind === "Ingress" ? undefined : podPort(rendered, tls ? 443 : 80, gatewayName(site)),
+      port: site.kind === "HTTPRoute" ? podPort(rendered, tls ? 443 : 80, gatewayName(site)) : undefined,
     });
     return { ...response, id: headers["x-probe"] };
   };

@@ -33,6 +33,9 @@ interface Options {
   readonly extraContext?: Record<string, unknown>;
   /** A user's own snippets, by name. */
   readonly snippets?: Record<string, string>;
+  /** A user's own watched resources, and incremental snippets for them. */
+  readonly watchedResources?: Record<string, object>;
+  readonly components?: Record<string, object>;
   readonly files?: Record<string, { template: string }>;
   /** Replaces that of the base library. */
   readonly haproxyConfig?: { template: string };
@@ -87,6 +90,8 @@ function compile({
   libraries = [],
   extraContext = {},
   snippets = {},
+  watchedResources = {},
+  components = {},
   files = {},
   haproxyConfig,
   typed = true,
@@ -99,7 +104,11 @@ function compile({
     spec: {
       templatingSettings: { extraContext },
       files,
-      templateSnippets: Object.fromEntries(Object.entries(snippets).map(([name, template]) => [name, { template }])),
+      watchedResources,
+      templateSnippets: {
+        ...Object.fromEntries(Object.entries(snippets).map(([name, template]) => [name, { template }])),
+        ...components,
+      },
     },
   });
   const checked = assembleAndCheck(

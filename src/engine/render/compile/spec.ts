@@ -47,7 +47,9 @@ export interface RenderSpec {
     >
   >;
   readonly watchedResourcesIgnoreFields?: readonly string[];
-  readonly templateSnippets?: Readonly<Record<string, { readonly incremental?: IncrementalSpec }>>;
+  readonly templateSnippets?: Readonly<
+    Record<string, { readonly incremental?: IncrementalSpec; readonly requires?: readonly string[] }>
+  >;
   readonly haproxyConfig?: RootEntry;
   readonly maps?: Readonly<Record<string, RootEntry>>;
   readonly files?: Readonly<Record<string, RootEntry>>;

@@ -30,6 +30,15 @@ const NO_SUBJECT = deepFreeze({
   renderSubject: { mode: "reconcile" },
 });
 
+/** A snippet with a `bindingsTemplate` has no `source`, so it counts with the resources that it requires. */
+function listOwnSources({ options }: Program, group: string): string[] {
+  const aliases = options.sources.flatMap(({ name, isBundled }) => {
+    const { incremental, requires = [] } = options.spec.templateSnippets?.[name] ?? {};
+    return !isBundled && incremental?.group === group ? (incremental.source ?? requires) : [];
+  });
+  return [...new Set(aliases)].sort();
+}
+
 export class Host {
   /** Set by the executor whenever it starts or resumes a run. */
   current: Run | undefined;
@@ -65,6 +74,7 @@ export class Host {
       hasOtherReaders: (alias: string, namespace: string, name: string) =>
         current().hasOtherReaders(alias, [namespace, name]),
       ownLines: (text: string) => ownLines.filter((line) => line.includes(text)),
+      ownSources: (group: string) => listOwnSources(program, group),
       previousMapValue: (name: string, key: string) => current().external(MAP_VALUES, mapValueKey(name, key)),
       timeHasPassed: (timestamp: string, seconds?: number) => timeHasPassed(current(), timestamp, seconds),
       changedWhileStale: (watch: string, alias: string, namespace: string, name: string) =>

@@ -4,6 +4,7 @@
 #   sources   the annotation behind each setting: key, library, layer and the fields of its coverage entry
 #   closed    a security annotation cannot be enforced
 #   unresolved  the reason and message, if a missing or unusable object closed it
+#   limitScope  gives a custom route rate limits of its own
 #   reported  the settings that had a problem
 #   unreadGuards  the guards of dialects that are off; see unread-guards/find.yaml
 #   unreadCanary  the key of such a dialect's canary annotation

@@ -7,3 +7,7 @@ _public:
     route-guard-auth-200-api-key: Prints the step for API keys
     route-guard-auth-300-jwt: Prints the step for JSON Web Tokens
     route-guard-limit-500-rates: Prints the steps for rate and connection limits
+  exports:
+    util-custom-route:
+      CustomRoute: A host and path, their Service, and their [settings](libraries.md#routing-your-own-resource)
+      PublishCustomRoute: Serves a route of your own resource, with the operator's defaults

@@ -85,6 +85,12 @@ export const SETTINGS: readonly Provided[] = [
     examples: [['{{ len(ownLines("track-" + "sc")) }}', "0\n"]],
   },
   {
+    name: "ownSources",
+    where: "both",
+    doc: "Returns the watched resources for which the incremental snippets of a group run, apart from the bundled snippets. A snippet with a bindingsTemplate counts with the resources that it requires.",
+    examples: [['{{ len(ownSources("nope")) }}', "0\n"]],
+  },
+  {
     name: "runtimeEnvironment",
     where: "both",
     doc: "Contains GOMAXPROCS, which is always 1.",

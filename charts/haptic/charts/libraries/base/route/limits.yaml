@@ -58,6 +58,7 @@ templateSnippets:
 
   util-route-limits:
     template: |
+      {%- import "util-declared-tables" for DeclaredTables -%}
       {%- import "util-limit-tables" -%}
       {%- import "util-publish" for MapEntry -%}
       {%- import "util-route-filters" for Filter -%}
@@ -102,7 +103,9 @@ templateSnippets:
           MapEntry("annotation-data.map", "rate-limits/" + namespace, "1", namespace)
           for longest in TablePeriods {
             if limit.Period <= longest {
-              return "haptic-limits/" + TableName(namespace, longest)
+              table := "haptic-limits/" + TableName(namespace, longest)
+              DeclaredTables[table] = true
+              return table
             }
           }
           return ""

@@ -1,8 +1,13 @@
 # A route's behavior is a chain of steps: "name,field,field!name,field!" with percent-encoded fields. A chain is a map
 # value, so it changes without a reload and HAProxy never parses the text in it. route-codec.lua decodes it.
 templateSnippets:
+  # The stick tables that LimitStep has declared in this run. A step with another table would fail every request.
+  util-declared-tables:
+    template: '{% var DeclaredTables = map[string]bool{} %}'
+
   util-route-filters:
     template: |
+      {%- import "util-declared-tables" for DeclaredTables -%}
       {%%
         // The step's entry in step-catalog.yaml. An unknown step fails the render.
         var StepDefinition = func(name string) any {
@@ -125,6 +130,10 @@ templateSnippets:
             if expected := fieldError(parts[1], text); expected != "" {
               fail(sprintf("Field %d of the route step %s, %s, must be %s.", i + 1, name, parts[0], expected))
             }
+          }
+          if (name == "rate_limit" or name == "shared_rate_limit") and not DeclaredTables[tostring(fields[1])] {
+            const advice = "Use the setting rate-limit-requests; see PublishCustomRoute in docs/reference/libraries.md."
+            fail(sprintf("The route step %s names the unknown stick table %s. %s", name, toJSON(fields[1]), advice))
           }
           for _, field := range fields {
             name += "," + queryEscape(tostring(field))

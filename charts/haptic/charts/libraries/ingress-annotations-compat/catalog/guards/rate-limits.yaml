@@ -139,7 +139,7 @@ templateSnippets:
             Exempt: Networks(a, "rate-limit-allowlist"),
             Status: s["rate-limit-status-code"] | fallback(429),
             Clients: s["rate-limit-size"],
-            Scope: guard.Scope,
+            Scope: guard.Scope + tostring(a.limitScope),
             Shared: tostring(s["rate-limit-algorithm"]) != "" or toint(s["rate-limit-burst"]) > 0,
             Algorithm: tostring(s["rate-limit-algorithm"]),
             Burst: toint(s["rate-limit-burst"]),

@@ -68,7 +68,7 @@ templateSnippets:
       {%- import "util-route-paths" for Redirect, RedirectStep, RootRedirectStep -%}
       {%%-
         catchAll := func(name string, steps string) {
-          id := join_key("/", "ingress", ingress.metadata.namespace, ingress.metadata.name, "default")
+          id := join_key("/", toLower(ingress.kind), ingress.metadata.namespace, ingress.metadata.name, "default")
           other := map[string]any{"id": id, "host": name, "path": "/", "match": "default", "policy": steps}
           _ = PublishRoute(ingress, merge(other, map[string]any{"backend": "default_backend"}), "~" + rank)
         }
