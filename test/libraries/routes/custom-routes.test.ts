@@ -3,6 +3,7 @@
 import { test as unit } from "uvu";
 import * as assert from "uvu/assert";
 import { assembleAndCheck, withBundledLibraries } from "../../../src/engine/config/index.ts";
+import { closedFormOf } from "../../../src/engine/stores/index.ts";
 import { native } from "../annotations/fixtures.ts";
 import { customResource, withSites } from "../features/custom-resource.ts";
 import {
@@ -60,6 +61,14 @@ const objects = [
     { host: "paths.test", path: "/lost", service: "missing" },
   ),
   customResource("invalid", { host: "" }, { host: "invalid.test", path: "no slash" }),
+  ingress("open", { "rejected.test/": "web", "alias.test/": "web" }),
+  closedFormOf(
+    customResource(
+      "rejected",
+      { host: "rejected.test", path: "/a" },
+      { host: "rejected.test", path: "/b", settings: { "host-alias": "alias.test" } },
+    ),
+  ),
   faults.map(([settings], index) => site(`fault-${index}`, settings)),
 ];
 
@@ -97,6 +106,11 @@ function defineTests(test) {
       assert.is(events.length, 1, events.join("\n"));
       assert.match(events[0], message);
     }
+  });
+
+  test("a rejected object closes its own paths, also on their aliases", async ({ proxy }) => {
+    const closed = { "rejected.test/a": 503, "rejected.test/b": 503, "alias.test/b": 503 };
+    await assertRoutes(proxy, { ...closed, "alias.test/a": "web" }, true);
   });
 
   test("a route without a valid host or path is not served", async ({ proxy, rendered }) => {

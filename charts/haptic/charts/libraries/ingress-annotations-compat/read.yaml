@@ -236,7 +236,7 @@ templateSnippets:
           }
           // A rejected Ingress asks for each of its hosts.
           meta := object.metadata
-          key := join_key(" ", "haptic-annotations", meta.namespace, meta.name, toJSON(hostLayers))
+          key := join_key(" ", "haptic-annotations", kind, meta.namespace, meta.name, toJSON(hostLayers))
           a, _ := shared.ComputeIfAbsent(key, compute)
           return a
         }
