@@ -32,7 +32,8 @@ async function sync(config = {}, phase = "Succeeded") {
     // No cert-manager would give the webhook its CA.
     controller: { ...argoValues.controller, ...values.controller, webhook: { enabled: false } },
   };
-  application.spec.syncPolicy.retry = { limit: 1 };
+  // By default, a sync counts as failed only after five retries.
+  application.spec.syncPolicy.retry = { limit: 0 };
   const { operationState } = await argo.sync(application, phase);
   return operationState.syncResult.resources.find(({ kind, name }) => kind === "Job" && name === "haptic-trial")
     .hookPhase;
@@ -64,12 +65,10 @@ test("a first installation runs the Job without the release's Secrets, and is no
   assert.equal(await site.countTrials(), 0);
 });
 
-test("a bad timeout fails the sync, and its retry starts no trial", async () => {
-  const message = await site.assertWithdrawn(
-    async () => assert.equal(await sync(SHORT_TIMEOUT, "Failed"), "Failed"),
-    504,
-  );
-  assert.match(message, /withdrawn before/);
+test("a bad timeout fails the sync, and the next commit's sync without a trial", async () => {
+  await site.assertWithdrawn(async () => assert.equal(await sync(SHORT_TIMEOUT, "Failed"), "Failed"), 504);
+  assert.equal(await sync(SHORT_TIMEOUT, "Failed"), "Failed");
+  assert.match((await site.result()).message, /withdrawn before/);
   assert.equal(await site.countTrials(), 1);
 });
 
