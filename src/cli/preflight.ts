@@ -9,6 +9,7 @@ import { withCluster } from "../toolkit/input/cluster.ts";
 import { type Loaded, loadObjects, type LoadOptions } from "../toolkit/input/loading.ts";
 import { listing } from "../common/input-error.ts";
 import { say } from "./output/print.ts";
+import { findRuleBreakers } from "./preflight/broken-rules.ts";
 import { resolveBundledReferences } from "./preflight/bundled-references.ts";
 import { describeInstallation, type Installed, readInstalled } from "./preflight/installed.ts";
 import { findConfig, readClusterInputs, renderRelease } from "./preflight/release.ts";
@@ -88,9 +89,10 @@ function suggestOffline(error: unknown): never {
 
 async function printUpgradeSteps(loaded: Loaded, installation: Installation, from: string | undefined): Promise<void> {
   const objects = [...(installation.related ?? []), ...installation.objects];
-  const needsRender = from !== undefined && hasStep(RELEASES, from, "unread-guard");
-  const unreadGuards = needsRender ? await findUnreadGuards(loaded, objects) : undefined;
-  process.stdout.write(formatUpgradeSteps(RELEASES, from, { ...installation, unreadGuards }));
+  const isNeeded = (condition: string): boolean => from !== undefined && hasStep(RELEASES, from, condition);
+  const unreadGuards = isNeeded("unread-guard") ? await findUnreadGuards(loaded, objects) : undefined;
+  const ruleBreakers = isNeeded("library governance + broken-rule") ? await findRuleBreakers(loaded, objects) : undefined;
+  process.stdout.write(formatUpgradeSteps(RELEASES, from, { ...installation, unreadGuards, ruleBreakers }));
 }
 
 export const command = defineCommand({

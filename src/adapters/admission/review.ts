@@ -13,6 +13,7 @@ import { type Proposal, propose } from "./proposal.ts";
 import { findTakeovers, listLostClaims } from "./takeovers.ts";
 import { isOwnFault, renderTrial, type ReviewScope, type Trial } from "./trial.ts";
 import type { Decision, PendingReview } from "./types.ts";
+import { findViolations } from "./violations.ts";
 
 const NOT_VALIDATED =
   "Not fully validated: the HAProxy configuration is invalid without this change too. See the Events of the HAProxyTemplateConfig.";
@@ -102,9 +103,14 @@ class GroupReview {
     const failing = group.filter((proposal) => singles.get(proposal)?.isRendered === false);
     if (failing.length > 0) return this.#split(group, failing);
     const takeovers = new Map([...singles].map(([proposal, single]) => [proposal, findTakeovers(proposal, single)]));
-    const denied = group.filter((proposal) => takeovers.get(proposal)?.denial !== undefined);
-    for (const proposal of denied) proposal.decide({ result: "denied", message: takeovers.get(proposal)!.denial! });
-    if (denied.length > 0) return this.decide(group.filter((proposal) => !denied.includes(proposal)));
+    const denied = new Set<Proposal>();
+    for (const [proposal, single] of singles) {
+      const message = takeovers.get(proposal)!.denial ?? findViolations(proposal, single);
+      if (message === undefined) continue;
+      proposal.decide({ result: "denied", message });
+      denied.add(proposal);
+    }
+    if (denied.size > 0) return this.decide(group.filter((proposal) => !denied.has(proposal)));
 
     const verdict = trial.isUnchanged ? undefined : await this.#check(group, trial);
     if (verdict?.passed === false) {

@@ -39,7 +39,9 @@ export async function renderTrial(
   signal: AbortSignal,
 ): Promise<Trial> {
   const snapshot = base.context.snapshot.overlay(group.flatMap(({ entries }) => entries));
-  const subjects = group.flatMap((proposal) => proposal.subjects);
+  const subjects = group
+    .flatMap((proposal) => proposal.subjects)
+    .map((key) => ({ ...key, stored: base.context.snapshot.alias(key.alias)?.get(key.id) }));
   const transaction = await base.begin({ ...base.context, snapshot, renderMode: "admission", subjects }, signal);
   const { result, isolated } = transaction.outcome;
   const known = new Set(base.outcome.isolated.map(({ source, id }) => `${source} ${id}`));

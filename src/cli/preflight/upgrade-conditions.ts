@@ -32,6 +32,8 @@ export interface Installation {
   readonly lacksRelated?: boolean;
   /** Absent if the objects were not rendered. */
   readonly unreadGuards?: UnreadGuards | undefined;
+  /** The Ingresses that break a governance rule on hosts or TLS. Absent if the objects were not rendered. */
+  readonly ruleBreakers?: readonly string[] | undefined;
   /** If false, further objects may exist. */
   readonly hasAllObjects: boolean;
 }
@@ -170,6 +172,8 @@ function findTerm(term: string, installation: Installation): Evidence {
     }
     case "unread-guard":
       return installation.unreadGuards && orUnknown(installation.unreadGuards.objects, hasAllObjects);
+    case "broken-rule":
+      return installation.ruleBreakers && orUnknown(installation.ruleBreakers, hasAllObjects);
     case "auth-response-headers":
       return orUnknown(findAuthFilters(objects, term.split(" ").slice(1)).map(objectName), hasAllObjects);
     case "upstream-fallback":

@@ -33,6 +33,13 @@ export interface BundledConfig {
   readonly libraries: readonly LoadedObject[];
 }
 
+/** A library may extend another one that is off. Like the chart, this leaves out the snippets that need its watches. */
+function withoutUnwatched(spec: JsonMap, watched: ReadonlySet<string>): JsonMap {
+  const all = Object.entries((spec["templateSnippets"] ?? {}) as Record<string, { requires?: string[] }>);
+  const kept = all.filter(([, { requires = [] }]) => requires.every((alias) => watched.has(alias)));
+  return kept.length === all.length ? spec : { ...spec, templateSnippets: Object.fromEntries(kept) };
+}
+
 /**
  * Puts the default libraries, the named ones and their requirements underneath a configuration, as the Helm chart does.
  * @throws UsageError for an unknown name.
@@ -47,6 +54,7 @@ export function withBundledLibraries(
     name: `haptic-${name}`,
     ...(files === undefined ? loadLibrary(name) : loadEditedLibrary(name, files)),
   }));
+  const watched = new Set(selected.flatMap(({ watchedResources }) => Object.keys(watchedResources ?? {})));
   const home = namespace ?? "default";
   const layers = [
     ...selected.map(({ watchedResources }) => ({ watchedResources })),
@@ -79,7 +87,7 @@ export function withBundledLibraries(
           ...(namespace !== undefined && { namespace }),
           annotations: { [ISOLATED_TESTS_ANNOTATION]: "true" },
         },
-        spec,
+        spec: withoutUnwatched(spec, watched),
       },
       position: { file: folder, line: 1 },
       locate,

@@ -26,8 +26,8 @@ export interface RenderContext {
   readonly deployed?: DeployedState | undefined;
   /** For `previousMapValue`. Default: the maps in `deployed`. */
   readonly previousMaps?: PreviousMaps;
-  /** The proposed objects of an admission render, once for each alias that holds them. */
-  readonly subjects?: readonly ObjectKey[];
+  /** The proposed objects of an admission render, once for each alias that holds them, with the revisions that they replace. */
+  readonly subjects?: readonly (ObjectKey & { readonly stored?: KubeObject | undefined })[];
   /** Content outside the stores, by source name. See globals/http.ts. */
   readonly external?: Readonly<Record<string, ExternalSource>>;
   /** Fixes the time that templates see, in milliseconds since 1970. */

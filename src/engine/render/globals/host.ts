@@ -121,7 +121,10 @@ export class Host {
       const source = id.source.alias;
       const { namespace = "", name } = item!.metadata;
       const mode = inputs.modeOf(source, id.source.id);
-      const renderSubject = Object.freeze({ mode, source, namespace, name, rejected: isClosedForm(item) });
+      const stored = mode === "admission" ? inputs.storedRevision(source, id.source.id) : undefined;
+      const rejected = isClosedForm(item);
+      const isEdit = stored !== undefined && !isClosedForm(stored);
+      const renderSubject = Object.freeze({ mode, source, namespace, name, rejected, ...(isEdit && { stored }) });
       return { capabilities, extraContext, props, source, item: originalOf(item!), renderSubject, renderMode: mode };
     }
     if (id.kind === "function") return { capabilities, extraContext, props, ...NO_SUBJECT };

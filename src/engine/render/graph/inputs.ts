@@ -45,14 +45,14 @@ export class Inputs {
   readonly #missingObjects = new Map<KubeObject, AliasView>();
   readonly #missingReads = new Map<string, ExternalRead>();
   #failure: Error | undefined;
-  readonly #subjects: ReadonlySet<string>;
+  readonly #subjects: ReadonlyMap<string, KubeObject | undefined>;
   readonly #previousMaps: PreviousMaps;
 
   constructor(context: RenderContext, instant: number) {
     this.context = context;
     this.instant = instant;
     this.#previousMaps = context.previousMaps ?? previousMapsOf(context.deployed ?? NOTHING_DEPLOYED);
-    this.#subjects = new Set(context.subjects?.map(({ alias, id }) => `${alias}\0${id}`));
+    this.#subjects = new Map(context.subjects?.map(({ alias, id, stored }) => [`${alias}\0${id}`, stored]));
   }
 
   /**
@@ -61,6 +61,11 @@ export class Inputs {
    */
   modeOf(alias: string, id: string): RenderContext["renderMode"] {
     return this.#subjects.size > 0 && this.#subjects.has(`${alias}\0${id}`) ? this.context.renderMode : "reconcile";
+  }
+
+  /** The revision that an object under review would replace. */
+  storedRevision(alias: string, id: string): KubeObject | undefined {
+    return this.#subjects.get(`${alias}\0${id}`);
   }
 
   /** Returns the full object for a stub, or null if it was deleted. Returns undefined after queuing it for `load`. */

@@ -188,3 +188,13 @@ templateSnippets:
           return text
         }
       %%}
+
+  # For the governance library, which also works without this one and so cannot import from it.
+  # Inherits: entry, parsed, text
+  annotation-parse-value:
+    template: |
+      {%- import "util-annotation-values" for ParseValue -%}
+      {%%-
+        value, expected := ParseValue(entry, text)
+        parsed["value"], parsed["expected"] = value, expected
+      -%%}

@@ -97,7 +97,7 @@ export const OBJECTS: readonly Provided[] = [
   {
     name: "renderSubject",
     where: "component",
-    doc: "Identifies the current instance: mode (reconcile or admission), source, namespace, name, and rejected (see runsWhenRejected).",
+    doc: "Identifies the current instance: mode (reconcile or admission), source, namespace, name, and rejected (see runsWhenRejected). During the admission of an edit, stored is the object before it, without derived fields. Of an on-demand store, it has only the indexed fields.",
     examples: [["{{ renderSubject.namespace }}/{{ renderSubject.name }}\n", "default/api\ndefault/web\n"]],
   },
 ];

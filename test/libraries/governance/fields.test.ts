@@ -135,6 +135,11 @@ plain(
       [onIngresses({ resource: "tlsSecrets", anyOf: ["$.metadata.labels['a/b']"] }), /Remove it from ignoreFields/],
       [onIngresses({ path: "spec.a", max: "3" }), /must be numbers/],
       [onIngresses({ satisfiedBy: "tls", resource: "httproutes" }), /httproutes/],
+      [onIngresses({ setting: "hsts", required: true }), /remove resource/],
+      [{ enabled: true, setting: "limit-rps", max: 1 }, /there is no setting limit-rps/],
+      [{ enabled: true, setting: "timeout-server", max: "soon" }, /"soon" is no value of timeout-server/],
+      [{ enabled: true, setting: "retries", default: 1 }, /default can only be used with path/],
+      [{ enabled: true, hosts: ["{team}.example.com"] }, /Use lower-case names/],
     ];
     for (const [bad, expected] of cases) {
       await assert.rejects(async () => governed({ rules: { bad } }).render(), expected);

@@ -1,0 +1,198 @@
+# Computes the effective value of a setting from everything that applies to a route.
+templateSnippets:
+  util-governance-effects:
+    template: |
+      {%%
+        // One path of an Ingress, or one rule of another route.
+        type JudgedRoute record {
+          object any
+          // Such as "spec.rules[0]: ", for messages.
+          location string
+          // Settings of the catalog that all apply: those of the annotations, and of each policy, filter and Middleware.
+          layers []any
+          // A header that the route's author has chosen as the client's address.
+          clientHeader string
+          // It serves nothing by itself, or waits for a policy or a Middleware, so it need not have any setting.
+          isIdle bool
+          isStream, isPlainOnly, isTLSOnly, awaitsMiddleware, hasMiddlewares bool
+        }
+
+        type Effect struct {
+          Value any
+          // A client can pass without this guard.
+          IsAvoidable bool
+          // Nobody has asked for this value.
+          IsImplied bool
+        }
+
+        // `a` is the context of the route's annotations and defaults, or nil.
+        var RouteOf = func(object any, a any) JudgedRoute {
+          route := JudgedRoute{object: object, layers: []any{merge(a.settings, nil)}}
+          origin := a.sources["src-ip-header"]
+          if origin.layer != "extraContext.routeDefaults" and origin.namespace == object.metadata.namespace {
+            route.clientHeader = a.settings["src-ip-header"]
+          }
+          return route
+        }
+
+        var AddLayer = func(route JudgedRoute, settings map[string]any) {
+          route.layers = append(route.layers, settings)
+        }
+
+        var HasSetting = func(route JudgedRoute, setting string) bool {
+          return len(route.layers | filter(layer => layer[setting])) > 0
+        }
+
+        // Of several such limits, the lowest decides. Without one, there is no limit.
+        var IsLimit = func(setting string) bool {
+          return regex_search(setting, `^(rate-limit-(rps|rpm|requests|burst|connections)|max-request-body-size)$`)
+        }
+
+        var coversEveryone = func(networks any) bool {
+          return regex_search(join(toStringSlice(networks), " "), `(^| )[^! ]+/0+( |$)`)
+        }
+
+        // With satisfy: any, each way to authenticate can replace the others.
+        var hasAlternative = func(layer any, setting string) bool {
+          catalog := extraContext.annotationSettings
+          if layer.satisfy != "any" {
+            return false
+          }
+          methods := toStringSlice(catalog.satisfy.enabledBy) | filter(name => layer[name])
+          isMethod := methods contains setting or extraContext.routeFeatures[catalog[setting].feature].authenticates
+          return isMethod and len(unique(methods | map(name => regexp(`^jwt.*`).ReplaceAll(name, "jwt")))) > 1
+        }
+
+        var isAvoidable = func(route JudgedRoute, layer any, setting string) bool {
+          readsAddress := regex_search(setting, `-source-range$|^client-lists$`)
+          switch {
+          case readsAddress and (route.clientHeader != "" or layer.forgeableAddress):
+            return true
+          case setting == "allowlist-source-range" and coversEveryone(layer[setting]):
+            return true
+          case setting == "auth-tls-secret":
+            return tostring(fallback(layer["auth-tls-verify-client"], "required")) != "required"
+          }
+          return hasAlternative(layer, setting)
+        }
+
+        // Each limit of the layer, as a rate in the unit of `setting`, or as the requests that it admits at once.
+        var rateEffects = func(layer any, setting string) []Effect {
+          periods := map[string]int{"rps": 1000, "rpm": 60000, "requests": toint(layer["rate-limit-period"])}
+          multiplier, burst := max(1, toint(layer["rate-limit-burst-multiplier"])), toint(layer["rate-limit-burst"])
+          effects := []Effect{}
+          for name in keys(periods) | filter(each => layer["rate-limit-" + each]) {
+            requests := toint(layer["rate-limit-" + name])
+            effect := Effect{Value: float64(requests * 1000) / float64(max(1, periods[name]))}
+            switch {
+            case setting == "rate-limit-rpm":
+              effect.Value = float64(requests * 60000) / float64(max(1, periods[name]))
+            case setting == "rate-limit-burst" and burst > 0 and extraContext.sharedRateLimit.enabled:
+              effect.Value = burst
+            case setting == "rate-limit-burst":
+              effect.Value, effect.IsImplied = max(burst, requests * multiplier), burst == 0 and multiplier == 1
+            }
+            effect.IsAvoidable = coversEveryone(layer["rate-limit-allowlist"])
+            effects = append(effects, effect)
+          }
+          return effects
+        }
+
+        var keyEffects = func(route JudgedRoute, layer any) []Effect {
+          key := tostring(layer["rate-limit-key"])
+          isAddress := []string{"", "ip", "$remote_addr", "$binary_remote_addr"} contains key
+          switch {
+          case not layer["rate-limit-connections"] and not rateEffects(layer, ""):
+            return nil
+          case isAddress and route.clientHeader == "":
+            return []Effect{{Value: "ip", IsImplied: true}}
+          case isAddress:
+            key = "$http_" + replace(toLower(route.clientHeader), "-", "_")
+          }
+          return []Effect{{Value: key}}
+        }
+
+        var wafEffects = func(layer any, setting string) []Effect {
+          isImplied := layer["waf-engine"] or layer["waf-core-rules"] or layer["waf-mode"]
+          if not (layer["waf-policy"] or fallback(layer.waf, isImplied)) {
+            return nil
+          }
+          defaults := map[string]any{"waf-policy": extraContext.spoaHub.defaultPolicy, "waf-mode": "deny"}
+          if setting == "waf" {
+            return []Effect{{Value: true, IsAvoidable: layer["waf-mode"] == "detect"}}
+          }
+          return []Effect{{Value: fallback(layer[setting], defaults[setting]), IsImplied: isNil(layer[setting])}}
+        }
+
+        // Each value that the header can have. "" stands for none.
+        var hstsHeaders = func(route JudgedRoute) []string {
+          const name = "strict-transport-security"
+          s, defaults, headers := route.layers[0], extraContext.hsts, []string{}
+          if fallback(s.hsts, defaults.enabled) {
+            header := "max-age=" + toint(fallback(s["hsts-max-age"], defaults.maxAge))
+            if fallback(s["hsts-include-subdomains"], defaults.includeSubdomains) {
+              header += ";includesubdomains"
+            }
+            if fallback(s["hsts-preload"], defaults.preload) {
+              header += ";preload"
+            }
+            headers = append(headers, header)
+          }
+          for layer in route.layers {
+            for setting in []string{"response-set-header", "response-add-header", "response-add-header-on-success"} {
+              pairs := toSlice(layer[setting]) | filter(pair => toLower(pair[0]) == name)
+              headers = append(headers, pairs | map(pair => toLower(pair[1]))...)
+            }
+            if toStringSlice(layer["response-remove-header"]) | filter(each => toLower(each) == name) {
+              headers = append(headers, "")
+            }
+          }
+          if route.isStream or not headers {
+            return []string{""}
+          }
+          return headers
+        }
+
+        var hstsEffect = func(header string, setting string) Effect {
+          age := 0
+          if found := regexp(`(?:^|;)\s*max-age="?(\d{1,15})"?\s*(?:;|$)`).FindSubmatch(header); found {
+            age = toint(found[1])
+          }
+          switch setting {
+          case "hsts":
+            return Effect{Value: age > 0}
+          case "hsts-max-age":
+            return Effect{Value: age}
+          }
+          return Effect{Value: age > 0 and header contains replace(trimPrefix(setting, "hsts-"), "-", "")}
+        }
+
+        var EffectsOf = func(route JudgedRoute, setting string) []Effect {
+          feature := extraContext.annotationSettings[setting].feature
+          switch {
+          case hasPrefix(setting, "hsts"):
+            return hstsHeaders(route) | map(header => hstsEffect(header, setting))
+          case setting == "https-redirect":
+            redirects := HasSetting(route, setting)
+            return []Effect{{Value: redirects or route.isTLSOnly, IsImplied: not redirects}}
+          case route.isStream and extraContext.routeFeatures[feature].skipsStreams:
+            return nil
+          }
+          effects := []Effect{}
+          for layer in route.layers {
+            switch {
+            case regex_search(setting, `^rate-limit-(rps|rpm|requests|burst)$`):
+              effects = append(effects, rateEffects(layer, setting)...)
+            case setting == "rate-limit-key":
+              effects = append(effects, keyEffects(route, layer)...)
+            case feature == "waf":
+              effects = append(effects, wafEffects(layer, setting)...)
+            case setting == "rate-limit-connections" and layer[setting]:
+              effects = append(effects, Effect{layer[setting], coversEveryone(layer["rate-limit-allowlist"]), false})
+            case layer[setting] or not isNil(layer[setting]) and not IsLimit(setting):
+              effects = append(effects, Effect{layer[setting], isAvoidable(route, layer, setting), false})
+            }
+          }
+          return effects
+        }
+      %%}

@@ -1,0 +1,80 @@
+# Describes Ingresses to the rules. By now, the annotations of every dialect have become settings of the catalog.
+templateSnippets:
+  # These names are claims even if no path is served for them.
+  # Inherits: ingress, options
+  ingress-options-900-governance:
+    template: |
+      {%- import "util-governance-hosts" for JudgeHosts, ListedHosts -%}
+      {%%-
+        s, hosts := options.annotations.settings, ListedHosts(ingress)
+        if not hosts {
+          hosts = []string{""}
+        }
+        JudgeHosts(ingress, append(append(hosts, toStringSlice(s["host-alias"])...), toStringSlice(s["redirect-from"])...))
+      -%%}
+
+  # Sees each route, whichever annotation has added its host.
+  # Inherits: ingress, route
+  ingress-published-900-governance:
+    template: |
+      {%- import "util-acme" for IsChallengePath -%}
+      {%- import "util-governance-hosts" for JudgeHostExpression, JudgeHosts, ReportMissingTLS -%}
+      {%- import "util-listed-certificates" for ListsHost -%}
+      {%%-
+        if renderSubject.rejected or source != "ingresses" {
+          return
+        }
+        if route.HostPattern == "" {
+          JudgeHosts(ingress, []string{route.Host})
+        } else if first_seen("governance-expression") {
+          JudgeHostExpression(ingress)
+        }
+        // A name that only redirects has the default backend.
+        needsTLS := route.Backend != "default_backend" and not IsChallengePath(route.Path)
+        if not needsTLS or not first_seen("governance-tls", route.Host) or ListsHost(ingress, route.Host) {
+          return
+        }
+        switch {
+        case not ingress.spec.tls:
+          ReportMissingTLS(ingress, "spec.tls must be set.")
+        case route.Host == "":
+          ReportMissingTLS(ingress, "A rule for any host needs an entry without hosts in spec.tls.")
+        default:
+          ReportMissingTLS(ingress, "spec.tls must cover the host " + toJSON(route.Host) + ".")
+        }
+      -%%}
+
+  # The annotations of a Service override those of the Ingress.
+  # Inherits: options, s
+  annotation-backend-990-governance:
+    template: '{% if not options.isDetour %}{% options["judgedBackend"] = s %}{% end %}'
+
+  # Inherits: ingress, options, path, route
+  ingress-finish-950-governance:
+    template: |
+      {%- import "util-acme" for IsChallengePath -%}
+      {%- import "util-governance-effects" -%}
+      {%- import "util-governance-judge" for HasRouteRules, JudgeSettings -%}
+      {%- import "util-listed-certificates" for ListsHost -%}
+      {%%-
+        ofBackend := options.judgedBackend
+        options["judgedBackend"] = nil
+        // The paths of one host and Service have the same settings.
+        isJudged := IsChallengePath(tostring(path.path)) or
+          not first_seen("governance-path", route.host, path.backend.service.name, route.skip)
+        if isJudged or not HasRouteRules(ingress) {
+          return
+        }
+        judged := RouteOf(ingress, options.annotations)
+        s := merge(judged.layers[0], ofBackend)
+        hasTLS := options.hostHasTLS or ListsHost(ingress, route.host)
+        s["https-redirect"] = s["https-redirect"] or s["https-redirect-tls-hosts"] and hasTLS or
+          route.flags contains "https-redirect" or tostring(route.policy) contains "https_redirect,"
+        s["server-snippet"] = s["server-snippet"] or options.nginxServer.text
+        judged.layers = []any{s}
+        // A canary has the guards of its main Ingress.
+        judged.isIdle, judged.isStream = not not route.skip, not not s["ssl-passthrough"]
+        var rule, listener any
+        _ = render_glob "governance-layers-*" inherit_context
+        JudgeSettings(judged)
+      -%%}

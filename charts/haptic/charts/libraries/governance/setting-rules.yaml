@@ -1,0 +1,193 @@
+# Rules on settings of the catalog.
+templateSnippets:
+  util-governance-settings:
+    template: |
+      {%- import "util-governance-rules" -%}
+      {%%
+        // Reads a rule's text as an annotation's. Returns the value, or else what was expected.
+        var ParseSetting = func(setting string, text string) (any, string) {
+          entry, parsed := extraContext.annotationSettings[setting], map[string]any{}
+          _ = render_glob "annotation-parse-value" inherit_context
+          return parsed.value, tostring(parsed.expected)
+        }
+
+        // A bound is a number, or has a unit.
+        var BoundOf = func(rule Rule, name string) float64 {
+          if text, hasUnit := rule[name].(string); hasUnit {
+            value, _ := ParseSetting(rule.setting, text)
+            return tofloat(toint(value))
+          }
+          return tofloat(rule[name])
+        }
+
+        // The fix for a rule that does not fit its setting, or "".
+        var FindRuleError = func(rule Rule) string {
+          entry := extraContext.annotationSettings[rule.setting]
+          if isNil(entry) {
+            return "there is no setting " + rule.setting + ". Use the name of an annotation, without haproxy-haptic.org/"
+          }
+          bounds := []any{rule.min, rule.max} | reject(each => isNil(each))
+          isNumeric := regex_search(tostring(entry["type"]), `^(number|positive|port|weight|duration|seconds|size)$`)
+          if bounds and not isNumeric {
+            return rule.setting + " is not a number. Use allowed or pattern"
+          }
+          for value in append(bounds | reject(each => regex_search(toJSON(each), `^\d`)), rule.allowed...) {
+            if _, expected := ParseSetting(rule.setting, replace(tostring(value), "{namespace}", "a")); expected != "" {
+              return toJSON(value) + " is no value of " + rule.setting + ". Use " + expected
+            }
+          }
+          if len(bounds) == 2 and BoundOf(rule, "min") > BoundOf(rule, "max") {
+            return "min must not exceed max"
+          }
+          return ""
+        }
+      %%}
+
+  util-governance-judge:
+    template: |
+      {%- import "util-governance-effects" -%}
+      {%- import "util-governance-enforce" for EnforceOnRoute, Violation -%}
+      {%- import "util-governance-rules" -%}
+      {%- import "util-governance-settings" for BoundOf, ParseSetting -%}
+      {%%
+        // A pattern for the settings that this key of a layer can change in a way that no rule can judge. A rule on
+        // hosts has the setting "".
+        var reachOf = func(key string) string {
+          switch key {
+          case "config-frontend", "config-defaults", "config-global":
+            return "^"
+          case "config-backend", "configuration-snippet", "server-snippet", "auth-snippet":
+            return "."
+          case "response-headers-configmap":
+            return `^hsts|^response-\w+-header`
+          case "rewrite-target", "URLRewrite", "addPrefix", "stripPrefix", "stripPrefixRegex", "replacePath",
+            "replacePathRegex":
+            return `-rewrite$|^set-host`
+          case "RequestRedirect", "redirectRegex":
+            return `^(permanent|temporary)-redirect|^redirect-`
+          case "CORS":
+            return "^cors-"
+          case "RequestMirror":
+            return "^mirror-"
+          case "errors":
+            return `^(custom-errors|default-backend)$`
+          case "timeouts":
+            return "^timeout-server$"
+          case "retry":
+            return "^retr"
+          case "sessionPersistence":
+            return `^(affinity|session-cookie)`
+          }
+          return ""
+        }
+
+        // A header is a pair, and counts as "Name: value".
+        var itemsOf = func(value any) []string {
+          if not hasPrefix(toJSON(value), "[") {
+            return []string{tostring(value)}
+          }
+          return toSlice(value) | map(func(each any) string {
+            if hasPrefix(toJSON(each), "[") {
+              return join(toStringSlice(each), ": ")
+            }
+            return tostring(each)
+          })
+        }
+
+        var isWithin = func(networks []string, allowed []string) bool {
+          blocks := cidr_partition(append(append([]string{}, networks...), allowed...))
+          inside := index_by(allowed | flat_map(each => toStringSlice(blocks[each])), block => block)
+          return not (networks | flat_map(each => toStringSlice(blocks[each])) | reject(block => inside contains block))
+        }
+
+        var isAllowed = func(route JudgedRoute, rule Rule, value any) bool {
+          kind, allowed := extraContext.annotationSettings[rule.setting]["type"], []string{}
+          for text in toStringSlice(rule.allowed) {
+            if kind == "reference" and text not contains "/" {
+              text = "{namespace}/" + text
+            }
+            parsed, _ := ParseSetting(rule.setting, WithNamespace(text, route.object))
+            allowed = append(allowed, itemsOf(parsed)...)
+          }
+          others := itemsOf(value) | reject(each => allowed contains each)
+          if kind != "networks" or not others {
+            return not others
+          }
+          // An exception narrows an allow list, but opens a deny list.
+          networks := others | reject(each => hasPrefix(each, "!"))
+          if rule.setting == "denylist-source-range" and len(networks) < len(others) {
+            return false
+          }
+          return isWithin(networks, allowed | reject(each => hasPrefix(each, "!")))
+        }
+
+        var needsValue = func(rule Rule) bool {
+          return rule.required or not isNil(rule.max) and IsLimit(rule.setting)
+        }
+
+        // What the effect must be, or "" if it complies.
+        var requirement = func(route JudgedRoute, rule Rule, effect Effect) string {
+          switch {
+          case needsValue(rule) and not effect.Value:
+            return "set"
+          case needsValue(rule) and effect.IsAvoidable:
+            return "enforced for every client"
+          case not isNil(rule.min) and tofloat(effect.Value) < BoundOf(rule, "min"):
+            return "at least " + tostring(rule.min)
+          case not isNil(rule.max) and tofloat(effect.Value) > BoundOf(rule, "max"):
+            return "at most " + tostring(rule.max)
+          case rule.allowed != nil and not isAllowed(route, rule, effect.Value):
+            return "limited to " + WithNamespace(join(toStringSlice(rule.allowed), ", "), route.object)
+          case rule.pattern != "":
+            pattern := WithNamespace(rule.pattern, route.object)
+            if itemsOf(effect.Value) | reject(each => regex_search(each, pattern)) {
+              return "a match of " + pattern
+            }
+          }
+          return ""
+        }
+
+        // Guards add up, so one that complies is enough. Any other setting must comply wherever it is set.
+        var settingRequirement = func(route JudgedRoute, rule Rule) string {
+          effects := EffectsOf(route, rule.setting)
+          switch {
+          case rule.forbid and effects | filter(each => each.Value and not each.IsImplied):
+            return "absent"
+          case rule.forbid or route.isIdle or route.isPlainOnly and hasPrefix(rule.setting, "hsts"):
+            return ""
+          case not effects and needsValue(rule):
+            return "set"
+          }
+          expected := effects | map(each => requirement(route, rule, each))
+          problems := expected | reject(each => each == "")
+          addsUp := IsLimit(rule.setting) or extraContext.annotationSettings[rule.setting].guard
+          // The lowest limit decides, so a higher one cannot make up for it.
+          isTooLow := problems | filter(each => hasPrefix(each, "at least"))
+          if not problems or addsUp and len(problems) < len(expected) and not isTooLow {
+            return ""
+          }
+          return problems[0]
+        }
+
+        var HasRouteRules = func(object any) bool {
+          return len(RouteRules(object)) > 0
+        }
+
+        var JudgeSettings = func(route JudgedRoute) {
+          opaque := route.layers | flat_map(layer => keys(layer) | filter(key => reachOf(key) != "" and layer[key]))
+          violations := []Violation{}
+          for rule in RouteRules(route.object) | filter(each => each.satisfiedBy == "") {
+            causes := opaque | filter(key => key != rule.setting and regex_search(rule.setting, reachOf(key)))
+            if causes {
+              problem := "The rule cannot judge the effect of " + causes[0] + ". Remove that."
+              violations = append(violations, Violation{Rule: rule, Problem: route.location + problem})
+            } else if rule.setting == "" {
+              continue
+            } else if expected := settingRequirement(route, rule); expected != "" {
+              problem := "The effective " + rule.setting + " must be " + expected + "."
+              violations = append(violations, Violation{Rule: rule, Problem: route.location + problem})
+            }
+          }
+          EnforceOnRoute(route.object, violations)
+        }
+      %%}
