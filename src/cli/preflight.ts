@@ -91,7 +91,9 @@ async function printUpgradeSteps(loaded: Loaded, installation: Installation, fro
   const objects = [...(installation.related ?? []), ...installation.objects];
   const isNeeded = (condition: string): boolean => from !== undefined && hasStep(RELEASES, from, condition);
   const unreadGuards = isNeeded("unread-guard") ? await findUnreadGuards(loaded, objects) : undefined;
-  const ruleBreakers = isNeeded("library governance + broken-rule") ? await findRuleBreakers(loaded, objects) : undefined;
+  const ruleBreakers = isNeeded("library governance + broken-rule")
+    ? await findRuleBreakers(loaded, objects)
+    : undefined;
   process.stdout.write(formatUpgradeSteps(RELEASES, from, { ...installation, unreadGuards, ruleBreakers }));
 }
 

@@ -115,8 +115,10 @@ plain(
     const guide = readFileSync("docs/guides/governance.md", "utf8");
     const [values, manifest] = Array.from(guide.matchAll(/```yaml\n(.*?)```/gs), ([, text]) => parse(text));
     const blog = site("blog", {}, { ...manifest.spec, ingressClassName: undefined });
-    const { governance } = values.controller.config.templatingSettings.extraContext;
-    assert.match(await admit(governed(governance), blog), /^Rule tls: spec.tls must be set\./);
+    const { extraContext } = values.controller.config.templatingSettings;
+    const { governance } = extraContext;
+    const libraries = new Libraries({ libraries: ["governance"], extraContext });
+    assert.match(await admit(libraries, blog), /^Rule tls: spec.tls must be set\./);
     assert.deepEqual(await admit(governed({ ...governance, enabled: false }), blog), []);
   },
 );

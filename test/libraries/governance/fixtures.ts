@@ -59,7 +59,10 @@ const ALIASES = { Ingress: "ingresses", HTTPRoute: "httpRoutes", IngressRoute: "
 /** The same for many new routes with distinct names. One admission render for all is much faster than a review of each. */
 export async function verdicts(live, routes) {
   const { service, observe } = live.put(routes).renderer();
-  const subjects = routes.map(({ kind, metadata }) => ({ alias: ALIASES[kind], id: `${metadata.namespace}/${metadata.name}` }));
+  const subjects = routes.map(({ kind, metadata }) => ({
+    alias: ALIASES[kind],
+    id: `${metadata.namespace}/${metadata.name}`,
+  }));
   const context = { ...observe(), renderMode: "admission", subjects };
   const { isolated, problems } = await service.render(context, new AbortController().signal);
   live.remove(routes);

@@ -85,7 +85,10 @@ for (const [kind, settings] of Object.entries({ fields: onFields, effects: teams
     const rendered = await live.render();
     assert.match(rendered.map("path-prefix.map").join("\n"), /^payroll\.corp\.test\/ \S*shop_/m);
     assert.match(rendered.events.join("\n"), /GovernanceViolation Ingress shop\/a: Rule hosts: The host "payroll/);
-    const withRule = ({ spec }) => ({ ...stored, spec: { ...stored.spec, rules: [...spec.rules, ...stored.spec.rules] } });
+    const withRule = ({ spec }) => ({
+      ...stored,
+      spec: { ...stored.spec, rules: [...spec.rules, ...stored.spec.rules] },
+    });
     await assertVerdicts(live, [
       [withRule(solver("shop/a")), "admitted"],
       [withRule(solver("shop/b")), "admitted"],
@@ -150,12 +153,18 @@ test("an edit of a policy or a Middleware that makes a route break a rule is den
     [gateway("shop/own", [listener("http", "HTTP", 80)]), "rate"],
     [anIngress("shop/canary", native({ canary: true })), "admitted"],
   ]);
-  for (const waiting of [anHTTPRoute("shop/d", uses("late")), anIngressRoute("shop/d", { middlewares: [{ name: "late" }] })]) {
+  for (const waiting of [
+    anHTTPRoute("shop/d", uses("late")),
+    anIngressRoute("shop/d", { middlewares: [{ name: "late" }] }),
+  ]) {
     const [{ result, warnings }] = await live.review(waiting);
     assert.equal(result, "allowed");
     assert.match(warnings.join("\n"), /late.* does not exist.* 503/);
   }
-  assert.match((await live.remove(attached).render()).events.join("\n"), /GovernanceViolation HTTPRoute shop\/b: Rule rate/);
+  assert.match(
+    (await live.remove(attached).render()).events.join("\n"),
+    /GovernanceViolation HTTPRoute shop\/b: Rule rate/,
+  );
 
   live.put(rate("platform/all", 50, target("edge")));
   const [{ message }] = await live.review(rate("platform/all", 500, target("edge")));
@@ -182,7 +191,13 @@ test("five rules hold forty namespaces, and a new application passes a dry run",
       [[solver, solverRoute][i % 2](`team${i}/solver`), "admitted"],
     ];
   });
-  assert.deepEqual(await verdicts(live, cases.map(([object]) => object)), cases.map(([, expected]) => expected));
+  assert.deepEqual(
+    await verdicts(
+      live,
+      cases.map(([object]) => object),
+    ),
+    cases.map(([, expected]) => expected),
+  );
   const application = [
     anIngress("new/a", { "traefik.ingress.kubernetes.io/router.middlewares": "new-limit@kubernetescrd" }),
     anHTTPRoute("new/b", uses("limit")),
@@ -199,7 +214,6 @@ test("five rules hold forty namespaces, and a new application passes a dry run",
     live.put(edited);
     await live.render();
     const { stats } = (await live.put(annotated(edited, native({ "rate-limit-rps": 7 }))).render()).result;
-    console.log("STATS", count, edited.kind, stats);
     assert.ok(stats.executed <= 20, `${edited.kind}: ${stats.executed} of ${stats.components} instances ran`);
   }
 });

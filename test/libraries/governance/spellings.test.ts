@@ -4,7 +4,8 @@ import { test } from "uvu";
 import { readRouteCatalog } from "../../../src/engine/config/index.ts";
 import { native } from "../annotations/fixtures.ts";
 import { backendRef, filter } from "../gateway/objects.ts";
-import { JWKS_URL, policy, routeTarget, uses, withKeySet } from "../policies/fixtures.ts";
+import { immutable, issuer, JWKS_URL, policy, routeTarget, uses, withKeySet } from "../policies/fixtures.ts";
+import { clientEntries, signInContext } from "../routes/sessions.ts";
 import { middleware, traefikAnnotations, traefikObject } from "../traefik/objects.ts";
 import { anHTTPRoute, anIngress, anIngressRoute, annotated, cluster, hostOf, verdicts } from "./fixtures.ts";
 
@@ -73,7 +74,10 @@ const GUARDS = {
   oauth: ["oauth2_proxy"],
   "jwt-secret": ["issuer"],
   "jwt-jwks-url": [JWKS_URL],
-  "jwt-providers": ["corp=shop", { policy: { authentication: { jwt: { providers: [{ name: "corp", audience: "a" }] } } } }],
+  "jwt-providers": [
+    "corp=shop",
+    { policy: { authentication: { jwt: { providers: [{ name: "corp", audience: "a" }] } } } },
+  ],
   "rate-limit-rps": [5, ...rates(5)],
   "rate-limit-rpm": [5, ...rates(5)],
   "rate-limit-requests": [5, ...rates(5)],
@@ -89,6 +93,13 @@ const GUARDS = {
   "waf-mode": ["detect", { policy: { waf: { policy: "default", mode: "detect" } } }],
 };
 
+const SECRETS = [
+  immutable("keys", { keys: "key:acme" }),
+  immutable("users", { auth: "ann:{SHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g=" }),
+  immutable("client", clientEntries()),
+  issuer,
+];
+
 const context = cluster({}).extraContext;
 const catalog = context.annotationSettings;
 const { dialects } = readRouteCatalog(context);
@@ -98,7 +109,9 @@ function formsOf(setting) {
   const { field, fieldValue, type } = catalog[setting];
   const isPlainField = field && fieldValue === undefined && type !== "providers";
   const spec = isPlainField ? field.split(".").reduceRight((inner, key) => ({ [key]: inner }), value) : undefined;
-  return [{ annotations: { [setting]: value }, policy: spec }, ...others];
+  if (setting === "jwt-secret") spec.authentication.jwt.algorithm = "ES256";
+  const algorithm = setting === "jwt-secret" && { "jwt-algorithm": "ES256" };
+  return [{ annotations: { [setting]: value, ...algorithm }, policy: spec }, ...others];
 }
 
 const guards = Object.keys(catalog).filter((name) => catalog[name].guard);
@@ -202,7 +215,8 @@ function* spell(form) {
     const used = (id) => middleware(id, form.middleware);
     const listed = (id) => traefikAnnotations({ "router.middlewares": `${id.replace("/", "-")}@kubernetescrd` });
     const reference = (id) => filter("ExtensionRef", { group: "traefik.io", kind: "Middleware", name: nameOf(id) });
-    const chain = (id) => traefikObject("Middleware", `${id}-chain`, { chain: { middlewares: [{ name: nameOf(id) }] } });
+    const chain = (id) =>
+      traefikObject("Middleware", `${id}-chain`, { chain: { middlewares: [{ name: nameOf(id) }] } });
     const chained = (id) => anIngressRoute(id, { middlewares: [{ name: `${nameOf(id)}-chain` }] });
     yield ["Ingress Middleware", (id) => [anIngress(id, listed(id)), used(id)]];
     yield ["HTTPRoute Middleware", (id) => [anHTTPRoute(id, { filters: [reference(id)] }), used(id)]];
@@ -214,11 +228,13 @@ test("one rule denies the same violation in each spelling of a setting, and admi
   const rules = CASES.map(({ name, rule }) => [name, { enabled: true, namespaces: [name], ...rule }]);
   const live = cluster({
     ...withKeySet.extraContext,
+    ...signInContext,
     hsts: { enabled: true },
     governance: { rules: Object.fromEntries(rules) },
   });
   const tried = [];
   for (const { name, denied, admitted } of CASES) {
+    live.put(SECRETS.map((each) => ({ ...each, metadata: { ...each.metadata, namespace: name } })));
     for (const form of [...denied, ...admitted]) {
       for (const [spelling, build] of spell(form)) {
         const [route, ...used] = build(`${name}/r${tried.length}`);
@@ -228,11 +244,15 @@ test("one rule denies the same violation in each spelling of a setting, and admi
       }
     }
   }
-  const actual = await verdicts(live, tried.map(({ route }) => route));
-  const wrong = tried.flatMap(({ label, expected }, index) => (actual[index] === expected ? [] : `${label}: ${actual[index]}`));
+  const actual = await verdicts(
+    live,
+    tried.map(({ route }) => route),
+  );
+  const wrong = tried.flatMap(({ label, expected }, index) =>
+    actual[index] === expected ? [] : `${label}: ${actual[index]}`,
+  );
   assert.equal(wrong.join("\n"), "");
   assert.ok(tried.length > 500, `only ${tried.length} spellings`);
-  console.log("SPELLINGS", tried.length, guards.length);
 });
 
 test.run();

@@ -8,7 +8,7 @@ templateSnippets:
           object any
           // Such as "spec.rules[0]: ", for messages.
           location string
-          // Settings of the catalog that all apply: those of the annotations, and of each policy, filter and Middleware.
+          // These all apply: the settings of the annotations, then those of each policy, filter and Middleware.
           layers []any
           // A header that the route's author has chosen as the client's address.
           clientHeader string

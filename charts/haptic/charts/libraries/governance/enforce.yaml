@@ -9,7 +9,7 @@ templateSnippets:
         type Violation struct {
           Rule Rule
           Problem string
-          // The host, if the rule does not let the object have it.
+          // One host if the rule does not let the object have it, and otherwise none.
           ForbiddenHosts []string
         }
 

@@ -24,7 +24,7 @@ templateSnippets:
         var FindRuleError = func(rule Rule) string {
           entry := extraContext.annotationSettings[rule.setting]
           if isNil(entry) {
-            return "there is no setting " + rule.setting + ". Use the name of an annotation, without haproxy-haptic.org/"
+            return "there is no setting " + rule.setting + ". Use an annotation's name without haproxy-haptic.org/"
           }
           bounds := []any{rule.min, rule.max} | reject(each => isNil(each))
           isNumeric := regex_search(tostring(entry["type"]), `^(number|positive|port|weight|duration|seconds|size)$`)

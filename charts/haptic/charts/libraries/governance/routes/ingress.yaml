@@ -10,7 +10,10 @@ templateSnippets:
         if not hosts {
           hosts = []string{""}
         }
-        JudgeHosts(ingress, append(append(hosts, toStringSlice(s["host-alias"])...), toStringSlice(s["redirect-from"])...))
+        for setting in []string{"host-alias", "redirect-from"} {
+          hosts = append(hosts, toStringSlice(s[setting])...)
+        }
+        JudgeHosts(ingress, hosts)
       -%%}
 
   # Sees each route, whichever annotation has added its host.

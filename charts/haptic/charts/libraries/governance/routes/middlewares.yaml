@@ -1,11 +1,13 @@
 # Adds the Middlewares of a route and of its entry points to its layers.
 templateSnippets:
+  # Inherits: judged, listener, rule
   governance-layers-500-traefik:
     requires: [traefikMiddlewares]
     template: &middlewares |
       {%- import "util-governance-middlewares" for AddMiddlewares -%}
       {%- AddMiddlewares(judged, rule, listener) -%}
 
+  # Inherits: judged, listener, rule
   governance-layers-501-containous:
     requires: [containousMiddlewares]
     template: *middlewares
@@ -123,7 +125,8 @@ templateSnippets:
           object, known := route.object, extraContext.traefik.entryPoints
           references, names := toSlice(rule.middlewares), toStringSlice(rule.entryPoints)
           if listener {
-            references = toSlice(rule.filters) | map(each => each.extensionRef) | filter(ref => ref.kind == "Middleware")
+            extensions := toSlice(rule.filters) | map(each => each.extensionRef)
+            references = extensions | filter(ref => ref.kind == "Middleware")
             names = keys(known) | filter(name => known[name].port == toLower(listener.mode))
           } else if object.kind == "Ingress" {
             written := tostring(object.metadata.annotations["traefik.ingress.kubernetes.io/router.middlewares"])

@@ -3,8 +3,10 @@ templateSnippets:
   routes-892-governance-traefik:
     requires: [traefikIngressRoutes]
     incremental:
-      {source: traefikIngressRoutes, group: routes, consumes: [route-inputs], effects: &effects [publishValue,
-       recordEvent, registerFile]}
+      source: traefikIngressRoutes
+      group: routes
+      consumes: [route-inputs]
+      effects: &effects [publishValue, recordEvent, registerFile]
     template: &routes |
       {%- import "util-governance-effects" -%}
       {%- import "util-governance-hosts" for JudgeHosts, ListedHosts, ReportMissingTLS -%}
@@ -69,8 +71,8 @@ templateSnippets:
           AddLayer(judged, map[string]any{"ssl-passthrough": tls.passthrough})
           for reference in toSlice(rule.Spec.middlewares) {
             found, problem := LookUp(item, "MiddlewareTCPs", reference)
-            networks := dig(fallback(dig(found, "spec", "ipAllowList"), dig(found, "spec", "ipWhiteList")), "sourceRange")
-            AddLayer(judged, map[string]any{"allowlist-source-range": networks})
+            list := fallback(dig(found, "spec", "ipAllowList"), dig(found, "spec", "ipWhiteList"))
+            AddLayer(judged, map[string]any{"allowlist-source-range": dig(list, "sourceRange")})
             judged.isIdle = judged.isIdle or problem != ""
           }
           JudgeSettings(judged)
