@@ -1,4 +1,5 @@
 # Describes Ingresses to the rules. By now, the annotations of every dialect have become settings of the catalog.
+# Other sources run these hooks too, with an object that only resembles an Ingress.
 templateSnippets:
   # These names are claims even if no path is served for them.
   # Inherits: ingress, options
@@ -6,6 +7,11 @@ templateSnippets:
     template: |
       {%- import "util-governance-hosts" for JudgeHosts, ListedHosts -%}
       {%%-
+        // The options are also read for another Ingress, whose certificate this one uses.
+        isOwn := ingress.metadata.namespace == renderSubject.namespace and ingress.metadata.name == renderSubject.name
+        if renderSubject.rejected or source != "ingresses" or not isOwn {
+          return
+        }
         s, hosts := options.annotations.settings, ListedHosts(ingress)
         if not hosts {
           hosts = []string{""}
@@ -65,7 +71,7 @@ templateSnippets:
         // The paths of one host and Service have the same settings.
         isJudged := IsChallengePath(tostring(path.path)) or
           not first_seen("governance-path", route.host, path.backend.service.name, route.skip)
-        if isJudged or not HasRouteRules(ingress) {
+        if isJudged or source != "ingresses" or not HasRouteRules(ingress) {
           return
         }
         judged := RouteOf(ingress, options.annotations)
