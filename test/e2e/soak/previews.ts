@@ -2,7 +2,7 @@
 import { native } from "../../libraries/annotations/fixtures.ts";
 import { workload } from "../../libraries/harness/index.ts";
 import { pluralOf } from "../../libraries/harness/render.ts";
-import { eventually, until } from "../../support/poll.ts";
+import { eventually } from "../../support/poll.ts";
 import type { Cluster } from "../harness/cluster.ts";
 import { GATEWAY, NAMESPACE } from "../harness/configuration.ts";
 import { ask, hostObjects } from "../harness/hosts.ts";
@@ -79,7 +79,7 @@ export class Previews {
       { apiVersion: "v1", kind: "Namespace", metadata: { name } },
       ...[...objects, ...routed].map((object) => inNamespace(object, name, annotations)),
     ];
-    for (const object of all) await this.#create(object);
+    for (const object of all) await cluster.client.create(targetOf(object), object);
     this.#live.push({ objects: all, backend });
     const [route] = cluster.routesOf(host);
     for (const pod of cluster.pods.keys()) {
@@ -90,15 +90,6 @@ export class Previews {
       });
     }
     if (this.#live.length > MAX_LIVE) await this.#deleteOldest();
-  }
-
-  /** While the test has cut the watches, the webhook does not know a new Secret, and denies a policy that names it. */
-  async #create(object): Promise<void> {
-    const attempt = () =>
-      this.#cluster.client.create(targetOf(object), object).catch((error) => {
-        if (!error.message.includes("does not exist. Create it first")) throw error;
-      });
-    await until(`${object.kind} ${object.metadata.name} is admitted`, attempt, 10_000, 100);
   }
 
   async #deleteOldest(): Promise<void> {

@@ -4,7 +4,7 @@ import { test } from "uvu";
 import { haproxyIngress, native, nginx } from "../annotations/fixtures.ts";
 import { filter, gateway, listener, route, rule } from "../gateway/objects.ts";
 import { hasFullSize, ingress, service, serviceBackend } from "../harness/index.ts";
-import { policy, routeTarget, target, uses } from "../policies/fixtures.ts";
+import { apiKey, policy, routeTarget, target, uses } from "../policies/fixtures.ts";
 import { ingressRoute, middleware, traefikObject, rule as traefikRule } from "../traefik/objects.ts";
 import {
   anHTTPRoute,
@@ -171,6 +171,33 @@ test("an edit of a policy or a Middleware that makes a route break a rule is den
   assert.equal(message, "This change makes a route of another namespace break the rule rate.");
 });
 
+test("a policy is judged while it waits for a Secret or a ConfigMap, whose arrival admission does not see", () => {
+  const rules = enabled({
+    hsts: { setting: "hsts-max-age", min: 600 },
+    keys: { setting: "api-key-secret", required: true },
+    networks: { setting: "allowlist-source-range", allowed: ["10.0.0.0/8"] },
+    rate: { setting: "rate-limit-rps", max: 100 },
+  });
+  const good = { ...apiKey("absent"), rateLimit: { requests: 10 } };
+  const specs = [
+    [good, "admitted"],
+    [{ ...good, rateLimit: { requests: 500 } }, "rate"],
+    [{ ...good, hsts: { maxAgeSeconds: 5 } }, "hsts"],
+    [{ ...good, sourceAddress: { configMapRef: { name: "absent" } } }, "networks"],
+  ];
+  const live = cluster({ hsts: { enabled: true }, governance: { rules } }).put(
+    anHTTPRoute("shop/first", uses("late")),
+    specs.map(([spec], index) => policy(`shop/stored${index}`, spec)),
+  );
+  return assertVerdicts(
+    live,
+    specs.flatMap(([spec, expected], index) => [
+      [policy("shop/late", spec), expected],
+      [anHTTPRoute("shop/second", uses(`stored${index}`)), expected],
+    ]),
+  );
+});
+
 test("five rules hold forty namespaces, and a new application passes a dry run", async () => {
   assert.ok(Object.keys(teams.governance.rules).length <= 5);
   const live = cluster(teams);
@@ -203,6 +230,7 @@ test("five rules hold forty namespaces, and a new application passes a dry run",
     anHTTPRoute("new/b", uses("limit")),
     anIngressRoute("new/c", { middlewares: [{ name: "limit" }] }),
     policy("new/limit", { rateLimit: { requests: 10 } }),
+    policy("new/keys", apiKey("keys")),
     middleware("new/limit", { rateLimit: { average: 10 } }),
   ];
   await assertVerdicts(

@@ -1,4 +1,4 @@
-/** A policy that cannot be enforced blocks the route rules that use it, shows in the status and is denied at admission. */
+/** A policy that cannot be enforced blocks the route rules that use it, and shows in the status and at admission. */
 import { generateKeyPairSync } from "node:crypto";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
@@ -19,6 +19,7 @@ import {
   site,
   startPod,
   target,
+  uses,
 } from "./fixtures.ts";
 
 const rsa = (modulusLength) =>
@@ -85,6 +86,12 @@ for (const [kinds, reason, mutable, frozen] of [
   }
 }
 cases.push({ name: "waf", reason: "WAFPolicyNotFound", message: /does not exist/, spec: { waf: { policy: "other" } } });
+cases.push({
+  name: "answering-missing",
+  reason: "InvalidCredentialRef",
+  message: /does not exist/,
+  spec: { ...apiKey("absent"), fixedResponse: { statusCode: 200, body: "private" } },
+});
 
 const forwards = (...headers) => jwt({ forwardClaims: headers.map((header) => ({ claim: "sub", header })) });
 for (const [index, [message, spec]] of [
@@ -165,6 +172,27 @@ test("the admission webhook denies both an invalid HAProxyRoutePolicy and a GRPC
     for (const alias of ["routePolicies", "grpcRoutes"]) assert.match(await denial(live, alias, name), message);
   }
   assert.match(await denial(live, "routePolicies", "twice"), "already limit the rule's concurrent requests");
+});
+
+test("admission only warns of a missing Secret or ConfigMap, unless an edit names it or there is another fault", async () => {
+  const live = build();
+  for (const { name, spec } of cases.filter((each) => each.name.endsWith("-missing"))) {
+    const [route] = site("new", "web", uses(name));
+    for (const object of [policy("new", spec), policy(name, spec), route]) {
+      const [{ result, message, warnings }] = await live.review(object);
+      assert.is(result, "allowed", `${object.kind} ${name}: ${message}`);
+      if (object.metadata.name === "new") assert.match(warnings.join("\n"), "does not exist. Create it first");
+    }
+  }
+  const alsoMutable = { ...apiKey("keys-mutable"), sourceAddress: { configMapRef: { name: "absent" } } };
+  for (const [object, expected] of [
+    [policy("valid", apiKey("absent")), "does not exist. Create it first"],
+    [policy("new", alsoMutable), "Set immutable: true"],
+  ]) {
+    const [{ result, message }] = await live.review(object);
+    assert.is.not(result, "allowed");
+    assert.match(message, expected);
+  }
 });
 
 test("a policy that takes WAF rules from a ConfigMap is rejected, and the error names the setting that allows it", async () => {

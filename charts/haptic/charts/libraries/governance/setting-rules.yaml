@@ -60,6 +60,8 @@ templateSnippets:
             return "."
           case "response-headers-configmap":
             return `^hsts|^response-\w+-header`
+          case "sourceAddress.configMapRef":
+            return `^(allow|deny)list-source-range$`
           case "rewrite-target", "URLRewrite", "addPrefix", "stripPrefix", "stripPrefixRegex", "replacePath",
             "replacePathRegex":
             return `-rewrite$|^set-host`
@@ -178,7 +180,10 @@ templateSnippets:
           violations := []Violation{}
           for rule in RouteRules(route.object) | filter(each => each.satisfiedBy == "") {
             causes := opaque | filter(key => key != rule.setting and regex_search(rule.setting, reachOf(key)))
-            if causes {
+            if causes and causes[0] == "sourceAddress.configMapRef" {
+              problem := "The rule needs the addresses of a policy's sourceAddress.configMapRef. Create that ConfigMap."
+              violations = append(violations, Violation{Rule: rule, Problem: route.location + problem})
+            } else if causes {
               problem := "The rule cannot judge the effect of " + causes[0] + ". Remove that."
               violations = append(violations, Violation{Rule: rule, Problem: route.location + problem})
             } else if rule.setting == "" {

@@ -7,6 +7,7 @@ templateSnippets:
     template: |
       {%- import "util-gateway" for Problem -%}
       {%- import "util-route-policy-config-maps" for ConfigMapEntry, ConfigMapProblem -%}
+      {%- import "util-route-policy-dependencies" for ReportDependency -%}
       {%%-
         waf, hub, namespace := object.spec.waf, extraContext.spoaHub, tostring(object.metadata.namespace)
         if isNil(waf) or policy.unresolved {
@@ -29,7 +30,8 @@ templateSnippets:
             problem = ConfigMapProblem("waf.catalogRef", waf.catalogRef, "is malformed. Use " + expected)
           }
           id := "catalog-" + namespace + "-" + sha256(text)[:32]
-          policy["unresolved"], name = problem, id + "/" + name
+          name = id + "/" + name
+          ReportDependency(policy, problem)
           if not problem {
             _ = fileRegistry.Register("file", "spoa-hub-" + id + ".yaml", text, false)
           }

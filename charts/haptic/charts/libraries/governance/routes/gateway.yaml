@@ -57,6 +57,9 @@ templateSnippets:
               guards[setting], _ = shared.Select("route-inputs", "route-policy-networks", policy.id + " " + setting)
             }
           }
+          if policy.lacksAddresses {
+            guards["sourceAddress.configMapRef"] = true
+          }
           if policy.waf {
             guards["waf-policy"] = policy.waf.name
           }

@@ -29,7 +29,7 @@ templateSnippets:
 
         // Why the rule cannot have the policy, or "".
         findProblem := func(policy map[string]any) string {
-          if policy.problem {
+          if policy.problem and not policy.isWaiting {
             return tostring(policy.problem.message)
           }
           if IsStreamRoute(object) {
@@ -45,8 +45,9 @@ templateSnippets:
         failClosed := func(policy map[string]any, cause string) {
           problem := "HAProxyRoutePolicy " + policy.id + ": " + cause
           isFromFilter := levels.Filter contains policy.id
+          isOwnProblem := policy.problem and cause == policy.problem.message
           // An invalid policy reports itself. A valid one learns only here that it does not fit.
-          if not policy.problem {
+          if not isOwnProblem {
             ReportClosed(policy.id, object, cause)
             // Admission then denies the policy. A Gateway's is exempt, or any tenant's route could block it.
             if isFromFilter or TargetsRoute(levels, policy) {
@@ -56,7 +57,10 @@ templateSnippets:
           if policy.unresolved and not firstUnresolved {
             firstUnresolved = Problem(policy.unresolved.reason, problem)
           }
-          if isFromFilter {
+          if isFromFilter and isOwnProblem and policy.isWaiting and renderSubject.mode == "admission" {
+            // The missing object may be applied next, so the route only gets a warning.
+            draft.Closed, draft.Invalid, draft.Unresolved = true, "", nil
+          } else if isFromFilter {
             draft.Invalid = problem
             draft.Unresolved = policy.unresolved
           } else if levels.Rule contains policy.id {
@@ -74,8 +78,13 @@ templateSnippets:
             failClosed(policy, cause)
             continue
           }
-          _ = render "route-policy-add-guards" inherit_context
+          // The sections of a waiting policy count too. Governance rules must judge them before the rule opens.
           applied[policy.id] = policy
+          if policy.isWaiting {
+            failClosed(policy, policy.problem.message)
+            continue
+          }
+          _ = render "route-policy-add-guards" inherit_context
           // A rule whose filter names a policy is invalid until that policy is applied.
           if levels.Filter contains policy.id {
             draft.Invalid = ""

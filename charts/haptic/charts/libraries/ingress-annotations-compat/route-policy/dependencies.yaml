@@ -1,10 +1,34 @@
 # Secrets and ConfigMaps must be immutable, so that admission sees every change to a policy's behavior.
 requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
 templateSnippets:
+  util-route-policy-dependencies:
+    template: |
+      {%- import "util-readable" for ReadProblem -%}
+      {%%
+        const notCreated = "does not exist. Create it first"
+
+        // Why the policy cannot read this Secret or ConfigMap.
+        var AbsenceProblem = func(alias string, namespace string, name string) string {
+          return ReadProblem(alias, namespace, name, notCreated)
+        }
+
+        // Keeps an object that may be applied next apart from an unusable one. `problem` can be nil.
+        var ReportDependency = func(policy map[string]any, problem any) {
+          key := "unresolved"
+          if hasSuffix(tostring(problem.message), notCreated) {
+            key = "missing"
+          }
+          if problem and not policy[key] {
+            policy[key] = problem
+          }
+        }
+      %%}
+
   util-route-policy-config-maps:
     template: |
       {%- import "util-gateway" for Problem -%}
-      {%- import "util-readable" for CurrentObject, ReadProblem -%}
+      {%- import "util-readable" for CurrentObject -%}
+      {%- import "util-route-policy-dependencies" for AbsenceProblem -%}
       {%%
         var ConfigMapProblem = func(field string, ref any, problem string) any {
           return Problem("InvalidConfigMapRef", "spec." + field + ": the ConfigMap " + toJSON(ref.name) + " " + problem)
@@ -16,8 +40,7 @@ templateSnippets:
           key := tostring(fallback(ref.key, defaultKey))
           switch {
           case isNil(configMap):
-            problem := ReadProblem("configMaps", namespace, ref.name, "does not exist. Create it first")
-            return "", ConfigMapProblem(field, ref, problem)
+            return "", ConfigMapProblem(field, ref, AbsenceProblem("configMaps", namespace, ref.name))
           case configMap.immutable != true:
             return "", ConfigMapProblem(field, ref, "is mutable. Set immutable: true")
           case not configMap.data[key]:
@@ -28,12 +51,13 @@ templateSnippets:
       %%}
 
   # Each route-policy-read-* snippet sees the policy's `object`, and adds to `policy`, which all its routes get.
-  # It sets `policy.unresolved` for an unusable dependency, and `policy.problem` for any other error.
+  # It calls ReportDependency for a missing or unusable dependency, and sets `policy.problem` for any other error.
   # Inherits: object, policy
   route-policy-read-100-addresses:
     template: |
       {%- import "util-names" for IsCIDR -%}
       {%- import "util-route-policy-config-maps" for ConfigMapEntry, ConfigMapProblem -%}
+      {%- import "util-route-policy-dependencies" for ReportDependency -%}
       {%%-
         const field, maxAddresses = "sourceAddress.configMapRef", 1024
         ref := object.spec.sourceAddress.configMapRef
@@ -42,7 +66,8 @@ templateSnippets:
         }
         text, problem := ConfigMapEntry(object.metadata.namespace, field, ref, "source-address.yaml")
         if problem {
-          policy["unresolved"] = problem
+          ReportDependency(policy, problem)
+          policy["lacksAddresses"] = true
           return
         }
         isAddress := func(entry any) bool {
@@ -66,7 +91,7 @@ templateSnippets:
         }
         if not isUsable or not lists {
           expected := sprintf("allow, deny or both, each with 1 to %d addresses or CIDRs", maxAddresses)
-          policy["unresolved"] = ConfigMapProblem(field, ref, "is malformed. Use YAML with the lists " + expected)
+          ReportDependency(policy, ConfigMapProblem(field, ref, "is malformed. Use YAML with the lists " + expected))
         }
       -%%}
 
@@ -75,6 +100,7 @@ templateSnippets:
     template: |
       {%- import "util-gateway" for Problem -%}
       {%- import "util-route-policy-config-maps" for ConfigMapEntry, ConfigMapProblem -%}
+      {%- import "util-route-policy-dependencies" for ReportDependency -%}
       {%%-
         const field, maxBytes = "authentication.jwt.resourceMetadata", 8192
         metadata := object.spec.authentication.jwt.resourceMetadata
@@ -93,7 +119,7 @@ templateSnippets:
           expected := sprintf("a JSON object of up to %d bytes with the member resource", maxBytes)
           problem = ConfigMapProblem(field, metadata.configMapRef, "is malformed. Use " + expected)
         }
-        policy["unresolved"] = problem
+        ReportDependency(policy, problem)
         policy["document"] = map[string]any{"path": path, "body": toJSON(document)}
       -%%}
 
@@ -102,8 +128,9 @@ templateSnippets:
     template: |
       {%- import "util-gateway" for Problem -%}
       {%- import "util-jwt-keys" for SecretKeys -%}
+      {%- import "util-route-policy-dependencies" for AbsenceProblem, ReportDependency -%}
       {%- import "util-route-policy-guards" for BuildPolicyGuards -%}
-      {%- import "util-readable" for CurrentObject, ReadProblem -%}
+      {%- import "util-readable" for CurrentObject -%}
       {%%-
         isWeak := func(pem string) bool {
           key, _ := public_key_info(pem)
@@ -112,7 +139,7 @@ templateSnippets:
         secretError := func(method string, name string) string {
           secret := CurrentObject("secrets", object.metadata.namespace, name)
           if isNil(secret) {
-            return ReadProblem("secrets", object.metadata.namespace, name, "does not exist. Create it first")
+            return AbsenceProblem("secrets", object.metadata.namespace, name)
           } else if secret.immutable != true {
             return "is mutable. Set immutable: true"
           }
@@ -144,17 +171,17 @@ templateSnippets:
         for method in []string{"apiKey", "basic", "jwt"} | filter(each => object.spec.authentication[each].secretRef) {
           name := tostring(object.spec.authentication[method].secretRef.name)
           needs = append(needs, toJSON(name) + " needs " + contents[method])
-          if message := secretError(method, name); message != "" and not policy.unresolved {
+          if message := secretError(method, name); message != "" {
             subject := "spec.authentication." + method + ": the Secret " + toJSON(name)
-            policy["unresolved"] = Problem("InvalidCredentialRef", subject + " " + message)
+            ReportDependency(policy, Problem("InvalidCredentialRef", subject + " " + message))
           }
         }
-        if policy.unresolved or not object.spec.authentication {
+        if policy.unresolved or policy.missing or not object.spec.authentication {
           return
         }
         // Only building the guards shows whether the credentials are usable. Routes build their own.
         if BuildPolicyGuards(policy, object).Closed {
           message := "spec.authentication: a Secret is unusable. " + join(needs, ", and ")
-          policy["unresolved"] = Problem("InvalidCredentialRef", message)
+          ReportDependency(policy, Problem("InvalidCredentialRef", message))
         }
       -%%}

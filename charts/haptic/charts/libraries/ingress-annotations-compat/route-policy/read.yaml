@@ -59,7 +59,18 @@ templateSnippets:
           if not isNil(object.spec.waf) and not policy.waf {
             return Problem("Invalid", "spec.waf needs the library spoa-hub. Enable it and connect a WAF")
           }
-          return nil
+          if policy.missing {
+            policy["unresolved"], policy["isWaiting"] = policy.missing, true
+          }
+          return policy.missing
+        }
+
+        // A new application's objects arrive in any order, and in a dry run not at all. But an edit that names a
+        // missing object would close routes that work.
+        mayWait := func() bool {
+          stored := renderSubject.stored
+          isEdit := not isNil(stored) and not IsDeletedPolicy(stored) and toJSON(stored.spec) != toJSON(object.spec)
+          return policy.isWaiting and not isEdit
         }
 
         if renderSubject.rejected {
@@ -67,7 +78,7 @@ templateSnippets:
         } else {
           policy["problem"] = read()
         }
-        if policy.problem and renderSubject.mode == "admission" {
+        if policy.problem and renderSubject.mode == "admission" and not mayWait() {
           fail(policy.problem.message + ".")
         } else if policy.problem and not IsDeletedPolicy(object) {
           recordEvent(object, "InvalidRoutePolicy", policy.problem.message + ". Its routes return 503.", "error")

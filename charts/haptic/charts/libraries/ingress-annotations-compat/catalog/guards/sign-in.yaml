@@ -228,7 +228,8 @@ templateSnippets:
       {%- import "util-gateway" for Problem -%}
       {%- import "util-oidc-client" for ReadOIDCClient, SignInDisabled -%}
       {%- import "util-sign-in-users" for ReadAllowedUsers, ReportSignInRisks -%}
-      {%- import "util-readable" for CurrentObject, ReadProblem -%}
+      {%- import "util-readable" for CurrentObject -%}
+      {%- import "util-route-policy-dependencies" for AbsenceProblem, ReportDependency -%}
       {%%-
         name := tostring(object.spec.authentication.oidc.secretRef.name)
         if name == "" or policy.unresolved {
@@ -245,13 +246,13 @@ templateSnippets:
           _, problem = ReadAllowedUsers(policy.guards, client)
         }
         if isNil(secret) {
-          problem = ReadProblem("secrets", object.metadata.namespace, name, "does not exist. Create it first")
+          problem = AbsenceProblem("secrets", object.metadata.namespace, name)
         } else if secret.immutable != true {
           problem = "is mutable. Set immutable: true"
         }
         if problem != "" {
           subject := "spec.authentication.oidc: the Secret " + toJSON(name)
-          policy["unresolved"] = Problem("InvalidCredentialRef", subject + " " + problem)
+          ReportDependency(policy, Problem("InvalidCredentialRef", subject + " " + problem))
           return
         }
         ReportSignInRisks(object, merge(policy.guards, nil), client, data)
