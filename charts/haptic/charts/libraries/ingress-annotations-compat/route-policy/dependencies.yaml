@@ -14,12 +14,10 @@ templateSnippets:
 
         // Keeps an object that may be applied next apart from an unusable one. `problem` can be nil.
         var ReportDependency = func(policy map[string]any, problem any) {
-          key := "unresolved"
           if hasSuffix(tostring(problem.message), notCreated) {
-            key = "missing"
-          }
-          if problem and not policy[key] {
-            policy[key] = problem
+            policy["missing"] = fallback(policy.missing, problem)
+          } else if problem {
+            policy["unresolved"] = fallback(policy.unresolved, problem)
           }
         }
       %%}
