@@ -141,6 +141,9 @@ plain(
       [{ enabled: true, setting: "limit-rps", max: 1 }, /there is no setting limit-rps/],
       [{ enabled: true, setting: "timeout-server", max: "soon" }, /"soon" is no value of timeout-server/],
       [{ enabled: true, setting: "retries", default: 1 }, /default can only be used with path/],
+      [{ enabled: true, setting: "rate-limit-rps", max: [1] }, /bad: max must be a single value/],
+      [onIngresses({ path: "spec.a", pattern: ["a"] }), /bad: pattern must be a single value/],
+      [{ enabled: true, setting: "auth-realm", allowed: [{ namespace: null }] }, /bad: allowed has a list or a map/],
       [{ enabled: true, hosts: ["{team}.example.com"] }, /Use lower-case names/],
     ];
     for (const [bad, expected] of cases) {

@@ -198,6 +198,22 @@ test("a policy is judged while it waits for a Secret or a ConfigMap, whose arriv
   );
 });
 
+test("a denial names the annotation, the policy or the Middleware to change", async () => {
+  const live = cluster(teams).put(
+    policy("shop/tenants", { rateLimit: { requests: 5, key: "$http_x_tenant" } }),
+    middleware("shop/hosts", { rateLimit: { average: 5, sourceCriterion: { requestHost: true } } }),
+  );
+  for (const [object, origin] of [
+    [shop(nginx({ "limit-whitelist": "10.0.0.0/8" })), "nginx.ingress.kubernetes.io/limit-whitelist"],
+    [shop(native({ "src-ip-header": "X-Real-IP" })), "haproxy-haptic.org/src-ip-header"],
+    [anHTTPRoute("shop/a", uses("tenants")), "HAProxyRoutePolicy shop/tenants"],
+    [anIngressRoute("shop/a", { middlewares: [{ name: "hosts" }] }), "Middleware shop/hosts"],
+  ]) {
+    const [{ message }] = await live.review(object);
+    assert.match(message, new RegExp(`Check .*${origin}`));
+  }
+});
+
 test("five rules hold forty namespaces, and a new application passes a dry run", async () => {
   assert.ok(Object.keys(teams.governance.rules).length <= 5);
   const live = cluster(teams);

@@ -3,16 +3,11 @@ templateSnippets:
   util-governance-defaults:
     template: |
       {%- import "util-governance" for ExceededBound, IsMissing, IsNumber, RulesFor -%}
-      {%- import "util-governance-rules" -%}
       {%%
         // Returns the object with its defaults and clamped values. `set` returns a copy with one changed field, and
         // gets the text for an Event, or "".
         var Adjust = func(source string, object any, set func(any, string, any, string) any) any {
-          for name in RulesFor(source, object) {
-            var rule Rule = extraContext.governance.rules[name]
-            if rule.path == "" {
-              continue
-            }
+          for rule in RulesFor(source, object) | filter(each => each.path != "") {
             value := jsonpathGet(object, rule.path)
             if replacement := rule["default"]; IsMissing(value) and not isNil(replacement) {
               if regex_search(rule.path, `metadata\W+(annotations|labels)\W`) {
@@ -28,7 +23,7 @@ templateSnippets:
               if problem == "" {
                 problem = sprintf("%s is out of range, so %v applies instead.", rule.path, bound)
               }
-              object = set(object, rule.path, bound, "Rule " + name + ": " + problem)
+              object = set(object, rule.path, bound, "Rule " + rule.name + ": " + problem)
             }
           }
           return object

@@ -10,6 +10,8 @@ templateSnippets:
           location string
           // These all apply: the settings of the annotations, then those of each policy, filter and Middleware.
           layers []any
+          // The origin of each setting in the first layer. Another layer can name its object in the key `origin`.
+          sources any
           // A header that the route's author has chosen as the client's address.
           clientHeader string
           // It serves nothing by itself, or waits for a policy or a Middleware, so it need not have any setting.
@@ -27,7 +29,7 @@ templateSnippets:
 
         // `a` is the context of the route's annotations and defaults, or nil.
         var RouteOf = func(object any, a any) JudgedRoute {
-          route := JudgedRoute{object: object, layers: []any{merge(a.settings, nil)}}
+          route := JudgedRoute{object: object, layers: []any{merge(a.settings, nil)}, sources: a.sources}
           origin := a.sources["src-ip-header"]
           if origin.layer != "extraContext.routeDefaults" and origin.namespace == object.metadata.namespace {
             route.clientHeader = a.settings["src-ip-header"]

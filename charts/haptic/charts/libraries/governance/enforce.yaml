@@ -11,6 +11,8 @@ templateSnippets:
           Problem string
           // One host if the rule does not let the object have it, and otherwise none.
           ForbiddenHosts []string
+          // Where to make the change. Unlike the problem, it does not tell one violation from another.
+          Hint string
         }
 
         var withoutChallenges = func(object any) string {
@@ -44,9 +46,9 @@ templateSnippets:
 
         var messageOf = func(violation Violation) string {
           if violation.Rule.message != "" {
-            violation.Problem = violation.Rule.message
+            return "Rule " + violation.Rule.name + ": " + violation.Rule.message
           }
-          return "Rule " + violation.Rule.name + ": " + violation.Problem
+          return strip("Rule " + violation.Rule.name + ": " + violation.Problem + " " + violation.Hint)
         }
 
         var Enforce = func(object any, violations []Violation) {

@@ -98,9 +98,4 @@ templateSnippets:
       {%- import "util-governance" for RulesFor -%}
       {%- import "util-governance-enforce" for Enforce, Violation -%}
       {%- import "util-governance-fields" for FieldViolations -%}
-      {%- import "util-governance-rules" -%}
-      {%%-
-        names := RulesFor(source, item)
-        rules := RulesIn(item.metadata.namespace) | filter(rule => names contains rule.name)
-        Enforce(item, rules | flat_map(rule => FieldViolations(item, rule)))
-      -%%}
+      {%- Enforce(item, RulesFor(source, item) | flat_map(rule => FieldViolations(item, rule))) -%}

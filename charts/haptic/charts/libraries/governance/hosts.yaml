@@ -51,7 +51,8 @@ templateSnippets:
                 subject = "Each rule needs a host, which"
               }
               if expected != "" {
-                violations = append(violations, Violation{rule, subject + " must be " + expected + ".", []string{host}})
+                problem := subject + " must be " + expected + "."
+                violations = append(violations, Violation{Rule: rule, Problem: problem, ForbiddenHosts: []string{host}})
               }
             }
           }

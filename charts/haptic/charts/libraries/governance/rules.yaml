@@ -58,13 +58,13 @@ templateSnippets:
           return regex_search(toJSON(jsonpathGet(object, rule.path)), `^(null|""|\{\}|\[(null,?)*\])$`)
         }
 
-        // The names of the rules on the fields of an object.
-        var RulesFor = func(source string, object any) []string {
+        // The rules on the fields of an object.
+        var RulesFor = func(source string, object any) []Rule {
           if source == "ingresses" and not IsOurs(object) {
-            return []string{}
+            return nil
           }
           rules := RulesIn(object.metadata.namespace) | filter(rule => rule.resource == source)
-          return rules | reject(rule => exemptsSolver(object, rule)) | map(rule => rule.name)
+          return rules | reject(rule => exemptsSolver(object, rule))
         }
 
         var IsMissing = func(value any) bool {

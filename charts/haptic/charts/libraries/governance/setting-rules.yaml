@@ -171,6 +171,34 @@ templateSnippets:
           return problems[0]
         }
 
+        // Names the annotations and objects that configure the setting's feature, as the route's author knows them.
+        var hintFor = func(route JudgedRoute, setting string) string {
+          catalog, origins := extraContext.annotationSettings, []string{}
+          readsAddress := regex_search(setting, `^rate-limit-key$|-source-range$|^client-lists$`)
+          isRelated := func(name string) bool {
+            return catalog[name].feature == catalog[setting].feature or
+              name == "src-ip-header" and readsAddress and route.clientHeader != "" or
+              hasPrefix(setting, "hsts") and regex_search(name, `^response-\w+-header`)
+          }
+          for name in keys(route.sources) | filter(each => isRelated(each)) {
+            origin := route.sources[name]
+            if origin.layer {
+              origins = append(origins, sprint(origin.key, " of ", origin.layer))
+            } else {
+              origins = append(origins, tostring(origin.key))
+            }
+          }
+          for layer in route.layers {
+            if layer.origin and keys(layer) | filter(name => layer[name] and isRelated(name)) {
+              origins = append(origins, tostring(layer.origin))
+            }
+          }
+          if not origins {
+            return ""
+          }
+          return "Check " + join(unique(origins), ", ") + "."
+        }
+
         var HasRouteRules = func(object any) bool {
           return len(RouteRules(object)) > 0
         }
@@ -189,8 +217,9 @@ templateSnippets:
             } else if rule.setting == "" {
               continue
             } else if expected := settingRequirement(route, rule); expected != "" {
-              problem := "The effective " + rule.setting + " must be " + expected + "."
-              violations = append(violations, Violation{Rule: rule, Problem: route.location + problem})
+              problem := route.location + "The effective " + rule.setting + " must be " + expected + "."
+              hint := hintFor(route, rule.setting)
+              violations = append(violations, Violation{Rule: rule, Problem: problem, Hint: hint})
             }
           }
           EnforceOnRoute(route.object, violations)

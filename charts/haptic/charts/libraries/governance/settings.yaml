@@ -49,8 +49,13 @@ templateSnippets:
           for key in []string{"required", "forbid"} {
             check(hasType(key, `^(true|false)$`), "set " + key + " to true or false")
           }
+          for key in []string{"resource", "path", "setting", "min", "max", "pattern", "message"} {
+            check(hasType(key, `^[^\[{]`), key + " must be a single value, not a list or a map")
+          }
           for key in []string{"anyOf", "allowed", "hosts", "kinds", "namespaces", "exemptNamespaces"} {
             check(hasType(key, `^\[`), key + " must be a list")
+            nested := toSlice(rule[key]) | filter(each => regex_search(toJSON(each), `^[\[{]`))
+            check(not nested, key + " has a list or a map as an item. Put text such as {namespace} in quotes")
           }
           check(hasType("enforcement", `^"(reject|audit)"$`), "set enforcement to reject or audit")
           check(hasType("onViolation", `^"(reject|clamp)"$`), "set onViolation to reject or clamp")

@@ -50,7 +50,7 @@ templateSnippets:
         _ = render "route-policy-find-levels" inherit_context
         named := RouteRules(object) | map(each => each.setting)
         for policy in LoadPolicies(levels) {
-          guards := merge(policy.guards, nil)
+          guards := merge(policy.guards, map[string]any{"origin": "HAProxyRoutePolicy " + policy.id})
           // A published policy has only true for a list of networks. A route depends on those that a rule needs.
           for setting in keys(guards) | filter(name => extraContext.annotationSettings[name]["type"] == "networks") {
             if named contains setting or setting == "rate-limit-allowlist" {

@@ -139,7 +139,8 @@ templateSnippets:
           addEntryPoints(route, names, not isNil(listener))
           middlewares, problem := ResolveMiddlewares(references, object.metadata.namespace)
           for m in middlewares {
-            AddLayer(route, settingsOf(m, m.namespace == object.metadata.namespace))
+            origin := map[string]any{"origin": "Middleware " + m.namespace + "/" + m.name}
+            AddLayer(route, merge(origin, settingsOf(m, m.namespace == object.metadata.namespace)))
           }
           // Behind a trusted proxy, a plain port also serves the requests that the proxy has decrypted.
           onlyRedirects := route.isPlainOnly and HasSetting(route, "https-redirect") and not extraContext.trustedProxies
