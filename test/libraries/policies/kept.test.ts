@@ -6,7 +6,7 @@ import { features, placementsOf } from "../features/features.ts";
 import { collectFaults, faultsOf, featureOptions, objectsOf, sitesOf } from "../features/routes.ts";
 import { gateway, listener, route, rule, withGatewayClass } from "../gateway/objects.ts";
 import { trafficSuite } from "../harness/index.ts";
-import { site as annotatedSite } from "../routes/site.ts";
+import { site as annotatedSite, defaultCertificate } from "../routes/site.ts";
 import { apiKey, clientOf, immutable, KIND, on, policy, routeTarget, serviceOf, startPod, target } from "./fixtures.ts";
 
 /** Applies each edit in a change of its own, while no read of a target answers. */
@@ -141,7 +141,7 @@ trafficSuite(
   "kept policies",
   (version) =>
     withLaggingTargets(
-      withGatewayClass({ version }).put(gateways, serviceOf("web", pod), all("before")),
+      withGatewayClass({ version }).put(gateways, defaultCertificate, serviceOf("web", pod), all("before")),
       (libraries) => libraries.put(all("written")),
       (libraries) => libraries.remove(all("before").filter(isDeleted)),
       (libraries) => libraries.put(all("later")),
