@@ -15,6 +15,7 @@ import {
   KIND,
   onKinds,
   policy,
+  routeTarget,
   serviceOf,
   site,
   startPod,
@@ -174,11 +175,12 @@ test("the admission webhook denies both an invalid HAProxyRoutePolicy and a GRPC
   assert.match(await denial(live, "routePolicies", "twice"), "already limit the rule's concurrent requests");
 });
 
-test("admission only warns of a missing Secret or ConfigMap, unless an edit names it or there is another fault", async () => {
+test("admission only warns of a missing Secret or ConfigMap, unless that would close a route or there is another fault", async () => {
   const live = build();
   for (const { name, spec } of cases.filter((each) => each.name.endsWith("-missing"))) {
     const [route] = site("new", "web", uses(name));
-    for (const object of [policy("new", spec), policy(name, spec), route]) {
+    const early = policy("early", { ...spec, ...routeTarget("absent") });
+    for (const object of [policy("new", spec), early, policy(name, spec), route]) {
       const [{ result, message, warnings }] = await live.review(object);
       assert.is(result, "allowed", `${object.kind} ${name}: ${message}`);
       if (object.metadata.name === "new") assert.match(warnings.join("\n"), "does not exist. Create it first");
@@ -187,6 +189,8 @@ test("admission only warns of a missing Secret or ConfigMap, unless an edit name
   const alsoMutable = { ...apiKey("keys-mutable"), sourceAddress: { configMapRef: { name: "absent" } } };
   for (const [object, expected] of [
     [policy("valid", apiKey("absent")), "does not exist. Create it first"],
+    [policy("new", { ...apiKey("absent"), ...routeTarget("valid") }), "The HTTPRoute valid would return 503"],
+    [policy("new", { ...apiKey("absent"), ...target("edge") }), "The Gateway edge would return 503"],
     [policy("new", alsoMutable), "Set immutable: true"],
   ]) {
     const [{ result, message }] = await live.review(object);

@@ -177,8 +177,9 @@ plain("admission denies an unusable policy, and lets a route and its policy arri
       () => "admitted",
       ({ message }) => message,
     );
+  assert.match(await admit("routePolicies", "invalid"), "does not exist. Create it first");
   assert.match(await admit("routePolicies", "keyed"), "authentication cannot be enforced on a TCPRoute");
-  for (const name of ["early", "renamed", "invalid"]) assert.is(await admit("routePolicies", name), "admitted");
+  for (const name of ["early", "renamed"]) assert.is(await admit("routePolicies", name), "admitted");
   for (const name of ["renamed", "invalid", "invalid-rule"]) assert.is(await admit("httpRoutes", name), "admitted");
 });
 

@@ -32,6 +32,14 @@ templateSnippets:
           recordEvent(object, "RoutesClosed", strip(closes))
         }
 
+        // A new policy may arrive before its Secrets and ConfigMaps, unless it would close a target that is served.
+        checkServedTarget := func(ref any) {
+          isNew := isNil(renderSubject.stored) or IsDeletedPolicy(renderSubject.stored)
+          if renderSubject.mode == "admission" and isNew and policy.isWaiting {
+            fail(sprintf("%s. The %s %s would return 503.", policy.problem.message, ref.kind, ref.name))
+          }
+        }
+
         entries := map[string]any{}
         addEntry := func(ancestor string, section string, problem any, precedence []string) {
           parts := split(ancestor, "/")
@@ -77,6 +85,7 @@ templateSnippets:
             ofRule = []string{"the rule's policies"}
           }
           for gateway in toStringSlice(route.gateways) {
+            checkServedTarget(ref)
             wide, _ := TargetingPolicies(gateway, "")
             levels := [][]string{{"the filter's policy"}, ofRule, ofRoute, {"the listener's policies"}, wide}
             addEntry(gateway, "", policy.problem, levels | flat_map(level => level))
@@ -111,6 +120,8 @@ templateSnippets:
           }
           if problem.reason == "TargetNotFound" {
             recordEvent(object, "TargetNotFound", problem.message + ". " + effect + ". Check spec.targetRefs.")
+          } else {
+            checkServedTarget(ref)
           }
           wide, narrow := TargetingPolicies(key, listener)
           if ref.kind == "ListenerSet" {
