@@ -77,6 +77,22 @@ test("the digest follows what a trial tests, and the needs what it cannot", asyn
   }
 });
 
+test("the duration is written like the chart's other durations", async () => {
+  const { plan } = await renderTrial({ trial: { duration: "0h1.5m0s", expect: [{ status: 0 }, { status: 403 }] } });
+  assert.equal(plan.durationSeconds, 90);
+  await assert.rejects(renderTrial({ trial: { duration: "0s" } }), /trial.duration is 0s, but must be at least 1s/);
+});
+
+test("an expected answer that cannot occur is refused", async () => {
+  for (const [answer, message] of [
+    [{ status: 40 }, /trial.expect\[1\].status is 40,/],
+    [{ status: 4030 }, /trial.expect\[1\].status is 4030,/],
+    [{ status: 403, reason: "" }, /expect.1.reason/],
+  ]) {
+    await assert.rejects(renderTrial({ trial: { expect: [{ status: 301 }, answer] } }), message);
+  }
+});
+
 test("a trial without preflight is refused", () =>
   assert.rejects(
     renderTrial({ preRolloutValidation: { enabled: false } }),

@@ -6,6 +6,15 @@
   {{- end -}}
   {{- $defaults := (.Subcharts.assets.Files.Get "defaults.yaml" | fromYaml).trial -}}
   {{- $_ := set .haptic "trial" (mustMergeOverwrite $defaults .Values.trial) -}}
+  {{- if lt (include "haptic.seconds" .haptic.trial.duration | float64) 1.0 -}}
+    {{- fail (printf "trial.duration is %s, but must be at least 1s. To skip a trial, set trial.enabled=false." .haptic.trial.duration) -}}
+  {{- end -}}
+  {{- /* The status 0 stands for an unfinished response. */ -}}
+  {{- range $index, $answer := .haptic.trial.expect -}}
+    {{- if not (regexMatch "^(0|[0-9]{3})$" (int $answer.status | toString)) -}}
+      {{- fail (printf "trial.expect[%d].status is %d, which no answer has. Use an HTTP status, such as 403." $index (int $answer.status)) -}}
+    {{- end -}}
+  {{- end -}}
 {{- end -}}
 {{- end -}}
 
