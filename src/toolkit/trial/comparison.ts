@@ -78,7 +78,7 @@ async function join(deps: ComparisonDeps, signal: AbortSignal): Promise<string |
   await counts.readOthers(others);
   signal.throwIfAborted();
   await pod.create();
-  if (object === undefined) return "it does not exist";
+  if (object === undefined) return "it does not exist yet";
   if (hasStopped(object)) throw new ControllerError(describeCrash(object) ?? "The trial pod has stopped.");
   if (own?.isReady !== true) {
     // The agent must hear from the trial, although it has no counts before HAProxy runs.

@@ -50,7 +50,7 @@ function pass(sides: Sides, differences: readonly Difference[]): TrialResult {
   const { expectedAnswers } = sides.trial;
   const lines = [
     describeCoverage(sides),
-    "Quieter routes, the content of responses and failed TLS handshakes were not compared.",
+    "A fault on a route with fewer requests can go unnoticed. The content of responses and failed TLS handshakes were not compared.",
   ];
   if (expectedAnswers > 0) lines.push(`${expectedAnswers} answers of the trial pod matched trial.expect.`);
   if (differences.length > 0) lines.push("Too few clients got these to count:", ...listDifferences(differences));

@@ -41,6 +41,14 @@ test("behind one address, its vote counts once the trial has settled, also besid
   assert.equal(verdict(onTrial, "settled").result, "Withdrawn");
 });
 
+test("a quiet route is compared too, and a pass says that its faults can be missed", () => {
+  const broken = verdict([good("shop", 950), inGroups("quiet", fromHAProxy(504), 1)], "over");
+  assert.match(broken.message, /^quiet: 504 from HAProxy for 10 of 10 requests/m);
+  const { result, message } = verdict([good("shop", 950), good("quiet", 10)], "over");
+  assert.equal(result, "Passed");
+  assert.match(message, /1 of 2 routes.*\nA fault on a route with fewer requests can go unnoticed/);
+});
+
 test("too few requests are inconclusive", () => {
   assert.equal(verdict([good("shop", 499)], "settled"), undefined);
   assert.equal(verdict([good("shop", 499)], "over").result, "Inconclusive");
