@@ -13,6 +13,7 @@ test("a new leader with a stale watch repeats a failed read of its predecessor's
     config: { assembled: { spec: {} }, resolution: { empty: [] } },
     changes: { isEmpty: true },
     staleScopes: () => [{ alias: "policies", namespace: "", isFailing: true }],
+    findAsNewAsPods: async () => [],
     snapshot: () => ({ alias: (alias) => ({ alias, list: () => [] }) }),
     http: { store: { lists: { dispensableObjects: [] } } },
     inputs: { takeOver: ignore },
