@@ -1,5 +1,5 @@
 /**
- * Wire types of the agent's HTTP API, version 1 (docs/development/agent-protocol.md). The JSON names are the contract
+ * Wire types of the agent's HTTP API, version 1 (docs/development/formats.md#the-agents-api). The JSON names are the contract
  * between controller and agent.
  *
  * A plan is the output of one render: haproxy.cfg, its other files and a description of its backends. An apply is the

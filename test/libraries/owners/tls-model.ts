@@ -1,4 +1,4 @@
-/** The table "TLS of a host" in docs/development/routing-internals.md. */
+/** The table "Precedence of TLS settings" in docs/reference/ingress.md. */
 import { type Ingress, WILDCARD, type World } from "./world.ts";
 
 export interface Handshake {

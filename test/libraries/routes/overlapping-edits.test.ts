@@ -83,7 +83,7 @@ function versionsOf(make, name: string) {
 const pods = await Promise.all(SERVICES.map(async (name) => workload(await startBackend(name))));
 // These keep the backends loaded, so that no update needs a reload.
 const others = SERVICES.flatMap((name) => [httpRoute(name, name), ingress(name, { [`${name}.test/`]: name })]);
-// Only one wildcard hostname may change in an update: docs/development/runtime-updates.md#what-no-order-covers.
+// Only one wildcard hostname may change in an update: docs/concepts/reloads.md#overlapping-edits.
 others.push(route("any-host", [rule(prefix("/other", { method: "PUT" }), SERVICES[0])]));
 
 podSuite("updates of overlapping rules", { libraries: ["nginx-ingress", "traefik"] }, (test) => {

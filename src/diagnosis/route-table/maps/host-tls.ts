@@ -3,7 +3,7 @@ import { wildcardOf } from "../hosts.ts";
 import type { RouteData } from "./route-data.ts";
 
 export interface TlsSource {
-  /** The rule that chose it, such as `listed`. docs/development/formats.md has all. */
+  /** The rule that chose it, such as `listed`. docs/guides/explain.md has all. */
   readonly source: string;
   /** Undefined for the default certificate. */
   readonly object: string | undefined;

@@ -31,7 +31,7 @@ export const EFFECTS: readonly Provided[] = [
   {
     name: "http.KeySet",
     where: "both",
-    doc: "The last good JSON Web Key Set of a URL, or the empty string. It survives a restart of the controller, which never waits for it. Options: `interval`, `timeout`, `retries`, `redirects`, `ca`, `proxy`, `token` and `apiServer`. See [Key sets](../development/library-authoring.md#key-sets).",
+    doc: "The last good JSON Web Key Set of a URL, or the empty string. It survives a restart of the controller, which never waits for it. Options: `interval`, `timeout`, `retries`, `redirects`, `ca`, `proxy`, `token` and `apiServer`. See [Key sets](../guides/http-content.md#key-sets).",
     examples: [['{{ len(jwt_keys(http.KeySet("https://idp.example/keys"), "RS256")) }}', "0\n"]],
   },
   {
