@@ -1,4 +1,4 @@
-# Publishes the documentation on GitHub Pages. See docs/development/site.md.
+# Publishes the documentation on GitHub Pages. See docs/development/releasing.md.
 name: Site
 
 on:

@@ -45,7 +45,7 @@ function readIndex(index: string, groupStart: RegExp): SidebarItem[] {
   let group = items;
   for (const line of readFileSync(resolve(root, index), "utf8").split("\n")) {
     const [, title] = groupStart.exec(line) ?? [];
-    const [, text, target] = /^(?:\| |- (?:ADR \d+: )?)\[(.+?)\]\((.+?)\)/.exec(line) ?? [];
+    const [, text, target] = /^(?:\| |- )\[(.+?)\]\((.+?)\)/.exec(line) ?? [];
     if (text !== undefined && target !== undefined) {
       group.push(toItem(text.replaceAll("`", ""), posix.join(posix.dirname(index), target)));
     } else if (title !== undefined) {

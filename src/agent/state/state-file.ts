@@ -1,6 +1,10 @@
 /**
  * The state file, which describes one version of HAProxy's files on disk. It holds the agent's in-memory state (the
  * model) and the digests of each file's blocks (runs of whole lines).
+ *
+ * It lies in each set's directory, so one symlink swap activates both. A separate state file needs a second rename. A
+ * kill between the two would leave state that describes other files. State, sets and staged uploads must share one file
+ * system, and the state cannot outlive the files.
  */
 import { crc32 } from "node:zlib";
 import type { WorkerIdentity } from "../../adapters/haproxy/index.ts";

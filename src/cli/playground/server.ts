@@ -2,6 +2,13 @@
  * The playground's HTTP server. A configuration can make `haproxy -c` run Lua as the user, and saving writes files, so
  * only the user's own page may submit one: the server listens on loopback, checks Host and Origin, and serves everything
  * below an unguessable path.
+ *
+ * Rendering in the browser would allow a hosted page. But the template engine depends on Node's `vm` for its closed
+ * realm and its watchdog, and only a real `haproxy -c` can give HAProxy's verdict. A second implementation of either
+ * would disagree with the controller. The page sends its files to `haptic playground`, which runs the code of the other
+ * commands and streams one update per step. A new edit closes the stream, which aborts the work. Only the templates
+ * that an edit affects are compiled again. CodeMirror is a development dependency: the package ships the bundled page,
+ * and a checkout bundles it at startup.
  */
 import { randomBytes, timingSafeEqual } from "node:crypto";
 import { once } from "node:events";

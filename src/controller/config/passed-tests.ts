@@ -1,7 +1,7 @@
 /**
  * The record of passed validation tests, which all replicas read and write: a Secret with the digests of the last
  * inputs that passed. It only saves work, so no failure to read or write it is a fault.
- * See docs/adr/0104-record-passed-validation-tests.md.
+ * See docs/adr/0011-run-validation-tests-in-a-child-process.md.
  */
 import { createActor, toPromise } from "xstate";
 import { retryMachine } from "../../../machines/retry.ts";

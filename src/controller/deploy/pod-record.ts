@@ -1,6 +1,6 @@
 /**
  * Reads and writes the record that an agent keeps for any leader: the pod's plans, and the last update of a worker that
- * waits for a reload. See docs/adr/0050-the-agent-records-its-plan-and-worker.md.
+ * waits for a reload. See docs/adr/0022-update-the-worker-while-a-reload-is-pending.md.
  */
 import { LIMITS, type Manifest, type WorkerRecord } from "../../agent/api.ts";
 import { PlanBlobError } from "../../common/errors.ts";

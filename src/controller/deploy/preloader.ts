@@ -1,7 +1,20 @@
 /**
  * Lets empty pods load the first plan of a starting controller while `haproxy -c` checks it. The request has epoch 0,
  * which an agent accepts only before it has heard from a leader, and which does not make its pod ready.
- * See docs/adr/0047-load-empty-pods-during-the-first-check.md.
+ *
+ * With 10,000 certificates, the check and the pod's load each take several seconds, and they run in different pods. A
+ * starting controller sends its first plan to empty pods while `haproxy -c` runs: once, after the validation tests and
+ * output validators have passed, and only if no replica with an active configuration holds the Lease. The leader
+ * applies its plan to a preloaded pod even if the pod has it, which only replaces the stored token.
+ *
+ * - If the check rejects the plan, the pod stays unready until it has the valid or the retained one. That can wait for
+ *   one reload interval.
+ * - Like any set that HAProxy has loaded, a preloaded one is the rollback target until the next reload or validated
+ *   plan.
+ * - Pods with another HAProxy version than the controller's are not preloaded, because their plan would differ.
+ *
+ * Taking the Lease before the check would let a replica lead whose configuration then fails. Making HAProxy's own
+ * `/ready` fail would need a rule in every user's template.
  */
 import { isDeepStrictEqual } from "node:util";
 import { NO_TOKEN, PRELOAD_FEATURE } from "../../agent/api.ts";

@@ -1,6 +1,21 @@
 /**
  * Implements the `leaderElection` machine's actors: watching, acquiring, renewing and releasing the Lease. The epoch is
  * a number that increases with each change of leader.
+ *
+ * After a crash, a warm standby has to wait for the Lease to expire. The restarted container could take the Lease back
+ * sooner, but only after a start that grows with the cluster.
+ *
+ * As soon as a process has read the Lease's name from the configuration, it releases a Lease that another process holds
+ * under its own pod's name. The kubelet starts a container only after the previous one has ended, so that holder writes
+ * nothing any more. The release is a compare-and-swap and keeps the epoch, so it cannot depose a standby that has taken
+ * over meanwhile.
+ *
+ * It is tried once. If it fails, the Lease expires, or the process takes it back once it has checked its configuration.
+ *
+ * No standby takes over because a probe of the leader failed: the epoch fences agents, but not status writes or
+ * publishing. The default times stay, because a shorter Lease lets a shorter outage of the API server end a term. Each
+ * replica needs its own `POD_NAME`. A lost node, or a container whose restart the kubelet delays, still costs up to
+ * `leaseDuration`.
  */
 import { fromCallback, fromPromise } from "xstate";
 import type { ElectionSettings } from "../../../machines/controller/events.ts";

@@ -1,4 +1,30 @@
-/** Runs the `heapShrinker` machine, and decides for it whether a pause would delay other work. */
+/**
+ * Runs the `heapShrinker` machine, and decides for it whether a pause would delay other work.
+ *
+ * A start or a new configuration leaves about a quarter of a controller's memory empty, in pages that V8 and glibc
+ * keep. V8's memory reducer would release its share, but it pauses the thread after every burst of work, and knows
+ * nothing of admission or the Lease.
+ *
+ * - The heapShrinker runs one compacting garbage collection after each activation. Every ten minutes, it repeats that
+ *   if the heap has grown by a quarter.
+ * - It waits for ten seconds without a change or an admission request, in which the thread used at most 2 % of a core.
+ *   No check or deployment may be pending. The thread may have waited for a core at most half as long as it ran: on an
+ *   overloaded node, the pause took up to two seconds with 1,000 Ingresses.
+ * - It skips heaps above 192 MiB, because the pause grows with the heap. That includes standbys, which answer admission
+ *   requests too. It also skips if the Lease's `renewDeadline` exceeds its `retryPeriod` by less than five seconds, and
+ *   under a CPU limit below one core, which would stretch the pause. After a pause of over 750 ms, the process runs no
+ *   further one.
+ * - The amd64 image preloads jemalloc into the controller, but not into its child processes. On arm64, jemalloc depends
+ *   on the kernel's page size, so glibc stays.
+ * - The code and source maps of shipped templates stay in their file, which is kept open. Each read verifies a
+ *   checksum.
+ *
+ * A change or a request that arrives during the collection waits for it. The log event `heap.shrunk` has its duration.
+ * A controller that is large or never idle keeps its empty heap pages.
+ *
+ * V8 could compile each template on its first use instead of at activation. For the Gateway API's snippets, that saves
+ * at most 1.3 MiB, and adds up to 56 ms of CPU time to the first admissions that need them.
+ */
 import { matchesState, type StateValue } from "xstate";
 import { admissionMachine } from "../../../machines/controller/admission.ts";
 import {

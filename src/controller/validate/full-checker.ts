@@ -1,6 +1,20 @@
 /**
  * Runs `haproxy -c` on a whole plan, apart from the certificates that it has already loaded.
- * See docs/adr/0107-the-full-check-skips-passed-certificates.md.
+ *
+ * With a certificate for each Ingress, `haproxy -c` spends most of its time and memory on certificates that have not
+ * changed since the last check. That memory counts against the controller's limit, at the moment when a new
+ * configuration is rendered beside the active one. From 100 certificates on, the full check replaces each crt-list
+ * entry that has passed with an empty line, and leaves its certificate out of the copy of the files. It still reads
+ * every section and map entry, and alerts keep their line numbers.
+ *
+ * New certificates, as at a start, are loaded in batches of 1,000 with only the shared sections. The last batch is part
+ * of the check of the whole configuration. Each batch starts HAProxy once more, so smaller ones would slow a start to
+ * save a few MiB. If a batch fails, or the templates declare no backends, that last check loads all the rest.
+ *
+ * A rejection is confirmed with all files present, because a variable or Lua can compute a file's name.
+ *
+ * After a pod has rejected a reload, and until a plan passes, everything is loaded in one run, because a skipped
+ * certificate may be the cause. The passes are kept in memory, so a restart, which a new HAProxy needs, forgets them.
  */
 import {
   findSkippableEntries,

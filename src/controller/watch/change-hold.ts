@@ -1,4 +1,4 @@
-/** Runs the `changeHold` machine. See docs/adr/0096-hold-changes-in-order.md. */
+/** Runs the `changeHold` machine. See docs/adr/0060-stale-is-not-absent.md. */
 import { type Actor, createActor, fromPromise, waitFor } from "xstate";
 import { type ChangeHoldEvent, changeHoldMachine, type PassResult } from "../../../machines/controller/changeHold.ts";
 import type { Clock } from "../../adapters/kube/index.ts";

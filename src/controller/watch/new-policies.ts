@@ -1,4 +1,4 @@
-/** Adds newer policies to a held snapshot. See docs/adr/0096-hold-changes-in-order.md. */
+/** Adds newer policies to a held snapshot. See docs/adr/0060-stale-is-not-absent.md. */
 import type { RenderTransaction } from "../../engine/render/types.ts";
 import type { OverlayEntry, StoreSnapshot } from "../../engine/stores/types.ts";
 

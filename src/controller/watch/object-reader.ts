@@ -1,6 +1,6 @@
 /**
  * Reads the content of an on-demand store's objects. A render waits only briefly. A read that fails or hangs gets an
- * `objectRead` actor, which repeats it in the background. See docs/adr/0061-unreadable-objects.md.
+ * `objectRead` actor, which repeats it in the background. See docs/adr/0060-stale-is-not-absent.md.
  */
 import { setMaxListeners } from "node:events";
 import { firstValueFrom, fromEvent, merge, Observable, startWith, Subject, switchMap } from "rxjs";

@@ -4,6 +4,10 @@
  * fields or field selector differ. On-demand stores that need only metadata share a stream without content.
  * Each watch has a `watcher` actor that runs until the watch is released. An alias is
  * a key of `spec.watchedResources`.
+ *
+ * A watch for each index would double the work of the API server and the controller. Aliases share one only if they
+ * also have the same debounce interval. Adding an alias lists the resource again for all its aliases. A watch's faults
+ * and metrics use its first alias.
  */
 import { Subject } from "rxjs";
 import { createActor, fromCallback } from "xstate";

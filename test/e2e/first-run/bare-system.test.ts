@@ -1,6 +1,11 @@
 // runner: needs registry
 // runner: limit 1500 s
-/** The README's commands, for a user without root, in a root file system that has neither apt nor HAProxy. */
+/**
+ * The README's commands, for a user without root, in a root file system that has neither apt nor HAProxy.
+ *
+ * It fails in a checkout that borrows Git objects, such as one made with `--shared` or `--reference`, because its root
+ * file system lacks them. Run it in a clone made with `git clone --no-local`.
+ */
 // Depends on the whole checkout, which it copies.
 import { execFile } from "node:child_process";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";

@@ -4,6 +4,12 @@
 /**
  * Fails each watched kind on a real kube-apiserver, under traffic. CI runs a sample. `HAPTIC_CASES=REGEX` selects tests
  * by title.
+ *
+ * A proxy fails each watched kind in turn: missing from discovery, 403, 404, 500 and no answer. A policy and its route
+ * are created meanwhile. No guarded request may be served, no served request may fail, no Service or address may go,
+ * and promtool must fire the alert on the leader's metrics. Policies also get a failover and a restart during every
+ * fault, and each other kind during one. Further cases edit routes while reads of policies are throttled, late or
+ * unanswered.
  */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";

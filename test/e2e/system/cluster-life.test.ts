@@ -4,6 +4,17 @@
 /**
  * Ordinary trouble in the control plane of a real kube-apiserver, while teams edit their routes under traffic.
  * `HAPTIC_SCENARIOS=FIRST-LAST` selects seeds and runs them with every incident, and `HAPTIC_CASES=REGEX` selects incidents.
+ *
+ * Two teams edit their routes under traffic while the incidents of `api-faults/incidents.ts` happen in a seeded order:
+ * throttling, slow answers, reset connections, an outage, a deleted namespace, a CRD upgrade, failovers, and restarts
+ * of the API server and the controllers.
+ *
+ * - No request passes a guard that was stored before its route, or that the pod has enforced before.
+ * - No request fails if its route serves it before and after the edit.
+ * - After each incident, every edit takes effect.
+ *
+ * CI runs seed 1 without throttling, failovers and restarts, and the full tier two new seeds. Even seeds set
+ * `controller.watchNamespaces`.
  */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";

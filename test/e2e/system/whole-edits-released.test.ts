@@ -5,6 +5,8 @@
 /**
  * Plays the same edits and delays to this version and to the last release. An edit that the release serves must not
  * fail requests now. `HAPTIC_COMPARE=NEW,OLD` compares two releases instead, and `HAPTIC_CASES=REGEX` selects tests.
+ *
+ * It fails if, in three rounds, only this version gives a wrong response.
  */
 import { suite } from "uvu";
 import * as assert from "uvu/assert";

@@ -5,6 +5,12 @@
 /**
  * Teams rename, split, merge and move their objects while a real kube-apiserver answers slowly. Every response must be
  * one that a state of the cluster gives. `HAPTIC_SCENARIOS=FIRST-LAST` selects seeds and runs their long form.
+ *
+ * The edits arrive in the orders of Helm and kubectl, while a proxy answers after 0, 400 or 5,000 ms. Each response
+ * must be one that a fresh render gives before the edit or after one of its writes. At 5,000 ms, the moved requests may
+ * also get an error. The full tier and `HAPTIC_SCENARIOS=1-4` run every edit of `whole-edits/edits.ts` at each delay,
+ * every series of `series.ts`, and edits after failing reads. Named without seeds, the file runs seven edits and one
+ * series.
  */
 import { suite } from "uvu";
 import * as assert from "uvu/assert";

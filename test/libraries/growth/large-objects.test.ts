@@ -1,6 +1,12 @@
 // runner: own process
 // runner: limit 900 s
-/** No size lets the paths of a rejected object fall to another route. */
+/**
+ * No size lets the paths of a rejected object fall to another route.
+ *
+ * It requires that an object above its work budget closes its paths, and that the work of each closed form in
+ * `large-objects.ts` grows in proportion to its size. Add a shape there when a snippet with `runsWhenRejected` loops
+ * over a new field. The full tier takes all shapes and the largest objects.
+ */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { AcceptedInputs } from "../../../src/controller/isolation/accepted-inputs.ts";

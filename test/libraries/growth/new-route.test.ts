@@ -1,7 +1,13 @@
 // runner: tier ci
 // runner: own process
 // runner: limit 1800 s
-/** One new route costs the same beside few routes and beside ten times as many. `HAPTIC_CASES=REGEX` selects by title. */
+/**
+ * One new route costs the same beside few routes and beside ten times as many. `HAPTIC_CASES=REGEX` selects by title.
+ *
+ * It adds one route beside 2 and beside 20 others that share its Gateway, Secrets, Service, host or wildcard. The
+ * snippet runs must not grow, and the steps by at most 3 %. The exception is a Service whose routes each need a backend
+ * of their own, because it renders them all. CI takes two guards, and the full tier every feature in each of its forms.
+ */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { Budget } from "../../../src/engine/templating/runtime/budget.ts";

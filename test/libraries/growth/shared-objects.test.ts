@@ -1,5 +1,11 @@
 // runner: tier ci
-/** An edit of a shared object renders only the routes that it affects, and all of those. */
+/**
+ * An edit of a shared object renders only the routes that it affects, and all of those.
+ *
+ * It gives each watched kind a new label and unrelated entries, and requires the same number of snippet runs at two
+ * sizes. It fails if a library watches a kind that its table lacks. The full tier adds a route for every feature.
+ * Relevant edits must reach their routes, with the result of a full render.
+ */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { readLibraries } from "../../../tools/release/names/collect.ts";

@@ -1,5 +1,11 @@
 // runner: limit 400 s
-/** Auth requests reuse connections, and each client still gets its own verdict. */
+/**
+ * Auth requests reuse connections, and each client still gets its own verdict.
+ *
+ * The service is slow, closes connections, and sends late, chunked or surplus bytes; add another way to `MODES` in
+ * `unruly-auth.ts`. gRPC calls and error pages run at the same time. CI has one reload, and the full tier four on each
+ * HAProxy version.
+ */
 import { connect } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as assert from "uvu/assert";

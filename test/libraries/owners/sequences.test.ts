@@ -3,6 +3,13 @@
 /**
  * After each random edit of three teams, requests get the backend, guard and handshake that the model predicts. An edit
  * that takes another team's requests or changes its handshake was warned of.
+ *
+ * Here, three teams create, rename, break, repair and delete objects on one domain, and the renderer restarts from its
+ * files. They also change TLS settings and passthrough, and their certificates between ECDSA, RSA and expired.
+ * `model.ts` follows the reference and `tls-model.ts` the TLS table. Requests and handshakes with a running HAProxy
+ * must agree after each edit. An Ingress, route or ListenerSet that takes another team's requests or changes its
+ * handshake must have had a warning from the webhook. CI runs one seed, and the full tier three new ones. It also
+ * requires that the libraries of 0.4.0 and 0.5.0 fail with seed 1.
  */
 import { isDeepStrictEqual } from "node:util";
 import * as assert from "uvu/assert";

@@ -2,7 +2,12 @@
 // runner: needs helm, varnish
 // runner: alone
 // runner: limit 400 s
-/** A real Prometheus evaluates the canary guide's queries, and the chart's dashboard, alerts and recording rules. */
+/**
+ * A real Prometheus evaluates the canary guide's queries, and the chart's dashboard, alerts and recording rules.
+ *
+ * Good and broken versions run side by side, behind two HAProxy processes. The test applies the limits as Flagger and
+ * Argo Rollouts would; neither runs.
+ */
 import assert from "node:assert/strict";
 import { runInNewContext } from "node:vm";
 import { createAuthority } from "../../../src/adapters/pki/authority.ts";

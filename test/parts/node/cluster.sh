@@ -21,6 +21,21 @@
 #   KUBE_BIN      the folder with kube-apiserver, kubelet and the other programs (default: PATH)
 #   CLUSTER_DNS   the address of the pods' name server (default: none)
 #   PROXY_MODE    nftables (default) or iptables
+#
+# kind needs a container engine and node images from a registry, and the tests contact none.
+# - Each node is a network, mount, pid and UTS namespace with its own containerd, kubelet and kube-proxy. A bridge joins
+#   them, and static routes lead to their pods.
+# - The control plane has namespaces of its own, like a managed one, so any node may fail. The tests' clients run there,
+#   and reach Services through the first connected node.
+# - A single node shares the control plane's namespaces. Its tests then use `ctr` and the node's loopback directly, and
+#   reach Services without address translation of the client.
+# - A failed node is silent, which is the slowest failure to detect. Neighbour entries are permanent, and a power loss
+#   removes the link before it ends the processes.
+# - Kubernetes keeps its default timers for node failures, so that the measured times apply to real clusters. Tests
+#   delete a dead node's pods instead of waiting five minutes for their eviction.
+#
+# The nodes share a kernel, a clock and the CPUs. A power loss empties memory volumes, but loses no write to a disk.
+# Each fault takes about a minute, so these tests run only in the full tier.
 set -euo pipefail
 usage() { sed -n '2,/^set /s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2; exit 2; }
 [ $# -ge 2 ] || usage

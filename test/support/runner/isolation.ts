@@ -1,6 +1,20 @@
 /**
  * Keeps the files of a shared process apart. Each gets its own copies of uvu and of the modules below test/, and leaves
  * no variable, working directory or network socket behind. The product's modules and test/support/shared/ load once.
+ *
+ * A library test needs about 2.5 s of CPU time to load the sources, read the libraries and warm the engine, and about
+ * 0.4 s for the same render in a warm process. Node.js cannot fork a warm process, and its startup snapshots support
+ * neither ES modules nor `vm` contexts.
+ *
+ * - A resolve hook gives each file its own copy of uvu and of the modules below `test/`, because fixtures keep state in
+ *   their modules.
+ * - A worker takes another file only after its event loop has emptied. It ends after a failure, if a child process is
+ *   left, or when its heap has grown large. So a crash or a timeout belongs to the file that was running.
+ * - A failed file is not repeated in a new process, which would hide a flaky test. The failure says that the process
+ *   was shared.
+ *
+ * State in a module of `src/` or on `globalThis` outlives a file. A test that changes such state restores it, or takes
+ * `own process`.
  */
 import { subscribe } from "node:diagnostics_channel";
 import type { Socket as UdpSocket } from "node:dgram";

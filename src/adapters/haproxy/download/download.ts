@@ -1,4 +1,18 @@
-/** Downloads HAProxy into the cache: from Debian's signed packages where apt can verify them, otherwise from an image. */
+/**
+ * Downloads HAProxy into the cache: from Debian's signed packages where apt can verify them, otherwise from an image.
+ *
+ * Several common distributions ship an HAProxy older than 3.0, and installing a package needs root. Verifying Debian's
+ * packages needs apt and Debian's keyring. Without Debian's packages, HAPTIC pulls the official image, on which its own
+ * image is based. It keeps only HAProxy and the shared libraries, under their base names. A shell script starts HAProxy
+ * through the image's loader.
+ *
+ * - The loader needs no container engine, user namespace or patched binary.
+ * - The tag is the release branch, such as `3.4`, so a download gets its current patch release.
+ * - The registry client is hand-written on `undici`. An anonymous pull takes three kinds of request.
+ *
+ * By default, the download trusts Docker Hub and the public CAs, as `docker pull` does. The image needs glibc 2.33 or
+ * newer, for the loader's `--argv0`.
+ */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs";

@@ -1,6 +1,19 @@
 /**
  * Finds the crt-list entries that a full check need not load twice, and builds the files for a check without them.
- * See docs/adr/0107-the-full-check-skips-passed-certificates.md.
+ *
+ * An entry is remembered by a digest of:
+ *
+ * - its line and its certificate;
+ * - the files that HAProxy loads beside it without their being named, such as `.key`, `.issuer` and `.sctl`;
+ * - the global TLS settings, the list's binds with their conditionals, and the files that those name.
+ *
+ * The full check is the safety net of the reduced one, so it trusts only its own passes, and never goes by a
+ * certificate's kind. It always loads:
+ * - a list's first entry, and one with the filter `*`, because it is a default certificate
+ * - an entry with options, or whose file something else names, because two uses of one file can conflict
+ * - a certificate with an `.ocsp` file, because the response expires
+ * - everything, if `crt` names a directory, a conditional spans sections, or `global` has `issuers-chain-path`,
+ *   `ssl-passphrase-cmd` or `zero-warning`, because the digest does not cover what then decides the verdict
  */
 import { baseName, sha256 } from "../../../engine/plan/index.ts";
 import type { PlanFile, RenderPlan } from "../../../engine/plan/types.ts";

@@ -1,5 +1,10 @@
 /**
  * Chooses how to reach the current worker: its own stats socket, or the master socket, which no template can remove.
+ *
+ * The stats socket for HAProxy's runtime API is declared in `haproxy.cfg`, so a template can omit it, move it or lower
+ * its level. The agent uses that socket only if it answers with `level admin`. Every valid configuration can therefore
+ * be deployed and replaced, and rendered bytes are never patched in a cluster. A second `-f` file would not reach pods
+ * with their own start command. Rejecting such templates needs a configuration parser.
  */
 import { RuntimeError } from "../../../common/errors.ts";
 import { masterCommand, masterProcesses } from "./master.ts";

@@ -1,6 +1,9 @@
 /**
  * Records the kinds that this configuration has written to, in `status.writeBack`. A later leader looks there for
  * objects to clean up.
+ *
+ * A kind may disappear from the templates while no controller runs. Finding its objects without an inventory would
+ * require permission to list every kind, so a kind is recorded before its first write.
  */
 import { ControllerError } from "../../../common/errors.ts";
 import type { KubeClient } from "../../../adapters/kube/types.ts";

@@ -1,6 +1,24 @@
 /**
  * Joins the lines of a crt-list that differ only in their server name. HAProxy builds a TLS context for each line, and
  * builds all of a certificate's again when it is renewed. Lines are joined within a block, so a change stays local.
+ *
+ * A renewal holds the lock of the certificate store meanwhile, which each JWT verification needs too. Templates publish
+ * one line for each host, because hosts are claimed one by one.
+ *
+ * - The renderer joins eight or more lines of one block if they have the same certificate and options, and one name
+ *   each. A block has about 40 hosts, so a change stays local.
+ * - Lines stay apart if they verify clients or if a name has several lines. Nothing is joined in a list whose order can
+ *   matter: one with a negative filter, or with a later line for any name.
+ * - A Gateway's listener claims its names together, so its template publishes one line for each certificate. A name
+ *   stays apart if it has several certificates or excludes hosts.
+ * - A changed line is added first. `crtlist_del_former` then deletes its former version, so each name always has an
+ *   entry.
+ * - A token's check waits up to 8 s for the lock, and the agent repeats a command that finds it taken.
+ *
+ * - The deployed crt-list has fewer lines than the template printed. An error in a joined line is traced to all its
+ *   objects.
+ * - Hosts with both an RSA and an ECDSA certificate keep a context each.
+ * - An agent without `crtlist_del_former` reloads when a joined line changes.
  */
 import { cached } from "../cache.ts";
 import { blockOf } from "../tree/chunks.ts";

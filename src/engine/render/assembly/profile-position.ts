@@ -1,4 +1,15 @@
-/** Implements `planRegistry.MoveProfileGroup`, which moves the profiles down if that keeps the file's meaning. */
+/**
+ * Implements `planRegistry.MoveProfileGroup`, which moves the profiles down if that keeps the file's meaning.
+ *
+ * The preloaded profiles are half of `haproxy.cfg`, and readers look for the frontends first. But HAProxy needs a
+ * `defaults` section before its first use, and a section without `from` inherits the last one above it. Users may
+ * declare backends and `defaults` sections among the frontends. The base library therefore names two positions, because
+ * a fixed later one would break `Backend()` in a `frontends-*` snippet. An empty `defaults` section after the profiles
+ * restores the implicit defaults.
+ *
+ * The position, the comments and the shared section `haptic-be-common` exist only in the printed file. The plan keeps
+ * each profile's complete text, so they change no name and cause no reload.
+ */
 import { meaningfulLines, sectionKeyword } from "../../plan/index.ts";
 import { TemplateFault, withoutMarks } from "../../templating/index.ts";
 import { PROFILE_PREFIX } from "./profile-text.ts";

@@ -1,6 +1,29 @@
 /**
  * Merges the sources of a client list into its map. A source's addresses change only when it gives a complete, readable
- * answer, or leaves the list. See docs/adr/0114-client-lists-are-maps-of-their-own.md.
+ * answer, or leaves the list.
+ *
+ * A list from CrowdSec or for a country has up to 100,000 entries, changes often, and comes from a source that can
+ * fail. Routes' own lists share one map, which is published for everyone who may read the configuration.
+ *
+ * - Each list is one `map_ip` map, so a ban is one operation and renders no route. With a map for each source, moving a
+ *   source would need a reload. An allow list's map has another name than a deny list's, so that a change of the action
+ *   takes effect together with its addresses.
+ * - A list for all routes is a rule before the route's steps, where no annotation has changed the client's address yet.
+ *   A named list is a step, so the request diff and pending reloads treat it as any guard.
+ * - The template passes each list's URLs and ConfigMaps to `http.ClientList`, and registers the text that it returns.
+ *   The controller parses and merges a list only when one of its sources has changed. Up to 2,000 lines take effect in
+ *   the same render. With more, the work goes on in the background, and renders get the earlier list until it ends.
+ *   Only the first render of a configuration or a leader waits.
+ * - An answer needs no trial render, because it is reduced to networks, which HAProxy always loads.
+ * - Answers are kept for each list and source, because an allow list may ignore the empty answer that a deny list takes
+ *   from the same URL. Only a render for deployment changes them.
+ * - The controller reads all of CrowdSec's decisions each time. The stream endpoint keeps its position by key, so two
+ *   replicas would each miss changes.
+ * - The map is published as a Secret too, because `haptic explain` and a retained configuration need every file.
+ *
+ * A list must fit into one Secret. A named list costs a Lua step. Each poll costs CrowdSec a query of all its
+ * decisions. A render waits for the read of an edited ConfigMap as for any other object. If the library is turned off
+ * during a restart, its Secrets stay until the configuration is deleted.
  */
 import { hash } from "node:crypto";
 import { cached } from "../../plan/index.ts";

@@ -1,6 +1,18 @@
 /**
  * Records: maps with declared keys, such as published values. At run time a record is a `map[string]any`, so typed and
  * untyped templates can exchange it without a conversion.
+ *
+ * Users' snippets and their copies of released ones read and write the same values without types, and may add keys of
+ * their own. A template that does not import the record sees an `any`. A cell has no declared type: a library wraps
+ * `shared.Publish` and `shared.Select` in typed functions. A library can type a released value or parameter without
+ * breaking a caller, and the published JSON stays the same. A snippet that omits the import is not checked. A value of
+ * the wrong type fails where it is read, not where it was published.
+ *
+ * Rejected alternatives:
+ * - Convert published values to structs. Each read would copy the value and drop unknown keys, and released functions
+ *   that change a map in place would lose their effect.
+ * - Declare a type for each cell. `shared.Select` would return it to users' snippets too, and one that reads its own
+ *   key or compares a port with a string would no longer compile.
  */
 import { ANY, type RecordType, type Type } from "./types.ts";
 

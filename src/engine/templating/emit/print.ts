@@ -8,6 +8,16 @@
  *
  * A unit is one template compiled to JavaScript. Fuel is the work budget of a template run; a loop iteration costs
  * about 1. A native function is a built-in template function written in TypeScript.
+ *
+ * The bundled libraries define their functions as closures, which every snippet run creates again. As generators, they
+ * took half of a cold render, and most of its garbage collection. So an incremental snippet runs the direct variant
+ * first. If the run has used 100,000 units of fuel when its time slice ends, it is discarded and starts again in the
+ * resumable variant. Root templates, profiled runs and traced runs use only the resumable one.
+ *
+ * A run may happen twice, so it must record its effects only in itself, as it already does for inputs that are not
+ * loaded yet. A long snippet wastes at most one slice. V8 compiles a snippet's resumable variant on first use. The
+ * differential tests run both variants. Creating each closure once would need closure conversion in the compiler.
+ * Sharing imported files between runs would share their variables.
  */
 import type { SourceLocation } from "../syntax/problems.ts";
 import type { Code, CodeNode, FunctionNode } from "./code.ts";

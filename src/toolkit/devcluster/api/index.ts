@@ -1,6 +1,6 @@
 /**
  * The embedded Kubernetes API: an in-process API server for `haptic dev` and fast tests. It works with kubectl,
- * Helm-like clients and informers. docs/development/embedded-api.md lists its features and where it is more lenient
+ * Helm-like clients and informers. docs/development/tool-internals.md lists its features and where it is more lenient
  * than a cluster.
  */
 import { once } from "node:events";

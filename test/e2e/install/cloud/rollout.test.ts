@@ -1,6 +1,9 @@
 /**
  * HAProxy and an application roll at the same time behind a stand-in for a cloud's load balancer, on a real node. A
  * Gateway's listener waits for its certificate meanwhile. The tests build on one another.
+ *
+ * No request may fail with the chart's values file, and some must fail with the values that the manual of 0.5.0 had. It
+ * takes 13 to 26 minutes on two busy cores, mostly waiting.
  */
 // runner: limit 2400 s
 import assert from "node:assert/strict";

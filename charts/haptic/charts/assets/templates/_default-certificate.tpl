@@ -1,8 +1,20 @@
 {{/*
 Users may put their own certificate into the default Secret, and a rollback restores whatever a manifest holds. So a hook creates and renews
-the Secret, outside the manifest (ADR 0042). Returns, as YAML:
+the Secret, outside the manifest. Returns, as YAML:
   inManifest  true if this revision's manifest holds the Secret nevertheless
   issues      true if the chart generates a certificate
+
+The Secret stays in the manifest, with Helm's `keep` policy, in two cases:
+
+- `helm template` cannot look it up, and Argo CD would run the hook at every sync.
+- The previous manifest has it. Helm deletes an object that leaves the manifest without that policy, and Helm 3 cannot
+  roll back to a manifest with an existing object that the current one lacks. The Secret leaves once it has the policy
+  and a user's certificate. An annotation on the controllers' Deployment records that.
+
+Rejected alternatives:
+- A second Secret for the generated certificate: Gateways and scripts refer to the first by name.
+- A mutating webhook that keeps a user's certificate: rollbacks happen when controllers are down.
+- Requiring `defaultCertificate.create=false`: nothing would protect those who forget it.
 */}}
 {{- define "haptic.defaultCertificatePlan" -}}
 {{- $values := .Values.defaultCertificate -}}

@@ -1,5 +1,15 @@
 # ACME HTTP-01 challenges must work before the host has a certificate, and for a client without credentials. They are
 # recognized by their path, because any author can set cert-manager's labels.
+#
+# A certificate authority fetches an HTTP-01 challenge from addresses that it does not publish, without credentials.
+# cert-manager's solver objects cannot opt out of `routeDefaults`, a Gateway's policies or governance rules, so those
+# would block certificates. No inherited setting applies to a challenge's exact path. An HTTPRoute rule with a filter or
+# another match is not a challenge. Exempting the whole folder with its annotations would let a rewrite or a regular
+# expression open other paths.
+#
+# - A tenant can serve its own Service without the operator's guards at such paths, and at no others.
+# - An operator cannot restrict challenges with a default or a policy. `spoaHub.routes` and the operator's snippets
+#   still apply.
 templateSnippets:
   util-acme:
     template: |

@@ -1,5 +1,19 @@
 # One decision for each name chooses its certificates, its TLS settings and passthrough, each with its source. Every
 # Ingress proposes one for its names, from the offers of all. docs/reference/ingress.md has the rules.
+#
+# Ingresses publish their certificates as offers, one stage early. Each then proposes a typed decision for its names,
+# which may combine another Ingress's offer with its own settings. The proposal with the better offer wins, then the one
+# that adds settings, then the older. Its crt-list lines, the Events and `haptic explain` come from that decision.
+#
+# HAProxy prefers a wildcard's ECDSA certificate to a host's RSA certificate, so the wildcard's line excludes such hosts
+# with negative filters. An Ingress reads only the winning offer for a name, so its cost does not grow with the number
+# of Ingresses that list it. A line holds at most 2,000 exclusions, and one of 12 KiB changes only with a reload.
+#
+# Rejected alternatives, given that users' `ingress-tls-*` snippets need the context of an Ingress, and their copies of
+# `ssl-bind-options` read the lines from the group `routes`:
+# - Decide in a later stage. The decision would see every proposal, but copies of released snippets would lose all
+#   certificates, and each Ingress would cost another run.
+# - Give every host below a wildcard its own line. Hosts without a rule would lose the wildcard's certificate.
 templateSnippets:
   util-host-tls:
     template: |

@@ -1,5 +1,25 @@
 # All HAProxy pods get the same files. zone-weights.lua reads these maps and raises the weight of the servers that are
-# local to its pod. See docs/adr/0038-prefer-local-pods-by-weight.md.
+# local to its pod.
+#
+# Hints change too often to reload. Before Kubernetes 1.35, a pod can learn its node but not its zone. The script runs
+# when the worker starts, and when the agent sends `weigh servers` after runtime operations. No rule runs for a request.
+# A pod from before the library was enabled knows neither its zone nor its node, and uses all servers alike until the
+# rollout replaces it.
+#
+# - Plans and the agent API are unchanged. The fast lane counts the hints map as servers.
+# - A retry avoids only the last server, so it would alternate between two failed local ones. Zone-aware servers
+#   therefore have `observe layer4` with `on-error mark-down` and a nearly idle check, and their backends have more
+#   retries.
+# - A Service's preference is part of its backends' names, so HAProxy 3.4 adds these keywords without a reload.
+#
+# Rejected alternatives:
+# - `backup` servers leak nothing, but the runtime API cannot change that keyword, and a local pod that refuses
+#   connections fails requests until it is down.
+# - A backend for each zone loses sessions. `use-server` bypasses the algorithm and slow start, and is not allowed in a
+#   backend that is added at run time.
+# - A plan for each zone multiplies renders, checks and stored plans.
+# - Labelling pods from the controller needs permission to change pods, and comes too late for a variable. Reading the
+#   Node from the pod needs a token there.
 maps:
   # The agent and the fast lane know these two names.
   haptic-server-hints.map:

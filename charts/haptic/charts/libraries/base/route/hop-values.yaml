@@ -4,6 +4,14 @@
 #   before   http-request deny unless { ssl_c_used }
 #   after    http-request set-var(txn.haptic_fact_ssl_c_used,ifnotset) ssl_c_used
 #            http-request deny unless { var(txn.haptic_fact_ssl_c_used),bool }
+#
+# A stick counter changes while rules run, so its fetch stays, and a second line of the same ACL reads the hop's value.
+# A backend's first rule with a new variable or fetch changes the hop, and so needs a reload.
+#
+# Rejected alternatives:
+# - A filter in the client frontends would run Lua for every request.
+# - A filter in the route's backend would do so for that backend, which HAProxy could then not add at run time.
+# - Skip the hop for a backend with such rules. One rule in `backend-profile-*` would end the counting on all routes.
 templateSnippets:
   util-connection-facts:
     template: |

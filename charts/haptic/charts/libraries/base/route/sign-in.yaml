@@ -1,5 +1,5 @@
 # OpenID Connect sign-in. route-sign-in.lua checks sessions, and asks the sidecar `haptic sign-in` for everything else.
-# ADR 39 has the contract. annotation-sign-in.map is sensitive:
+# docs/development/formats.md has the contract. annotation-sign-in.map is sensitive:
 #   ID                 KEY…;SHARED KEY…;COOKIE DOMAIN,SETTINGS   keys in hex; the sidecar's settings as base64 of JSON
 #   ID/CALLBACK PATH   1
 #   session/SESSION    ID                                        one of the clients that share this session

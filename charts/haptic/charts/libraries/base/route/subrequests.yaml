@@ -1,4 +1,30 @@
 # Frontends for the requests that Lua sends. They listen on socket files, which only the pod's containers can reach.
+#
+# Lua sends an auth request to an internal frontend, which forwards it. With a new socket for each, `http-reuse safe`
+# never gives it an idle connection to the service, and the socket itself is costly. But a reused socket could hand one
+# client's verdict to another. Each thread keeps a fixed number of sockets. Only a GET, HEAD or OPTIONS without a body
+# takes one, because it can be repeated if the socket is stale. These measures keep clients apart:
+# - The frontend repeats each request's nonce. A socket returns to the pool only after the end of a response with that
+#   nonce, so a response cannot belong to an earlier request.
+# - The frontend adds its pid unless the pod drains, and Lua keeps a socket only if its own worker has accepted it.
+# - NTLM and Negotiate authenticate a connection, so such a request gets one of its own, which is then closed. So is its
+#   socket, and that of a challenge.
+# - Subrequests share connections only with each other, not with clients' own requests to the service.
+# - After a 502, the request is repeated once on a connection of its own, in case the service has left bytes behind.
+# - A task reads a slow body for at most half a second, after the verdict has been applied.
+# - A task closes idle sockets after 2 s, and when the worker stops, because they would keep an old worker alive.
+#
+# The nonce travels in `Keep-Alive`, which every release of the Lua scripts treats as a connection header and passes to
+# nobody. HAProxy has no action that forbids reuse, but reuses only connections with equal options. So subrequests have
+# `set-bc-tos 0`, and those with a connection of their own have 1, an ECN bit that TCP ignores. The pool never closes an
+# unconnected socket, which crashes HAProxy 3.0.11.
+#
+# - No HTTP/1.1 client can recognize a second, well-formed response that arrives after the connection's next request. A
+#   route can turn reuse off with `Connection: close`.
+# - A backend with `http-reuse never` binds its connections to the pooled socket, and so shares them among clients. Its
+#   routes need that header too.
+# - The auth request of a client that has left continues until its response or its timeout.
+# - gRPC calls, error pages and mirrors still open a socket each.
 templateSnippets:
   util-internal-socket:
     template: |
@@ -29,7 +55,7 @@ templateSnippets:
       {{- LoadLua("route-socket-pool.lua", render "route-socket-pool.lua", tostring(PoolSize())) -}}
 
   # A request's Keep-Alive is a nonce if Lua wants to reuse the socket, or "no" for a retry. The response repeats the
-  # nonce, and adds the worker's pid if the socket may be reused. See ADR 89.
+  # nonce, and adds the worker's pid if the socket may be reused. The top of this file has the reasons.
   route-subrequests-reuse:
     template: |
       {% endsSocket := "haptic_is_private || { var(proc.haptic.closing) -m bool }" %}

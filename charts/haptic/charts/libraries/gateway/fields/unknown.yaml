@@ -1,4 +1,24 @@
 # Finds and reports the fields that known.yaml lacks. The callers close what such a field may protect.
+#
+# Users upgrade the Gateway API CRDs independently of HAPTIC. Version 1.7 added authorization on listeners and a scope
+# for addresses, and ignoring either exposes a service. But the API server also adds a new schema's defaults to objects
+# that nobody has edited.
+#
+# - The library lists the fields that it knows. The path of any other field decides whether it closes something or only
+#   gets an Event.
+# - A value that equals the default in the cluster's OpenAPI schema is unset.
+# - A field that the loaded schema lacks may be a default of a newer one, so it closes nothing until that is loaded.
+#   Published protective fields are exempt.
+# - The schema also tells the CRDs' minor version, for `supportedFeatures`.
+#
+# A future protection whose path mentions no filter, TLS or address only gets an Event. One that is applied together
+# with its CRD is ignored until the controller has reloaded its configuration.
+#
+# Rejected alternatives:
+# - Close for every unknown field. A new timeout or description would stop traffic.
+# - Close until the new schema is loaded. One new TLS default would interrupt every HTTPS listener during a CRD upgrade.
+# - Watch the CRDs for their version annotation. The controller works without permission to read CRDs, and would then
+#   need it.
 requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
   util-gateway-unknown-fields:

@@ -1,6 +1,17 @@
 # Runs a listener's filters before the route is matched. The script and the rules exist only while a listener has any.
 # Its entry (see maps.yaml) has the id ID-filtered, whose only route answers 503. A request gets the real id once it
 # has passed the filters, so a worker without these rules serves nothing on that listener.
+#
+# Gateway API 1.7 runs a listener's filters before the route is matched, also for a request that matches none. Route
+# steps run after the match. Maps change before a pending reload, so a worker can get a listener with filters before it
+# has the rules that run them. The listener's entry therefore also holds its filters, encoded as a route, so that one
+# operation changes both. Sign-in, the WAF and limits on concurrent requests depend on rules that run after the match,
+# so they cannot be filters.
+#
+# Rejected alternatives:
+# - Copying the filters into each route leaves a 404 unguarded, and an auth service's header could not choose the route.
+# - With a second map from listener to steps, a listener could be active before its filters.
+# - A phase that is always present saves one reload, but every installation pays for an experimental field.
 templateSnippets:
   util-gateway-filtered-entry:
     requires: [gatewayClasses, gateways, referenceGrants]

@@ -1,4 +1,23 @@
 # Listeners with the option `starttls: postgresql`. gateway-postgresql.map has their pod ports and their ids.
+#
+# A PostgreSQL client sends an SSLRequest, and waits for one byte before it starts TLS. To route by SNI, HAProxy must
+# send that byte. With passthrough it must then repeat the exchange with the pod, which rejects a ClientHello that
+# arrives early.
+#
+# Lua actions in content rules edit only those nine bytes. HAProxy forwards the rest itself.
+#
+# The backend's action sends the SSLRequest, which makes HAProxy connect while a `WAIT_END` rule holds the ClientHello.
+# The response action yields once, which runs the request rules again. It cannot send a saved ClientHello instead:
+# `send` writes nothing to the emptied request channel.
+#
+# A Lua service would copy every byte, and a Lua filter would stay attached for the whole connection.
+#
+# - A backend does not inherit `inspect-delay` from a profile, so the rules are in its body, and adding it reloads
+#   HAProxy.
+# - The exchange depends on when HAProxy connects and reruns rules. `test/libraries/gateway/listener-options.test.ts`
+#   checks it on each supported version.
+# - The reply precedes the SNI name, so the whole port answers. A listener without the option then closes the
+#   connection.
 templateSnippets:
   util-gateway-postgresql:
     template: |

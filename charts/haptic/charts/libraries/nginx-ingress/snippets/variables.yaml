@@ -1,5 +1,23 @@
 # The snippets of an Ingress and its annotations share one scope of variables. It includes the host's server-snippet, so
 # the variables of an annotation are checked for each host, and not when it is read.
+#
+# ingress-nginx writes annotations and snippets into one `location`, so manifests set a variable in one and read it in
+# another. The scope includes the host's `server-snippet`, which may belong to another Ingress. A snippet's variable can
+# hold any text of the client, also decoded.
+#
+# One compiler reads all snippets, and one table says where a directive may stand. An Ingress's annotation with a
+# variable that `base` lacks is checked for each host. The variable is then written as `${snippet_NAME}`, which Lua
+# expands from the snippets' state. The other variables keep their meaning, so a route that uses only those runs no
+# snippet steps.
+#
+# In `auth-url`, the name also records the variable's place, and `set` records which text came from a header, cookie or
+# argument. That text cannot leave its path segment or query parameter. Some requests that NGINX would pass to the auth
+# service get 400. A snippet's variable cannot name the auth service, or choose its route on the request's own host.
+#
+# Rejected alternatives:
+# - Expand all variables as NGINX does. `$uri` and `$http_NAME` would change their values on existing routes.
+# - Encode every slash in the path of `auth-url`. A service that decides by the request's path would get another one,
+#   and might allow it.
 templateSnippets:
   util-nginx-programs:
     template: |

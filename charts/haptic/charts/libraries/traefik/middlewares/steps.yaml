@@ -1,4 +1,28 @@
 # Turns the Middlewares of a route and of its entry points into one chain of steps.
+#
+# Traefik's Middlewares run in the order written, and each sees the result of the one before. The settings behind
+# annotations have a fixed order and one value each, so they cannot express that. Many routes share one Middleware, and
+# an installation without the library must render what it did before.
+#
+# - A component checks and translates each Middleware one stage before the routes. A route joins the results, so it
+#   reruns only when one of them changes.
+# - Existing steps are used where they behave as Traefik does, which keeps headers, allow lists and passwords in native
+#   rules. The others are in `base/lua/middleware/`. The library `traefik` declares and loads them, because every
+#   declared step appears in the rendered files.
+# - A response passes Middlewares in reverse order. Where two change one header, the earlier step is repeated after the
+#   later one.
+# - A route serves both ports with one map entry. If their entry points differ, each port's steps are nested in one
+#   step. Unlike a marker that skips the following steps, it keeps its meaning when a path's other reading borrows the
+#   route's guards.
+#
+# Routes with nested steps run in Lua.
+#
+# HAProxy cannot choose compression for each request, so `compress` selects a profile, and the frontends have the
+# filter. An uncommon profile reloads at its first use. An internal hop could avoid that, but would proxy every request
+# of the route twice.
+#
+# Rules resolve an auth host outside the cluster, because a server that is added at run time takes no resolver. A
+# request now and then waits for DNS.
 templateSnippets:
   util-traefik-middleware-references:
     template: |

@@ -1,3 +1,17 @@
+# Traefik installations have entry points for SSH and for private routes, and accept a PROXY header without requiring
+# it.
+#
+# - An entry point for HTTP or HTTPS is another bind of the usual frontend, so it has the same guards, limits and logs.
+#   A rule's condition names its ports.
+# - Host aliases and other Ingresses have no such condition. A rule after routing therefore compares the route's flags
+#   with the port, and answers 404.
+# - HAProxy cannot make the PROXY header optional on one bind. A TCP frontend takes the port, looks at the first bytes,
+#   and relays to an internal socket that replaces the bind. The macro `Bind` prints that socket, so every frontend
+#   works unchanged.
+#
+# Each connection to a port with an optional header takes an internal hop. On a further port, an exact or longer path of
+# another Ingress can hide a rule of the same host, which then gets 404. A copy of a snippet that knows only two ports
+# could publish a private route, so further ports refuse such copies.
 templateSnippets:
   util-traefik-entry-points:
     template: |

@@ -1,10 +1,27 @@
 # Traefik's rules and the paths of its Ingresses are candidates under the key HOST~, like expression paths. So a
-# priority orders one namespace's rules, and route-match.lua decides between namespaces. See ADR 100.
+# priority orders one namespace's rules, and route-match.lua decides between namespaces.
 #   route-inputs: traefik-ages          NAMESPACE HOST, with the age of its oldest such object
 #   route-inputs: traefik-passthrough   HOST, with the namespace of the oldest object that asks for passthrough
 #   routes: traefik-wide/NAMESPACE      the rules for a wildcard or for any host
 #   routes: traefik-open-prefixes       HOST + PATH of the prefixes that may end within a segment
 #   routes: traefik-prefix-owners/HOST  their namespaces
+#
+# Traefik orders all rules by one priority. The path maps cannot express that, nor a rule for only one port, nor a
+# prefix `/a/` that excludes `/a`. Most real rules name one entry point, so sending only the unusual hosts through Lua
+# would send nearly all.
+#
+# - Each alternative of a rule is a candidate in the list of its host, beside the expression paths of Ingresses. Lua
+#   defines the result.
+# - A priority orders the rules of one namespace. Between namespaces, the longer literal path and then the age decide,
+#   as for Ingresses. So the claims that report takeovers stay true.
+# - For each host, port and literal path, the render works out whether one rule always wins. `path-shortcuts.map` then
+#   names that candidate, and the request enters no Lua.
+# - An IngressRoute has an *Ingress view*: its metadata, with its hosts and Secret in the fields of an Ingress. The
+#   snippets for annotations, reservations and TLS read that view.
+#
+# A rule has one entry with its steps, whichever way a request finds it. A change reruns the list of its host, and a
+# rule without a host reruns those of its namespace. A guard in one namespace cannot cover another's routes by its
+# priority. An entry point's Middlewares or `routeDefaults` can.
 templateSnippets:
   util-traefik-rule-summary:
     template: |
