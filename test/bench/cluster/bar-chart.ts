@@ -32,7 +32,6 @@ function drawPanel({ title, bars }: Panel, labels: string[], x: number, y: numbe
     ...labels.map((label, line) => {
       const bar = bars.find((each) => each.label === label);
       const top = y + LINE * (line + 1);
-      if (!bar) return text(x, top, "not measured", "muted");
       const width = Math.max(1, Math.round((BAR * bar.value) / most));
       const shape = `<rect x="${x}" y="${top - 11}" width="${width}" height="14" class="${bar.isOwn ? "own" : "peer"}"/>`;
       return shape + text(x + width + 5, top, bar.text);
@@ -44,7 +43,8 @@ export function barChart(rows: readonly Row[]): string {
   const shapes = [];
   let y = MARGIN + 12;
   for (const { title, panels } of rows) {
-    const labels = [...new Set(panels.flatMap(({ bars }) => bars.map(({ label }) => label)))];
+    const isInEveryPanel = (label) => panels.every(({ bars }) => bars.some((bar) => bar.label === label));
+    const labels = panels[0].bars.map(({ label }) => label).filter(isInEveryPanel);
     shapes.push(
       text(MARGIN, y, title, "title"),
       ...labels.map((label, line) => text(MARGIN, y + LINE * (line + 2), label)),
@@ -52,7 +52,7 @@ export function barChart(rows: readonly Row[]): string {
     );
     y += LINE * (labels.length + 3);
   }
-  const width = 2 * MARGIN + LABELS + rows[0].panels.length * PANEL;
+  const width = 2 * MARGIN + LABELS + Math.max(...rows.map(({ panels }) => panels.length)) * PANEL;
   const height = y - LINE;
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" width="${width}" role="img">`,

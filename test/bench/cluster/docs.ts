@@ -15,7 +15,7 @@ const PROXIES = {
   nginx: "NGINX by hand",
 };
 const isOwn = (proxy: string): boolean => proxy === "haptic" || proxy === "awsLc";
-const CHARTED_ROUTES = ["Plain", "Regex rewrite with TLS", "Basic auth", "External auth"];
+const CHARTED_ROUTES = ["Regex rewrite with TLS", "Basic auth", "External auth"];
 
 const digits = (value: number): string => Number(value.toPrecision(value < 100 ? 2 : 3)).toLocaleString("en-US");
 const time = (ms: number): string => (ms < 1000 ? `${digits(ms)} ms` : `${digits(ms / 1000)} s`);
@@ -184,15 +184,17 @@ function chart({ cpu }, dataPlane, results): string {
     ["HTTP/1.1, p99 (less is better)", `HTTP/1.1, ${CHANGING}: p99`, time],
   ];
   const changes = [
-    ["New route", "new Ingress", time],
+    ["New TLS Ingress", "new TLS Ingress", time],
     ["Endpoint change", "endpoint change after a new route", time],
     ["Cold start", "cold start", time],
     ["Memory", "memory: total PSS, MiB", mib],
   ];
+  const routePanel = (route) => panel(route, (proxy) => cpu[route][proxy], micro);
   return barChart([
+    { title: "CPU time per request (less is better)", panels: [routePanel("Plain")] },
     {
-      title: "CPU time per request (less is better)",
-      panels: CHARTED_ROUTES.map((route) => panel(route, (proxy) => cpu[route][proxy], micro)),
+      title: "CPU time per request, with route features (less is better)",
+      panels: CHARTED_ROUTES.map(routePanel),
     },
     {
       title: `Requests per second per core, with ${sizeOf(dataPlane)} changing routes (more is better)`,

@@ -77,7 +77,8 @@ test("a CI job runs the README's first commands outside a container", () => {
   const [request] = /(?<=^\$ )curl .*/m.exec(page);
   const { container, steps } = read(".github/workflows/ci.yml").jobs.readme;
   assert.equal(container, undefined);
-  for (const command of [...block.replaceAll(/ +#.*/g, "").split("\n"), request]) {
+  // The checkout action does the clone.
+  for (const command of [...block.replaceAll(/^git clone .*\n| +#.*/g, "").split("\n"), request]) {
     assert.ok(
       steps.some(({ run }) => run?.includes(command)),
       command,
