@@ -6,7 +6,7 @@ import { existsSync, globSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 
 const FILE = "src/cli/preflight/upgrade-steps.generated.ts";
-/** The early versions share this page, with a section for each. */
+/** Past versions share this page, with a section for each. */
 const SHARED_PAGE = "docs/releases/earlier.md";
 const CONDITION = /\s*<!-- if: (.*?) -->/;
 
@@ -31,13 +31,13 @@ function readSteps(version: string, section: string): object[] {
 }
 
 /** The notes of each version, in which "Required steps" is a second-level heading. */
-function readNotes(page: string): { version: string; notes: string }[] {
-  if (page !== SHARED_PAGE) return [{ version: basename(page, ".md"), notes: read(page) }];
+function readNotes(page: string): { version: string; page: string; notes: string }[] {
+  if (page !== SHARED_PAGE) return [{ version: basename(page, ".md"), page, notes: read(page) }];
   const [, ...sections] = read(page).split(/^## /m);
-  return sections.map((section) => ({
-    version: section.slice(0, section.indexOf("\n")),
-    notes: section.replaceAll(/^###/gm, "##"),
-  }));
+  return sections.map((section) => {
+    const version = section.slice(0, section.indexOf("\n"));
+    return { version, page: `${page}#${version.replaceAll(".", "")}`, notes: section.replaceAll(/^###/gm, "##") };
+  });
 }
 
 /** Sorting by this key puts `0.2.0-preview` before `0.2.0`. */
@@ -46,9 +46,9 @@ const sortKey = (version: string): string => `${version}.`;
 const releases = globSync("docs/releases/*.md", { cwd: root })
   .flatMap(readNotes)
   .toSorted((a, b) => sortKey(a.version).localeCompare(sortKey(b.version), "en", { numeric: true }))
-  .flatMap(({ version, notes }) => {
+  .flatMap(({ version, page, notes }) => {
     const section = notes.split(/^## /m).find((each) => each.startsWith("Required steps\n"));
-    return section === undefined ? [] : [{ version, steps: readSteps(version, section) }];
+    return section === undefined ? [] : [{ version, page, steps: readSteps(version, section) }];
   });
 
 const text = `// Generated from docs/releases/ by \`npm run generate\`. Do not edit.
@@ -56,9 +56,9 @@ import type { Release } from "./upgrade-steps.ts";
 
 export const RELEASES: readonly Release[] = [
 ${releases
-  .map(({ version, steps }) => {
+  .map(({ version, page, steps }) => {
     const lines = steps.map((step) => `    ${JSON.stringify(step)},\n`).join("");
-    return `  { version: "${version}", steps: [\n${lines}  ] },`;
+    return `  { version: "${version}", page: "${page}", steps: [\n${lines}  ] },`;
   })
   .join("\n")}
 ];

@@ -2,11 +2,11 @@
 import type { Release } from "./upgrade-steps.ts";
 
 export const RELEASES: readonly Release[] = [
-  { version: "0.2.0-preview", steps: [
+  { version: "0.2.0-preview", page: "docs/releases/earlier.md#020-preview", steps: [
   ] },
-  { version: "0.2.0", steps: [
+  { version: "0.2.0", page: "docs/releases/earlier.md#020", steps: [
   ] },
-  { version: "0.3.0", steps: [
+  { version: "0.3.0", page: "docs/releases/earlier.md#030", steps: [
     {"subject":"Any release","change":"The chart's default image tag is 0.3.0","action":"Build and push that tag","condition":"always"},
     {"subject":"Argo CD, or the output of `helm template`","change":"The base library is too large for client-side apply","action":"Use `ServerSideApply=true`, or `kubectl apply --server-side`"},
     {"subject":"A first install with `--no-hooks`","change":"It does not create the Secret `NAME-default-certificate`","action":"Disable the two Jobs by their values instead"},
@@ -47,7 +47,7 @@ export const RELEASES: readonly Release[] = [
     {"subject":"`haptic doctor --strict` with shared limits, the cache or a WAF","change":"It fails without `get` on `pods/proxy`","action":"Grant it","condition":"setting sharedRateLimit.enabled, setting sharedCache.enabled, library spoa-hub"},
     {"subject":"Values from `migrate-check -o values`","change":"They may publish an internal installation, or trust `X-Forwarded-Host`","action":"Run the command again, and compare","condition":"library nginx-ingress"},
   ] },
-  { version: "0.4.0", steps: [
+  { version: "0.4.0", page: "docs/releases/earlier.md#040", steps: [
     {"subject":"Any release","change":"The chart's default image tag is 0.4.0","action":"Build and push that tag","condition":"always"},
     {"subject":"CRDs that you manage yourself","change":"The CRDs have new fields, and the bundled libraries use one of them","action":"Apply the CRDs first"},
     {"subject":"Selectors on the pod label `helm.sh/chart`","change":"Pods no longer have that label. Removing it restarts the cache and Valkey pods once","action":"Use `app.kubernetes.io/version`"},
@@ -88,7 +88,7 @@ export const RELEASES: readonly Release[] = [
     {"subject":"Values from `migrate-check` for one of the HAProxy controllers","change":"They lack its Service, ConfigMap and default path type","action":"Run the command again"},
     {"subject":"`migrate-check` without `--class` in a pipeline","change":"It also checks Gateways and routes, and fails for an input with several controllers","action":"Pass `--class`"},
   ] },
-  { version: "0.8.0", steps: [
+  { version: "0.8.0", page: "docs/releases/earlier.md#080", steps: [
     {"subject":"A route with another controller's password, auth service, client CA, address list or WAF, or an Ingress with Traefik's `router.middlewares`, while that library is off","change":"It answers 503, unless HAPTIC enforces a guard of the same kind there. It was served to everyone","action":"Enable the library, or remove the annotation. If your own snippet enforces it with HAProxy rules, list it in `annotations.ignore`","condition":"unread-guard"},
     {"subject":"An `https://` or `grpcs://` URL outside the cluster in `haproxy-haptic.org/auth-url`, `mirror-target` or `routeDefaults`, and no `annotations.caFile`","change":"The system's CAs must verify its certificate. Otherwise the route answers 500, or the mirror gets no copies","action":"Nothing, if a public CA has issued it for the URL's DNS name. For a private CA or an IP address, list the host in `annotations.urlHosts` with the upgrade","condition":"own-route auth-url ^\\s*\\w+s://(?![^/]*\\.svc(?![-.\\w]))(?![^/]*\\.cluster\\.local\\b)[-\\w]+\\., own-route mirror-target ^\\s*\\w+s://(?![^/]*\\.svc(?![-.\\w]))(?![^/]*\\.cluster\\.local\\b)[-\\w]+\\."},
     {"subject":"Clients that resume TLS sessions","change":"Session tickets are off, except with AWS-LC and over HTTP/3. Sessions resume from the cache, so some clients make full handshakes","action":"Watch HAProxy's CPU use. `tlsSessionTickets: true` turns tickets on again","condition":"always"},
@@ -117,7 +117,7 @@ export const RELEASES: readonly Release[] = [
     {"subject":"Alerts or dashboards for the reload reason `many-removals`","change":"It no longer occurs","action":"Remove it"},
     {"subject":"A cluster with the libraries of 0.3.0 or earlier, and the new `haptic` command","change":"Commands that read the cluster's libraries know none of their annotations","action":"Use the command of the installed version until you have upgraded"},
   ] },
-  { version: "0.9.0", steps: [
+  { version: "0.9.0", page: "docs/releases/0.9.0.md", steps: [
     {"subject":"A route to an ExternalName Service that names a Service or pod of another namespace, or a `mirror-target` that does. Classes that imitate ingress-nginx or an HAProxy controller are exempt","change":"It is refused like a direct reference: the route answers 503, or 500 with Gateway API, and a mirror gets no copies","action":"List the Service in `sharedServices` with the upgrade, or let its owner create a ReferenceGrant","condition":"foreign-service"},
     {"subject":"`health-check-addr`, `agent-check-addr` or a policy's check `address` that is not an address of the Service","change":"The check does not run, and the route gets an Event","action":"List the address in `checkAddresses` with the upgrade","condition":"check-address"},
     {"subject":"An `https://` or `grpcs://` URL in `auth-url` or `mirror-target` that names an ExternalName Service for an outside host","change":"Its certificate is verified as if the URL named that host. If that fails, the route answers 500, or the mirror gets no copies","action":"Nothing, if a public CA has issued it for the external name. Otherwise give that name a `ca` in `annotations.urlHosts`. An entry for the URL's own host keeps the earlier behavior","condition":"aliased-url"},

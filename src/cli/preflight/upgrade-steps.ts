@@ -12,6 +12,8 @@ interface Step {
 
 export interface Release {
   readonly version: string;
+  /** The path of its release notes, with an anchor if versions share the page. */
+  readonly page: string;
   /** Empty if the page has no table of steps. */
   readonly steps: readonly Step[];
 }
@@ -42,8 +44,7 @@ function formatStep(step: Step, evidence: readonly string[], installation: Insta
   ].join("\n");
 }
 
-function formatRelease({ version, steps }: Release, installation: Installation): string {
-  const page = `docs/releases/${version}.md`;
+function formatRelease({ version, page, steps }: Release, installation: Installation): string {
   if (steps.length === 0) return `Version ${version} has required steps. Read ${page}.\n\n`;
   const matched: string[] = [];
   const unchecked: string[] = [];

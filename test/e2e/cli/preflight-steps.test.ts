@@ -180,7 +180,7 @@ test("a condition on objects that were not read is unknown, unless its other ter
 });
 
 test("only versions after the installed one are printed", () => {
-  const releases = ["0.2.0", "0.9.0", "0.10.0"].map((version) => ({ version, steps: [] }));
+  const releases = ["0.2.0", "0.9.0", "0.10.0"].map((version) => ({ version, page: "notes.md", steps: [] }));
   const printed = (from) => formatUpgradeSteps(releases, from, installation()).match(/(?<=^Version )\S+/gm) ?? [];
   assert.equal(printed("0.2.1"), ["0.9.0", "0.10.0"]);
   assert.equal(printed("v0.10.0-rc.1"), ["0.10.0"]);

@@ -65,9 +65,10 @@ for (const [version, commit] of Object.entries(RELEASES)) {
 
 test("haptic preflight has the last release's steps, and the page that it names for each version exists", async () => {
   const released = await import(join(source, "src/cli/preflight/upgrade-steps.generated.ts"));
-  assert.equal(STEPS.slice(0, released.RELEASES.length), released.RELEASES);
+  const withoutPage = ({ version, steps }) => ({ version, steps });
+  assert.equal(STEPS.slice(0, released.RELEASES.length).map(withoutPage), released.RELEASES.map(withoutPage));
   assert.equal(
-    STEPS.filter(({ version }) => !existsSync(join(root, `docs/releases/${version}.md`))),
+    STEPS.filter(({ page }) => !current.has(page.replaceAll(/^docs\/|\.md/g, ""))),
     [],
   );
 });
