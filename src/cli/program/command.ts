@@ -56,9 +56,10 @@ export function defineCommand<const F extends Flags>(command: Command<F>): Comma
 }
 
 /** A lazily loaded command, or a group of commands. */
-export type CommandEntry = { readonly summary: string } & (
-  | { readonly load: () => Promise<{ readonly command: Command }> }
-  | { readonly commands: CommandTable }
-);
+export type CommandEntry = {
+  readonly summary: string;
+  /** The heading that lists it in the help. */
+  readonly heading?: string;
+} & ({ readonly load: () => Promise<{ readonly command: Command }> } | { readonly commands: CommandTable });
 
 export type CommandTable = { readonly [name: string]: CommandEntry };

@@ -5,6 +5,13 @@ import { reportError } from "../output/errors.ts";
 import type { Command, CommandTable, Flag, Flags, FlagValues } from "./command.ts";
 
 const USAGE_EXIT_CODE = 2;
+const EXAMPLES = `
+Examples:
+  haptic dev --manifests my-cluster/          Serve a folder of manifests on this machine
+  haptic migrate-check --class nginx          Check a cluster's Ingresses before a migration
+  haptic diff --requests old.yaml new.yaml    Compare how two versions answer requests
+
+Run \`haptic COMMAND --help\` for the flags of a command.`;
 
 /** A parsed command line. */
 export interface CommandLine {
@@ -117,19 +124,22 @@ interface BuildOptions {
 }
 
 async function addCommands(parent: Program, table: CommandTable, { argv, onParsed }: BuildOptions): Promise<void> {
-  parent.helpCommand("help [command]", "Show help for a command");
   const selected = argv?.[0] === "help" ? argv.slice(1) : argv;
   for (const [name, entry] of Object.entries(table)) {
+    if (entry.heading !== undefined) parent.commandsGroup(entry.heading);
     const program = throwAsUsageError(parent.command(name).summary(entry.summary));
     if (selected !== undefined && selected[0] !== name) continue;
     if ("load" in entry) configure(program, (await entry.load()).command, table, onParsed);
     else await addCommands(program.description(entry.summary), entry.commands, { argv: selected?.slice(1), onParsed });
   }
+  // Added last, so that the help lists it under the last heading.
+  parent.helpCommand("help [command]", "Show help for a command");
 }
 
 export async function buildProgram(table: CommandTable, options: BuildOptions = {}): Promise<Program> {
   const program = throwAsUsageError(new Program("haptic"))
     .description("Template-driven HAProxy ingress and gateway controller for Kubernetes")
+    .addHelpText("after", EXAMPLES)
     .enablePositionalOptions()
     .helpOption("-h, --help", "Show help")
     .configureHelp({ subcommandTerm: (command) => command.name(), ...(!process.stdout.isTTY && { helpWidth: 120 }) })

@@ -1,7 +1,8 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
+import { commands } from "../../../src/cli/program/commands.ts";
 import { port } from "../../../src/cli/program/flags.ts";
-import { parseCommandLine } from "../../../src/cli/program/program.ts";
+import { buildProgram, parseCommandLine } from "../../../src/cli/program/program.ts";
 
 const flags = {
   port: { value: "port", env: "TEST_PORT", default: "1", parse: port, help: "" },
@@ -45,6 +46,17 @@ test("a CLI usage error names the flag, environment variable or command that is 
   assert.match(await parse("serve -f --no-tls"), "--file requires a value");
   assert.match(await parse("serve stray"), "HAPTIC_E_USAGE too many arguments");
   assert.match(await parse("serv"), /^HAPTIC_E_UNKNOWN_COMMAND .*Did you mean serve/);
+});
+
+test("the help lists every command under a heading, starts with dev, and has valid examples", async () => {
+  let help = "";
+  const program = await buildProgram(commands, { argv: ["--help"] });
+  program.configureOutput({ writeOut: (text) => (help += text) }).outputHelp();
+  assert.match(help, /Show help\n\nGet started:\n {2}dev /);
+  assert.not.match(help, /^Commands:/m);
+  const examples = help.match(/(?<=^ {2}haptic ).*?(?= {2})/gm);
+  assert.is(examples.length, 3);
+  for (const example of examples) await parseCommandLine(commands, example.split(" "));
 });
 
 test.run();
