@@ -142,7 +142,7 @@ spec:
                             - ES512
                         allowAllTokens:
                           type: boolean
-                          description: Confirms that every valid token may pass, although sign-in admits only some users.
+                          description: Confirms that every valid token may pass, although the OIDC login admits only some users.
                         allowedDomains:
                           type: array
                           description: Admits tokens with a verified email address in these domains. Subdomains are not included.
@@ -217,7 +217,7 @@ spec:
                           description: Accepts tokens this long before nbf and after exp, in case the issuer's clock differs. The default is 60s for nbf, and none for exp.
                         listFormat:
                           type: string
-                          description: How pods get a forwarded claim that is a list. Sign-in uses commas. The default is json.
+                          description: How pods get a forwarded claim that is a list. The OIDC login uses commas. The default is json.
                           enum:
                             - json
                             - commas
@@ -311,7 +311,7 @@ spec:
                             maxLength: 256
                         allowedEmails:
                           type: array
-                          description: Signed-in users get 403 unless their verified address is one of these, or is in an allowed domain.
+                          description: Logged-in users get 403 unless their verified address is one of these, or is in an allowed domain.
                           minItems: 1
                           maxItems: 32
                           items:
@@ -320,7 +320,7 @@ spec:
                             maxLength: 256
                         allowedGroups:
                           type: array
-                          description: Admits only signed-in users in one of these groups. Others get 403.
+                          description: Admits only logged-in users in one of these groups. Others get 403.
                           minItems: 1
                           maxItems: 32
                           items:
@@ -329,7 +329,7 @@ spec:
                             pattern: ^\S(.*\S)?$
                         claimValues:
                           type: array
-                          description: Signed-in users get 403 unless each claim has one of its values. The Secret must extract these claims.
+                          description: Logged-in users get 403 unless each claim has one of its values. The Secret must extract these claims.
                           minItems: 1
                           maxItems: 32
                           items:
@@ -673,7 +673,7 @@ spec:
                           description: TLS 1.3 cipher suites offered to pods.
                         ciphers:
                           type: string
-                          description: Ciphers offered to pods up to TLS 1.2.
+                          description: Ciphers offered to pods up to TLS 1.2. A list of only TLS 1.3 suites requires TLS 1.3.
                         versions:
                           type: array
                           description: The lowest and highest version, such as TLSv1.2.

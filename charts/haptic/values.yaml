@@ -392,7 +392,7 @@ haproxy:
       limits: {memory: 256Mi}
 
 signIn:
-  # Adds the sidecar for OpenID Connect sign-in to each HAProxy pod.
+  # Adds the sidecar for the OIDC login to each HAProxy pod.
   enabled: false
   # Issuer URLs of the identity providers that routes may use. The HAProxy pods connect to them.
   allowedIssuers: []
@@ -411,7 +411,7 @@ signIn:
 
 rateLimit:
   shared:
-    # Adds the sidecar and the store for rate limits across all HAProxy pods.
+    # Adds the sidecar and a Valkey store for rate limits across all HAProxy pods.
     enabled: false
     # Answer 503 while the store is unavailable, instead of counting in each pod.
     failClosed: false

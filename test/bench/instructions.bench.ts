@@ -19,7 +19,7 @@ const BUDGETS = {
   "CORS and JWT": 2.05,
   "Rewrite, CORS and basic auth": 2.6,
   "New JWT": 8.6,
-  "Sign-in session": 2.85,
+  "OIDC login session": 2.85,
   "Rate limit": 2.1,
   "External auth": 3.7,
   "External auth with an identity": 4.75,

@@ -14,7 +14,7 @@ const NATIVE = "haptic-annotations";
 const NAMED_TYPES = ["bool", "number", "duration", "size", "token", "reference"];
 const LEGEND = `In the tables:
 
-- *security* marks an annotation that protects a route. If it is invalid or unsupported, the route *closes*: it answers 503.
+- *security* marks an annotation that protects a route. If it is invalid or unsupported, the route *fails closed*: it answers 503.
 - *Service* marks one that also works on a Service.
 - A name in parentheses after a default is the [operator setting](operator-settings.md) that changes it. You can also [set your own defaults](../guides/annotations.md#set-defaults).`;
 

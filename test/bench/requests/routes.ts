@@ -218,7 +218,7 @@ const ALL: readonly Route[] = [
   withFeatures("CORS and JWT", ["cors", "jwt"], ["Plain", 2.5]),
   withFeatures("Rewrite, CORS and basic auth", ["rewrite", "cors", "basic"], ["Plain", 2.5]),
   withFeatures("New JWT", ["jwt"], ["Plain"], { hasNewUsers: true }),
-  withFeatures("Sign-in session", ["session"], ["Plain"]),
+  withFeatures("OIDC login session", ["session"], ["Plain"]),
   withFeatures("Rate limit", ["limited"], ["Plain"]),
   withFeatures("External auth", ["external"], ["Plain"]),
   withFeatures("External auth with an identity", ["identity"], ["Plain", 4.5]),

@@ -5,7 +5,7 @@ _public:
     backend-profile-100-retries: Which failures and methods are retried
     frontend-reserved-headers: Removes the headers that only the proxy may set
     frontend-routing: Looks up the route of a request
-    hop-defaults: The defaults of the internal hop. Render it in a `haproxyConfig` of your own
+    hop-defaults: The defaults for a request's second pass. Render it in a `haproxyConfig` of your own
   exports:
     util-address-lists: {AddressList: Returns the list's id. Lists with one name must have the same networks}
     util-backend:

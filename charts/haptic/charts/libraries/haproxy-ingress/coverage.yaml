@@ -232,7 +232,7 @@ templatingSettings:
             feature: client-certificates
             status: unsupported
             accepts: ["true"]
-            note: An unusable CA always closes the routes.
+            note: With an unusable CA, the routes always fail closed.
           auth-external-placement:
             feature: external-auth
             status: unsupported

@@ -125,7 +125,8 @@ templatingSettings:
             status: different
             type: text
             expands: nginx
-            doc: Replaces the path that pods get. `$1` is the first group of the rule's path.
+            doc: Replaces the path that pods get. `$1` is the first group of the rule's path. A target that is
+              a URL with a query keeps the client's query, unless it ends with `?`.
             note: Implies use-regex for the host's Ingresses in this namespace. Only nine groups are available. Pods
               get the decoded path with merged slashes.
           app-root:
@@ -159,8 +160,8 @@ templatingSettings:
               expression is ignored, and a wildcard matches only one label.
           ssl-passthrough:
             status: different
-            note: Connects to the pods instead of the cluster IP. Address lists apply; other access rules close the
-              routes.
+            note: Connects to the pods instead of the cluster IP. Address lists apply; with any other access
+              check, the routes fail closed.
           ssl-ciphers: {}
           default-backend: {}
           custom-http-errors:
@@ -195,7 +196,8 @@ templatingSettings:
             security: true
             optional: true
             doc: Applies NGINX directives to requests.
-            note: Common directives are translated. Any other is reported, and closes the paths that it could protect.
+            note: Common directives are translated. Any other is reported, and the paths that it could protect
+              return 503.
           server-snippet: *snippet
           auth-snippet:
             feature: external-auth
@@ -207,7 +209,7 @@ templatingSettings:
             optional: true
             doc: Changes the request to the auth service with NGINX directives.
             note: Translates proxy_set_header, proxy_read_timeout, set, if and return. A directive that it cannot
-              enforce closes the routes.
+              enforce makes the routes return 503.
           proxy-cookie-domain:
             status: different
             setting: response-cookie-domain
@@ -221,7 +223,10 @@ templatingSettings:
             setting: response-location-rewrite-from
             expands: nginx
             note: Changes Location but not Refresh. An expression after `~` or `~*` has no lookbehind or backreferences.
-          proxy-redirect-to: {setting: response-location-rewrite-to, expands: nginx}
+          proxy-redirect-to:
+            setting: response-location-rewrite-to
+            expands: nginx
+            doc: Text that replaces the matched start of the Location header. `off` keeps the header as it is.
           enable-access-log: {setting: access-log}
           enable-cors:
             setting: cors-enable

@@ -5,7 +5,7 @@ export const EFFECTS: readonly Provided[] = [
   {
     name: "recordEvent",
     where: "both",
-    doc: 'Records a Warning Event on the object and prints nothing. The reason must be one CamelCase word. Identical calls are merged, and the Event is repeated while the template keeps recording it. Pass the severity `"error"` if the problem closes routes: `haptic explain` and the live page then name it as the cause.',
+    doc: 'Records a Warning Event on the object and prints nothing. The reason must be one CamelCase word. Identical calls are merged, and the Event is repeated while the template keeps recording it. Pass the severity `"error"` if the problem makes routes fail closed: `haptic explain` and the web UI then name it as the cause.',
     examples: [[`${ROUTE}{% recordEvent(route, "NoService", "there is no service") %}done`, "done\n"]],
   },
   {

@@ -32,7 +32,7 @@ export const OBJECTS: readonly Provided[] = [
   {
     name: "resources.ALIAS.State",
     where: "both",
-    doc: "Returns current or absent for the object with this namespace and name. If an on-demand store cannot read it, returns stale when there is earlier content, and otherwise unknown.",
+    doc: "Returns current or absent for the object with this namespace and name. If the resource has `store: on-demand` and the object cannot be read, returns stale when there is earlier content, and otherwise unknown.",
     examples: [['{{ resources.routes.State("default", "web") }}', "current\n"]],
   },
   {
@@ -56,13 +56,13 @@ export const OBJECTS: readonly Provided[] = [
   {
     name: "resource",
     where: "both",
-    doc: "Returns the untyped store for a computed alias. It has the methods above and can also be used as a list. An unknown alias is an error.",
+    doc: "Returns the watched objects of a computed alias, without their types. The result has the methods above and can also be used as a list. An unknown alias is an error.",
     examples: [['{% for alias in []string{"routes"} %}{{ len(resource(alias).List()) }}{% end %}', "2\n"]],
   },
   {
     name: "controller.haproxy_pods",
     where: "both",
-    doc: "The store of HAProxy pods, indexed by namespace and name.",
+    doc: "The HAProxy pods, indexed by namespace and name.",
     examples: [["{{ len(controller.haproxy_pods.List()) }}", "0\n"]],
   },
   {
@@ -97,7 +97,7 @@ export const OBJECTS: readonly Provided[] = [
   {
     name: "renderSubject",
     where: "component",
-    doc: "Identifies the current instance: mode (reconcile or admission), source, namespace, name, and rejected (see runsWhenRejected). During the admission of an edit, stored is the object before it, without derived fields. Of an on-demand store, it has only the indexed fields.",
+    doc: "Identifies the current run of the snippet: mode (reconcile or admission), source, namespace, name, and rejected (see runsWhenRejected). During the admission of an edit, stored is the object before it, without derived fields. For a resource with `store: on-demand`, it has only the indexed fields.",
     examples: [["{{ renderSubject.namespace }}/{{ renderSubject.name }}\n", "default/api\ndefault/web\n"]],
   },
 ];

@@ -68,7 +68,7 @@ export const OUTPUTS: readonly Provided[] = [
   {
     name: "planRegistry.Backend",
     where: "both",
-    doc: "Declares a backend and returns a placeholder for its text. Keys: name, guid, mode, balance, hashType, profile, defaultServer, body, servers, comments, shape, shapeReason, upstream (the application behind the servers) and forwardsTo (the backend behind a relay). Server keys: name, address, port (omit it for a Unix socket), template (the count of a server-template), weight, disabled, guid, comment and extra. body and comments are strings or lists of lines; defaultServer and extra are strings or lists of {name, args}. Unknown keys are errors.",
+    doc: "Declares a backend and returns a placeholder for its text. Keys: name, guid, mode, balance, hashType, profile, defaultServer, body, servers, comments, shape, shapeReason, upstream (the application behind the servers) and forwardsTo (the real backend, if this one leads into a second pass through HAProxy). Server keys: name, address, port (omit it for a Unix socket), template (the count of a server-template), weight, disabled, guid, comment and extra. body and comments are strings or lists of lines; defaultServer and extra are strings or lists of {name, args}. Unknown keys are errors.",
     examples: [
       [
         '{{ planRegistry.Backend(map[string]any{"name": "web"}, "backend web\\n    mode http\\n    server a 192.0.2.1:80\\n") }}',
@@ -80,7 +80,7 @@ export const OUTPUTS: readonly Provided[] = [
   {
     name: "planRegistry.BackendWhenAny",
     where: "component",
-    doc: "Like Backend, but the declaration counts only while this instance wins at least one of the keys in the cell. The instance must publish every listed key.",
+    doc: "Like Backend, but the declaration counts only while this run of the snippet wins at least one of the keys in the cell. The run must publish every listed key.",
     examples: [
       [
         '{% shared.Publish("ports", "80", true) %}{{ planRegistry.BackendWhenAny(map[string]any{"name": item.metadata.name}, "backend " + tostring(item.metadata.name), "ports", []string{"80"}) }}\n',
@@ -115,7 +115,7 @@ export const OUTPUTS: readonly Provided[] = [
   {
     name: "planRegistry.MapFields",
     where: "root",
-    doc: "Declares the meaning of a map's entries, by name or path. Keys for the time that a reload is pending: backends (the fields of a value that name a backend), keys (the same for a key), files (the names of files that a guard needs) and guards (the fields of a value that protect its route). Each is a list of RE2 patterns with one group. A nested list searches each pattern within the groups of the previous one. The keys precedence, family, lists, lengths, fallback, shortcuts and scopes order the entries within an update. With plain: true, HAProxy reads keys and values only as strings, so admission need not start it for a new entry.",
+    doc: "Declares the meaning of a map's entries, by name or path. Keys for the time that a reload is pending: backends (the fields of a value that name a backend), keys (the same for a key), files (the names of files that an access check needs) and guards (the fields of a value that protect its route). Each is a list of RE2 patterns with one group. A nested list searches each pattern within the groups of the previous one. The keys precedence, family, lists, lengths, fallback, shortcuts and scopes order the entries within an update. With plain: true, HAProxy reads keys and values only as strings, so admission need not start it for a new entry.",
     examples: [
       ['{{ planRegistry.MapFields("routes.map", map[string]any{"backends": []string{`^([^:]+)`}}) }}done', "done\n"],
     ],

@@ -11,7 +11,7 @@ export const SETTINGS: readonly Provided[] = [
   {
     name: "changedWhileStale",
     where: "both",
-    doc: "Whether an object of `alias` was created or changed since the watched resource `watch` became [stale](../concepts/lost-inputs.md). If so, the first result is the object as it was then, or nil if it is new. Call it for objects that the template reads, to keep a route closed whose policy may be unknown. It can delay a render by two seconds and covers all namespaces, so prefer `confirmPolicies`. It is false during admission, and for an alias that is not watched.",
+    doc: "Whether an object of `alias` was created or changed since the watched resource `watch` became [stale](../concepts/lost-inputs.md). If so, the first result is the object as it was then, or nil if it is new. Call it for objects that the template reads, so that a route whose policy may be unknown keeps returning 503. It can delay a render by two seconds and covers all namespaces, so prefer `confirmPolicies`. It is false during admission, and for an alias that is not watched.",
     examples: [
       ['{% _, changed := changedWhileStale("policies", "routes", "default", "web") %}{{ changed }}', "false\n"],
     ],

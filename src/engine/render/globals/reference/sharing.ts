@@ -5,7 +5,7 @@ export const SHARING: readonly Provided[] = [
   {
     name: "shared.ComputeIfAbsent",
     where: "both",
-    doc: "Returns the value for a key, calling the function if there is none yet, and whether it was called. Nil is stored too. Root templates share values within a render; each incremental instance has its own.",
+    doc: "Returns the value for a key, calling the function if there is none yet, and whether it was called. Nil is stored too. Root templates share values within a render; each run of an incremental snippet has its own.",
     examples: [
       ['{% var v, made = shared.ComputeIfAbsent("k", func() any { return 5 }) %}{{ v }} {{ made }}', "5 true\n"],
     ],
@@ -31,7 +31,7 @@ export const SHARING: readonly Provided[] = [
   {
     name: "shared.Unique",
     where: "component",
-    doc: "Writes the text once per cell and key in the group; the first instance wins. The snippet must write no other text, not even whitespace.",
+    doc: "Writes the text once per cell and key in the group; the first run that writes it wins. The snippet must write no other text, not even whitespace.",
     examples: [['{{ shared.Unique("rules", "deny", "http-request deny\\n") }}', "http-request deny\n"]],
   },
   {

@@ -70,7 +70,7 @@ templatingSettings:
         type: ciphers
         security: true
         field: backend.tls.ciphers
-        doc: Ciphers offered to pods up to TLS 1.2.
+        doc: Ciphers offered to pods up to TLS 1.2. A list of only TLS 1.3 suites requires TLS 1.3.
       backend-ciphersuites:
         feature: protocols
         type: ciphers

@@ -29,7 +29,7 @@ templatingSettings:
       auth-signin-redirect-param:
         feature: external-auth
         type: token
-        doc: Query parameter that carries the original URL to the sign-in page.
+        doc: Query parameter that carries the original URL to the login page.
       auth-request-redirect:
         feature: external-auth
         type: template
@@ -56,7 +56,7 @@ templatingSettings:
       auth-headers-fail:
         feature: external-auth
         type: tokens
-        doc: Relays the auth service's rejection with these headers.
+        doc: Passes the auth service's rejection to the client with these headers.
       auth-path-as-sent:
         feature: external-auth
         type: bool

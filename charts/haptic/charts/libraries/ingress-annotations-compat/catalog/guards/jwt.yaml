@@ -119,14 +119,14 @@ templatingSettings:
         needs: jwt-forward-claims
         restricts: false
         field: authentication.jwt.listFormat
-        doc: How pods get a forwarded claim that is a list. Sign-in uses `commas`.
+        doc: How pods get a forwarded claim that is a list. The OIDC login uses `commas`.
         defaultDoc: "`json`"
       jwt-allow-all-tokens:
         feature: jwt
         type: bool
         needs: jwt-secret
         field: authentication.jwt.allowAllTokens
-        doc: Confirms that every valid token may pass, although sign-in admits only some users.
+        doc: Confirms that every valid token may pass, although the OIDC login admits only some users.
       jwt-allowed-groups:
         feature: jwt
         type: groups

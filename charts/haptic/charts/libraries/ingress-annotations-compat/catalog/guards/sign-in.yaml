@@ -18,7 +18,7 @@ templatingSettings:
         security: true
         guard: true
         field: authentication.oidc.secretRef.name
-        doc: Requires users to sign in. Names a Secret with `issuer` or `provider`, `client-id`, `client-secret` and
+        doc: Requires an OIDC login. Names a Secret with `issuer` or `provider`, `client-id`, `client-secret` and
           `cookie-secret`. If the route also checks JWTs, that check alone decides about requests with a bearer token.
       sso-auth-allowed-groups:
         feature: sign-in
@@ -27,7 +27,7 @@ templatingSettings:
         needs: sso-auth
         narrows: true
         field: authentication.oidc.allowedGroups
-        doc: Admits only signed-in users in one of these groups. Others get 403.
+        doc: Admits only logged-in users in one of these groups. Others get 403.
       sso-auth-allowed-emails:
         feature: sign-in
         type: emails
@@ -35,7 +35,7 @@ templatingSettings:
         needs: sso-auth
         narrows: true
         field: authentication.oidc.allowedEmails
-        doc: Signed-in users get 403 unless their verified address is one of these, or is in an allowed domain.
+        doc: Logged-in users get 403 unless their verified address is one of these, or is in an allowed domain.
       sso-auth-allowed-domains:
         feature: sign-in
         type: domains
@@ -51,7 +51,7 @@ templatingSettings:
         needs: sso-auth
         narrows: true
         field: authentication.oidc.claimValues
-        doc: Signed-in users get 403 unless each claim has one of its values. The Secret must extract these claims.
+        doc: Logged-in users get 403 unless each claim has one of its values. The Secret must extract these claims.
 
 _policySchema:
   authentication.oidc: {description: Sign-in with OpenID Connect., required: [secretRef]}

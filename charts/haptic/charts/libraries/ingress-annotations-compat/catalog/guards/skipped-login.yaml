@@ -6,7 +6,8 @@ templatingSettings:
       skip-host-login:
         feature: hosts
         type: bool
-        doc: Inherits no password, API key, JWT, sign-in or auth service from `host-defaults`. Other guards stay.
+        doc: Inherits no password, API key, JWT, OIDC login or auth service from `host-defaults`. Other access checks
+          stay.
 
 templateSnippets:
   # Inherits: a

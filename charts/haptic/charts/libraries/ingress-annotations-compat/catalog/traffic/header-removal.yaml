@@ -11,7 +11,7 @@ templatingSettings:
         type: header-names
         security: true
         optional: true
-        doc: Headers that pods do not get. The guards still see them.
+        doc: Headers that pods do not get. Access checks still see them.
       response-remove-header:
         feature: headers
         type: header-names
