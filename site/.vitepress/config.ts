@@ -4,7 +4,7 @@ import { defineConfig } from "vitepress";
 import { readAsGitHub } from "./github-markdown.ts";
 import { anchorOf, buildSidebar, linkTo, pages, pointerPages, root } from "./pages.ts";
 import { findNewAddress, movedPages, toUrl } from "./redirects.ts";
-import { processTerm, tokenize } from "./search/terms.ts";
+import { processTerm, tokenizePage } from "./search/terms.ts";
 
 const site = resolve(root, "site");
 const otherPages = globSync("{charts,examples,src,test,tools}/**/*.md", { cwd: root });
@@ -52,7 +52,7 @@ export default defineConfig({
       provider: "local",
       options: {
         detailedView: true,
-        miniSearch: { options: { tokenize, processTerm } },
+        miniSearch: { options: { tokenize: tokenizePage, processTerm } },
       },
     },
   },

@@ -70,4 +70,8 @@ export const KEYWORDS: Answers = {
   "wildcard certifica": ["recipes/wildcard-certificate"],
   "max-request-body-size": ["recipes/upload-limit", "reference/annotations"],
   HAPTIC_E_KUBE_EXPIRED: ["reference/errors"],
+  HAPTIC_E_KUBE_TIMEOUT: ["reference/errors"],
+  haptic_config_validation_total: ["reference/metrics"],
+  "haproxy.podDisruptionBudget.maxUnavailable": ["reference/helm-values"],
+  "--always-run-tests": ["reference/cli-flags"],
 };

@@ -50,6 +50,12 @@ function scoreSections(index: MiniSearch, words: readonly string[]): SearchResul
   }));
 }
 
+/** The sections that have the whole query as a name, such as an error code, an annotation or a Helm value. */
+function findName(index: MiniSearch, query: string): Set<string> {
+  const name = query.trim().replace(/^-+/, "");
+  return new Set(index.search(name, { tokenize: () => [`=${name}`] }).map(({ id }) => id));
+}
+
 function search(index: MiniSearch, query: string): SearchResult[] {
   const words = [...new Set(tokenize(query.toLowerCase()))];
   const keywords = words.filter((word) => !isStopWord(word));
@@ -62,7 +68,8 @@ function search(index: MiniSearch, query: string): SearchResult[] {
     result.score *= factor;
     factors.set(page, factor * REPEATED_PAGE);
   }
-  return results.sort(byScore);
+  const exact = findName(index, query);
+  return results.sort((a, b) => Number(exact.has(b.id)) - Number(exact.has(a.id)) || byScore(a, b));
 }
 
 export default {

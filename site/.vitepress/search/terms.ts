@@ -12,11 +12,21 @@ const STOP_WORDS = new Set(
 /** The text of pages still has HTML's character references. */
 export const tokenize = (text: string): string[] => text.replaceAll(/&#?\w+;/g, " ").match(/[\p{L}\p{N}]+/gu) ?? [];
 
+/**
+ * The terms of a page: its words, and each name such as `HAPTIC_E_KUBE_EXPIRED` or `haproxy.drain.maxWait` as a whole.
+ * The `=` before a name keeps searches for a word's prefix from finding it.
+ */
+export function tokenizePage(text: string): string[] {
+  const names = text.match(/[a-z\d]+(?:[-_.][a-z\d]+)+/gi) ?? [];
+  return [...tokenize(text), ...names.map((name) => `=${name}`)];
+}
+
 export const isStopWord = (word: string): boolean => /^[a-z]$/i.test(word) || STOP_WORDS.has(word.toLowerCase());
 
 /** Short words are mostly acronyms, such as AWS and HTTPS, whose "s" is no plural. */
 export function processTerm(word: string): string {
   const lower = word.toLowerCase();
+  if (lower.startsWith("=")) return lower;
   if (lower.length <= 3 || lower === "https" || lower === "cors") return lower;
   // Results highlight the term, so it has to be a prefix of "policy" as well as of "policies".
   return stemmer(lower).replace(/(?<=...)i$/, "");
