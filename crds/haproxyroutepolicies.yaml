@@ -31,7 +31,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: Guards and traffic settings for Gateway API routes.
+          description: Access checks and traffic settings for Gateway API routes.
           required:
             - spec
           properties:
@@ -43,7 +43,7 @@ spec:
               type: object
             spec:
               type: object
-              description: Guards and traffic settings.
+              description: Access checks and traffic settings.
               minProperties: 1
               properties:
                 accessLog:
@@ -296,7 +296,7 @@ spec:
                           description: Header with the token, instead of Authorization. The prefix Bearer is optional there.
                     oidc:
                       type: object
-                      description: Sign-in with OpenID Connect.
+                      description: Login with OpenID Connect.
                       required:
                         - secretRef
                       properties:
@@ -790,7 +790,7 @@ spec:
                         maximum: 599
                 fixedResponse:
                   type: object
-                  description: Responds after the guards, without contacting a pod.
+                  description: Responds after the access checks, without contacting a pod.
                   properties:
                     body:
                       type: string
@@ -1112,7 +1112,7 @@ spec:
                           maxLength: 253
                     mode:
                       type: string
-                      description: The default is deny. detect only logs the verdict.
+                      description: The default is deny. detect only logs the result.
                       enum:
                         - deny
                         - detect

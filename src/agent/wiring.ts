@@ -135,7 +135,7 @@ export function wireAgent(deps: AgentDeps): AgentActor {
     },
     guards: { isHAProxyUnreachable: (_, { end }) => end === "lost" || store.session?.closed !== false },
     actions: {
-      rejectAsBusy: (_, { id }) => handler.reject([id], "too many applies are waiting"),
+      rejectAsBusy: (_, { id }) => handler.reject([id], "too many updates are waiting"),
       rejectAsUnavailable: (_, { ids }) => handler.reject(ids, "HAProxy is not running"),
       respondWithError: (_, { id, error }) => {
         handler.fail(id, error);

@@ -95,7 +95,7 @@ export const command = defineCommand({
       help: "The HAProxyTemplateConfig, as NAME or NAMESPACE/NAME, if the cluster has several",
     },
     library: libraryFlag,
-    "allow-differences": { help: "Also convert Ingresses whose routes differ, unless they would lack a guard" },
+    "allow-differences": { help: "Also convert Ingresses whose routes differ, unless they would lack an access check" },
     "run-lua": { help: "Run Lua that is not bundled; it has your permissions on this machine" },
     haproxy: { ...haproxyFlag, help: "HAProxy binary or version to run (default: HAPTIC_HAPROXY, PATH, the cache)" },
     output: { ...outputFlag, choices: ["yaml", "json"], default: "yaml" },

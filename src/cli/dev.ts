@@ -58,7 +58,7 @@ const flagSpecs = {
   listen: {
     value: "address",
     parse: ipv4Address,
-    help: "Also serve the first pod's traffic and the live page, which has no login, on this address; never the Kubernetes API",
+    help: "Also serve the first pod's traffic and the web UI, which has no login, on this address; never the Kubernetes API",
   },
   "listen-port": {
     value: "port",

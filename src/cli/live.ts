@@ -72,7 +72,7 @@ async function serve(release: Release, port: number, shouldOpen: boolean): Promi
 }
 
 export const command = defineCommand({
-  description: "Open the leader's live page, and follow the leader until Ctrl-C.",
+  description: "Open the leader's web UI, and follow the leader until Ctrl-C.",
   flags: {
     ...clusterFlags("Namespace of the release (default: the current namespace)"),
     release: { value: "name", help: "Name of the Helm release, if the namespace has several" },

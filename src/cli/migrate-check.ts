@@ -43,10 +43,10 @@ export const command = defineCommand({
     compare: { help: "Send the same GET, HEAD and OPTIONS requests to both addresses and report the differences" },
     concurrency: { value: "count", default: "8", parse: integer(1, 256), help: "Concurrent requests per address" },
     "fail-on": {
-      value: "verdict",
+      value: "result",
       choices: VERDICTS.slice(1),
       default: "blocked",
-      help: "Exit with 1 on this verdict or a later one",
+      help: "Exit with 1 on this result or a later one",
     },
     output: {
       ...outputFlag,

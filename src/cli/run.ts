@@ -44,7 +44,7 @@ export const flagSpecs = {
     env: "DEBUG_PORT",
     default: "0",
     parse: port,
-    help: "Port of the live page, /debug and health checks; 0 disables it",
+    help: "Port of the web UI, /debug and health checks; 0 disables it",
   },
   "debug-address": { value: "host", default: "127.0.0.1", help: "Listen address of the debug port" },
   inspect: inspectFlag,
@@ -108,7 +108,7 @@ export const flagSpecs = {
   },
   "always-run-tests": {
     env: "ALWAYS_RUN_TESTS",
-    help: "Do not use the record of passed validation tests; set it if haproxy.cfg reads files that you mount",
+    help: "Also run validation tests that have passed before; set it if haproxy.cfg reads files that you mount",
   },
   "relative-base-dir": { help: "Resolve the base directory to HAProxy's working directory; used by haptic dev" },
   "lease-times": {

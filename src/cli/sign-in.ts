@@ -7,7 +7,7 @@ import { stopSignal } from "./program/signals.ts";
 import { readStoreFlags, STORE_FLAGS, STORE_PASSWORD_HELP } from "./program/store-flags.ts";
 
 export const command = defineCommand({
-  description: "Handle OpenID Connect sign-in, refresh and sign-out for HAProxy, until SIGTERM, SIGUSR1 or SIGINT.",
+  description: "Handle OpenID Connect login, refresh and logout for HAProxy, until SIGTERM, SIGUSR1 or SIGINT.",
   flags: {
     socket: {
       value: "path",

@@ -20,7 +20,7 @@ function sayOnce(said: Set<string>, text: string, prefix = ""): void {
 
 export const command = defineCommand({
   description:
-    "Send the requests of test files through an application's routes, and check the results. They go to a private HAProxy with stand-in pods.",
+    "Send the requests of test files through an application's routes, and check the results. They go to a private HAProxy with stub pods.",
   args: [{ name: "[tests...]", help: "Test files, or directories of them; at least one" }],
   flags: {
     file: { short: "f", value: "path", multiple: true, help: "File or directory with manifests; - is standard input" },

@@ -69,7 +69,7 @@ export const CHECKS: readonly Task[] = [
   },
   {
     name: "types",
-    summary: "the sources, the live page and the playground",
+    summary: "the sources, the web UI and the playground",
     commands: [
       "tsc --noEmit",
       "tsc --noEmit -p src/adapters/observe/live/page",

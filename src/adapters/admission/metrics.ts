@@ -23,7 +23,10 @@ export class AdmissionMetrics {
     const labelNames = ["gvk", "result"] as const;
     this.checks = new Counter(named("haproxy_checks_total", "Runs of haproxy -c for admission"));
     this.#requests = new Counter({ ...named("requests_total", "Creates and updates, by outcome"), labelNames });
-    this.#validations = new Counter({ ...named("validation_total", "Requests that reached a verdict"), labelNames });
+    this.#validations = new Counter({
+      ...named("validation_total", "Requests that were allowed or denied"),
+      labelNames,
+    });
     this.#duration = new Histogram(named("request_duration_seconds", "Time to a decision, including the queue"));
     const { gauge, counter } = createScrapedMetrics(registry);
     gauge("haptic_webhook_pending_requests", "Requests that are queued or under review", pending);

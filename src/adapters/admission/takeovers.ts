@@ -50,7 +50,7 @@ export interface Takeovers {
 const MAX_HOSTS = 4;
 const MAX_PATHS = 5;
 const CLOSED_ADVICE =
-  "The route would answer 503, so its guards cannot be compared. If it lacks a Secret or a policy, create that first.";
+  "The route would answer 503, so its access checks cannot be compared. If it lacks a Secret or a policy, create that first.";
 const consentOf = (namespace = ""): string =>
   `The object that serves it can consent by listing ${namespace} in its annotation hosts.haproxy-haptic.org/allow-takeover.`;
 
@@ -113,7 +113,7 @@ function describeHost(host: string, claims: readonly Claim[]): string {
   const paths = requests.map(({ path = "", exactPath }) => exactPath || path.replace(/(?<=.)\/$/, ""));
   const guards = [...new Set(requests.flatMap((claim) => claim.guards ?? []).map(({ name }) => name))];
   const subject = requests.every(({ isTLSOnly }) => isTLSOnly) ? "the TLS connections for " : "";
-  const effect = guards.length > 0 ? ` These guards stop applying: ${guards.join(", ")}.` : "";
+  const effect = guards.length > 0 ? ` These access checks stop applying: ${guards.join(", ")}.` : "";
   const also = requests.length < claims.length ? ` The host also gets ${handshake}.` : "";
   return `This change takes ${subject}${abridge(paths, MAX_PATHS)} on "${host}" from another namespace.${effect}${also}`;
 }

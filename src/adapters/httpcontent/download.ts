@@ -117,7 +117,7 @@ async function fetchWithRedirects(
         const content = await toContent(await readBody(response, MAX_BYTES[request.call]), request, previous);
         return { ...content, conditions: conditionsOf(response), href: url.href };
       }
-      if (status === 403 && request.crowdsec === true) throw new Error("CrowdSec refuses the key with status 403");
+      if (status === 403 && request.crowdsec === true) throw new Error("CrowdSec rejects the key with status 403");
       if (!REDIRECTS.has(status)) throw new StatusError(response);
       const next = redirectTarget(url, headers["location"]);
       if (request.redirects?.some((allowed) => URL.parse(allowed)?.href === next.href) === false) {

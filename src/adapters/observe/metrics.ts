@@ -88,10 +88,10 @@ export class ControllerMetrics {
       deployments: counter("haptic_deployment_total", "Completed deployments"),
       deploymentErrors: counter("haptic_deployment_errors_total", "Deployments that failed on at least one pod"),
       deploymentSeconds: histogram("haptic_deployment_duration_seconds", "Deployment duration"),
-      reloads: counter("haptic_haproxy_reloads_total", "Applies that ran or scheduled a reload"),
+      reloads: counter("haptic_haproxy_reloads_total", "Updates that ran or scheduled a reload"),
       ownReloads: counter("haptic_haproxy_own_reloads_total", "Recovery reloads started by an agent", ["pod"]),
-      applies: counter("haptic_deploy_apply_total", "Accepted applies", ["pod", "mode"]),
-      appliesRejected: counter("haptic_apply_rejected_total", "Rejected applies", ["pod"]),
+      applies: counter("haptic_deploy_apply_total", "Accepted updates", ["pod", "mode"]),
+      appliesRejected: counter("haptic_apply_rejected_total", "Rejected updates", ["pod"]),
       podsRejected: counter("haptic_haproxy_pods_rejected_total", "Pods excluded by discovery", ["reason"]),
       httpFetches: counter("haptic_http_fetch_total", "Attempts to download an HTTP source", ["result"]),
       httpRevoked: counter("haptic_http_content_revoked_total", "Accepted HTTP responses that were revoked"),
@@ -134,7 +134,7 @@ export class ControllerMetrics {
     scraped.counter("haptic_events_published_total", "Bus events", () => sources.bus().published);
     scraped.counter(
       "haptic_events_dropped_observability_total",
-      "Events sent to live pages only as counts",
+      "Events sent to the web UI only as counts",
       () => sources.live().summarized,
     );
     scraped.gauge("haptic_event_subscribers", "Subscriptions to the bus", () => sources.bus().subscribers);
@@ -149,10 +149,10 @@ export class ControllerMetrics {
       "Longest bus queueing time since startup",
       () => sources.bus().maxAgeMs / 1_000,
     );
-    scraped.gauge("haptic_live_pages", "Connected live pages", () => sources.live().pages);
+    scraped.gauge("haptic_live_pages", "Connected pages of the web UI", () => sources.live().pages);
     scraped.gauge(
       "haptic_resource_count",
-      "Objects in the stores, by alias",
+      "Watched objects, by alias",
       () => Object.entries(sources.resources()).map(([type, count]) => [{ type }, count]),
       ["type"],
     );

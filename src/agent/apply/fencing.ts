@@ -69,12 +69,12 @@ function decide(model: Model, manifest: Manifest, view: FenceView): Decision {
 }
 
 function decideRevert(model: Model, manifest: Manifest, view: FenceView): Decision {
-  if (view.lkgPlanId === "") return reject("unknown_baseline", "there is no last known good set");
+  if (view.lkgPlanId === "") return reject("unknown_baseline", "there is no last good configuration");
   if (manifest.expected_prev_plan_id !== model.planId) {
     return reject("prev_mismatch", `the pod holds ${describePlan(model.planId)}`);
   }
   if (checksumsDiffer(manifest.plan_proof, view.lkgChecksum)) {
-    return reject("prev_mismatch", "the last known good set is not the expected one");
+    return reject("prev_mismatch", "the last good configuration is not the expected one");
   }
   const isReverted = view.lkgPlanId === model.planId && model.pendingReload === null;
   return isReverted ? "noop" : "revert";

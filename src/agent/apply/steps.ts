@@ -103,7 +103,7 @@ function needsReload(store: StateStore, set: StagedSet): boolean {
 
 function lastGoodSet(store: StateStore): StagedSet {
   const name = store.tree.lkgName;
-  if (name === undefined) throw new AgentTreeError("there is no last known good set");
+  if (name === undefined) throw new AgentTreeError("there is no last good configuration");
   return differenceTo(store, store.tree.filesOf(name));
 }
 
@@ -318,7 +318,7 @@ export function noteLoaded(store: StateStore): void {
 }
 
 const ROLLED_BACK = "the previous configuration must be reloaded";
-const REVERTED = "the last known good files were restored";
+const REVERTED = "the last good configuration was restored";
 
 /**
  * Whether a reload is pending and may run. A restored set lacks the revocations and endpoints that the worker took while

@@ -54,8 +54,8 @@ export class AgentMetrics {
     const counter = <L extends string = never>(name: string, help: string, labelNames: readonly L[] = []): Counter<L> =>
       new Counter({ name, help, labelNames, registers });
     this.#counters = {
-      applies: counter("haptic_agent_apply_total", "Completed applies", ["mode"]),
-      refusals: counter("haptic_agent_apply_rejected_total", "Rejected applies by stage", ["stage"]),
+      applies: counter("haptic_agent_apply_total", "Completed updates", ["mode"]),
+      refusals: counter("haptic_agent_apply_rejected_total", "Rejected updates by stage", ["stage"]),
       broken: counter("haptic_agent_invariant_violations_total", "Invariant violations", ["name"]),
       reloads: counter("haptic_agent_reloads_total", "Reload attempts", ["result"]),
       reloadAlerts: counter("haptic_agent_reload_alerts_total", "Reloads that succeeded despite an alert"),
@@ -74,7 +74,7 @@ export class AgentMetrics {
     const scraped = createScrapedMetrics(this.registry);
     const { gauge } = scraped;
     gauge("haptic_agent_generation", "Generation of the active file set", sources.generation);
-    gauge("haptic_agent_ready", "1 while applies are accepted", () => Number(sources.isReady()));
+    gauge("haptic_agent_ready", "1 while updates are accepted", () => Number(sources.isReady()));
     gauge(
       "haptic_agent_ejected_servers",
       "Failing servers that are out of the rotation",

@@ -31,10 +31,10 @@ const CAUSES: Readonly<Record<Unverified["cause"], string>> = {
   closed: "it answers every request with an error, so its settings were not compared",
   unserved: "it is not served, so it was not compared",
   assumed: "it gains a listener, and the files lack this Gateway and its policies",
-  bypass: "it opens another way to a guarded Service",
+  bypass: "it opens another way to a protected Service",
   gateway: "it gains a Gateway or class, which other clients may reach",
   ignored: "some of its annotations were not read; pass --library or your platform's --values",
-  class: "only the new version uses its class, which may not exist or may ignore its guards",
+  class: "only the new version uses its class, which may not exist or may ignore its access checks",
   service: "it now leads to a Service that the files do not show",
   unread: "it differs, but was not read",
   download: "the cluster stores no copy of it, so it counted as not yet downloaded",
@@ -257,9 +257,9 @@ function describeGaps(gaps: readonly Located<Unverified>[], quote: Quote): Item[
 }
 
 function phraseQuestion({ cause, subject, object = subject }: Unverified, quote: Quote): string {
-  if (cause === "bypass") return `Should ${quote(subject)} reach its pods without their other routes' guards?`;
+  if (cause === "bypass") return `Should ${quote(subject)} reach its pods without their other routes' access checks?`;
   if (cause === "service") return `Does the new Service of ${quote(subject)} exist?`;
-  if (cause === "class") return `Does the new class of ${quote(subject)} exist, and enforce its guards?`;
+  if (cause === "class") return `Does the new class of ${quote(subject)} exist, and enforce its access checks?`;
   if (cause === "gateway" || cause === "assumed") {
     return `Should ${quote(subject)} be open to the clients of its new Gateway, listener or class?`;
   }
@@ -283,7 +283,7 @@ function listQuestions({ changes, unverified: gaps }: Comparison, quote: Quote):
   const questions = new Set<string>();
   for (const routes of nameRoutes(lost, quote)) questions.add(`Should ${routes} admit more requests?`);
   for (const routes of nameRoutes(unverified, quote)) {
-    questions.add(`Are the guards of ${routes} still strict enough?`);
+    questions.add(`Are the access checks of ${routes} still strict enough?`);
   }
   const { common, single } = splitGaps(riskyGaps);
   for (const [first, ...others] of common) {
@@ -321,7 +321,7 @@ function listSections(comparison: LocatedComparison, quote: Quote): Section[] {
 function describeAssumption({ assumedClasses = [] }: LocatedComparison, quote: Quote): string {
   if (assumedClasses.length === 0) return "";
   const classes = `${assumedClasses.length === 1 ? "class" : "classes"} ${assumedClasses.map(quote).join(", ")}`;
-  return `Assuming that HAPTIC serves the ${classes}: routes are judged as HAPTIC would serve them. Another controller may differ.\n\n`;
+  return `Assuming that HAPTIC serves the ${classes}: routes are evaluated as HAPTIC would serve them. Another controller may differ.\n\n`;
 }
 
 function summarize(comparison: LocatedComparison): string {

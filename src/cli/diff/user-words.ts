@@ -16,12 +16,13 @@ const SETTINGS: readonly (readonly [RegExp, string])[] = [
   [/^require (headers|content type)\b/, "check of the request's $1"],
   [/^allowed methods\b/, "list of allowed methods"],
   [/^error pages\b/, "error page"],
+  [/\bguards$/, "access checks"],
   [/^(set|add|remove) (request|response) header\b/, "rule to $1 the $2 header"],
 ];
 
 const FIELDS: ReadonlyMap<string, string> = new Map([
   ["max_body", "size limit of the forwarded body"],
-  ["signin", "sign-in URL"],
+  ["signin", "login URL"],
   ["trusts_headers", "trust in forwarded headers"],
 ]);
 
@@ -45,7 +46,7 @@ export function inUsersWords<T extends RouteChange>(change: T): T {
   const requests = change.requests.map((each) =>
     each.field === "status" && each.request.startsWith("connection to ")
       ? { ...each, before: describeConnection(each.before), after: describeConnection(each.after) }
-      : each,
+      : { ...each, field: each.field.replace(/\bguards$/, "access checks") },
   );
   return { ...change, settings, requests };
 }

@@ -27,7 +27,7 @@ function readPairs(text: string, separator: RegExp, problem: string): [string, s
 }
 
 function readVerdicts(text: string): TestVerdict[] {
-  const problem = "write each verdict as SERVICE: allow, SERVICE: deny or SERVICE: unavailable";
+  const problem = "write each answer as SERVICE: allow, SERVICE: deny or SERVICE: unavailable";
   return readPairs(text, /,/, problem).map(([service, verdict]) => {
     if (verdict !== "allow" && verdict !== "deny" && verdict !== "unavailable") throw new UsageError(problem);
     return { service, verdict };
@@ -73,7 +73,7 @@ export async function* sendForm(
     const trace = ofRequest && `${ofRequest}\n${formatRows({ Assumed: subject.assumed })}`.trimEnd();
     const isConnected = exchange?.isStream === true && !exchange.isSplit;
     if (exchange === undefined || (doubt !== undefined && !isConnected)) {
-      return yield { summary: doubt!.replace(/add \{service: (\S+), .*/, 'add "$1: allow" to the verdicts'), trace };
+      return yield { summary: doubt!.replace(/add \{service: (\S+), .*/, 'add "$1: allow" to the answers'), trace };
     }
     const { status, reason, forwarded, isSplit } = exchange;
     const backend = exchange.backend[0];

@@ -100,7 +100,7 @@ export class PassedTests {
   #logFailure(error: unknown): void {
     this.#ports.log.debug(
       { event: "validation.record_failed", secret: this.#name, cause: messageOf(error) },
-      "Failed to read or write the record of passed tests",
+      "Failed to read or write the list of passed tests",
     );
   }
 }

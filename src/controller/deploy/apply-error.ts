@@ -21,5 +21,5 @@ export function describeRejection(
   }
   const failed = op_results.find((op) => !op.ok);
   if (failed !== undefined) return `${failed.kind}: ${summarize(failed.output ?? "")}`;
-  return summarize(output) || "the agent rejected the apply";
+  return summarize(output) || "the agent rejected the update";
 }

@@ -346,7 +346,7 @@ export class FaultReporter {
 
   #contested(epoch: number, times: number): void {
     const message =
-      `agents refuse this controller's work for the ${times}th time in a row: another controller works on the same HAProxy pods ` +
+      `agents reject this controller's work for the ${times}th time in a row: another controller works on the same HAProxy pods ` +
       `(epoch ${epoch}); let both use one Lease with controller.leaderElection.enabled, or select different pods with podSelector`;
     this.#deps.faults.state("contested", [{ object: "leaderElection", reason: "LeadershipContested", message }]);
     this.eventQueue.state("contested", [

@@ -89,7 +89,7 @@ function describeTls({ name, certificate, settings, passthrough }: NonNullable<C
 function describeCertificate(certificate: NonNullable<(Explanation & ClientView)["certificate"]>): string {
   const { secret, file, issuer, names, notBefore, notAfter } = certificate;
   const source = secret === undefined ? file : `Secret ${secret}`;
-  if (issuer === STAND_IN_ISSUER) return join(source, "a stand-in");
+  if (issuer === STAND_IN_ISSUER) return join(source, "a placeholder");
   return join(source, ...names, `valid from ${notBefore} until ${notAfter}`);
 }
 

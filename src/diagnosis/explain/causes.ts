@@ -32,16 +32,16 @@ const BY_REASON: Readonly<Record<string, Wording>> = {
   jwt: ["The route requires a valid token.", SEND_CREDENTIALS],
   sign_in: [
     "The route requires a session. Browsers are sent to the identity provider, and other clients get 401.",
-    "Sign in with a browser, and send its haptic-sso- cookies with -H.",
+    "Log in with a browser, and send its haptic-sso- cookies with -H.",
   ],
   sign_in_unavailable: [
-    "The sign-in sidecar answers this request, and was not asked.",
-    "To follow a signed-in request, send the browser's haptic-sso- cookies with -H.",
+    "The login sidecar answers this request, and was not asked.",
+    "To follow a logged-in user's request, send the browser's haptic-sso- cookies with -H.",
   ],
-  group_denied: ["The signed-in user has none of the route's groups.", "Change the allowed groups, or the user's."],
-  claim_denied: ["The signed-in user lacks a claim value of the route.", "Change the claim values, or the user's."],
+  group_denied: ["The logged-in user has none of the route's groups.", "Change the allowed groups, or the user's."],
+  claim_denied: ["The logged-in user lacks a claim value of the route.", "Change the claim values, or the user's."],
   email_denied: [
-    "The signed-in user has no verified address that the route allows.",
+    "The logged-in user has no verified address that the route allows.",
     "Change the allowed addresses or domains, or verify the address at the provider.",
   ],
   missing_handler: ["A step of the route has no Lua handler.", "Run haptic validate, which names the step."],
@@ -54,7 +54,7 @@ const BY_REASON: Readonly<Record<string, Wording>> = {
     "Connect with a certificate from the route's CA. If none is requested, see the Event CertificateConflict.",
   ],
   ambiguous_path: [
-    "An application could read this path as that of another route, and no guard can decide about it.",
+    "An application could read this path as that of another route, and no access check can decide about it.",
     "Remove dot segments, encoded slashes, backslashes and semicolons from the path.",
   ],
   auth_url_variable: [
@@ -63,7 +63,7 @@ const BY_REASON: Readonly<Record<string, Wording>> = {
   ],
   dot_segment: ["The route rewrites paths, and dot segments could climb out of the result.", "Remove them."],
   respond: [
-    "The route has a fixed response, or is closed because one of its guards cannot be enforced.",
+    "The route has a fixed response, or fails closed because one of its access checks cannot be enforced.",
     "If that is not intended, check the route's settings and any Events below.",
   ],
   auth_service_unavailable: ["The auth service has no ready endpoint.", "Check its Service and its pods."],
@@ -216,7 +216,7 @@ export function listConditions(
     conditions.push("The auth service's certificate was not checked. If HAProxy cannot verify it, clients get 500.");
   }
   if (log.reason === "sign_in" && status === 302) {
-    conditions.push("The sign-in sidecar was not asked. The result holds if it can reach the identity provider.");
+    conditions.push("The login sidecar was not asked. The result holds if it can reach the identity provider.");
   }
   if (log.explain_agent !== undefined) {
     conditions.push(

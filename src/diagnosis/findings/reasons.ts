@@ -30,7 +30,7 @@ const ROUTES = {
   UnknownEntryPoint: warns("Name another entry point, or give this one a port in extraContext.traefik.entryPoints."),
   InvalidTLSOption: fails("Create or correct the TLSOption that the message names."),
   TLSDefaultIgnored: warns("Name the object's namespace in extraContext.traefik.tlsNamespace, or delete the object."),
-  GuardedRuleBypassed: warns("Give the route the guards of the other namespace's rule, or a higher priority."),
+  GuardedRuleBypassed: warns("Give the route the access checks of the other namespace's rule, or a higher priority."),
   FieldIgnored: warns("Remove the field once Traefik no longer reads the object."),
   LiteralPath: warns("Use a plain path, or turn on regular expressions for the Ingress."),
   RouteConflict: warns("Remove the host and path from one of the two objects."),
@@ -38,14 +38,14 @@ const ROUTES = {
   RouteTakenOver: warns("Have the other namespace use another host or path, or consent with the annotation."),
   InvalidConsent: warns("List namespaces, or *, in hosts.haproxy-haptic.org/allow-takeover."),
   PassthroughConflict: warns("Use a host that no other namespace has paths on, or remove ssl-passthrough."),
-  UnguardedRouteHidden: fails("Remove the duplicate route, or give it the same guards, before the next backup."),
-  GuardedPathPreferred: warns("Give the newer path the guards of the older one, or make it longer."),
+  UnguardedRouteHidden: fails("Remove the duplicate route, or give it the same access checks, before the next backup."),
+  GuardedPathPreferred: warns("Give the newer path the access checks of the older one, or make it longer."),
   HostReserved: fails("Use another host, or move the route to the namespace that owns the host."),
   HostServedByIngress: warns("Hand the host over with the route's annotation gateway.haproxy-haptic.org/hand-over."),
   HandOverPending: warns("Correct what the message reports. The Ingresses serve the host until then."),
   HostHandedOver: warns("Delete the Ingress's rules for the host once you need no way back."),
   HostStopped: fails("Repair the route's parent or listener, or delete the route to free the host."),
-  RoutesDisplaced: warns("Add the paths to a route instead, or give the Ingress the routes' paths and guards."),
+  RoutesDisplaced: warns("Add the paths to a route instead, or give the Ingress the routes' paths and access checks."),
   HostDefaultsConflict: warns("Move the host's settings to the Ingress that provides them."),
   ServiceNotFound: fails(CREATE_SERVICE),
   BackendNotFound: fails(CREATE_SERVICE),
@@ -87,7 +87,7 @@ const ROUTES = {
   ),
   OnlyNotFound: warns("Check that the pods still serve the paths that the route sends them, after any rewrite."),
   CanaryWithoutEndpoints: warns("Start the canary's pods, or set its weight to 0."),
-  RouteFailing: fails("Correct what the message reports. The live page shows whether the route still fails."),
+  RouteFailing: fails("Correct what the message reports. The web UI shows whether the route still fails."),
   PodRejectsRequests: fails(
     "Set the Service port's appProtocol to https if the pods speak TLS. Send the PROXY protocol only if they expect it.",
   ),
@@ -186,7 +186,7 @@ const FEATURES = {
   UnsupportedAnnotation: warns("Remove the annotation. The annotation reference lists alternatives."),
   UnknownAnnotation: warns("Correct the annotation's name, or remove it."),
   UnsupportedDirective: warns("Remove the directive from the snippet."),
-  UnsupportedGuard: fails("Remove the guard, or attach it to an HTTP route."),
+  UnsupportedGuard: fails("Remove the access check, or attach it to an HTTP route."),
   OutdatedSnippet: fails("Ask the cluster's operator to update or remove the copy of that snippet."),
   TokensNotRestricted: warns("Limit tokens by group or scope, or confirm that all may pass."),
   AmbiguousClaim: warns("Give the claim a header of its own in the Secret's extract-claims."),
@@ -253,7 +253,9 @@ const CONTROLLER = {
 const TRIALS = {
   TrialWithdrawn: warns("Correct or revert the change, or list its intended answers in trial.expect."),
   TrialInconclusive: warns("Remove the cause and upgrade again, or rehearse the change and skip the trial."),
-  TrialPassed: warns("For quiet routes and lost guards, rehearse changes with `haptic diff --requests --cluster`."),
+  TrialPassed: warns(
+    "For quiet routes and lost access checks, rehearse changes with `haptic diff --requests --cluster`.",
+  ),
   TrialSkipped: warns("None is needed. The next change is tried."),
 };
 
@@ -273,6 +275,6 @@ export const adviceFor = (reason: string): Advice => (Object.hasOwn(REASONS, rea
 
 /** The cause and the fix for a rule that answers 503 until its policies are confirmed. */
 export const WAITS_FOR_POLICIES = [
-  "The rule is new, and answers 503 until the controller has read the policies that could guard it.",
+  "The rule is new, and answers 503 until the controller has read the policies that could protect it.",
   "This ends with that read. If it lasts, check that the API server answers promptly, and that the controller has CPU.",
 ] as const;

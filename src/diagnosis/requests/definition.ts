@@ -43,7 +43,7 @@ export function checkVerdicts(verdicts: readonly TestVerdict[]): void {
     const [min, max] = STATUS_RANGES[verdict];
     if (!WORD.test(service)) throw new UsageError(`${field}.service must name a Service, a host or an agent`);
     if (verdicts.findIndex((other) => other.service === service) < index) {
-      throw new UsageError(`${field}: ${service} already has a verdict`);
+      throw new UsageError(`${field}: ${service} is already listed`);
     }
     if (status !== undefined && (status < min || status > max)) {
       throw new UsageError(`${field}.status must be from ${min} to ${max} for the verdict ${verdict}`);

@@ -46,14 +46,14 @@ function listDifferences(expect: TestExpectation, exchange: Exchange, masksInput
 
 function findError({ expect = {}, verdicts = [] }: TestAssertion, exchange: Exchange, masksInput: boolean): string {
   const needsNoResponse = exchange.isStream && Object.keys(expect).every((field) => field === "backend");
-  if (exchange.doubt !== undefined && !needsNoResponse) return `not judged: ${exchange.doubt}`;
+  if (exchange.doubt !== undefined && !needsNoResponse) return `not evaluated: ${exchange.doubt}`;
   if (exchange.isSplit && expect.backend !== undefined) {
-    return "not judged: the route chooses its backend at random; remove expect.backend";
+    return "not evaluated: the route chooses its backend at random; remove expect.backend";
   }
   const unused = verdicts.filter((verdict) => !exchange.verdicts.includes(verdict));
   return [
     ...listDifferences(expect, exchange, masksInput),
-    ...unused.map(({ service }) => `${service} has a verdict, but was not asked`),
+    ...unused.map(({ service }) => `${service} is listed in verdicts, but was not asked`),
   ].join("; ");
 }
 
@@ -68,7 +68,7 @@ function checkDefinition(assertion: TestAssertion): Failure | undefined {
 
 function notJudged(error: unknown): Failure {
   if (!(error instanceof UsageError || error instanceof ConfigError)) throw error;
-  return { error: `not judged: ${describeError(error)}` };
+  return { error: `not evaluated: ${describeError(error)}` };
 }
 
 async function evaluate(
@@ -126,7 +126,7 @@ export async function tryRequest(subject: RequestSubject, assertion: TestAsserti
   try {
     session = await RequestSession.start(subject, verdicts);
     const exchange = await session.send(request!, verdicts);
-    const doubt = exchange.doubt && `not judged: ${exchange.doubt}`;
+    const doubt = exchange.doubt && `not evaluated: ${exchange.doubt}`;
     return { exchange, doubt, trace: await formatTrace(exchange, subject.now) };
   } catch (error) {
     return { doubt: notJudged(error).error, trace: "" };

@@ -74,18 +74,18 @@ function toExplainSubject({ outcome, context, service, aliases, signal }: Reques
 function findMissingVerdict(calls: readonly AuthCall[], agents: readonly AuthCall[]): string | undefined {
   const missing = [...agents, ...calls].find(({ verdict }) => verdict === undefined)?.service;
   if (missing !== undefined) {
-    return `the request needs the verdict of ${missing}; add {service: ${missing}, verdict: allow} to verdicts`;
+    return `the request needs the answer of ${missing}; add {service: ${missing}, verdict: allow} to verdicts`;
   }
   const vague = agents.find(
     ({ verdict }) => verdict!.verdict !== "allow" && Object.keys(variablesOf(verdict!)).length === 0,
   );
-  return vague && `the verdict of ${vague.service} needs the variables that this agent sets`;
+  return vague && `the answer of ${vague.service} needs the variables that this agent sets`;
 }
 
 function findDoubt({ log, notes, luaErrors = [], status }: Observation): string | undefined {
   if (notes?.has("isolated")) return "Lua tried to connect to an address, which a test does not allow";
   if (luaErrors.length > 0) return "a Lua function failed; in a test, Lua cannot use files, programs or modules";
-  if (log.reason === "sign_in_unavailable") return "only the sign-in sidecar could answer";
+  if (log.reason === "sign_in_unavailable") return "only the login sidecar could answer";
   return log.frontend === undefined && status === undefined ? "HAProxy did not finish the request" : undefined;
 }
 
@@ -158,7 +158,7 @@ export class RequestSession {
     const isUnchecked = calls.length === 0 && steps.some((s) => hasStepTrait(s.name, "callsService") && s.status === 0);
     const doubt =
       findMissingVerdict(calls, agents) ??
-      (isUnchecked ? "an auth step passed without the stated verdict" : findDoubt(observed));
+      (isUnchecked ? "an auth step passed without the stated answer" : findDoubt(observed));
     const isStream = doubt === undefined && outline.outcome === "passthrough";
     const forwarded = this.#pods.findRequest(observed);
     const isSplitInLua =

@@ -20,7 +20,7 @@ const withFieldNames = (text: string): string =>
 function adviseTest(cause: Cause, { hasAskedAuth }: Exchange): Cause {
   const isAuth = cause.reason === "auth_service_unavailable";
   if (isAuth && hasAskedAuth) {
-    return { ...cause, message: "The auth service neither allows nor denies the request.", fix: "State its verdict." };
+    return { ...cause, message: "The auth service neither allows nor denies the request.", fix: "State its answer." };
   }
   return { ...cause, fix: isAuth || cause.reason === "no_endpoints" ? ADD_ENDPOINTS : withFieldNames(cause.fix) };
 }

@@ -42,7 +42,7 @@ function* findWrongMarkers(text: string): Generator<Mistake> {
     } else if (name === "no-guard" && rule !== undefined) {
       yield {
         offset,
-        message: `"${rule}" rejects requests, but is marked as no guard, so new routes serve without it while a reload is pending; remove the marker`,
+        message: `"${rule}" rejects requests, but is marked with haptic:no-guard, so new routes serve without it while a reload is pending; remove the marker`,
       };
     }
   }

@@ -92,7 +92,7 @@ function checkRemovedSnippets(
     if (!entry.protects) {
       return { field, message: `the libraries no longer have this snippet, so it replaces nothing; ${fix}` };
     }
-    const problem = "the libraries no longer have this snippet, so your change to its guard would be lost";
+    const problem = "the libraries no longer have this snippet, so your change to its access check would be lost";
     return { kind: "structure", field, message: `${problem}; ${fix}, and delete this snippet` };
   });
 }

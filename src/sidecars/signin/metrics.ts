@@ -6,14 +6,14 @@ export class SignInMetrics {
 
   readonly requests = new Counter({
     name: "haptic_sign_in_requests_total",
-    help: "Sign-in steps by their result.",
+    help: "Login steps by their result.",
     labelNames: ["step", "result"],
     registers: [this.registry],
   });
 
   readonly duration = new Histogram({
     name: "haptic_sign_in_duration_seconds",
-    help: "Duration of sign-in steps, including the calls to the provider.",
+    help: "Duration of login steps, including the calls to the provider.",
     labelNames: ["step"],
     buckets: [0.01, 0.05, 0.25, 1, 2.5, 5],
     registers: [this.registry],

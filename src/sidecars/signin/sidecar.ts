@@ -53,11 +53,11 @@ async function runStep(step: Step, headers: IncomingHttpHeaders, nowMs: number, 
     const { reason, problem } = reply;
     if (problem !== undefined) {
       const policy = policies.map(({ name }) => name).join(", ");
-      log.warn({ event: "sign_in_failed", policy, host: request.host, reason, problem }, "A sign-in step failed");
+      log.warn({ event: "sign_in_failed", policy, host: request.host, reason, problem }, "A login step failed");
     }
     return reply;
   } catch (error) {
-    log.error({ event: "sign_in_error", problem: describeFailure(error) }, "A sign-in step failed unexpectedly");
+    log.error({ event: "sign_in_error", problem: describeFailure(error) }, "A login step failed unexpectedly");
     return { status: 503, reason: "internal_error", page: formatPage("Sign-in is unavailable", "Try again later.") };
   }
 }

@@ -78,7 +78,7 @@ function findCounterpart({ rules }: Side, rule: Rule | undefined): Rule | undefi
 }
 
 function markAsFormer(gap: Unverified): Unverified {
-  const reason = "That was in the old version, where it may have had a guard or kept requests from other pods.";
+  const reason = "That was in the old version, where it may have had an access check or kept requests from other pods.";
   const detail = gap.detail?.replace(/\.$/, "");
   return { ...gap, detail: detail ? `${detail}. ${reason}` : reason };
 }

@@ -42,6 +42,6 @@ export async function findLivePage(release: Release): Promise<LivePage> {
   }
   const { name } = pod.metadata;
   const port = Number(controllerFlag(pod.spec, "--debug-port", "DEBUG_PORT"));
-  if (!(port > 0)) throw new UsageError(`pod ${namespace}/${name} serves no live page`, "Start it with --debug-port.");
+  if (!(port > 0)) throw new UsageError(`pod ${namespace}/${name} serves no web UI`, "Start it with --debug-port.");
   return { namespace, name, port, isLeader: leader !== undefined };
 }

@@ -107,7 +107,9 @@ class Version {
       annotations: this.#selectUnread(route.metadata.annotations, this.#prefixes),
       class: traefikClassOf(route),
       "its entry points": listFurtherEntryPoints(route).join(),
-      "the annotations that replace the controller's own guards": this.#hasGlobalGuard ? JSON.stringify(overrides) : "",
+      "the annotations that replace the controller's own access checks": this.#hasGlobalGuard
+        ? JSON.stringify(overrides)
+        : "",
       "the policies that target it": policies.map(describeObject),
       "its rules, which a policy targets by name": isForOneRule ? JSON.stringify(valuesAt(route.spec, "rules")) : "",
       "infrastructure.parametersRef": recordAt(route.spec, "infrastructure.parametersRef"),

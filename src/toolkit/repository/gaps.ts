@@ -101,7 +101,7 @@ export function listEditedMoves(environments: readonly Environment[]): Gap[] {
       const former = left.filter((each) => each.name !== name && hadHost(each.route));
       const keepsSettings = former.some((each) => isDeepStrictEqual(settingsOf(each.route), settingsOf(route)));
       if (former.length === 0 || keepsSettings) return [];
-      const detail = `Its host moves from ${former[0]!.name} to ${name}, and its settings change too. Compare its guards yourself.`;
+      const detail = `Its host moves from ${former[0]!.name} to ${name}, and its settings change too. Compare its access checks yourself.`;
       return { ...subjectOf(route), detail, isAffected: true };
     });
   });

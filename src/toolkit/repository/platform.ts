@@ -82,7 +82,7 @@ export function inferTraefikSettings(sources: readonly LoadedObject[]): { object
     objects: [config, ...standIns].map((each) => withPosition(each, { file: "the assumed settings", line: 1 })),
     notes: [
       ...(allowCrossNamespace ? ["assuming traefik.allowCrossNamespace, which the old version needs"] : []),
-      ...names.map((name) => `assuming that the Middleware ${name}@file exists, and is a guard`),
+      ...names.map((name) => `assuming that the Middleware ${name}@file exists, and is an access check`),
     ],
   };
 }

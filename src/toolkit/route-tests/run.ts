@@ -64,7 +64,7 @@ function findDoubt({ assertion }: RouteTest, { undecided }: ClusterModel): Failu
   const host = String(headers["host"]).replace(/:\d+$/, "").toLowerCase();
   const mayServeHost = (object: KubeObject): boolean => namesHost(object, host) || declaredHosts(object).length === 0;
   const found = undecided.find(({ object }) => object.kind !== "Gateway" && mayServeHost(object));
-  return found && { error: `not judged: ${nameOf(found.object)} may serve this host, but ${found.reason}` };
+  return found && { error: `not evaluated: ${nameOf(found.object)} may serve this host, but ${found.reason}` };
 }
 
 function toResult(

@@ -69,7 +69,7 @@ test("haptic explain finds no fault in an assumed certificate, and says if its n
   );
   const explain = async (host) => (await haptic(`explain https://${host}/ --library default`, input)).out;
   const own = await explain("own.test");
-  assert.match(own, /^Result: +The request is forwarded[^]*Secret default\/own, a stand-in\nRule:/);
+  assert.match(own, /^Result: +The request is forwarded[^]*Secret default\/own, a placeholder\nRule:/);
   const shared = await explain("shared.test");
   assert.match(shared, /^Result: +The request is forwarded[^]*Note: +Secret default\/wildcard: .* is unknown/);
   assert.match(await explain("broken.test"), /Cause: +Ingress default\/broken: /);

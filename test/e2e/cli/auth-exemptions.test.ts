@@ -30,7 +30,7 @@ test.after(() => folder.remove());
 test("haptic test needs a verdict only for a request that is not exempt", async () => {
   const { out } = await run("test", "tests.json");
   assert.match(out, /✓ health/);
-  assert.match(out, /✗ admin[^]*needs the verdict of default\/auth/);
+  assert.match(out, /✗ admin[^]*needs the answer of default\/auth/);
 });
 
 test("haptic explain states no condition for an exempt request", async () => {

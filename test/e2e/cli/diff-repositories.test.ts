@@ -162,7 +162,7 @@ test("with --untrusted, an object that HAProxy rejects is left out, and the othe
 test("with --untrusted, a link that leaves the new version is an error", async () => {
   symlinkSync("../private.map", join(folder.path, "new/link.yaml"));
   const { code, out } = await diff([ingress("shop")], [ingress("shop")], ["--untrusted"]);
-  assert.match(out, /new\/link\.yaml: --untrusted refuses a symbolic link/);
+  assert.match(out, /new\/link\.yaml: --untrusted rejects a symbolic link/);
   assert.equal(code, 2);
 });
 

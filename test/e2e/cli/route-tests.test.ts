@@ -98,7 +98,7 @@ const assertPassed = (...names: string[]) =>
     [],
   );
 
-test("the guide's tests pass", () => assertPassed("the office reaches the admin pages", "others are refused"));
+test("the guide's tests pass", () => assertPassed("the office reaches the admin pages", "others are rejected"));
 
 test("expecting 404 for a path that the manifests serve fails, with the step that answered", () => {
   const { error, excerpt, position } = resultOf("admin");
@@ -114,7 +114,7 @@ test("requests pass through an assumed Gateway, certificate and Service, which a
 test("a request with a custom method reaches the pod", () => assertPassed("LIST", "LIST on a Gateway"));
 
 test("a host of an unknown class is not judged", () => {
-  assert.match(resultOf("unknown").error, /^not judged: Ingress default\/unknown .* hpatic is unknown/);
+  assert.match(resultOf("unknown").error, /^not evaluated: Ingress default\/unknown .* hpatic is unknown/);
   assert.deepEqual(
     report.warnings.map((text) => text.split(": ", 2).join(": ")),
     ["Ingress default/unknown was not tested", "Ingress default/unknown: IngressClassNotFound"],

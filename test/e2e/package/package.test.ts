@@ -59,11 +59,11 @@ async function checkRoutesView(project: string) {
   try {
     let origin;
     for await (const line of createInterface(dev.stdout)) {
-      origin = /live page: (http:\/\/[^/]+)/.exec(line)?.[1];
+      origin = /web UI: (http:\/\/[^/]+)/.exec(line)?.[1];
       if (origin !== undefined) break;
     }
     dev.stdout.resume();
-    assert.ok(origin, "haptic dev printed no live page");
+    assert.ok(origin, "haptic dev printed no address of the web UI");
     const response = await fetch(`${origin}/live/api/explain`, {
       method: "POST",
       headers: { origin, "content-type": "application/json" },

@@ -91,7 +91,7 @@ await testEnvironments(test, {
       object("v1", "ConfigMap", "ingress-nginx-controller", { data: { "whitelist-source-range": "10.0.0.0/8" } }),
     ],
     "lost unread",
-    /replace the controller's own guards/,
+    /replace the controller's own access checks/,
   ],
   "a policy's Secret gains a user": [
     (isNew) => [

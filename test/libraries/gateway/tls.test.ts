@@ -235,7 +235,7 @@ trafficSuite(
       assert.is(await outcome("optional", 443), "a");
       assert.is(await outcome("validated", 8443, { cert: client.certificate, key: client.key }), "a");
       assert.match(listenerProblems(rendered, "options").closed, "Accepted=False/NoValidCACertificate");
-      assert.match(rendered.events.join("\n"), /Gateway default\/options: .*tls-terminate-mode.*listener is closed/);
+      assert.match(rendered.events.join("\n"), /Gateway default\/options: .*tls-terminate-mode.*listener fails closed/);
     });
 
     test("a TCP listener serves only its oldest TCPRoute, and a UDP listener gets UnsupportedProtocol", async (site) => {

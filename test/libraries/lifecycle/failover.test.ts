@@ -49,7 +49,7 @@ podSuite("a new leader", { agent }, (test) => {
     const { op_results: results, reload_owed: reason } = (await pod.client.state()).last_apply!;
     assert.equal(
       [results.filter(({ ok }) => !ok), reason, await pod.workerPid()],
-      [[], "the last known good files were restored", pid],
+      [[], "the last good configuration was restored", pid],
     );
     assert.equal(await outcomesOf(pod, "kept", "reverted"), ["app-3", 401]);
   });

@@ -323,7 +323,7 @@ test("the report says why an HAProxyRoutePolicy closes a route", async () => {
     sourceAddress: { allow: ["10.0.0.0/8"] },
   });
   const report = await check([service("web"), gateway("edge", http), plain("admin"), policy]);
-  assert.match(formatReport(report), /BLOCKED +InvalidRoutePolicy\n.*guards the rule "typo", which is missing/);
+  assert.match(formatReport(report), /BLOCKED +InvalidRoutePolicy\n.*protects the rule "typo", which is missing/);
 });
 
 test.run();

@@ -59,7 +59,7 @@ async function review(libraries, stored, ...edits) {
   }
 }
 
-const ALLOW_LIST = " These guards stop applying: allow list.";
+const ALLOW_LIST = " These access checks stop applying: allow list.";
 const takes = (paths, guards = "") => `This change takes ${paths} on "${SHOP}" from another namespace.${guards}`;
 const HANDSHAKE = `This change gives another namespace's host "${SHOP}" a different certificate or different TLS settings.`;
 const ALSO_HANDSHAKE = " The host also gets a different certificate or different TLS settings.";

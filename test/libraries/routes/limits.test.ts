@@ -318,7 +318,7 @@ plain("the Event for too costly password hashes has the lines of the refused use
   const [object] = site("app", { "auth-secret": "users" });
   const { cfg, events } = await new Libraries().put(service("web"), file, object).render();
   assert.equal([cfg.includes("$aaa"), cfg.includes("$qqq")], [true, false]);
-  assert.match(events.join("\n"), /1 of the users .* order of their names\. Refused lines: 18\.$/m);
+  assert.match(events.join("\n"), /1 of the users .* order of their names\. Rejected lines: 18\.$/m);
   assert.not.match(events.join("\n"), "user-");
 });
 

@@ -100,12 +100,15 @@ const passing = [
 ];
 const failing = [
   [get("token.test", { status: 200 }, [], bearer), /^expected status 200, got 401$/],
-  [get("http.test", { status: 500 }), /^not judged: the request needs the verdict of default\/auth;/],
-  [get("grpc.test", { status: 200 }), /^not judged: the request needs the verdict of default\/auth;/],
-  [get("outside.test", { status: 200 }), /^not judged: the request needs the verdict of sso.example.com;/],
-  [get("waf.test", { status: 200 }, [says("auth", "allow")]), /^not judged: the request needs the verdict of waf;/],
-  [get("https://tls.test", { status: 200 }, [says("auth", "allow")]), /^auth has a verdict, but was not asked$/],
-  [get("api.test:8000/split", { backend: "web" }), /^not judged: the route chooses its backend at random/],
+  [get("http.test", { status: 500 }), /^not evaluated: the request needs the answer of default\/auth;/],
+  [get("grpc.test", { status: 200 }), /^not evaluated: the request needs the answer of default\/auth;/],
+  [get("outside.test", { status: 200 }), /^not evaluated: the request needs the answer of sso.example.com;/],
+  [get("waf.test", { status: 200 }, [says("auth", "allow")]), /^not evaluated: the request needs the answer of waf;/],
+  [
+    get("https://tls.test", { status: 200 }, [says("auth", "allow")]),
+    /^auth is listed in verdicts, but was not asked$/,
+  ],
+  [get("api.test:8000/split", { backend: "web" }), /^not evaluated: the route chooses its backend at random/],
 ];
 
 const loaded = loadText(

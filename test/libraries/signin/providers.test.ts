@@ -265,7 +265,7 @@ test("a provider cannot replace a parameter of the flow", async () => {
   const failure = await withEdge({ extraContext: { identityProviders: { corp } } })
     .render()
     .catch(String);
-  assert.match(failure, "corp.signIn.parameters.redirect_uri belongs to the sign-in flow");
+  assert.match(failure, "corp.signIn.parameters.redirect_uri belongs to the login flow");
 });
 
 test.run();

@@ -381,7 +381,7 @@ test("an untrusted version's links must lead to its own visible files", () => {
     symlinkSync(target, join(root, link));
     return () => assertNoEscapingLinks(root);
   };
-  assert.throws(withLink(join(outside, "all.yaml"), "b.yaml"), /b\.yaml: --untrusted refuses a symbolic link/);
+  assert.throws(withLink(join(outside, "all.yaml"), "b.yaml"), /b\.yaml: --untrusted rejects a symbolic link/);
   assert.throws(withLink("../..", "a/up"), /a\/up: /);
   assert.throws(withLink("/no/such/file", "b.yaml"), /b\.yaml: /);
   assert.throws(withLink(".git/config", "b.yaml"), /b\.yaml: /);
@@ -392,7 +392,7 @@ test("an untrusted version's links must lead to its own visible files", () => {
   assert.throws(() => assertNoEscapingLinks(`${outside}-link/all.yaml`), /a path through a symbolic link/);
 });
 
-test("--untrusted refuses --fetch, and trusted files from within NEW", () => {
+test("--untrusted rejects --fetch, and trusted files from within NEW", () => {
   const paths = [write([ingress()]), write([ingress()])];
   assert.throws(() => loadVersions({ ...flags, fetch: true }, paths), /cannot be combined with --fetch/);
   assert.throws(() => loadVersions({ ...flags, file: [join(paths[1], "all.yaml")] }, paths), /is part of NEW/);

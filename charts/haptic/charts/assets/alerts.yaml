@@ -137,7 +137,7 @@
   for: 2m
   labels: {severity: critical}
   annotations:
-    summary: A controller cannot read a Secret or ConfigMap, so its routes are closed or use earlier content.
+    summary: A controller cannot read a Secret or ConfigMap, so its routes fail closed or use earlier content.
     description: Run haptic doctor, and check the API server and the controller's permissions.
 - alert: HAProxyControllerMemoryLow
   expr: max(haptic_faults{RELEASE,reason="MemoryLow"}) > 0
@@ -248,7 +248,7 @@
   expr: sum(rate(haptic_degraded_requests_total{RELEASE,feature="waf",mode="open"}[5m])) > 0
   labels: {severity: warning}
   annotations:
-    summary: Requests passed without a verdict of the WAF.
+    summary: Requests passed without an answer from the WAF.
     description: Check the SPOP agent and spoaHub.timeout.
 - alert: HAProxyFailingClosed
   expr: sum by (feature) (rate(haptic_degraded_requests_total{RELEASE,mode="closed"}[5m])) > 0

@@ -132,7 +132,8 @@ templateSnippets:
   migration-nginx-configmap-550-snippets:
     template: |
       {%%-
-        note := "Common directives are translated. Any other is reported on the Ingresses, and closes the paths that it could protect."
+        note := "Common directives are translated. Any other is reported on the Ingresses, " +
+          "and the paths that it could protect return 503."
         for key, setting := range map[string]string{"server-snippet": "serverSnippet", "location-snippet": "locationSnippet"} {
           if data contains key {
             set(key, map[string]any{"nginxIngress." + setting: replace(data[key], "\r\n", "\n")}, note, true)

@@ -156,7 +156,7 @@ export class KubeTransport {
     await this.json(request).catch((error: unknown) => {
       if (!(error instanceof KubeError && error.status === 400)) throw error;
     });
-    throw new KubeError("HAPTIC_E_KUBE_PROTOCOL", `${request.what}: the WebSocket was refused`);
+    throw new KubeError("HAPTIC_E_KUBE_PROTOCOL", `${request.what}: the WebSocket was rejected`);
   }
 
   async close(): Promise<void> {

@@ -43,7 +43,7 @@ async function explain(source: RouteSource, request: IncomingMessage, response: 
   // Accept only requests whose Origin matches their Host. The scheme is not compared, because a local proxy may add
   // TLS.
   if (host === undefined || URL.parse(origin ?? "")?.host !== host) {
-    return failure(403, "Only the live page can ask for an explanation.", "Use haptic explain.");
+    return failure(403, "Only the web UI can ask for an explanation.", "Use haptic explain.");
   }
   // This blocks cross-site requests. No form can send this type, and a script of another origin needs a CORS preflight,
   // which is never answered.

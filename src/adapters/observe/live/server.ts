@@ -81,7 +81,7 @@ export class LiveServer {
     if (this.feed.pages >= MAX_PAGES) {
       response
         .writeHead(503, { "content-type": "text/plain", ...HEADERS })
-        .end(`too many live pages are open (limit ${MAX_PAGES})\n`);
+        .end(`too many pages of the web UI are open (limit ${MAX_PAGES})\n`);
       return;
     }
     response.writeHead(200, { ...HEADERS, "content-type": "text/event-stream", "x-accel-buffering": "no" });

@@ -11,7 +11,10 @@ export function referenceOf(resource: unknown, call: string): ObjectReference {
   const object = isRecord(resource) ? resource : {};
   const metadata = isRecord(object["metadata"]) ? object["metadata"] : {};
   if (text(object["kind"]) === "" || text(metadata["name"]) === "") {
-    throw new TemplateFault(`${call} requires a resource as its first argument`, "pass an object from a store");
+    throw new TemplateFault(
+      `${call} requires a resource as its first argument`,
+      "pass an object of a watched resource",
+    );
   }
   return {
     apiVersion: text(object["apiVersion"]),

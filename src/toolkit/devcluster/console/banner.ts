@@ -119,7 +119,7 @@ function forwardedLines(session: DevSession, listen: string, route: DemoRoute | 
   const host = listen === "0.0.0.0" ? "127.0.0.1" : listen;
   const lines = [
     `traffic: ${host}, ports ${ports.join(", ")}; the addresses above are not forwarded`,
-    ...session.controllers.map(({ name }, index) => `live page of ${name}: http://${host}:${debugPort(index)}/live/`),
+    ...session.controllers.map(({ name }, index) => `web UI of ${name}: http://${host}:${debugPort(index)}/live/`),
     "",
   ];
   const unchangedPorts = new Map(ports.map((port) => [port, port]));
@@ -141,7 +141,7 @@ export function bannerLines(session: DevSession, browserPorts?: BrowserPorts): s
   if (listen !== undefined) return [...lines, ...forwardedLines(session, listen, route)];
   for (const { name: controller, livePage, metricsUrl, debugUrl } of session.controllers) {
     const ownerSuffix = session.controllers.length > 1 ? ` of ${controller}` : "";
-    lines.push(`live page${ownerSuffix}: ${livePage}`);
+    lines.push(`web UI${ownerSuffix}: ${livePage}`);
     lines.push(`metrics${ownerSuffix}: ${metricsUrl}; debug variables: ${debugUrl}/debug/vars`);
   }
   lines.push("");

@@ -53,7 +53,7 @@ export async function* checkQuarantine(release: Release): AsyncGenerator<Finding
   };
   const store = new QuarantineStore({ kube, namespace, configName, haproxyVersion: "", log: { warn } });
   for (const { at, reason, message, retained, isClosed, isDeletion } of (await store.read(signal)).records) {
-    const withoutRevision = isClosed ? "Its routes are closed." : "It is not served.";
+    const withoutRevision = isClosed ? "Its routes fail closed." : "It is not served.";
     const effect = Object.keys(retained).length > 0 ? "Its last accepted revision is served." : withoutRevision;
     yield warning(
       "ObjectQuarantined",

@@ -45,13 +45,13 @@ const DEGRADATIONS: Readonly<Record<string, Degradation>> = {
   "waf/open": {
     report: warning,
     code: "WafFailingOpen",
-    cause: "It let requests pass uninspected because the WAF gave no verdict",
+    cause: "It let requests pass uninspected because the WAF gave no answer",
     fix: fixWaf,
   },
   "waf/closed": {
     report: error,
     code: "WafFailingClosed",
-    cause: "It answered 503 because the WAF gave no verdict",
+    cause: "It answered 503 because the WAF gave no answer",
     fix: fixWaf,
   },
 };

@@ -21,7 +21,7 @@ export async function* checkRoutes(release: Release): AsyncGenerator<Finding> {
   const published = await release.files();
   if (published instanceof Error) {
     const cause = `The published files cannot be read: ${messageOf(published)}.`;
-    yield warning("RoutesNotChecked", `Namespace ${namespace}`, cause, "Run the command again, or open the live page.");
+    yield warning("RoutesNotChecked", `Namespace ${namespace}`, cause, "Run the command again, or open the web UI.");
   } else if (published !== undefined) {
     const settings = await release.settings();
     const { rows } = await buildTable({ plan: published.plan, settings, faults: [] }, undefined, Date.now());

@@ -27,7 +27,9 @@ export function describeAssumed(objects: readonly KubeObject[], why = "which the
 
 /** Each line completes "assuming …". */
 export const describeAuthServices = (services: readonly KubeObject[]): string[] =>
-  services.map((service) => `that the ${describeObject(service)} exists, and checks the requests that guards send it`);
+  services.map(
+    (service) => `that the ${describeObject(service)} exists, and checks the requests that the routes send it`,
+  );
 
 /** Completes "assuming …". */
 export function describeSource({ object, metadata, isUndeclared }: SecretSource, { data }: KubeObject): string {

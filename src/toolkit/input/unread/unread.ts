@@ -154,7 +154,7 @@ function compareForeignGuards(before: Loaded, after: Loaded, prefixes: readonly 
   const edited = index(after);
   return [...index(before)].flatMap(([subject, old]) => {
     const keys = listLostKeys(old, edited.get(subject) ?? old, prefixes).join(", ");
-    const detail = `The difference is in ${keys}, which HAPTIC does not read. Check whether another tool derives a guard from it.`;
+    const detail = `The difference is in ${keys}, which HAPTIC does not read. Check whether another tool derives an access check from it.`;
     return keys ? { subject, detail } : [];
   });
 }

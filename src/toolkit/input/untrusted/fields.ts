@@ -49,7 +49,7 @@ export function checkFields(source: LoadedObject, resource: string | undefined):
   return fields.map((field) => {
     const { file, line } = source.locate(field);
     const problem =
-      "has a character that Kubernetes does not accept there, so --untrusted refuses it; correct the value";
+      "has a character that Kubernetes does not accept there, so --untrusted rejects it; correct the value";
     return ofFile(file, `${JSON.stringify(objectName(source.object))}: ${field} ${problem}`, line);
   });
 }

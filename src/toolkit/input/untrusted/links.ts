@@ -26,11 +26,11 @@ export function assertNoEscapingLinks(root: string): void {
   if (root === "-" || !existsSync(root)) return;
   if (realpathSync.native(root) !== resolve(root)) {
     throw new InputError([
-      ofFile(root, "--untrusted refuses a path through a symbolic link; pass the real path, or -"),
+      ofFile(root, "--untrusted rejects a path through a symbolic link; pass the real path, or -"),
     ]);
   }
   if (!lstatSync(root).isDirectory()) return;
   const escaping = [...listLinks(root, false)].filter((link) => !staysInside(link, root));
-  const message = `--untrusted refuses a symbolic link unless it leads to a visible file in ${root}; replace it with a copy`;
+  const message = `--untrusted rejects a symbolic link unless it leads to a visible file in ${root}; replace it with a copy`;
   if (escaping.length > 0) throw new InputError(escaping.map((link) => ofFile(link, message)));
 }

@@ -45,7 +45,7 @@ function formatUnchecked(notChecked: Report["notChecked"]): string[] {
     const shown = same.slice(0, SHOWN_OBJECTS).map(({ object }) => object);
     return `  ${key}: ${shown.join(", ")}${more}`;
   });
-  return lines.length === 0 ? [] : ["Not checked. No verdict covers these, so review them yourself:", ...lines, ""];
+  return lines.length === 0 ? [] : ["Not checked. No result covers these, so review them yourself:", ...lines, ""];
 }
 
 /** The worst objects come last, where a terminal still shows them. */
@@ -64,7 +64,7 @@ export function formatReport({ objects, summary, helmValues, optInValues, notChe
 
 const NOSNIFF = "x-content-type-options";
 const HEADINGS: Readonly<Record<string, string>> = {
-  exposed: "EXPOSED: the old proxy refused these requests, and the new one did not",
+  exposed: "EXPOSED: the old proxy rejected these requests, and the new one did not",
   blocked: "BLOCKED: these requests fail only on the new proxy",
   unverified: "Unverified: the old proxy gave no usable response, or no request reached a rule",
   different: "Different",

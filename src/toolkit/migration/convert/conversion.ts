@@ -56,7 +56,7 @@ function findObjection(
     );
   }
   if (problem !== undefined) return `Its ${problem.object} would have a problem: ${problem.message}`;
-  if (isExposed) return "Its routes would lack a guard. Convert it by hand.";
+  if (isExposed) return "Its routes would lack an access check. Convert it by hand.";
   if (allowDifferences) return undefined;
   return "Its routes would behave differently. If that is acceptable, pass --allow-differences.";
 }
@@ -170,7 +170,7 @@ function generalNotes({ installation }: ConversionOptions, output: Output): stri
     notes.push(`The Gateway ${referenceId(target)} exists, and the routes are added to it.`);
     if (isFromFiles && hasKind("Gateway")) {
       notes.push(
-        `This changes that Gateway, and the files have ${existing.routes.length} of its routes. Others were not checked, and may attach to a new listener without their guards. Pass them and their policies with -f too.`,
+        `This changes that Gateway, and the files have ${existing.routes.length} of its routes. Others were not checked, and may attach to a new listener without their access checks. Pass them and their policies with -f too.`,
       );
     }
   } else if (objects.length > 0 && isFromFiles) {

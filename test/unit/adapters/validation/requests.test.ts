@@ -56,7 +56,7 @@ ${WEB}`;
 
   test(`${version}: a rule that reads the clock in another way is not judged`, async () => {
     const { a } = await run(`${HEAD}  http-request set-header x-at %t\n${WEB}`, { a: [get("/", { status: 200 })] });
-    assert.match(a, /^not judged: .* reads the clock with %t/);
+    assert.match(a, /^not evaluated: .* reads the clock with %t/);
   });
 
   test(`${version}: no server, log, agent or Lua script reaches the address that it names`, async () => {
@@ -92,7 +92,7 @@ backend app
     const failed = await run(template, tests, withLua(script)).finally(() => server.close());
     assert.is(connections, 0);
     assert.equal(Object.keys(failed), ["class", "client", "file", "tcp"]);
-    for (const error of Object.values(failed)) assert.match(error, /^not judged: /);
+    for (const error of Object.values(failed)) assert.match(error, /^not evaluated: /);
   });
 
   test(`${version}: a custom SPOP agent needs a verdict, and sets the stated variables`, async () => {
@@ -110,8 +110,8 @@ ${WEB}`;
         vague: [get("/", { status: 200 }, bots("deny"))],
       }),
       {
-        missing: "not judged: the request needs the verdict of bots; add {service: bots, verdict: allow} to verdicts",
-        vague: "not judged: the verdict of bots needs the variables that this agent sets",
+        missing: "not evaluated: the request needs the answer of bots; add {service: bots, verdict: allow} to verdicts",
+        vague: "not evaluated: the answer of bots needs the variables that this agent sets",
       },
     );
   });
@@ -172,13 +172,13 @@ test("a mistake in a request names its field and leaves the other requests alone
     [get("/", ok, { pattern: "a" }), /pattern does not apply/],
     [get("/", { backend: "" }), /expect\.backend must name/],
     [get("/", { responseHeaders: { "X-A:": "" } }), /expect\.responseHeaders\.X-A:/],
-    [from({ url: "shop.test:81" }), /^not judged: nothing listens on port 81.*8080/],
+    [from({ url: "shop.test:81" }), /^not evaluated: nothing listens on port 81.*8080/],
     [from({ client: "office" }), /request\.client/],
     [from({ method: "GET /" }), /request\.method/],
     [from({ headers: { a: "1\r\nb: 2" } }), /request\.headers\.a/],
     [stating({ status: 403 }), /verdicts\[0\]\.status must be from 200 to 299/],
     [stating({ variables: { "txn.a": "1; show env" } }), /verdicts\[0\]\.variables/],
-    [stating({}), /^a has a verdict, but was not asked$/],
+    [stating({}), /^a is listed in verdicts, but was not asked$/],
     [{ type: "haproxy_valid", expect: ok }, /need type: request/],
     [get("/", ok), /^undefined$/],
   ];

@@ -48,7 +48,7 @@ test("a pod update that fails for a reason other than a reload is reported with 
   assert.is(describeRejection({ op_results: [], error }), "files: ENOSPC");
   const failed = { kind: "map_add", ok: false, output: "no such map" } as const;
   assert.is(describeRejection({ op_results: [failed] }), "map_add: no such map");
-  assert.is(describeRejection({ op_results: [] }), "the agent rejected the apply");
+  assert.is(describeRejection({ op_results: [] }), "the agent rejected the update");
 });
 
 test.run();

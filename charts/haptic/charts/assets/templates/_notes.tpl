@@ -34,7 +34,7 @@ Forward a local port to it:
 Set `ingressClassName: {{ .Values.ingressClass.name }}` on your Ingresses.
 {{- end }}
 
-Open the live page:
+Open the web UI:
   haptic live -n {{ .Release.Namespace }} --crd-name {{ $config }}
 
 If a route is not served:

@@ -12,9 +12,9 @@
 {{- define "haptic.checkSignIn" -}}
 {{- $settings := default dict .haptic.context.ssoAuth -}}
 {{- if and $settings.enabled (not .haptic.signIn) -}}
-  {{- fail "controller.config.templatingSettings.extraContext.ssoAuth.enabled does not add the sign-in sidecar. Set signIn.enabled instead." -}}
+  {{- fail "controller.config.templatingSettings.extraContext.ssoAuth.enabled does not add the login sidecar. Set signIn.enabled instead." -}}
 {{- else if and .haptic.signIn (not $settings.allowedIssuers) (not .haptic.context.identityProviders) -}}
-  {{- fail "signIn.allowedIssuers is empty, so no route could use sign-in. List the issuer URLs of your providers, or declare controller.config.templatingSettings.extraContext.identityProviders." -}}
+  {{- fail "signIn.allowedIssuers is empty, so no route could use OIDC login. List the issuer URLs of your providers, or declare controller.config.templatingSettings.extraContext.identityProviders." -}}
 {{- end -}}
 {{- end -}}
 

@@ -212,7 +212,7 @@ templateSnippets:
               problem := "The rule needs the addresses of a policy's sourceAddress.configMapRef. Create that ConfigMap."
               violations = append(violations, Violation{Rule: rule, Problem: route.location + problem})
             } else if causes {
-              problem := "The rule cannot judge the effect of " + causes[0] + ". Remove that."
+              problem := "The rule cannot evaluate the effect of " + causes[0] + ". Remove that."
               violations = append(violations, Violation{Rule: rule, Problem: route.location + problem})
             } else if rule.setting == "" {
               continue

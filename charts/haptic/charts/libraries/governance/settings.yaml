@@ -73,7 +73,7 @@ templateSnippets:
           check(hasResource or path == "" and not rule.anyOf,
             "set resource to a key of watchedResources, such as ingresses")
           check(not hasResource or not (rule.setting or rule.hosts or rule.kinds),
-            "remove resource. A rule with setting, hosts or kinds judges routes")
+            "remove resource. A rule with setting, hosts or kinds checks routes")
           allowOnly(path != "" or rule.setting, "min max allowed pattern", "path or setting")
           allowOnly(path != "", "default", "path")
           allowOnly(not isNil(rule.setting), "forbid", "setting")

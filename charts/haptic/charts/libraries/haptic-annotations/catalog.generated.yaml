@@ -131,6 +131,11 @@ templatingSettings:
           request-capture-len: {}
           mirror-target: {}
           mirror-host: {}
+          sso-auth: {}
+          sso-auth-allowed-groups: {}
+          sso-auth-allowed-emails: {}
+          sso-auth-allowed-domains: {}
+          sso-auth-claim-values: {}
           path-type: {}
           proxy-protocol: {}
           backend-protocol: {}
@@ -213,11 +218,6 @@ templatingSettings:
           cache-exclude-content-types: {}
           cache-strip-set-cookie: {}
           cache-version: {}
-          sso-auth: {}
-          sso-auth-allowed-groups: {}
-          sso-auth-allowed-emails: {}
-          sso-auth-allowed-domains: {}
-          sso-auth-claim-values: {}
           config-backend: {}
           config-frontend: {}
           config-defaults: {}

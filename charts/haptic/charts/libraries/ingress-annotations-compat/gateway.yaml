@@ -192,7 +192,7 @@ templateSnippets:
         addressSteps := []string{"allow", "deny", "client_list"}
         if lost := ReadSteps(join(guards, "")) | reject(step => addressSteps contains step.Name); lost {
           route["closed"] = true
-          problem := "The guard " + lost[0].Name + " cannot be enforced on a " + object.kind
+          problem := "The access check " + lost[0].Name + " cannot be enforced on a " + object.kind
           recordEvent(object, "UnsupportedGuard", problem + ", so it accepts no connections.")
         }
       -%%}

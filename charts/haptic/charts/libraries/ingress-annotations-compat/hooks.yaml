@@ -167,7 +167,7 @@ templateSnippets:
           total, _ := shared.ComputeIfAbsent("haptic-alias-paths", func() any { return map[string]any{"paths": 0} })
           total["paths"] = toint(total.paths) + len(aliases)
           if toint(total.paths) > maxPaths {
-            const format = "The Ingress closes only %d paths on its aliases. " +
+            const format = "The Ingress fails closed for only %d paths on its aliases. " +
               "Other routes may serve the rest. Split it."
             recordEvent(ingress, "PartlyClosed", sprintf(format, maxPaths), "error")
             aliases = nil

@@ -58,8 +58,9 @@ templateSnippets:
               }
             }
             if winner != "" {
-              const format = "The older path %q has a guard that %q lacks, so it serves the requests that match both."
-              advice := " ingress-nginx would prefer the second. Give that the same guards, or make it longer."
+              const format = "The older path %q has an access check that %q lacks, " +
+                "so it serves the requests that match both."
+              advice := " ingress-nginx would prefer the second. Give that the same checks, or make it longer."
               object := resources.ingresses.GetSingle(details.namespace, tie.ingress)
               recordEvent(object, "GuardedPathPreferred", sprintf(format, winner, tie.text) + advice)
             }

@@ -104,7 +104,8 @@ templateSnippets:
           }
           recordEvent(ingress, "RouteConflict", sprintf(message, owner, toJSON(claim.key)))
           if renderMode != "admission" and HidesUnguarded(winner, claim.line) {
-            message = "%s has no guard here, unlike in the older route. A restore can reverse their order. Remove one."
+            message = "%s has no access check here, unlike in the older route. " +
+              "A restore can reverse their order. Remove one."
             recordEvent(ingress, "UnguardedRouteHidden", sprintf(message, toJSON(claim.key)))
           }
         }

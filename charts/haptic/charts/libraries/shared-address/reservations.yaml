@@ -20,7 +20,7 @@ templateSnippets:
           if IsEvicted(claim, host, ReadRecord(host), routes) {
             verdict["isReserved"], claim.isWithheld = true, true
             shared.Publish("shared-ingresses/" + host, IngressKey(ingress), claim)
-            const format = "The host %q was handed over, and does not return after an eviction. Delete its rules here."
+            const format = "The host %q was handed over, and does not return to this Ingress. Delete its rules here."
             recordEvent(ingress, "HostHandedOver", sprintf(format, host))
           }
         }

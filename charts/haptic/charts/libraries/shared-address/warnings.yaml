@@ -87,7 +87,8 @@ templateSnippets:
           server := ReadRecord(names[0]).Server
           routes := shared.SelectValues("routes", "shared-routes/" + names[0]) | filter(each => each.gateway == server)
           if routes {
-            const format = "This Ingress takes the whole host %q. These routes and their guards stop applying: %s."
+            const format = "This Ingress takes the whole host %q. " +
+              "These routes and their access checks stop applying: %s."
             recordEvent(item, "RoutesDisplaced", sprintf(format, host, join(unique(routes | map(describe)), ", ")))
           }
         }

@@ -20,7 +20,7 @@ templatingSettings:
         values: [deny, detect]
         security: true
         guard: true
-        doc: Whether the verdict is enforced or only logged.
+        doc: Whether the WAF's decision is enforced or only logged.
     annotationDialects:
       haptic-annotations:
         annotations:
@@ -33,7 +33,7 @@ templatingSettings:
             setting: waf-engine
             guard: true
             values: [modsecurity]
-            note: &agent The rules are those of your SPOP agent, and its verdict is enforced by default.
+            note: &agent The rules are those of your SPOP agent, and its decision is enforced by default.
           waf-mode: *supported
       nginx-ingress:
         annotations:

@@ -35,7 +35,7 @@ const MIDDLEWARE_DIFFERENCES = {
 };
 
 const ANY_ORIGIN =
-  "With credentials, Traefik since 3.7.6 answers the origin * with the request's own. HAPTIC sends *, which browsers then refuse. " +
+  "With credentials, Traefik since 3.7.6 answers the origin * with the request's own. HAPTIC sends *, which browsers then reject. " +
   "List the origins, or use accessControlAllowOriginListRegex.";
 
 /** The fields of the Middleware `headers` that only Traefik 2 reads. */
@@ -92,7 +92,8 @@ export class TraefikFindings {
     }
     if (!this.#settings.libraries.includes(LIBRARY)) {
       const isGuarded = itemsAt(route, "spec", "routes").some((rule) => itemsAt(rule, "middlewares").length > 0);
-      const risk = "Without the library traefik, its guards are lost, and a wider Ingress may serve its requests.";
+      const risk =
+        "Without the library traefik, its access checks are lost, and a wider Ingress may serve its requests.";
       return [
         lost(id, "spec.routes", "The values do not enable the library traefik.", "blocked"),
         ...(isGuarded ? [lost(id, "middlewares", risk, "exposed")] : []),

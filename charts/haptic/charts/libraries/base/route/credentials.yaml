@@ -165,7 +165,7 @@ templateSnippets:
             rejected := shared.Call("route-data-900-rejected-passwords", map[string]any{"namespace": namespace})
             if rejected[id] {
               MapEntry("annotation-data.map", "over-budget/" + id, "1", id)
-              problem := sprintf("%d of the users in %s cannot sign in", toint(rejected[id]), list.source)
+              problem := sprintf("%d of the users in %s cannot log in", toint(rejected[id]), list.source)
               cause := "the password hashes of this namespace exceed extraContext.budgets.passwordCost"
               advice := ". Use a lower bcrypt cost. Users are admitted in the order of their names."
               if list.locate {

@@ -431,7 +431,7 @@ templatingSettings:
         check: true
         credential: cookie
         feature: sign-in
-      sign_in_callback: {doc: Completes a sign-in, label: sign-in, guard: true, feature: sign-in}
+      sign_in_callback: {doc: Completes an OIDC login, label: sign-in, guard: true, feature: sign-in}
       sign_out: {doc: Ends the host's OpenID Connect sessions, label: sign-out, guard: true, feature: sign-in}
       path_as_sent: {doc: The next auth service is asked only about the path as it was sent, label: "", dataOnly: true}
       external_auth:

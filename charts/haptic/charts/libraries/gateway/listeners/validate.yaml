@@ -102,7 +102,7 @@ templateSnippets:
             isIstio := key == "gateway.istio.io/tls-terminate-mode"
             isMutual := isIstio and (value == "ISTIO_MUTUAL" or value == "MUTUAL" and not listener.requiredCAs)
             if isMutual or hasPrefix(key, "kgateway.dev/verify-") {
-              message := "The listener is closed, because the unsupported option " + key + " demands client " +
+              message := "The listener fails closed, because the unsupported option " + key + " demands client " +
                 "certificates. Replace it with spec.tls.frontend of the Gateway"
               listener.rejected = Problem("NoValidCACertificate", message)
             }
@@ -111,7 +111,7 @@ templateSnippets:
 
         // The listener keeps its hostname, so that no wildcard listener serves it without the protection.
         var closeListener = func(listener Listener, message string) {
-          problem := Problem("UnsupportedValue", "The listener is closed, because " + message)
+          problem := Problem("UnsupportedValue", "The listener fails closed, because " + message)
           if message != "" and not listener.rejected {
             listener.rejected = merge(problem, Fault{guardsHostname: true})
           }

@@ -37,7 +37,7 @@ templateSnippets:
           matches, entries := countMatches(route), 0
           for position, attachment := range attachments {
             if entries += matches * len(attachment.Hostnames); entries > maxEntries {
-              const format = "The route is closed on only %d of its %d listeners. Other routes may serve its " +
+              const format = "The route fails closed on only %d of its %d listeners. Other routes may serve its " +
                 "requests on the rest. Split the route."
               recordEvent(route, "PartlyClosed", sprintf(format, position, len(attachments)), "error")
               return attachments[:position]

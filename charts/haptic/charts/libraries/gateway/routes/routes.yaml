@@ -187,7 +187,7 @@ templateSnippets:
           if renderSubject.rejected {
             rejected = Problem("UnsupportedValue", "The route is quarantined and answers 503. See its Events.")
           } else if options.closed {
-            rejected = Problem("UnsupportedValue", "A guard cannot be enforced, so it answers 503. See its Events.")
+            rejected = Problem("UnsupportedValue", "An access check cannot run, so it answers 503. See its Events.")
           } else if served and not (served | filter(each => len(each.Hostnames) > 0)) {
             rejected = Problem("NotAllowedByListeners", "Its hostnames are reserved for another namespace")
           } else if errors and len(errors) == len(rules) and not options.unresolved {

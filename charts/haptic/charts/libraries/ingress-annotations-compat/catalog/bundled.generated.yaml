@@ -18,6 +18,7 @@ templatingSettings:
       - load-balancing
       - logging
       - mirrors
+      - sign-in
       - paths
       - protocols
       - rate-limits
@@ -27,7 +28,6 @@ templatingSettings:
       - rewrites
       - affinity
       - cache
-      - sign-in
       - snippets
       - tcp
       - timeouts

@@ -17,7 +17,7 @@ templateSnippets:
           case route.kind == "GRPCRoute" and policy.sections.cache["cache-enable"] and levels.Filter contains policy.id:
             return "cache cannot be used on a GRPCRoute"
           case s["rate-limit-key"] == "consumer" and not hasConsumer:
-            return "spec.rateLimit.key is consumer, but no guard of the rule identifies one. Add spec.authentication"
+            return "spec.rateLimit.key is consumer, but no step of the rule identifies one. Add spec.authentication"
           case s["rate-limit-connections"] and usedCounters == len(ConcurrencyCounters):
             return sprintf("%d other policies already limit the rule's concurrent requests", usedCounters)
           }

@@ -133,7 +133,7 @@ templateSnippets:
         }
         // The header replaces the client's address for all steps.
         if rulePolicies.Inherited and s["src-ip-header"] and not a.sources["src-ip-header"].layer {
-          closeFor("src-ip-header", "an HAProxyRoutePolicy guards the Gateway. Set it on the Gateway instead")
+          closeFor("src-ip-header", "an HAProxyRoutePolicy protects the Gateway. Set it on the Gateway instead")
         }
         if rulePolicies.ConcurrencyLimits == len(ConcurrencyCounters) and s["rate-limit-connections"] {
           closeFor("rate-limit-connections", "too many policies already limit concurrent requests. Remove one")

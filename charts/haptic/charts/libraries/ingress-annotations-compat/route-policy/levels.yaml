@@ -59,7 +59,7 @@ templateSnippets:
             }
             if policy, _ := shared.Select("route-inputs", "route-policies", target.id); MayProtect(policy) {
               draft.Closed = true
-              const format = "HAProxyRoutePolicy %s guards the listener %q, which is missing."
+              const format = "HAProxyRoutePolicy %s protects the listener %q, which is missing."
               const fix = " The ListenerSet returns 503 until a listener's name and the policy's sectionName agree."
               recordEvent(object, "InvalidRoutePolicy", sprintf(format, target.id, target.section) + fix, "error")
             }

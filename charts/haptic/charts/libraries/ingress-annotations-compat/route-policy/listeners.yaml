@@ -42,7 +42,7 @@ templateSnippets:
         }
         built := BuildPolicyGuards(merge(policy, nil), owner)
         if built.Closed {
-          closeListener("InvalidListenerFilter", "a guard cannot be enforced. See the Events of the " + owner.kind)
+          closeListener("InvalidListenerFilter", "an access check cannot run. See the Events of the " + owner.kind)
         } else if built.ConsumerLimits != "" and not chain.HasConsumer {
           const cause = "spec.rateLimit.key is consumer. Put a policy with spec.authentication before it"
           closeListener("InvalidListenerFilterOrder", cause)

@@ -28,7 +28,7 @@ templateSnippets:
 
         closes := ""
         if closed := shared.SelectValues("routes", "route-policy-closed/" + id); closed {
-          closes = "It closes " + abbreviate(join(sort_strings(closed), ", "), 700) + ". "
+          closes = "These fail closed: " + abbreviate(join(sort_strings(closed), ", "), 700) + ". "
           recordEvent(object, "RoutesClosed", strip(closes))
         }
 
@@ -47,7 +47,7 @@ templateSnippets:
           if section != "" {
             ref["sectionName"] = section
           }
-          message := closes + "The guards of all policies apply. Precedence of other settings: "
+          message := closes + "The access checks of all policies apply. Precedence of other settings: "
           message += join(precedence, ", ")
           accepted := TrueCondition(object, "Accepted", "Accepted", abbreviate(message, 1024))
           if problem {

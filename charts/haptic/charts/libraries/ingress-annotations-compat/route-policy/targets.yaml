@@ -73,7 +73,8 @@ templateSnippets:
         for target in ofRules | reject(each => rules contains tostring(each.section)) {
           if policy, _ := shared.Select("route-inputs", "route-policies", target.id); gateways and MayProtect(policy) {
             options["lacksGuardedRule"] = true
-            problem := sprintf("HAProxyRoutePolicy %s guards the rule %q, which is missing.", target.id, target.section)
+            const format = "HAProxyRoutePolicy %s protects the rule %q, which is missing."
+            problem := sprintf(format, target.id, target.section)
             fix := " The route returns 503 until a rule's name and the policy's sectionName agree."
             recordEvent(route, "InvalidRoutePolicy", problem + fix, "error")
           }

@@ -82,7 +82,7 @@ templateSnippets:
               continue
             }
             message += "Its routes return 503. Have the operator enable the library, or remove the annotation. " +
-              "As a last resort, extraContext.annotations.ignore drops this guard on every Ingress"
+              "As a last resort, extraContext.annotations.ignore drops this access check on every Ingress"
             // The traefik library does not read that setting.
             if own[0].library != "traefik" {
               message += ", also with the library on"

@@ -49,7 +49,8 @@ templateSnippets:
             words[toint(position)] = "service_unavailable"
           }
           route["policy"] = replace(route.policy, server.text, Filter("nginx_server", words...))
-          problem := "proxy_pass in the server-snippet would skip a guard of the operator, so its location returns 503."
+          problem := "proxy_pass in the server-snippet would skip an access check of the operator, " +
+            "so its location returns 503."
           recordEvent(ingress, "UnsupportedGuard", problem + " Use a path of the Ingress instead.", "error")
         }
       -%%}

@@ -3,7 +3,7 @@ templatingSettings:
   extraContext:
     routeSteps:
       port_guards:
-        doc: Runs the guards and filters of an entry point for the requests of its port
+        doc: Runs the access checks and filters of an entry point for the requests of its port
         label: entry point guards
         fields: "choices:rest"
         choice: port steps:steps

@@ -19,7 +19,7 @@ templateSnippets:
           rule := RankedRule{match: match, age: age}
           isClosed := steps != "" and steps == RespondStep(Response{Status: 503})
           if isClosed {
-            rule.guards = []ClaimedGuard{{name: "unknown, because it is closed", id: "closed"}}
+            rule.guards = []ClaimedGuard{{name: "unknown, because it fails closed", id: "closed"}}
           } else if steps != "" {
             rule.guards = IdentifyGuards(steps, nil).Guards
           }
@@ -106,8 +106,8 @@ templateSnippets:
         }
 
         var ReportLostGuards = func(object any) {
-          const format = "In Traefik, another namespace's rule with the priority %d guards requests for %q (%s). " +
-            "Here, this route serves them. Give it those guards, or put them on the entry point."
+          const format = "In Traefik, another namespace's rule with the priority %d protects requests for %q (%s). " +
+            "Here, this route serves them. Give it those access checks, or put them on the entry point."
           var rules []RankedRule = shared.SelectValues("routes", "traefik-rules/" + OwnerID(object.kind, object))
           for own in rules {
             match, kept := own.match, own.guards | map(guard => guard.id)

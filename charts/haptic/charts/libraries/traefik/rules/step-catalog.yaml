@@ -10,7 +10,7 @@ templatingSettings:
       if_port: {doc: Matches the ports of entry points, fields: value, public: value, condition: true}
       if_host: {doc: Matches the host with a regular expression, fields: pattern, public: pattern, condition: true}
       if_listed_host:
-        doc: Matches the hosts of a closed object
+        doc: Matches the hosts of an object that fails closed
         fields: "prefix may_be_reserved:bool"
         public: prefix
         condition: true

@@ -65,7 +65,7 @@ templateSnippets:
               return
             }
           }
-          problem := sprintf("sniStrict refuses TLS for %q, which has only the default certificate. Give it one", host)
+          problem := sprintf("sniStrict rejects TLS for %q, which has only the default certificate. Give it one", host)
           recordEvent(route, "InvalidTLSOption", problem + OrAccept("sniStrict") + ".", "error")
         }
 

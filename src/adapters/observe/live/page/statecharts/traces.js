@@ -109,7 +109,7 @@ export function row(trace, nameOf, onFollow) {
     trace.planId === "" ? "" : `plan ${short(trace.planId)}`,
     trace.figures === undefined
       ? ""
-      : `${trace.figures.cacheState}: ${trace.figures.executed} of ${trace.figures.components} components ran`,
+      : `${trace.figures.cacheState}: ${trace.figures.executed} of ${trace.figures.components} incremental snippets ran`,
     trace.judgedMs === undefined
       ? ""
       : `${trace.passed === true ? "validated" : "rejected"} after ${ms(trace.judgedMs)}`,

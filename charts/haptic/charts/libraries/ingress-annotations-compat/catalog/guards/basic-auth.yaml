@@ -97,7 +97,7 @@ templateSnippets:
         if len(lines) > 80 {
           text += sprintf(" and %d more", len(lines) - 80)
         }
-        shared.Return("Refused lines: " + text + ".")
+        shared.Return("Rejected lines: " + text + ".")
       -%%}
 
   # Inherits: guard, s
@@ -130,7 +130,7 @@ templateSnippets:
           } else if users.isEmpty {
             UnusableSecret(a, "auth-secret", formats + ` under the key "auth"`)
           } else if count := toint(users.unsupported); count > 0 {
-            problem := sprintf("%d of the users in Secret %s cannot sign in.", count, s["auth-secret"])
+            problem := sprintf("%d of the users in Secret %s cannot log in.", count, s["auth-secret"])
             recordEvent(a.object, "UnsupportedPasswordHash", problem + " Use a supported " + formats + ".")
           }
           return users.id

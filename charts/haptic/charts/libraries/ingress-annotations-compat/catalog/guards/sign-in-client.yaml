@@ -23,7 +23,7 @@ templateSnippets:
               fail(path + " is invalid. Use a map from names to values.")
             default:
               for parameter in keys(value) | filter(each => regex_search(each, ownParameters)) {
-                fail(path + "." + parameter + " belongs to the sign-in flow itself. Remove it.")
+                fail(path + "." + parameter + " belongs to the login flow itself. Remove it.")
               }
             }
           }
@@ -37,7 +37,7 @@ templateSnippets:
       {%- import "util-route-filters" for IsModifiableHeader -%}
       {%- import "util-route-sign-in" for OIDCClient -%}
       {%%
-        const SignInDisabled = "sign-in is not enabled. The operator must set the Helm value signIn.enabled"
+        const SignInDisabled = "OIDC login is not enabled. The operator must set the Helm value signIn.enabled"
 
         // The issuer as the operator has allowed it, or "". A discovery URL does not tell whether it ends with a slash.
         var allowedIssuer = func(data map[string]string) string {
@@ -91,7 +91,7 @@ templateSnippets:
           case data["issuer"] + data["discovery-url"] != "":
             return "has issuer or discovery-url beside provider, which sets both. Remove them"
           case provider.IsAPIServer or not regex_search(provider.Issuer, `^https?://`):
-            return "names a provider that cannot sign users in. Name an OpenID Connect provider"
+            return "names a provider that cannot log users in. Name an OpenID Connect provider"
           case len(toJSON(client.Provider)) > 6000:
             return "names a provider with more than 6000 bytes of settings. The operator must shorten its ca"
           }

@@ -5,7 +5,7 @@ templatingSettings:
       domains: {pattern: '\w[-.\w]*\w', separator: '[,\s]+', expected: a list of domains such as example.com}
     routeFeatures:
       sign-in:
-        title: Sign-in with OpenID Connect
+        title: OIDC login
         doc: Sends browsers to an identity provider, and checks their session. It needs the Helm value `signIn.enabled`.
         kinds: [Ingress, HTTPRoute, GRPCRoute]
         authenticates: true
@@ -54,7 +54,7 @@ templatingSettings:
         doc: Logged-in users get 403 unless each claim has one of its values. The Secret must extract these claims.
 
 _policySchema:
-  authentication.oidc: {description: Sign-in with OpenID Connect., required: [secretRef]}
+  authentication.oidc: {description: Login with OpenID Connect., required: [secretRef]}
   authentication.oidc.secretRef:
     description: An immutable Secret in the policy's namespace, with issuer, client-id, client-secret and cookie-secret.
     required: [name]
@@ -93,7 +93,7 @@ templateSnippets:
           limitsUsers = limitsUsers or s["sso-auth-claim-values"]
           limitsTokens = limitsTokens or s["jwt-claim-values"] or s["jwt-allowed-emails"] or s["jwt-allowed-domains"]
           if limitsUsers and not limitsTokens and (s["jwt-secret"] or s["jwt-jwks-url"] or s["jwt-providers"]) {
-            problem := "Sign-in admits only some groups or addresses, but any user's valid bearer token passes."
+            problem := "OIDC login admits only some groups or addresses, but any user's valid bearer token passes."
             advice := " Set jwt-allowed-groups or jwt-required-scopes, or confirm this with jwt-allow-all-tokens."
             advice += " A policy's authentication.jwt has allowedGroups, requiredScopes and allowAllTokens."
             recordEvent(object, "TokensNotRestricted", problem + advice)
@@ -175,7 +175,7 @@ templateSnippets:
           }
           return
         }
-        advice := "it needs a valid annotation for sso-auth, or a Gateway whose policy has sign-in"
+        advice := "it needs a valid annotation for sso-auth, or a Gateway whose policy has OIDC login"
         Report(a, a.sources[lists[0]], "InvalidAnnotationValue", advice, false)
       -%%}
 

@@ -42,7 +42,7 @@ templateSnippets:
         if skipped["sso-auth"] {
           client, problem := ReadOIDCClient("", a.object.metadata.namespace, SecretData(login, "sso-auth"))
           if problem != "" {
-            UnusableSecret(login, "sso-auth", "sign-in client")
+            UnusableSecret(login, "sso-auth", "OIDC client")
           }
           headers = append(headers, "x-auth-request-*")
           headers = append(headers, toStringSlice(map_extract(client.Claims, "header"))...)

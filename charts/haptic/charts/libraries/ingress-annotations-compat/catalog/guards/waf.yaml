@@ -24,4 +24,4 @@ _policySchema:
         properties:
           name: {type: string, minLength: 1, maxLength: 253}
           key: {type: string, description: The default is policies.yaml., minLength: 1, maxLength: 253}
-      mode: {type: string, description: The default is deny. detect only logs the verdict., enum: [deny, detect]}
+      mode: {type: string, description: The default is deny. detect only logs the result., enum: [deny, detect]}

@@ -125,7 +125,7 @@ templateSnippets:
         }
         // Such a rule does not rename the backend, so entries from before it would still be found.
         if Once(a, "profile-guards", func() string { return join(Guards(render_glob "backend-profile-*"), "") }) {
-          problem := "a hit would skip a guard in a backend-profile-* snippet. Move that rule to frontend-filters-*"
+          problem := "a hit would skip an access check in a backend-profile-* snippet. Move it to frontend-filters-*"
           Report(a, a.sources["cache-enable"], "CacheDisabled", problem, true)
           return
         }

@@ -115,7 +115,7 @@ templateSnippets:
           if likely {
             own = likely
           }
-          problem := "the guard " + regexp(`\w+`).Find(lost[0])
+          problem := "the access check " + regexp(`\w+`).Find(lost[0])
           if own {
             problem += " of " + join(own | map(name => tostring(a.sources[name].key)), " or ")
           }

@@ -99,7 +99,7 @@ templatingSettings:
         defaultDoc: "`text/plain`"
 
 _policySchema:
-  fixedResponse: {description: "Responds after the guards, without contacting a pod."}
+  fixedResponse: {description: "Responds after the access checks, without contacting a pod."}
   fixedResponse.body: {description: The default is a standard page., minLength: 1, maxLength: 6000}
 
 templateSnippets:

@@ -109,7 +109,7 @@ templateSnippets:
             return "", "spec.basicAuth.secret: " + secret + " " + users.problem
           }
           if users.unsupported {
-            problem := sprintf("%d of the users in %s cannot sign in.", toint(users.unsupported), secret)
+            problem := sprintf("%d of the users in %s cannot log in.", toint(users.unsupported), secret)
             recordEvent(object, "UnsupportedPasswordHash", problem + " Use MD5, SHA-1, or bcrypt up to cost 12.")
           }
           if users.needsCrypt {
