@@ -38,6 +38,8 @@ const badge = (name, text) => shows(`#${name}-badge:not(.stale)`, text);
 async function picture(name) {
   const pictures = process.env["HAPTIC_PICTURES"];
   if (pictures === undefined) return;
+  // The editor has half of the width, which must hold the whole marked line.
+  await page.setViewportSize({ width: 1720, height: 900 });
   // Playwright scrolls sideways to the line that it clicks.
   await page.locator(".cm-scroller").evaluateAll((scrollers) => scrollers.forEach((each) => (each.scrollLeft = 0)));
   await page.screenshot({ path: join(pictures, `${name}.png`) });

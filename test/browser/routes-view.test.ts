@@ -10,7 +10,7 @@ import { RequestOutcomes } from "../../src/controller/report/traffic/request-out
 import { backendRef, certificates, gateway, listener, route, rule } from "../libraries/gateway/objects.ts";
 import { ingress, issue, Libraries, secret } from "../libraries/harness/index.ts";
 import { missingHaproxy } from "../support/parts.ts";
-import { demoSite, pods, SECRET, startRoutesServer } from "../support/routes-server.ts";
+import { annotated, demoSite, healthyTraffic, pods, SECRET, startRoutesServer } from "../support/routes-server.ts";
 import { needing } from "../support/skip.ts";
 import { scaled } from "../support/time-factor.ts";
 import { findChromium, launch, watchPage } from "./chromium.ts";
@@ -83,6 +83,13 @@ async function search(words: string) {
   await page.locator("#search").fill(words);
   await settled();
   return names();
+}
+
+async function saveForDocs(name: string) {
+  if (pictures === undefined) return;
+  await page.evaluate("document.activeElement.blur(); scrollTo(0, 0)");
+  await page.mouse.move(0, 0);
+  await page.screenshot({ path: join(pictures, `live-${name}.png`) });
 }
 
 async function answer() {
@@ -230,22 +237,14 @@ test("no dashboard page overflows a laptop or phone screen in the light or dark 
   await server.show(site, [], [refusing]);
   const [{ id }] = (await server.list("search=api.example.com/v2")).rows;
   const views = { health: "", routes: "routes", route: `route?id=${id}`, certificates: "certificates", pods: "pods" };
-  const shown = new Set([
-    "health",
-    "health-dark",
-    "health-phone",
-    "routes",
-    "routes-phone-dark",
-    "route",
-    "certificates",
-  ]);
+  const shown = new Set(["health", "health-dark", "health-phone", "routes", "routes-phone-dark", "certificates"]);
   for (const [view, path] of Object.entries(views)) {
     await visit(path);
     for (const [name, width, height, colorScheme] of [
       [`${view}-phone`, 390, 1300, "light"],
       [`${view}-phone-dark`, 390, 1300, "dark"],
       [`${view}-dark`, 1024, 800, "dark"],
-      [view, 1280, { certificates: 480, route: 820 }[view] ?? 750, "light"],
+      [view, 1280, view === "certificates" ? 480 : 750, "light"],
     ] as const) {
       await page.setViewportSize({ width, height });
       await page.emulateMedia({ colorScheme });
@@ -255,12 +254,36 @@ test("no dashboard page overflows a laptop or phone screen in the light or dark 
       assert.is(overflow, 0, name);
       const isOverfull = (cells) => cells.some((cell) => cell.scrollWidth > cell.clientWidth);
       assert.not.ok(await page.locator("th, td").evaluateAll(isOverfull), `${name} has an overfull cell`);
-      if (pictures === undefined || !shown.has(name)) continue;
-      await page.evaluate("document.activeElement.blur(); scrollTo(0, 0)");
-      await page.mouse.move(0, 0);
-      await page.screenshot({ path: join(pictures, `live-${name}.png`) });
+      if (shown.has(name)) await saveForDocs(name);
     }
   }
+});
+
+test("the page of a route whose only fault is one pod names that pod and the fix", async () => {
+  const libraries = new Libraries().put(
+    pods("api", 2),
+    secret("api", await issue(["api.example.com"], new Date(began - 86_400_000))),
+    annotated(
+      "api",
+      { "api.example.com/": "api" },
+      { "rate-limit-rps": "50" },
+      { tls: [{ hosts: ["api.example.com"], secretName: "api" }] },
+    ),
+  );
+  // Retries keep the requests succeeding. For the last four minutes, one pod has had all the load.
+  const minutes = (name: string) =>
+    Array.from({ length: 15 }, (_, minute) => {
+      const requests = 300 + ((minute * 37) % 60);
+      if (name.includes("/")) return { requests, errors: 0, statuses: { "2xx or 3xx": requests } };
+      const averageMs = (minute > 10 ? 85 : 40) + (minute % 3);
+      return { requests, errors: 0, statuses: { "2xx": requests }, averageMs, longestMs: 310 };
+    });
+  await server.show(libraries, [], [refusing], { traffic: healthyTraffic(minutes) });
+  const [{ id }] = (await server.list()).rows;
+  await page.setViewportSize({ width: 1280, height: 820 });
+  await visit(`route?id=${id}`);
+  assert.match(await text("main"), /1 of 2 ready pods refuses connections .* Fix Read the logs .*_8080 refusing/);
+  await saveForDocs("route");
 });
 
 const slowShop = {

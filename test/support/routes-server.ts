@@ -99,6 +99,15 @@ const haproxyPod = (name: string) => ({
 
 const ALL_SUCCEED = { get: () => true };
 
+export const healthyTraffic = (minutes: (name: string) => object[]) => ({
+  backends: ALL_SUCCEED,
+  routes: ALL_SUCCEED,
+  failedServers: () => new Set(),
+  warnedRoutes: new Map(),
+  isComplete: true,
+  minutes,
+});
+
 /**
  * Starts the server. The returned `show` renders the given libraries for the Routes view, or clears the view without
  * them.
@@ -146,14 +155,7 @@ export async function startRoutesServer(options: Partial<LiveRoutesOptions> = {}
         },
         faults,
         failing: new Map(failing.map((backend) => [backend.name, backend])),
-        traffic: {
-          backends: ALL_SUCCEED,
-          routes: ALL_SUCCEED,
-          failedServers: () => new Set(),
-          warnedRoutes: new Map(),
-          isComplete: true,
-          minutes: demoMinutes,
-        },
+        traffic: healthyTraffic(demoMinutes),
         ...observed,
         inputs: result,
         snapshot: libraries.snapshot(),
