@@ -10,8 +10,9 @@ export function fileRegistry(current: () => Run): HostObject {
     Register(kind: string, name: string, content: string, reload?: boolean): string {
       const run = current();
       run.require("registerFile", "fileRegistry.Register");
-      if (run.job.component !== undefined)
+      if (run.job.component !== undefined) {
         run.recorder.tokens.forbid(content, "a file that an incremental snippet registers");
+      }
       return run.recorder.files.register(kind, name, content, reload);
     },
   });

@@ -36,8 +36,9 @@ function findObjection(change: RouteChange, { unverified }: Comparison, wasServe
   const access = `${after} would also serve ${route} over ${describePorts(change)}`;
   const fix = "Give that route's parentRefs a sectionName, or use another --gateway.";
   const guards = settings.filter((each) => each.protection !== "kept").map(({ setting }) => setting);
-  if (protection !== "kept")
+  if (protection !== "kept") {
     return `${access}, without its ${[...new Set(guards)].join(" and ") || "access checks"}. ${fix}`;
+  }
   const gap = unverified.find(({ object, cause }) => object === after && (cause === "closed" || cause === "bypass"));
   return gap && [`${access}, and may lack an access check there.`, gap.detail ?? [], fix].flat().join(" ");
 }
