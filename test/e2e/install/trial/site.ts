@@ -75,6 +75,7 @@ export class TrialSite {
     const answers = async (address, host) => address !== "" && (await this.request(address, host)).endsWith(" 200");
     await until("the Ingress is served", async () => answers(await this.release.address(), SLOW), 180);
     await until("the Gateway is served", async () => answers(await this.gatewayAddress(), HOST), 180);
+    await until("the configuration is published", async () => (await this.#readChecksum()) !== "", 180);
   }
 
   /** Waits until all pods send this value of `withHeader`, or none. */
@@ -105,9 +106,11 @@ export class TrialSite {
     return [...h1.failures, ...h2.failures];
   }
 
+  #readChecksum = () => this.release.get("haproxycfgs", "{.items[*].spec.checksum}");
+
   #describeRelease = async () => [
     await this.release.get("htplcfg,deployments", "{.items[*].metadata.generation}"),
-    await this.release.get("haproxycfgs", "{.items[*].spec.checksum}"),
+    await this.#readChecksum(),
     await this.release.get("lease/haptic", "{.spec.holderIdentity} {.spec.leaseTransitions}"),
     await this.release.podsOf("loadbalancer"),
   ];
