@@ -45,9 +45,26 @@ function endsUnguarded({ requests, states }: Recording, index: number): boolean 
   return /^(blue|green)$/.test(String(states.at(-1)!.answers[anonymous]));
 }
 
+/** Whether the request's route is deleted, and a written policy still targets it with the request's key. */
+function hasKeyOfDeletedRoute({ requests, writes }: Recording, index: number): boolean {
+  const { path, key } = requests[index]!;
+  const ofKind = (kind: string, isDeletion = false) =>
+    writes.filter((each) => each.object.kind === kind && each.isDeletion === isDeletion).map(({ object }) => object);
+  const isRoute = ({ name }): boolean => path === `/${name}`;
+  const holdsKey = (name: string): boolean =>
+    ofKind("Secret").some(({ metadata, data }) => metadata.name === name && atob(data.keys) === key);
+  const acceptsKey = ({ spec }): boolean =>
+    spec.targetRefs?.some(isRoute) && holdsKey(spec.authentication?.apiKey?.secretRef.name);
+  const isDeleted = ofKind("HTTPRoute", true).some(({ metadata }) => isRoute(metadata));
+  return isDeleted && ofKind("HAProxyRoutePolicy").some(acceptsKey);
+}
+
 interface Exception {
-  /** A request that `fails` may get 503 although it is served before and after. One that `waits` keeps a recent answer. */
-  readonly effect: "fails" | "fails briefly" | "waits";
+  /**
+   * A request that `fails` may get 503 although it is served before and after. One that `waits` keeps a recent answer.
+   * One that `passes` may reach the pod that its path had at first.
+   */
+  readonly effect: "fails" | "fails briefly" | "waits" | "passes";
   readonly applies: (story: Story, recording: Recording, index: number) => boolean;
 }
 
@@ -63,6 +80,11 @@ export const EXCEPTIONS: Record<string, Exception> = {
       hindersWatch(story) &&
       changes(recording, story.fault.resource) &&
       recording.writes.some(({ object }) => pluralOf(object.kind) !== story.fault.resource),
+  },
+  "A route's deletion has not arrived, and a policy that still targets it has new credentials": {
+    effect: "passes",
+    applies: (story, recording, index) =>
+      hindersWatch(story) && story.fault.resource === "httproutes" && hasKeyOfDeletedRoute(recording, index),
   },
   "The policies of a new rule cannot be listed": {
     effect: "fails",

@@ -33,6 +33,9 @@ function checkRequest(story: Story, recording: Recording, updates, index: number
   const mayFailFor = (ms: number): boolean => effects.has("fails") || (effects.has("fails briefly") && ms <= BRIEF_MS);
   const mayWait = effects.has("fails") || effects.has("waits");
   const deadline = mayWait ? Infinity : recording.lastWriteTime + editLimitMs(story, recording);
+  const isSamePath = ({ host, path }): boolean =>
+    describe({ host, path }) === describe({ ...recording.requests[index], key: undefined });
+  const firstAnswers = recording.states[0]!.answers.filter((_, at) => isSamePath(recording.requests[at]));
   const violations: Violation[] = [];
   let failedMs = 0;
   /** A pod that has refused the request as this state does must not go back to an earlier one. */
@@ -45,7 +48,8 @@ function checkRequest(story: Story, recording: Recording, updates, index: number
     if (recent.includes(answer)) {
       if (isRefusal(answer)) oldestState = Math.max(oldestState, real.indexOf(answer, oldestState));
     } else if (isServed(answer)) {
-      violations.push({ promise: "no guard opens", text });
+      const mayPass = effects.has("passes") && firstAnswers.includes(answer);
+      if (!mayPass) violations.push({ promise: "no guard opens", text });
     } else if (recent.every(isServed) && !mayFailFor(until - time)) {
       violations.push({ promise: "no served request fails", text });
     }
