@@ -39,7 +39,7 @@ events:
   ignoredReasons:
     [IngressClassNotFound, CertificateExpiring, CertificateExpired, CertificateHostMismatch, AnnotationUnused,
      CAExpiring, CAExpired, IntermediateExpiring, IntermediateExpired, RevocationListExpiring, RevocationListExpired,
-     RevocationListMissing]
+     RevocationListMissing, CASuperseded]
   # The old controller treats the value alike.
   sharedReasons: [AnnotationValueSkipped, ConstantHashKey]
   # Requests go to another route, which may lack this one's access rules.

@@ -1,10 +1,12 @@
-/** Certificates and revocation lists with chosen dates. All share one key. */
+/** Certificates and revocation lists with chosen dates. All share one key, unless they come from `rekeyedRoot`. */
 import "reflect-metadata";
 import { KeyObject } from "node:crypto";
 import {
+  AuthorityKeyIdentifierExtension,
   BasicConstraintsExtension,
   PemConverter,
   SubjectAlternativeNameExtension,
+  SubjectKeyIdentifierExtension,
   X509CertificateGenerator,
   X509CrlGenerator,
 } from "@peculiar/x509";
@@ -43,4 +45,26 @@ export async function revocationList(issuer: string, from = -1, to = 100): Promi
   const dates = { thisUpdate: day(from), nextUpdate: day(to) };
   const made = await X509CrlGenerator.create({ ...signer, issuer: distinguished(issuer), ...dates });
   return `${PemConverter.encode(made.rawData, "X509 CRL")}\n`;
+}
+
+/** A CA named "root" with a key of its own. It and all that it issues have key identifiers. */
+export async function rekeyedRoot(from = -100, to = 1000) {
+  const keys = await crypto.subtle.generateKey(signingAlgorithm, true, ["sign", "verify"]);
+  const issuer = { signingAlgorithm, signingKey: keys.privateKey, issuer: "CN=root" };
+  const keyId = await SubjectKeyIdentifierExtension.create(keys.publicKey);
+  const authority = await AuthorityKeyIdentifierExtension.create(keys.publicKey);
+  const issue = async (subject, subjectKey, ...extensions) => {
+    const fields = { subject, publicKey: subjectKey, notBefore: day(from), notAfter: day(to), extensions };
+    return `${(await X509CertificateGenerator.create({ ...issuer, ...fields })).toString("pem")}\n`;
+  };
+  return {
+    keyId: keyId.keyId,
+    pem: await issue("CN=root", keys.publicKey, new BasicConstraintsExtension(true), keyId),
+    client: await issue("CN=client.test", publicKey, authority),
+    async list(thisDay = -1, nextDay = 100): Promise<string> {
+      const fields = { thisUpdate: day(thisDay), nextUpdate: day(nextDay), extensions: [authority] };
+      const made = await X509CrlGenerator.create({ ...issuer, ...fields });
+      return `${PemConverter.encode(made.rawData, "X509 CRL")}\n`;
+    },
+  };
 }

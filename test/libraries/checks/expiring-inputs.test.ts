@@ -9,13 +9,17 @@ import { native, nginx, opaque, site, withTls } from "../annotations/fixtures.ts
 import { caBundle, certificates, gateway, listener, resource } from "../gateway/objects.ts";
 import { reasons, secret, service, startBackend, trafficSuite, workload } from "../harness/index.ts";
 import { withEdge } from "../routes/site.ts";
-import { certificate, day, key, revocationList } from "./dated-pki.ts";
+import { certificate, day, key, rekeyedRoot, revocationList } from "./dated-pki.ts";
 
 const root = await certificate("root");
 const intermediate = await certificate("issuing", "root");
 const oldRoot = await certificate("root", "root", -1000, -1);
 const oldIntermediate = await certificate("issuing", "root", -1000, -1);
 const leaf = await certificate("site.test", "issuing");
+const g1 = await certificate("G1", "G1", -1000, -1);
+const oldKey = await rekeyedRoot(-500);
+const newKey = await rekeyedRoot();
+const expiredKey = await rekeyedRoot(-900, -1);
 const ISRG = "C=US, O=Internet Security Research Group, CN=ISRG Root X1";
 const publicStore = `${rootCertificates.join("\n")}\n${await certificate("retired", "retired", -7300, -1)}`;
 
@@ -38,6 +42,11 @@ async function renderOn(days: number, ...objects) {
   const rendered = await live.put(...objects).render();
   live.remove(...objects);
   return rendered;
+}
+
+function problemsOf({ result }) {
+  const settings = { defaultCertificate: { namespace: "default", name: "default-certificate" } };
+  return findProblems({ plan: result.plan, settings, faults: [] }, result.effects, Date.now(), async () => {});
 }
 
 const USERS = {
@@ -66,11 +75,43 @@ for (const [title, [kind, user]] of Object.entries(USERS)) {
     assert.match(seen[1], new RegExp(`^CAExpiring .*"root" .* expires at ${date}`));
     assert.match(seen[2], new RegExp(`^CAExpired .*"root" .* expired at ${date}`));
   });
+
+  test(`the expired CA of ${title} raises no alert while a newer one is valid`, async () => {
+    const pem = (await certificate("G1", "G1", -1000, 20)) + (await certificate("G2", "G2", 30, 200));
+    const source = kind === "Secret" ? opaque("ca", { "ca.crt": pem }) : caBundle("ca", pem);
+    const seen = [];
+    for (const days of [10, 21, 31, 201]) {
+      const rendered = await renderOn(days, source, user);
+      const { tlsInputs } = await problemsOf(rendered);
+      seen.push([reasons(rendered, `${kind} default/ca`).join(), tlsInputs.length > 0]);
+    }
+    assert.equal(seen, [
+      ["CAExpiring", true],
+      ["CAExpired", true],
+      ["CASuperseded", false],
+      ["CAExpired,CAExpired", true],
+    ]);
+  });
 }
 
 const BUNDLES = {
   "a renewed CA beside its predecessor": [oldRoot + root, "", ""],
   "an expired CA with another name": [root + (await certificate("other", "other", -100, -1)), "", "CAExpired"],
+  "an expired CA beside a newer one": [g1 + root, "", "CASuperseded"],
+  "an expired CA beside an older one": [root + (await certificate("G2", "G2", -50, -1)), "", "CAExpired"],
+  "an expired root beside its newer intermediate": [oldRoot + intermediate, "", "CAExpired"],
+  "an expired intermediate beside its newer root": [root + oldIntermediate, "", "CAExpired"],
+  "an expired intermediate beside a newer one": [
+    root + (await certificate("G1", "root", -1000, -1)) + intermediate,
+    "",
+    "CASuperseded",
+  ],
+  "a superseded CA without a list": [g1 + root, await revocationList("root"), "CASuperseded"],
+  "a superseded CA with its last list": [
+    g1 + root,
+    (await revocationList("G1", -30, -2)) + (await revocationList("root")),
+    "CASuperseded",
+  ],
   "a short-lived CA at its renewal": [await certificate("root", "root", -2, 1), "", ""],
   "a public store with an expired root": [publicStore, "", ""],
   "a public store with an expired private CA": [publicStore + oldRoot, "", "CAExpired"],
@@ -111,7 +152,31 @@ const BUNDLES = {
   "both lists": [root + intermediate, (await revocationList("issuing")) + (await revocationList("root")), ""],
 };
 
-for (const [title, [bundle, lists, expected]] of Object.entries(BUNDLES)) {
+/** CAs of one name. The last item is the CA of a client that HAProxy admits only if there is no Event. */
+const bothKeys = oldKey.pem + newKey.pem;
+const newList = await newKey.list();
+const KEYS = {
+  "two keys with a list each": [bothKeys, (await oldKey.list()) + newList, "", oldKey],
+  "two keys without the old one's list": [bothKeys, newList, "RevocationListMissing", oldKey],
+  "two keys without the new one's list": [bothKeys, await oldKey.list(), "RevocationListMissing", newKey],
+  "two keys and the old one's expired list": [
+    bothKeys,
+    (await oldKey.list(-30, -1)) + newList,
+    "RevocationListExpired",
+    oldKey,
+  ],
+  "a new key with the old one's list": [newKey.pem, await oldKey.list(), "RevocationListMissing", newKey],
+  "the expired list of a removed key": [newKey.pem, (await oldKey.list(-30, -1)) + newList, "", newKey],
+  "an expired key without a list": [expiredKey.pem + newKey.pem, newList, "", newKey],
+};
+
+test("the Event for a list names the key if two CAs share a name", async () => {
+  const { events } = await renderOn(0, opaque("ca", { "ca.crt": bothKeys, "ca.crl": newList }), clientCheck());
+  const keyId = oldKey.keyId.toUpperCase().match(/../g).join(":");
+  assert.match(events.join(), `no list of the CA "root" with the key identifier ${keyId}, so`);
+});
+
+for (const [title, [bundle, lists, expected]] of Object.entries({ ...BUNDLES, ...KEYS })) {
   test(`${title}: ${expected || "no Event"}`, async () => {
     const rendered = await renderOn(0, opaque("ca", { "ca.crt": bundle, "ca.crl": lists }), clientCheck());
     assert.is(reasons(rendered, "Secret default/ca").join(), expected);
@@ -122,6 +187,19 @@ test("a CA that another reference of the policy renews gets no Event", async () 
   const policy = backendPolicy(reference("ConfigMap"), reference("ConfigMap", "renewed"));
   const rendered = await renderOn(0, caBundle("ca", oldRoot), caBundle("renewed", root), policy);
   assert.equal(reasons(rendered, "ConfigMap default/ca"), []);
+});
+
+test("a newer CA in another reference of the policy supersedes an expired one", async () => {
+  const policy = backendPolicy(reference("ConfigMap"), reference("ConfigMap", "newer"));
+  const rendered = await renderOn(0, caBundle("ca", g1), caBundle("newer", root), policy);
+  assert.equal(reasons(rendered, "ConfigMap default/ca"), ["CASuperseded"]);
+});
+
+test("a newer CA supersedes an expired one in a urlHosts entry too", async () => {
+  const extraContext = { annotations: { urlHosts: { "auth.default.svc": { ca: g1 + root } } } };
+  const guarded = site("a", native({ "auth-url": "https://auth.default.svc:80/" }));
+  const rendered = await withEdge({ extraContext }).put(service("web"), service("auth"), guarded).render();
+  assert.equal(reasons(rendered, "Ingress default/a"), ["CASuperseded"]);
 });
 
 const crossSigned = await certificate("root", "retired", -1000, -1);
@@ -172,7 +250,7 @@ test("the alerts cover these Events and the certificate for pods, and the served
     secret(name, { certificate: await certificate("client.test", "root", from, to), key }),
     site(name, native({ "backend-protocol": "https", "backend-crt-secret": name }), "pods"),
   ];
-  const { result } = await renderOn(
+  const rendered = await renderOn(
     0,
     ...workload({ name: "pods", address: "192.0.2.1", port: 443 }),
     opaque("ca", { "ca.crt": oldRoot }),
@@ -180,13 +258,7 @@ test("the alerts cover these Events and the certificate for pods, and the served
     ...(await forPods("expired", -30, -1)),
     ...(await forPods("short-lived", -2, 1)),
   );
-  const settings = { defaultCertificate: { namespace: "default", name: "default-certificate" } };
-  const found = await findProblems(
-    { plan: result.plan, settings, faults: [] },
-    result.effects,
-    Date.now(),
-    async () => {},
-  );
+  const found = await problemsOf(rendered);
   assert.equal(found.certificates, []);
   assert.equal(
     found.tlsInputs.map(({ object, reason }) => `${object} ${reason}`),
@@ -199,8 +271,11 @@ test.run();
 const web = await startBackend("web");
 const client = { cert: (await certificate("client.test", "issuing")) + intermediate, key };
 const cases = Object.entries(BUNDLES)
-  .filter(([title]) => /past its|only the|both lists|predecessor|successor|spells|gap/.test(title))
-  .map(([title, [bundle, lists, reason]], index) => ({ title, bundle, lists, reason, name: `case${index}` }));
+  .filter(([title]) =>
+    /past its|only the|both lists|predecessor|successor|spells|gap|newer one|its newer intermediate/.test(title),
+  )
+  .concat(Object.entries(KEYS))
+  .map(([title, [bundle, lists, reason, ca]], index) => ({ title, bundle, lists, reason, ca, name: `case${index}` }));
 const objects = cases.flatMap(({ name, bundle, lists }) => [
   opaque(name, { "ca.crt": bundle, "ca.crl": lists }),
   clientCheck(name),
@@ -210,10 +285,12 @@ trafficSuite(
   "expiring inputs",
   (version) => withEdge({ version }).put(workload(web), objects),
   (each) => {
-    for (const { title, name, reason } of cases) {
-      each(`with ${title}, HAProxy ${reason === "" ? "admits" : "rejects"} a valid client`, async ({ proxy }) => {
-        const response = await proxy.request({ host: `${name}.test`, tls: client }).catch(() => undefined);
-        assert.is(response?.outcome === "web", reason === "");
+    for (const { title, name, reason, ca } of cases) {
+      const isAdmitted = reason === "" || reason === "CASuperseded";
+      const tls = ca === undefined ? client : { cert: ca.client, key };
+      each(`with ${title}, HAProxy ${isAdmitted ? "admits" : "rejects"} a valid client`, async ({ proxy }) => {
+        const response = await proxy.request({ host: `${name}.test`, tls }).catch(() => undefined);
+        assert.is(response?.outcome === "web", isAdmitted);
       });
     }
   },

@@ -4,7 +4,8 @@ templateSnippets:
     template: |
       {%- import "util-ca-bundle" for RegisterCABundle -%}
       {%- import "util-escape" for Quote -%}
-      {%- import "util-expiry-events" for IsDue, RecordExpiry -%}
+      {%- import "util-expiry-events" for IsDue -%}
+      {%- import "util-superseded-cas" for RecordBundleExpiry -%}
       {%- import "util-service-summaries" for SummarizePort -%}
       {%%
         // HAProxy 3.4 reads this variable itself, but older versions do not.
@@ -35,7 +36,7 @@ templateSnippets:
             ca := shared.Call("route-data-420-url-host-ca", map[string]any{"host": host})
             for expiry in ca.expiries {
               if IsDue(expiry) {
-                RecordExpiry(a.object, "the operator's urlHosts entry for " + host, expiry)
+                RecordBundleExpiry(a.object, "the operator's urlHosts entry for " + host, expiry, toSlice(ca.expiries))
               }
             }
             return RegisterCABundle(ca.bundle)

@@ -17,6 +17,9 @@ templateSnippets:
 
         var RecordExpiry = func(object any, location string, expiry any) {
           name := toJSON(expiry.name)
+          if expiry.keyId {
+            name += " with the key identifier " + tostring(expiry.keyId)
+          }
           reason, subject, effect := "CA", "The CA " + name, "No certificate below it passes"
           switch expiry.part {
           case "missing list":
@@ -38,9 +41,41 @@ templateSnippets:
         }
       %%}
 
+  util-superseded-cas:
+    template: |
+      {%- import "util-expiry-events" for RecordExpiry -%}
+      {%%
+        // A newer, valid CA can stand in for the old one if it is another root, or has the same issuer.
+        var canReplace = func(old any, other any) bool {
+          if other.part != "CA" or tostring(other.notBefore) <= tostring(old.notBefore) {
+            return false
+          }
+          isOtherRoot := other.issuer == "" and other.name != old.issuer
+          isPeer := isOtherRoot or other.issuer == old.issuer
+          return isPeer and timeHasPassed(other.notBefore) and not timeHasPassed(other.notAfter)
+        }
+
+        // Like RecordExpiry, but an expired CA that one of the bundle's entries replaces raises no alert.
+        var RecordBundleExpiry = func(object any, location string, expiry any, bundle []any) {
+          if expiry.part == "CA" and timeHasPassed(expiry.notAfter) {
+            for other in bundle {
+              if canReplace(expiry, other) {
+                const message = "The CA %s in %s expired at %s, and the newer CA %s is valid. " +
+                  "Remove the old one, and reissue any certificate that still depends on it."
+                old, newer := toJSON(expiry.name), toJSON(other.name)
+                recordEvent(object, "CASuperseded", sprintf(message, old, location, expiry.notAfter, newer))
+                return
+              }
+            }
+          }
+          RecordExpiry(object, location, expiry)
+        }
+      %%}
+
   util-ca-expiry:
     template: |
-      {%- import "util-expiry-events" for IsDue, RecordExpiry, WarningDays -%}
+      {%- import "util-expiry-events" for IsDue, WarningDays -%}
+      {%- import "util-superseded-cas" for RecordBundleExpiry -%}
       {%- import "util-readable" for LastKnownObject -%}
       {%%
         // An object with CAs. Kind is Secret, ConfigMap or ClusterTrustBundle. Expiries come from ca_expiries.
@@ -66,6 +101,10 @@ templateSnippets:
         }
 
         var WarnOfCAs = func(sources []CASource) {
+          bundle := []any{}
+          for source in sources {
+            bundle = append(bundle, toSlice(source.Expiries)...)
+          }
           for source in sources {
             for expiry in source.Expiries {
               if not IsDue(expiry) or isReplaced(expiry, source, sources) {
@@ -77,7 +116,7 @@ templateSnippets:
                 location = "the bundle"
               }
               if object := LastKnownObject(alias, source.Namespace, source.Name); not isNil(object) {
-                RecordExpiry(object, location, expiry)
+                RecordBundleExpiry(object, location, expiry, bundle)
               }
             }
           }
