@@ -162,6 +162,12 @@ function describe(tally: Tally): Pick<Verdict, "reason" | "message"> {
 const isOneClient = ({ clientGroups }: Tally): boolean =>
   clientGroups !== 0 && (clientGroups & (clientGroups - 1) & ~UNKNOWN_CLIENT) === 0;
 
+/** Whether requests still succeed beside those that fail. */
+export function isPartlyWorking(history: RequestHistory, now: number): boolean {
+  const failures = history.failures(now);
+  return failures !== undefined && failures.all.answered > 0 && failuresOf(failures.unanswered) < MIN_FAILURES;
+}
+
 export function judgeRequests(history: RequestHistory, now: number): Verdict | undefined {
   const failures = history.failures(now);
   if (failures === undefined) return undefined;

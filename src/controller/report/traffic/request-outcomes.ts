@@ -4,7 +4,7 @@ import type { OutcomeReport } from "../../../agent/api.ts";
 import type { BackendFinding, FailingBackend } from "../../../engine/config/index.ts";
 import type { PlanBackend, RenderPlan } from "../../../engine/plan/types.ts";
 import { isReady, objectOf } from "./failing-backends.ts";
-import { judgeRequests } from "./request-findings.ts";
+import { isPartlyWorking, judgeRequests } from "./request-findings.ts";
 import { failuresOf, HISTORY_MS, type Minute, RequestHistory } from "./request-history.ts";
 import { classifyEnding } from "./route-endings.ts";
 import { type FindObject, RouteOutcomes } from "./route-outcomes.ts";
@@ -107,8 +107,12 @@ export class RequestOutcomes {
       const failures = failuresOf(history.failures(now)!.all);
       if (verdict.severity === "warning") warnedRoutes.set(name, this.#routes.findFailedRoutes(name, failures));
       const backend = usable(name);
-      if (backend === undefined) history.forgetFailures();
-      else ofBackends.set(name, { name, object: objectOf(backend), ...this.#routes.refine(verdict, backend) });
+      if (backend === undefined) {
+        history.forgetFailures();
+        continue;
+      }
+      const refined = this.#routes.refine(verdict, backend, isPartlyWorking(history, now));
+      ofBackends.set(name, { name, object: objectOf(backend), ...refined });
     }
     // An internal hop's backend declares no servers, and stands for no Service.
     const isDown = (name: string): boolean =>

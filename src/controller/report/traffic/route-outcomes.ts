@@ -9,7 +9,7 @@ import type { BackendFinding } from "../../../engine/config/index.ts";
 import type { PlanBackend } from "../../../engine/plan/types.ts";
 import type { KubeObject } from "../../../engine/stores/types.ts";
 import { isReady } from "./failing-backends.ts";
-import { isBackendCause, isPodCause, type Verdict } from "./request-findings.ts";
+import { isBackendCause, isPartlyWorking, isPodCause, type Verdict } from "./request-findings.ts";
 import { WINDOW_MS } from "./request-history.ts";
 import { classifyEnding } from "./route-endings.ts";
 import { RouteHistory } from "./route-history.ts";
@@ -58,7 +58,7 @@ export class RouteOutcomes {
   }
 
   /** Adds the cause to a verdict: a Service's name that does not resolve, or the few pods that had all the failures. */
-  refine(verdict: Verdict, { record }: PlanBackend): Verdict {
+  refine(verdict: Verdict, { record }: PlanBackend, hasSuccesses: boolean): Verdict {
     const failed = this.failedServers(record.name);
     const ready = record.servers.filter(isReady);
     const hasOnlyDnsServers = ready.every(({ extra = "" }) => extra.includes("init-addr"));
@@ -67,6 +67,8 @@ export class RouteOutcomes {
       const message = `${verdict.message.split(":")[0]}: DNS gives no usable address for the Service's name.`;
       return { ...verdict, reason: "NameNotResolved", message };
     }
+    // Only the last attempt of a retried request is counted, so a pod without failures need not work.
+    if (!hasSuccesses) return verdict;
     const pods = ready.filter(({ name }) => failed.has(name)).map(({ name }) => name);
     if (pods.length === 0 || pods.length < failed.size) return verdict;
     if (pods.length === ready.length || pods.length > MAX_NAMED_PODS) return verdict;
@@ -110,7 +112,8 @@ export class RouteOutcomes {
         continue;
       }
       const canRefine = usable.length === 1 && (isBackendCause(reason) || reason === "GRPCErrors");
-      verdicts.push({ id, verdict: canRefine ? this.refine(verdict, usable[0]!) : verdict, backends });
+      const refined = canRefine ? this.refine(verdict, usable[0]!, isPartlyWorking(history.requests, now)) : verdict;
+      verdicts.push({ id, verdict: refined, backends });
     }
     return verdicts;
   }

@@ -96,6 +96,29 @@ test("a backend's warning stays one finding, for the routes whose own counts exp
   }
 });
 
+test("a finding blames only some pods if requests still succeed, because a retry hides the other pods' failures", () => {
+  const servers = ["web-1", "web-2"].map((name) => ({ name, port: 80 }));
+  const twoPods = { backends: new Map([["web", { record: { ...record, servers } }]]) };
+  /** In each poll, ten requests fail on web-2 at last. */
+  const messageAfter = (hasBackendCounts: boolean, ...successesByPoll: number[]): string => {
+    const requests = new RequestOutcomes(() => 0);
+    for (const successes of successesByPoll) {
+      const backends = [{ backend: "web", ...failed("response", "SH 502", 10, TWO_CLIENTS, successes) }];
+      const endings = [{ backend: "web", server: "web-2", state: "SH", status: 502, count: 10 }];
+      const routes = [{ route: "a", successes, endings }];
+      const readings = [{ age_ms: 0, backends: hasBackendCounts ? backends : [], routes }];
+      requests.add([{ has_endings: true, has_routes: true, readings }]);
+    }
+    requests.judge(twoPods, new Map(), [true]);
+    return requests.findings.get(hasBackendCounts ? "web" : "a").message;
+  };
+  for (const hasBackendCounts of [true, false]) {
+    assert.match(messageAfter(hasBackendCounts, 10, 10), "Of 2 pods, only web-2 failed.");
+    assert.not.match(messageAfter(hasBackendCounts, 0), "only");
+    assert.not.match(messageAfter(hasBackendCounts, 10, 0), "only");
+  }
+});
+
 test("a route keeps its own finding if its backend's warning is about other routes", () => {
   // The status 0 stands for a response that broke off.
   const { findings, warned } = judgeWithRoutes(10, { a: { 500: 10 }, b: { 0: 4 }, c: {} });
