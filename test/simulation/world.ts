@@ -46,7 +46,8 @@ export class FakeApi implements KubeClient {
   readonly counters = { requests: {} as Record<string, number>, writes: {} as Record<string, number> };
   readonly #objects = new Map<string, Map<string, KubeObject>>();
   readonly #changes = new Subject<{ readonly resource: string; readonly signal: WatchSignal }>();
-  #version = 1;
+  /** The newest resourceVersion. */
+  version = 1n;
   down = false;
   /** Returns the HTTP status with which to reject a write, or undefined to allow it. */
   refuses: (verb: string, resource: string) => number | undefined = () => undefined;
@@ -61,13 +62,13 @@ export class FakeApi implements KubeClient {
     const same =
       subresource === "status" ||
       (before !== undefined && JSON.stringify(before["spec"]) === JSON.stringify(object["spec"]));
-    this.#version += 1;
+    this.version += 1n;
     const stored: KubeObject = {
       ...object,
       metadata: {
         ...object.metadata,
-        uid: before?.metadata.uid ?? `uid-${this.#version}`,
-        resourceVersion: String(this.#version),
+        uid: before?.metadata.uid ?? `uid-${this.version}`,
+        resourceVersion: String(this.version),
         generation: same ? Math.max(1, generation) : generation + 1,
       },
     };
@@ -119,7 +120,7 @@ export class FakeApi implements KubeClient {
     const items = [...this.#of(target.resource).values()].filter(({ metadata }) =>
       terms.every(([label = "", value]) => metadata.labels?.[label] === value),
     );
-    return { items, resourceVersion: String(this.#version) };
+    return { items, resourceVersion: String(this.version) };
   }
 
   async create(target: ResourceTarget, object: KubeObject): Promise<KubeObject> {
@@ -231,7 +232,7 @@ export class FakeApi implements KubeClient {
     return [
       { type: "RELIST", reason },
       { type: "PAGE", objects: [...this.#of(resource).values()] },
-      { type: "SYNCED", resourceVersion: String(this.#version) },
+      { type: "SYNCED", resourceVersion: String(this.version) },
     ];
   }
 

@@ -142,4 +142,30 @@ test("the controller backs off from writing an object's status when a second API
   await world.close();
 });
 
+test("a watch that lags behind a write is not trusted, also with resourceVersions above 2^53", async () => {
+  const { world, status } = await setUp();
+  world.api.version = 2n ** 60n;
+  // From now on, watches miss the status writes.
+  const apply = world.api.apply.bind(world.api);
+  const outcomes: string[] = [];
+  world.api.apply = async (target, ...rest) => {
+    if (target.resource !== "things") return apply(target, ...rest);
+    outcomes.push("sent");
+    world.api.unserved.set("things", 500);
+    const writing = apply(target, ...rest);
+    world.api.unserved.delete("things");
+    const written = await writing;
+    outcomes.push("written");
+    return written;
+  };
+  world.setObject("a", 2);
+  await world.advance(2_000);
+  assert.is(status("a").phase, "rendered");
+  world.addPod("one");
+  await world.advance(10_000);
+  assert.is(status("a").phase, "deployed");
+  assert.equal(outcomes, ["sent", "written", "sent", "written"]);
+  await world.close();
+});
+
 test.run();

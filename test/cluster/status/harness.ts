@@ -65,6 +65,7 @@ export async function startStage(host: string, spec = {}) {
 
   const stage = {
     api,
+    kube,
     /** Configuration checks wait for this promise, so that a test can delay them. */
     checkDone: Promise.resolve(),
     controller: undefined,

@@ -247,6 +247,34 @@ test("a Gateway's EndpointSlice tracks pod readiness even while HAProxy's config
   check.resolve();
 });
 
+test("a status that another release keeps overwriting gets a warning, until that ends", async () => {
+  const RIVALS = [
+    ["networking.k8s.io/v1", "Ingress", "site", { loadBalancer: { ingress: [{ ip: "192.0.2.99" }] } }],
+    ["gateway.networking.k8s.io/v1", "Gateway", "edge", { addresses: [{ type: "IPAddress", value: "192.0.2.99" }] }],
+  ];
+  setAddress("haproxy", "192.0.2.1");
+  setAddress(serviceOf("edge").metadata.name, "192.0.2.2");
+  const isRepaired = () => addresses().join() === "192.0.2.1,192.0.2.2";
+  await stage.until("both have their address", isRepaired);
+  const overwrite = async () => {
+    for (const [apiVersion, kind, name, status] of RIVALS) {
+      const target = { apiVersion, resource: kind === "Ingress" ? "ingresses" : "gateways", namespace: "default" };
+      const body = { apiVersion, kind, metadata: { name, namespace: "default" }, status };
+      await stage.kube.apply(target, body, { subresource: "status", fieldManager: "haptic/other.haptic", force: true });
+    }
+    await stage.until("the addresses are repaired", isRepaired, { stepMs: 500 });
+  };
+  const conflicts = () => stage.list("Event").filter(({ reason }) => reason === "StatusConflict");
+  await overwrite();
+  await stage.advance(2_000);
+  assert.equal(conflicts(), [], "neither the earlier rollouts nor a single write are a conflict");
+  for (let round = 0; round < 3; round++) await overwrite();
+  await stage.until("both have the Event", () => conflicts().length === 2);
+  for (const { message } of conflicts()) assert.match(message, /other\.haptic keeps .* ingressClass\.controller/);
+  const isResolved = (name) => stage.events(name, "Resolved").some(({ message }) => message.includes("StatusConflict"));
+  await stage.until("both are resolved", () => isResolved("site") && isResolved("edge"), { stepMs: 5_000 });
+});
+
 test("a backlog of 1,200 Events in one namespace is written without delaying other namespaces' Events", async () => {
   const paths = (name, length) =>
     Object.fromEntries(Array.from({ length }, (_, i) => [`${name}.test/${i}`, `absent-${i}`]));

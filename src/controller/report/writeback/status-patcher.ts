@@ -14,6 +14,7 @@ import { appliedBy, areFieldsApplied } from "./fields.ts";
 import { GracePeriods } from "./grace-periods.ts";
 import { instanceExists } from "./instance.ts";
 import type { OwnerConditions } from "./owner-conditions.ts";
+import { StatusConflicts } from "./status-conflicts.ts";
 import {
   checkOwnership,
   finalPhase,
@@ -90,12 +91,14 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
   #laggingPods: readonly string[] = [];
   #objects: Synchronizer<DesiredStatus> | undefined;
   readonly #gracePeriods: GracePeriods;
+  readonly #conflicts: StatusConflicts;
   /** Objects that have a PodLagging warning. */
   readonly #warned = new Set<string>();
 
   constructor(deps: StatusPatcherDeps) {
     this.#deps = deps;
     this.#gracePeriods = new GracePeriods(deps.now);
+    this.#conflicts = new StatusConflicts(deps.events, deps.now);
     deps.ownerConditions.onChange = ({ apiVersion, kind, namespace, name }) =>
       this.#objects?.requeue({ scope: { apiVersion, kind }, namespace, name });
   }
@@ -114,6 +117,7 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
       if (before === undefined || after !== undefined) continue;
       objects.remove(addressOf(before));
       this.#gracePeriods.forget(key);
+      this.#conflicts.resolve(key);
       this.#warnOfLag(key, undefined);
     }
     for (const { key, after } of changes) if (after !== undefined) objects.set(addressOf(after), { key, patch: after });
@@ -138,6 +142,7 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
 
   stop(): void {
     for (const key of this.#warned) this.#warnOfLag(key, undefined);
+    this.#conflicts.resolveAll();
   }
 
   project(object: KubeObject): KubeObject {
@@ -150,6 +155,7 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
   /** Returns the request body for the object's current phase, or undefined if it needs no write now. */
   plan(desired: DesiredStatus, live: KubeObject | undefined): KubeObject | undefined {
     const { key, patch } = desired;
+    this.#expireConflict(desired);
     // The patch was rendered for an object that has since been deleted or replaced.
     if (live === undefined || (patch.object.uid !== "" && patch.object.uid !== live.metadata.uid)) return undefined;
     checkOwnership(patch);
@@ -188,6 +194,13 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
     return kube.apply(target, { ...body, status }, { subresource: "status", fieldManager, force: true, signal });
   }
 
+  noteApplied(desired: DesiredStatus, body: KubeObject, live: KubeObject | undefined): void {
+    const others = managersOf(live ?? body).filter((manager) => manager !== this.#deps.fieldManager);
+    const instances = others.map((manager) => manager.slice(MANAGER_PREFIX.length));
+    this.#conflicts.noteWrite(desired.key, desired.patch, body["status"], instances);
+    this.#expireConflict(desired);
+  }
+
   owns(live: KubeObject, { ownership = {} }: Scope): boolean {
     return (
       hasOwnedEntries(live["status"], ownership) ||
@@ -214,6 +227,11 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
       if (exists === false) current = await this.apply(target, statusBody(current, status), signal, manager);
     }
     await this.apply(target, statusBody(current, status), signal);
+  }
+
+  #expireConflict({ key, patch }: DesiredStatus): void {
+    const leftMs = this.#conflicts.expire(key);
+    if (leftMs !== undefined) this.#objects?.requeue(addressOf(patch), leftMs);
   }
 
   /** The object has changed since it was rendered, and may now belong to another controller. */

@@ -9,7 +9,7 @@ import { exponentialBackoff } from "../../../common/backoff.ts";
 import { ControllerError, KubeError } from "../../../common/errors.ts";
 import { ignoreNotFound } from "../../../adapters/kube/index.ts";
 import type { KubeClient, ResourceTarget, ServedResource } from "../../../adapters/kube/types.ts";
-import type { KubeObject } from "../../../engine/stores/types.ts";
+import { isOlderVersion, type KubeObject } from "../../../engine/stores/index.ts";
 import type { Inventory } from "./inventory.ts";
 import { LiveCache } from "./live-cache.ts";
 import { hasLostAllOwners } from "./owners.ts";
@@ -54,7 +54,7 @@ interface Entry<Desired> {
   /** Undefined = to be cleaned up. */
   desired: Desired | undefined;
   /** The resourceVersion of the last write or direct read. The cached object is stale while its own is lower. */
-  minVersion: number;
+  minVersion: string | typeof BYPASS_CACHE;
   /** True once the object was read or written. If it is missing after that, someone has deleted it. */
   hasExisted?: boolean;
   lastWrite?: { readonly fingerprint: string; readonly at: number };
@@ -71,7 +71,11 @@ const BASE_REPAIR_DELAY_MS = 25;
 const MAX_REPAIR_DELAY_MS = 30_000;
 const WRITES_BEFORE_BACKOFF = 3;
 /** A `minVersion` that no cached object reaches. It is set before a write, which may take effect even if it fails. */
-const BYPASS_CACHE = Infinity;
+const BYPASS_CACHE = undefined;
+
+/** False for versions that cannot be compared. */
+const hasReached = (version: string | undefined, minVersion: string | undefined): boolean =>
+  version !== undefined && (version === minVersion || isOlderVersion(minVersion, version));
 
 /** `Kind.group namespace/name`; the same for all versions of a kind. */
 function keyOf({ scope: { apiVersion, kind }, namespace, name }: ObjectAddress): string {
@@ -128,7 +132,7 @@ export class Synchronizer<Desired> {
       group.scope = address.scope;
       this.#queueInventory();
     }
-    const entry = this.#entries.get(key) ?? { address, group, desired, minVersion: 0, writes: 0 };
+    const entry = this.#entries.get(key) ?? { address, group, desired, minVersion: "0", writes: 0 };
     if (entry.group !== group) this.#leave(entry.group, key);
     group.members.add(key);
     this.#entries.set(key, Object.assign(entry, { address, group, desired, writes: 0 }));
@@ -344,10 +348,11 @@ export class Synchronizer<Desired> {
     if (wasDeleted && (await hasLostAllOwners(kube, body, signal))) return;
     entry.minVersion = BYPASS_CACHE;
     const written = strategy.project(await strategy.apply(target, body, signal));
-    entry.minVersion = Number(written.metadata.resourceVersion);
+    entry.minVersion = written.metadata.resourceVersion;
     entry.lastWrite = { fingerprint: fingerprint(body, written), at: now() };
     entry.hasExisted = true;
     entry.writes += 1;
+    strategy.noteApplied?.(desired, body, live);
     onWrite(key, "applied");
   }
 
@@ -364,9 +369,9 @@ export class Synchronizer<Desired> {
     const { namespace, name } = entry.address;
     const { objects, error } = entry.group.cache ?? {};
     const cached = objects?.get(`${namespace}/${name}`);
-    if (error === undefined && Number(cached?.metadata.resourceVersion) >= entry.minVersion) return cached;
+    if (error === undefined && hasReached(cached?.metadata.resourceVersion, entry.minVersion)) return cached;
     const live = await ignoreNotFound(this.#deps.kube.get(target, name, signal));
-    entry.minVersion = Number(live?.metadata.resourceVersion ?? BYPASS_CACHE);
+    entry.minVersion = live?.metadata.resourceVersion ?? BYPASS_CACHE;
     return live && this.#deps.strategy.project(live);
   }
 }

@@ -41,6 +41,8 @@ export interface WriteStrategy<Desired> {
   /** The body to apply; undefined when the live object needs no change. */
   plan(desired: Desired, live: KubeObject | undefined): KubeObject | undefined;
   apply(target: ResourceTarget, body: KubeObject, signal: AbortSignal): Promise<KubeObject>;
+  /** Called after a successful `apply` of `body` over `live`. */
+  noteApplied?(desired: Desired, body: KubeObject, live: KubeObject | undefined): void;
   /** Whether this configuration has written something to the object that `remove` should undo. */
   owns(live: KubeObject, scope: Scope): boolean;
   /** Whether what was written to the object may have been rendered for `source`, which is namespaced. */
