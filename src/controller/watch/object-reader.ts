@@ -60,8 +60,10 @@ const isTransient = (error: unknown): boolean =>
 /** Whether a render has gone on without the object. */
 const isMissed = (unread: Unread | undefined): boolean => unread?.actor.getSnapshot().context.missed !== undefined;
 
-const after = (clock: Clock, ms: number): Observable<void> =>
+/** Emits when the API server has had `ms` to respond. */
+const after = (base: Clock, ms: number): Observable<void> =>
   new Observable((subscriber) => {
+    const clock = base.forResponses ?? base;
     const timer = clock.setTimeout(() => subscriber.next(), ms);
     return () => clock.clearTimeout(timer);
   });

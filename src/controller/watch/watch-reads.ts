@@ -200,7 +200,10 @@ export class WatchReads {
       },
     });
     const name = `confirmation:${alias}/${namespace}`;
-    const actor = createActor(registered(machine, registry, { name }), { id: name, clock });
+    const actor = createActor(registered(machine, registry, { name }), {
+      id: name,
+      clock: clock.forResponses ?? clock,
+    });
     scope.actor = actor;
     actor.subscribe({
       complete: () => actor.getSnapshot().status === "done" && this.#confirm(namespace, scope, batch),

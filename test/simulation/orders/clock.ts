@@ -1,6 +1,7 @@
 /** Simulated time, which passes only while nothing else can run. */
 import { syncBuiltinESMExports } from "node:module";
 import zlib from "node:zlib";
+import { excludePauses } from "../../../src/adapters/kube/clock.ts";
 
 // The thread pool would finish these in any order.
 for (const name of ["gzip", "gunzip"] as const) {
@@ -33,6 +34,7 @@ export class Clock {
   /** The next to fire is last. */
   readonly #timers: Timer[] = [];
 
+  readonly forResponses = excludePauses(this);
   readonly now = (): number => this.#now;
   readonly wallClock = (): number => START + this.#now;
 
