@@ -94,21 +94,23 @@ function detailsOf(
   const snippets = new Set(pieces.flatMap(({ snippet }) => (snippet === undefined ? [] : [snippet])));
   const lines = rule === "section" || rule === "section-fixed" ? changedLines(section, next, baseline) : undefined;
   const fields = [...snippets].map((snippet) => `templateSnippets.${snippet}`);
-  const isRemoved = rule === "section-gone" || (lines !== undefined && lines.line === undefined);
-  const location =
+  const samples = lines?.samples ?? [{ line: undefined, isRemoved: rule === "section-gone" }];
+  const locations =
     rule !== "post-processing" && pieces.some(({ snippet }) => snippet === undefined)
-      ? sources.locate(section, lines?.line ?? lines?.removed, isRemoved)
-      : undefined;
+      ? samples.map(({ line, isRemoved }) => sources.locate(section, line, isRemoved))
+      : [];
   if (rule === "post-processing") fields.push("haproxyConfig.postProcessing");
-  else if (location !== undefined) fields.push(location.field);
+  // A template's first location stands for its others.
+  for (const [first] of Map.groupBy(locations, ({ field }) => field.split(" ")[0]).values()) fields.push(first!.field);
   return {
     section,
     field: fields.join(", "),
     change: lines?.change ?? "",
     object: fewObjects(
-      pieces.map(
-        ({ key, snippet, object }) =>
-          (snippet === undefined ? location?.editedIn : undefined) ?? sources.of(key, object),
+      pieces.flatMap(({ key, snippet, object }) =>
+        snippet === undefined && locations.length > 0
+          ? locations.map(({ editedIn }) => editedIn ?? sources.of(key, object))
+          : sources.of(key, object),
       ),
     ),
   };

@@ -8,10 +8,8 @@ import type { RenderPlan } from "../types.ts";
 export interface ChangedLines {
   /** `maxconn 100 → 123, 2 × bind` */
   readonly change: string;
-  /** The first new or changed line, for locating it in a template; undefined if lines were only removed. */
-  readonly line: string | undefined;
-  /** The first line that only the old version has. */
-  readonly removed: string | undefined;
+  /** One line for each directive that `change` names, for locating it in a template. */
+  readonly samples: readonly { readonly line: string; readonly isRemoved: boolean }[];
 }
 
 /** Sections larger than this are not compared line by line. */
@@ -52,7 +50,11 @@ export function changedLines(section: string, next: RenderPlan, baseline: Render
   );
   const shown = descriptions.slice(0, MAX_SHOWN_CHANGES);
   if (descriptions.length > shown.length) shown.push(`and ${descriptions.length - shown.length} more directives`);
-  return { change: shown.join(", "), line: added[0], removed: removed[0] };
+  const samples = [...directives].slice(0, MAX_SHOWN_CHANGES).map((name) => ({
+    line: (addedByDirective.get(name) ?? removedByDirective.get(name)!)[0]!,
+    isRemoved: !addedByDirective.has(name),
+  }));
+  return { change: shown.join(", "), samples };
 }
 
 function describeChange(name: string, removed: readonly string[], added: readonly string[]): string {

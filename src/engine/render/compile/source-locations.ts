@@ -4,7 +4,7 @@
  */
 import { canonicalJson, sectionKeyword, sha256 } from "../../plan/index.ts";
 import type { Digest, PlanConfiguration, TemplateLocation } from "../../plan/types.ts";
-import type { RenderSource } from "./spec.ts";
+import type { RenderSource, RenderSpec } from "./spec.ts";
 
 const MAIN = "haproxy.cfg";
 /** The minimum number of matching characters that identifies a template line. */
@@ -21,13 +21,14 @@ interface TemplateLine {
 
 export class ConfigurationSource implements PlanConfiguration {
   readonly name: string;
-  readonly #spec: unknown;
+  readonly #spec: RenderSpec;
   readonly #configSources: readonly RenderSource[];
   readonly #allSources: readonly RenderSource[];
   readonly #main: RenderSource | undefined;
   #id: Digest | undefined;
+  #settingsDigest: Digest | undefined;
 
-  constructor(spec: unknown, sources: readonly RenderSource[]) {
+  constructor(spec: RenderSpec, sources: readonly RenderSource[]) {
     this.#spec = spec;
     // Skip the templates of maps, files, certificates and Kubernetes objects, which write nothing to haproxy.cfg.
     this.#configSources = sources.filter(({ name }) => !/^(map|file|cert|k8s):/.test(name));
@@ -40,6 +41,10 @@ export class ConfigurationSource implements PlanConfiguration {
     return (this.#id ??= sha256(canonicalJson([this.#spec, this.#allSources.map(({ name, text }) => [name, text])])));
   }
 
+  get #settingsId(): Digest {
+    return (this.#settingsDigest ??= sha256(canonicalJson(this.#spec.templatingSettings ?? {})));
+  }
+
   /**
    * Returns the first of these that exists:
    *
@@ -47,12 +52,17 @@ export class ConfigurationSource implements PlanConfiguration {
    * 2. A matching line of the section or of a snippet (`isExact`).
    * 3. The first edited line, if all edits are in one template (`isEdited`).
    * 4. The section's header, or else the main template as a whole.
+   *
+   * If the settings have changed too, any line may write something new. An edited line must then match best of all.
    */
   locate(section: string, line?: string, other?: PlanConfiguration): TemplateLocation | undefined {
     if (this.#main === undefined) return undefined;
-    const edited = other instanceof ConfigurationSource && other !== this ? this.#editedSince(other) : [];
-    const inEdited = findBestMatch(edited, line ?? section);
-    if (inEdited !== undefined) return { ...toLocation(inEdited.source, inEdited.number), isEdited: true };
+    const isComparable = other instanceof ConfigurationSource && other !== this;
+    const edited = isComparable ? this.#editedSince(other) : [];
+    const hasOtherSettings = isComparable && edited.length > 0 && other.#settingsId !== this.#settingsId;
+    const rivals = hasOtherSettings ? this.#configSources.flatMap(linesOf) : [];
+    const best = findBestMatch([...edited, ...rivals], line ?? section, edited);
+    if (best !== undefined && edited.includes(best)) return { ...toLocation(best.source, best.number), isEdited: true };
     const main = linesOf(this.#main);
     const start = main.findIndex(({ text }) => isHeader(text) && matchLength(text, section) > 0);
     const end = main.findIndex(({ text }, index) => index > start && isHeader(text));
@@ -60,7 +70,8 @@ export class ConfigurationSource implements PlanConfiguration {
     const snippets = this.#configSources.filter((source) => source !== this.#main).flatMap(linesOf);
     const found = line === undefined ? undefined : findBestMatch([...sectionLines, ...snippets], line, sectionLines);
     // No literal text matches. If only one template was edited, it probably wrote the line.
-    if (found === undefined && edited.length > 0 && edited.every(({ source }) => source === edited[0]!.source)) {
+    const isOneEdit = edited.length > 0 && edited.every(({ source }) => source === edited[0]!.source);
+    if (found === undefined && isOneEdit && !hasOtherSettings) {
       return { ...toLocation(edited[0]!.source, edited[0]!.number), isEdited: true };
     }
     if (found !== undefined) return { ...toLocation(found.source, found.number), isExact: true };
