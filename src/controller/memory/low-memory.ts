@@ -17,7 +17,8 @@ export function lowMemoryFeature({ ports: { heap }, faultReporter }: LowMemoryDe
   if (heap === undefined) return {};
   const message =
     `A controller uses over ${WARN_ABOVE * 100}% of its heap of ${Math.round(heap.limitBytes / 2 ** 20)} MiB, so more ` +
-    "routes or an edit of the configuration may not fit. Raise the Helm value controller.resources.limits.memory.";
+    "routes or an edit of the configuration may not fit. Raise the Helm value controller.resources.limits.memory. " +
+    "A pod that is resized in place keeps its heap size until it restarts.";
   const logic = fromCallback(() =>
     heap.watchCollections(() => {
       const share = heap.usedBytes() / heap.limitBytes;

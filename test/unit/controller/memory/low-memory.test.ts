@@ -21,7 +21,7 @@ test("a heap above three quarters is reported with the value to raise, until it 
     return fault;
   });
   assert.equal(faults.map(Boolean), [false, true, true, false]);
-  assert.match(faults[1], /^MemoryLow: .* 1000 MiB.* controller\.resources\.limits\.memory/);
+  assert.match(faults[1], /^MemoryLow: .* 1000 MiB.* controller\.resources\.limits\.memory.* until it restarts/);
 });
 
 test("the heap takes more than half of the container only where 512 MiB remain", () => {
