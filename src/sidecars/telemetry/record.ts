@@ -30,8 +30,9 @@ const REASON = /^\w{1,64}$/;
 /**
  * A gRPC server resets the stream with NO_ERROR after it has ended a call whose client may still send (RFC 9113, 8.1).
  * HAProxy takes that for an abort. The record appends the reset's code and the gRPC flag to the termination state.
+ * That is SD if the reset arrives with the status, and SL if it arrives later.
  */
-const FINISHED_GRPC_CALL = "SD0+1";
+const FINISHED_GRPC_CALL = /^S[DL]0\+1$/;
 
 /** Whether this is one of HAProxy's own messages, such as "Proxy http stopped", which have no structured data. */
 export const isNotice = (datagram: string): boolean => /^<\d+>1 (?:\S+ ){5}- /.test(datagram);
@@ -43,7 +44,7 @@ export function parseRecord(datagram: string): RequestRecord | undefined {
   const [statusField, durationField, requestBytes, responseBytes] = numbers;
   const route = ROUTE.exec(routeField)?.[0] ?? "";
   const [backend = "", ending = "--", bodyMs = "-1", body = "-", behindRelay = "-"] = backendField.split("|");
-  const state = ending === FINISHED_GRPC_CALL ? "--" : ending.slice(0, 2);
+  const state = FINISHED_GRPC_CALL.test(ending) ? "--" : ending.slice(0, 2);
   const status = Number(statusField);
   const durationMs = Math.max(0, Number(durationField));
   // txn.haptic_body is 0 for a known stream, and 1 for another body without a length. With a reason, it is not set.

@@ -3,7 +3,7 @@
 /** A gRPC server resets a stream after it has ended a call whose client still sends. That is no broken response. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { connect } from "node:http2";
+import { connect, createServer } from "node:http2";
 import * as assert from "uvu/assert";
 import { goProgram, missingGoProgram } from "../../parts/go-programs.ts";
 import { backendRef, route } from "../gateway/objects.ts";
@@ -28,6 +28,22 @@ async function call(pod, host: string, method: string): Promise<string | undefin
   });
   session.close();
   return status;
+}
+
+/** Sends the status at once, and resets the stream a little later in each call. */
+async function startLateResetter() {
+  let calls = 0;
+  const server = createServer().on("stream", (stream) => {
+    stream.on("error", () => {}).resume();
+    stream.respond({ ":status": 200, "content-type": "application/grpc" }, { waitForTrailers: true });
+    stream.on("wantTrailers", () => {
+      stream.sendTrailers({ "grpc-status": "0" });
+      setTimeout(() => stream.close(), calls++ % 4);
+    });
+    stream.end(EMPTY_MESSAGE);
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  return server.unref();
 }
 
 const grpcRoute = (name, more = {}) =>
@@ -60,6 +76,21 @@ podSuite("gRPC endings", options, (test) => {
         assert.is(await sidecar.sum(INCOMPLETE, 'side="server"'), 1);
       } finally {
         server.kill();
+        await sidecar.close();
+      }
+    });
+
+    test(`on ${host}, a call is complete if the server resets it a moment after the status`, async (pod) => {
+      const server = await startLateResetter();
+      const sidecar = await startSidecar(PORT);
+      try {
+        const web = workload({ name: "web", ...server.address() }, { appProtocol: "kubernetes.io/h2c" });
+        await pod.deploy(defaultCertificate, web, object);
+        for (let count = 0; count < CALLS; count++) assert.is(await call(pod, host, "/test/End"), "0");
+        await sidecar.reaches(CALLS, "haptic_route_requests_total");
+        assert.is(await sidecar.sum(INCOMPLETE), 0);
+      } finally {
+        server.close();
         await sidecar.close();
       }
     });
