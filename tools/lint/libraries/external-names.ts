@@ -19,7 +19,7 @@ export const EXTERNAL_FIELDS: readonly string[] = [
   ...words("T EndpointsConditions"),
   // Results of template functions.
   ...words("bits block dnsNames hasIssuer keyAlgorithm mustStaple notAfter ocspURL pem selfSigned subject valid"),
-  ...words("content hasAnswer invalidLines isRejected part stored warnAt warnUntil"),
+  ...words("content hasAnswer invalidLines isRejected keyId notBefore part stored warnAt warnUntil"),
   // Settings without a default, and options that only users' snippets pass.
   ...words("allowed anyOf clientFin enforcement client_lists offload onViolation required satisfiedBy trace_id"),
   ...words("defaultProtocol defaultServer ordered"),
