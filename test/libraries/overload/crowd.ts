@@ -36,9 +36,12 @@ export interface Client {
   readonly host: string;
   /** Default: the HTTPS port, with TLS. */
   readonly port?: number;
+  readonly tlsPort?: number;
   readonly http2?: boolean;
   /** Sends only the start of its body. */
   readonly uploads?: boolean;
+  /** Its upload has no Content-Length. */
+  readonly isChunked?: boolean;
 }
 
 export const processInfo = async (proxy: Proxy, field: string): Promise<number> =>
@@ -90,10 +93,10 @@ export class Crowd {
       .reduce((sum, field) => sum + Number(field(field("mode") === "tcp" ? "stot" : "req_tot")), 0);
   }
 
-  #open({ host, port, http2, uploads }: Client): void {
+  #open({ host, port, tlsPort = 8443, http2, uploads, isChunked }: Client): void {
     const { address } = this.#proxy;
     const tls = { secureContext, rejectUnauthorized: false, ALPNProtocols: [http2 ? "h2" : "http/1.1"] };
-    const socket = port ? connect(port, address) : connectTls(8443, address, { ...tls, servername: host });
+    const socket = port ? connect(port, address) : connectTls(tlsPort, address, { ...tls, servername: host });
     this.#sockets.push(socket.on("error", () => {}));
     const isIdle = host === "idle.test";
     if (isIdle) this.#awaitingResponse++;
@@ -107,7 +110,8 @@ export class Crowd {
       stream.resume().on("response", (headers) => record(String(headers[":status"])));
       return;
     }
-    const rest = uploads ? "content-length: 10000\r\n\r\nstart" : "\r\n";
+    const framing = isChunked ? "transfer-encoding: chunked\r\n\r\n2710" : "content-length: 10000\r\n";
+    const rest = uploads ? `${framing}\r\nstart` : "\r\n";
     socket.write(`${uploads ? "POST" : "GET"} / HTTP/1.1\r\nhost: ${host}\r\n${rest}`);
     socket.once("data", (chunk) => record(String(chunk)));
   }

@@ -7,7 +7,7 @@ import { until, untilEqual } from "../../support/poll.ts";
 import { backendRef, gateway, listener, podPort, route } from "../gateway/objects.ts";
 import { startBackend, trafficSuite, workload } from "../harness/index.ts";
 import type { Proxy } from "../harness/proxy.ts";
-import { site, withEdge } from "../routes/site.ts";
+import { APIS, site, withEdge } from "../routes/site.ts";
 import { countServed, Crowd, held, sites, web } from "./crowd.ts";
 
 const MAXCONN = 200;
@@ -22,7 +22,11 @@ let gate = Promise.withResolvers<void>();
 const busy = await startBackend("busy", { handle: ({ url }) => url === "/wait" && gate.promise });
 
 const TCP_PORTS = [9000, 9001];
+const limit = { "max-request-body-size": "1m" };
+const limited = [0, 1, 2].map((i) => site(`limited${i}`, limit, undefined, `hanging${i}`));
 const objects = [
+  limited,
+  site("uploads", limit),
   ...sites(10),
   workload(busy),
   site("busy", {}, undefined, "busy"),
@@ -40,6 +44,10 @@ const withCrowd = (run) => async (context) => {
   await run(crowd, context).finally(() => crowd.leave());
 };
 const to = (name: string) => () => ({ host: `${name}.test`, port: 8080 });
+const uploadTo =
+  (name: string, port = 8080) =>
+  () => ({ host: `${name}.test`, port, uploads: true, isChunked: true });
+const UPLOAD = { method: "POST", headers: { "transfer-encoding": "chunked" }, body: "order" };
 
 /** Returns all that HAProxy sends until it closes the connection. */
 function exchange(proxy: Proxy, request: string, port = 8080): Promise<string> {
@@ -98,6 +106,18 @@ trafficSuite(
       assert.ok((await Promise.all(requests)).every(({ outcome }) => outcome === "busy"));
     });
 
+    crowded(
+      "counted uploads take the room of three requests each, on all backends together",
+      async (crowd, context) => {
+        await crowd.add(45, uploadTo("limited0"));
+        await crowd.add(45, uploadTo("limited1", podPort(context.rendered)), 1);
+        await crowd.add(30, to("hanging2"), 1);
+        // The pod does not count the first requests, and each route keeps its minimum.
+        assert.ok(held.size >= 60 && held.size <= MAXCONN / 3 + 10, String(held.size));
+        assert.is((await context.proxy.request({ host: "uploads.test", ...UPLOAD })).outcome, "web");
+      },
+    );
+
     const crowds = {
       "ten backends hang": (i) => ({ host: `hanging${i % 10}.test`, port: 8080 }),
       "backends of HTTPRoutes hang one after another": (i, rendered) => ({
@@ -135,7 +155,7 @@ const extraContext = { maxconn: MAXCONN, budgets: { backendShare: 10 }, timeouts
 
 trafficSuite(
   "a low backendShare",
-  (version) => withEdge({ version, extraContext }).put(...sites(3)),
+  (version) => withEdge({ version, extraContext }).put(...sites(3), limited, site("uploads", limit)),
   (test) => {
     test(
       "each backend gets its share, and the 503 closes its connection far from maxconn too",
@@ -145,6 +165,21 @@ trafficSuite(
         assert.match(await exchange(proxy, "GET / HTTP/1.1\r\nhost: hanging0.test\r\n\r\n"), CLOSES);
       }),
     );
+
+    for (const api of APIS) {
+      test(
+        `a backend gets a third of its share in counted uploads, and leaves the others theirs (${api})`,
+        withCrowd(async (crowd, { proxy, rendered }) => {
+          const port = api === "Ingress" ? 8080 : podPort(rendered);
+          await crowd.add(10, uploadTo("limited0", port), 10);
+          await untilEqual(() => `${held.size} wait, ${crowd.responses.length} refused`, "6 wait, 4 refused");
+          const refused = await proxy.request({ host: "limited0.test", path: `/${api}-full`, port, ...UPLOAD });
+          const { reason } = JSON.parse(await proxy.logLine(`/${api}-full`));
+          assert.equal([refused.status, refused.headers["x-haptic-limit"], reason], [503, undefined, "backend_share"]);
+          assert.is((await proxy.request({ host: "uploads.test", port, ...UPLOAD })).outcome, "web");
+        }),
+      );
+    }
 
     test("the 408 for late headers announces the close", async ({ proxy }) => {
       assert.match(await exchange(proxy, "GET / HTTP/1.1\r\n"), /^HTTP\/1.1 408 .*^connection: close/ims);

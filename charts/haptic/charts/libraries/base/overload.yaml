@@ -15,6 +15,7 @@ templateSnippets:
 
   util-overload:
     template: |
+      {% import "util-body-hop-weight" for BodyHopWeight %}
       {% import "util-client-connections" for ClientCounts, ConnectionLimit %}
       {% import "util-stick-counters" for StickCounter %}
       {%%
@@ -51,13 +52,16 @@ templateSnippets:
       {# txn.haptic_room is the number of further requests that fit, or of connections if that is smaller. #}
       {% macro CountRoute(rule string, only string) %}
           {% route := "str(),concat(,txn.route_id),concat(,txn.backend_name),xxh64" %}
-          {% setRoom := sprintf("{ %s,neg,add(%d),set-var(txn.haptic_room) -m found }", podRequests, maxconn) %}
+          {% store := ",set-var(txn.haptic_room) -m found }" %}
+          {% weighHops := sprintf("{ be_conn(body_limit),mul(%d)", BodyHopWeight - 1) + store %}
+          {% setRoom := sprintf("{ %s,add(txn.haptic_room),neg,add(%d)", podRequests, maxconn) + store %}
           {% connections := sprintf("var(txn.haptic_clients),neg,add(%d)", ConnectionLimit()) %}
           {% isNearLimit := "{ var(txn.haptic_clients) -m found }" %}
           {% isQuiet := sprintf("!{ %s gt %d } !%s", podRequests, busyLevel / 2, isNearLimit) %}
           {% hasRoom := sprintf("!{ sc_tracked(%d) } || %s", podCounter, isQuiet) %}
+          {% unset := sprintf("!%s || !%s", weighHops, setRoom) %}
           # Overload: the last room is for routes with few requests.
-          {{ rule }} track-sc{{ routeCounter }} {{ route }} table haptic-requests unless {{ hasRoom }} || !{{ setRoom }}
+          {{ rule }} track-sc{{ routeCounter }} {{ route }} table haptic-requests unless {{ hasRoom }} || {{ unset }}
           {{ rule }} set-var(txn.haptic_room,ifgt) {{ connections }} if {{ isNearLimit }}{{ only }}
       {%- end %}
 

@@ -124,6 +124,7 @@ templateSnippets:
   # txn.waf_body tells whether that is all of it. A message must fit one frame, and a frame must fit one buffer.
   spoa-hub-body:
     template: |
+      {% import "util-message-buffer" for MessageEnded %}
       {%%
         frame := min(toint(extraContext.spoaHub.maxFrameSize), toint(extraContext.buffers.size) - 4)
         // The frame's header, the names of the arguments, the policy and the addresses.
@@ -141,8 +142,7 @@ templateSnippets:
           http-request unset-var(txn.waf_body_limit) if waf_skip_body || { var(txn.waf) -m found }
           acl waf_reads_body var(txn.waf_body_limit) -m found
           http-request wait-for-body time {{ extraContext.timeouts.client }} if waf_reads_body
-          # No other fetch tells whether a body without Content-Length has ended.
-          acl waf_body_is_large internal.htx.has_eom -m int 0
+          acl waf_body_is_large {{ MessageEnded }} -m int 0
           acl waf_body_is_large req.body_len,sub(txn.waf_body_limit) gt 0
           http-request set-var(txn.waf_body) str(truncated) if waf_reads_body waf_body_is_large
           {% rejects := "{ var(txn.waf_body) -m found } waf_rejects_large !waf_detect" %}

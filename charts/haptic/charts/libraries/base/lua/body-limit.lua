@@ -16,8 +16,13 @@ Counter.__index = Counter
 
 function Counter.new() return setmetatable({ bytes = 0 }, Counter) end
 
--- For the response too. Otherwise HAProxy holds each of its parts back until the request's next part arrives.
+-- For the response too, until the request has ended. Otherwise HAProxy holds each of its parts back until the
+-- request's next part arrives.
 function Counter:start_analyze(_, channel) filter.register_data_filter(self, channel) end
+
+function Counter:http_end(_, message)
+  if not message:is_resp() then self.has_request_ended = true end
+end
 
 function Counter:http_headers(txn, message)
   -- For request-buffering.yaml. Early releases of HAProxy 3.0 may lack the function.
@@ -28,9 +33,12 @@ function Counter:http_headers(txn, message)
 end
 
 function Counter:http_payload(txn, message)
-  if message:is_resp() then return end
-  -- The message's own length includes trailers and the mark that ends them.
-  self.bytes = self.bytes + #(message:body() or "")
+  if message:is_resp() then
+    if self.has_request_ended then filter.unregister_data_filter(self, message.channel) end
+    return
+  end
+  -- Only the last part is copied, because its length includes trailers and the mark that ends them.
+  self.bytes = self.bytes + (message:eom() and #(message:body() or "") or message:input())
   if self.bytes <= txn:get_var("txn.body_limit") then return end
   -- This aborts the request to the pod. It is safe because the hop's frontend runs no Lua for responses.
   if self.is_answered then txn:done() else txn:done(REJECTION) end

@@ -56,9 +56,7 @@ local function leads_to_known_pods(txn, name)
 end
 
 -- Whether route/body-hop.yaml sends the request through its hop.
-local function counts_body(txn)
-  return txn:get_var("txn.body_limit") and (txn:get_var("txn.body_expected") or txn.f:req_body_len() > 0)
-end
+local function counts_body(txn) return txn:get_var("txn.body_limit") ~= nil end
 
 -- Whether more than routeDefaults limits the body. Rules may have run the steps, and only Lua notes that.
 local function has_own_limit(txn)

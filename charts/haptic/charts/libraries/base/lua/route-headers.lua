@@ -55,7 +55,7 @@ function R.add_request_headers(txn, headers)
   local size = 0
   for i = 1, #headers do size = size + #headers[i][1] + #headers[i][2] + BYTES_PER_HEADER end
   -- Counting the headers costs more than adding them.
-  local must_fit = size <= SMALL_ADDITION and size <= txn.f:internal_htx_free()
+  local must_fit = size <= SMALL_ADDITION and size <= R.free_bytes(txn)
   local expected = not must_fit and txn.f:req_fhdr_cnt() + #headers
   for _, header in ipairs(headers) do
     txn.http:req_add_header(header[1], (header[2]:gsub("[%z\1-\8\10-\31\127]", " ")))

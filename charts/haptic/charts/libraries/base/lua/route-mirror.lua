@@ -30,14 +30,14 @@ local function first_grpc_message(txn)
   end
 end
 
--- wait-for-body would answer a stream that stays open with 408, and no other fetch tells whether a body has ended.
+-- wait-for-body would answer a stream that stays open with 408.
 local function streamed_body(txn)
   local before
   for _ = 0, STREAM_WAIT_MS, STREAM_POLL_MS do
-    if txn.sf:internal_htx_has_eom() == "1" then return txn.f:req_body() or "" end
+    if R.has_message_ended(txn) then return txn.f:req_body() or "" end
     -- Up to half of the buffer is reserved for headers.
-    local free = txn.f:internal_htx_free()
-    if free == before and free <= txn.f:internal_htx_size() // 2 then return nil end
+    local free = R.free_bytes(txn)
+    if free == before and free <= R.total_bytes(txn) // 2 then return nil end
     before = free
     core.msleep(STREAM_POLL_MS)
   end

@@ -16,7 +16,7 @@ function R.invite_body(context, step)
 end
 
 local function has_ended(txn, length)
-  if txn.sf:internal_htx_has_eom() == "1" then return true end
+  if R.has_message_ended(txn) then return true end
   if length then return txn.f:req_body_len() >= length end
   -- HTTP/2 and HTTP/3 can stream a body that no header announces. HAProxy adds Upgrade to an HTTP/2 WebSocket.
   local version = txn.f:fc_http_major()
@@ -39,7 +39,7 @@ function R.request_body(txn, limit)
       return body
     end
     if R.milliseconds() > deadline then return nil, { status = 408, reason = "auth_body_timeout" } end
-    local was_full = txn.f:internal_htx_free() <= R.buffer_reserve + BLOCK_OVERHEAD
+    local was_full = R.free_bytes(txn) <= R.buffer_reserve + BLOCK_OVERHEAD
     core.msleep(pause)
     pause = math.min(2 * pause, MAX_POLL_MS)
   until was_full and not has_ended(txn, length)

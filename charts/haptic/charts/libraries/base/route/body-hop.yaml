@@ -2,16 +2,29 @@
 # proxy. So these requests alone take an internal hop, whose frontend has the filter of body-limit.lua.
 #   txn.haptic_size_limit    the lowest limit of the steps body_size and count_body. Unset with a Content-Length
 #   txn.haptic_strict_limit  the lowest limit of the steps count_body, which exempt no gRPC call
-#   txn.body_limit           the limit for the hop. The request takes it if it has a body
-#   txn.body_expected        the request counts as having a body, although none of it may have arrived
+#   txn.body_limit           the limit for the hop, which the request then takes
+#   txn.body_expected        set with it. The request counts as having a body, although none of it may have arrived
 templateSnippets:
   global-settings-410-body-hop:
     template: |
       {%- import "util-lua" for LoadLua -%}
       {{- LoadLua("body-limit.lua", render "body-limit.lua") -}}
 
+  global-settings-410-body-await:
+    template: |
+      {%- import "util-lua" for LoadLua -%}
+      {{- LoadLua("body-await.lua", render "body-await.lua") -}}
+
   internal-hops-400-body-limit:
     template: "1"
+
+  util-body-hop-weight:
+    template: |
+      {%%
+        // If its pod stops reading, a request fills the buffers of both ends of the hop and the socket between them.
+        // It then takes the memory of this many requests. See docs/concepts/overload.md.
+        const BodyHopWeight = 3
+      %%}
 
   util-grpc-calls:
     template: |
@@ -30,6 +43,7 @@ templateSnippets:
     template: |
       {% import "util-backend" for Profile %}
       {% import "util-grpc-calls" for IsGRPCCall %}
+      {% import "util-message-buffer" for MessageEnded %}
       {%%
         // Creates the map before any backend has an entry. See MarkHTTP2.
         Profile("", map[string]any{"settings": map[string]any{"http2": map[string]any{"value": "", "mapOnly": true}}})
@@ -43,7 +57,7 @@ templateSnippets:
           "haptic_has_upgrade haptic_is_http2",
           "pending",
           // Never true.
-          "haptic_announces_body !haptic_expects_body",
+          "!haptic_expects_body",
         }
       %%}
           # Body size limit: backend body_limit counts a body of unknown length, unless it is a gRPC stream.
@@ -51,31 +65,26 @@ templateSnippets:
           acl haptic_is_http1 fc_http_major 1
           acl haptic_is_http2 fc_http_major 2
           acl haptic_is_chunked req.fhdr_cnt(transfer-encoding) gt 0
-          acl haptic_has_ended internal.htx.has_eom
+          acl haptic_has_ended {{ MessageEnded }}
           acl haptic_is_empty req.body_len eq 0
           acl haptic_has_upgrade req.fhdr_cnt(upgrade) gt 0
           acl haptic_may_stream var(txn.route_id) -m beg grpcroute/
           acl haptic_may_stream var(txn.backend_name),map_str({{ http2Backends }}) -m found
           acl haptic_has_strict_limit var(txn.haptic_strict_limit),set-var(txn.haptic_size_limit) -m found
-          acl haptic_announces_body fc_http_major 1
-          acl haptic_announces_body method POST PUT PATCH
           acl haptic_expects_body int(1),set-var(txn.body_expected) -m found
           http-request set-var(txn.body_limit) var(txn.haptic_size_limit) unless {{ join(uncounted, " || ") }}
-          {# A body that nothing announces shows with its first byte. #}
-          {% wait := "wait-for-body time " + extraContext.timeouts.client + " at-least 1" %}
-          http-request {{ wait }} if { var(txn.body_limit) -m found } !{ var(txn.body_expected) -m found }
+          {% isUnannounced := "!haptic_is_http1 !{ method POST PUT PATCH }" %}
+          http-request lua.haptic_await_body if { var(txn.body_limit) -m found } {{ isUnannounced }}
 
   # A route that has rejected the request was handled before. A strict limit wins over later use_backend rules.
   frontend-switching-900-body-hop:
     template: |2
-          acl haptic_has_body var(txn.body_expected) -m found
-          acl haptic_has_body req.body_len gt 0
-          use_backend body_limit if { var(txn.body_limit) -m found } haptic_has_body haptic_has_strict_limit
+          use_backend body_limit if { var(txn.body_limit) -m found } haptic_has_strict_limit
 
   # Last, because the hop's frontend lacks users' use_backend rules.
   frontend-switching-zzz-body-hop:
     template: |2
-          use_backend body_limit if { var(txn.body_limit) -m found } haptic_has_body
+          use_backend body_limit if { var(txn.body_limit) -m found }
 
   # The variables that the filter and the backend body_limit read, by the header that carries each over a hop.
   util-body-hop:
@@ -103,9 +112,6 @@ templateSnippets:
   error-hop-backend-500-body-limit:
     template: |
       {% import "util-body-hop" for SendBodyLimit %}
-          acl haptic_has_body var(txn.body_expected) -m found
-          acl haptic_has_body req.body_len gt 0
-          http-request unset-var(txn.body_limit) unless haptic_has_body
           {{ SendBodyLimit() }}
 
   error-hop-frontend-500-body-limit:
@@ -117,11 +123,13 @@ templateSnippets:
   frontends-510-routes-body-limit:
     template: |
       {% import "util-body-hop" for RestoreBodyLimit, SendBodyLimit %}
+      {% import "util-body-hop-weight" for BodyHopWeight %}
       {% import "util-grpc-calls" for IsGRPCCall, IsGRPCWebCall %}
       {% import "util-hop" for HopBackendLines, HopFrontendLines %}
       {% import "util-hop-defaults" for HopDefaults %}
       {% import "util-hop-values" for HopValues, RestoreValues, SendValues %}
       {% import "util-internal-socket" for InternalSocket %}
+      {% import "util-stick-counters" for StickCounter %}
       {% room := toint(extraContext.buffers.size) - toint(extraContext.buffers.reserve) %}
       {% values := HopValues() %}
 
@@ -141,15 +149,24 @@ templateSnippets:
           {{ SendBodyLimit() }}
           acl rejected res.fhdr(x-haptic-limit) -m found
           http-response set-var(txn.reason) str(body_size) if rejected
+          http-response set-var(txn.reason) str(backend_share) if rejected { status 503 }
+          http-response return status 503 default-errorfiles if rejected { status 503 }
           http-response return status 413 default-errorfiles if rejected
           server hop {{ InternalSocket("body") }} send-proxy-v2
 
       frontend body-limit from haptic-base
           bind {{ InternalSocket("body") }} accept-proxy
           filter lua.body_limit
+          {# With a filter, the kernel would hold each small part of the request back for 200 ms. #}
+          option http-no-delay
           {{ RestoreBodyLimit() }}
           {{ HopFrontendLines() }}
           {{ RestoreValues(values) }}
+          {% if share := toint(extraContext.budgets.backendShare); share < 100 %}
+          {% counter, most := StickCounter(9), max(1, toint(extraContext.maxconn) * share / 100 / BodyHopWeight) %}
+          http-request track-sc{{ counter }} var(txn.backend_name),concat(@hop),xxh64 table haptic-requests
+          http-request return status 503 hdr x-haptic-limit share if { sc_conn_cur({{ counter }}) gt {{ most }} }
+          {% end %}
           http-request wait-for-body time {{ extraContext.timeouts.client }} if { var(txn.measures_body) -m found }
           use_backend %[var(txn.backend_name)]
           default_backend haptic-worker-replaced

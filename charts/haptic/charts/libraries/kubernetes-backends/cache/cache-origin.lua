@@ -53,9 +53,9 @@ end
 core.register_action("cache_measure", { "http-res" }, function(txn)
   if not may_be_stored(txn) then return end
   local deadline = txn:get_var("txn.cache_deadline") or R.milliseconds() + BUFFER_TIMEOUT_MS
-  while txn.sf:internal_htx_has_eom() ~= "1" do
+  while not R.has_message_ended(txn) do
     if R.milliseconds() >= deadline then return end
-    if txn.f:internal_htx_free() <= R.buffer_reserve + 256 then
+    if R.free_bytes(txn) <= R.buffer_reserve + 256 then
       txn:set_var("txn.cache_deadline", deadline)
       return
     end
