@@ -6,9 +6,17 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test as base } from "uvu";
+import { native } from "../../libraries/annotations/fixtures.ts";
+import { certificates, gateway, listener, podPort } from "../../libraries/gateway/objects.ts";
+import { ingress } from "../../libraries/harness/index.ts";
+import { serve } from "../../libraries/harness/proxy.ts";
+import { Crowd, held, sites } from "../../libraries/overload/crowd.ts";
+import { site, withEdge } from "../../libraries/routes/site.ts";
 import { missingPrograms } from "../../parts/index.ts";
 import { providePromtool } from "../../parts/promtool.ts";
+import { untilEqual } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
+import { haproxyVersions } from "../../support/tier.ts";
 import { chart, renderSlimChart } from "./render.ts";
 
 const program = await providePromtool();
@@ -152,6 +160,56 @@ test("every HAPTIC metric that the Grafana dashboard or a Prometheus alert queri
   for (const name of JSON.stringify([rules, get("PrometheusRule")]).match(/haptic_\w+/g)) {
     assert.ok(page.includes(`\`${name.replace(/_bucket$/, "")}\``), name);
   }
+});
+
+/** The metrics of a real HAProxy with 100 counted uploads, on both APIs and through hops and TLS relays. */
+async function scrapeDuringUploads() {
+  const limit = { "max-request-body-size": "1m" };
+  const rendered = await withEdge({ version: haproxyVersions[0], extraContext: { maxconn: 1000 } })
+    .put(
+      ...sites(1),
+      site("counted", limit, undefined, "hanging0"),
+      site("pages", { ...limit, "custom-errors": "404", "default-backend": "web" }, undefined, "hanging0"),
+      ingress("through", { "through.test/": "web" }, {}, native({ "ssl-passthrough": true })),
+      gateway("edge", [
+        listener("http", "HTTP", 80),
+        listener("https", "HTTPS", 443, { hostname: "*.test", tls: certificates("default-certificate") }),
+        listener("tls", "TLS", 443, { hostname: "through.example", tls: { mode: "Passthrough" } }),
+      ]),
+    )
+    .render();
+  const proxy = await serve(rendered);
+  const crowd = new Crowd(proxy);
+  try {
+    const ports = [{ port: 8080 }, { port: podPort(rendered) }, {}, { tlsPort: podPort(rendered, 443) }];
+    for (const host of ["counted.test", "pages.test"]) {
+      const count = host === "pages.test" ? 20 : 80;
+      await crowd.add(count, (i) => ({ host, ...ports[i % 4], uploads: true, isChunked: true }), 20);
+    }
+    await untilEqual(() => held.size, 100);
+    return (await proxy.request({ port: 8404, path: "/metrics" })).body;
+  } finally {
+    await crowd.leave().finally(proxy.close);
+  }
+}
+
+test("the alert and the panel for connections count each client once, against the clients' limit", async () => {
+  const metrics = (await scrapeDuringUploads()).matchAll(
+    /^(haproxy_\w+end_(?:current|limit)_sessions)\{(.*)\} (\d+)$/gm,
+  );
+  const values = Object.fromEntries(
+    [...metrics].map(([, name, labels, value]) => [`haproxy-a ${name} ,${labels}`, value]),
+  );
+  const { panels } = JSON.parse(get("ConfigMap", "haptic-dashboard").data["edge-haptic.json"]);
+  const alert = get("PrometheusRule").spec.groups[0].rules.find((rule) => rule.alert === "HAProxyConnectionsNearLimit");
+  const queries = [
+    alert.expr.replace(/ > 0.8$/, ""),
+    ...panels.find(({ title }) => title.startsWith("Connections")).targets.map(({ expr }) => expr),
+  ];
+  const input = seriesOf("haptic", { ...values, "haproxy-a haptic_agent_old_workers_connections": "100" });
+  const expected = [{ labels: '{pod="haptic-haproxy-a"}', value: 100 / 1000 }];
+  const checks = queries.map((expr) => ({ expr, eval_time: "0m", exp_samples: expected }));
+  promtool([], [{ interval: "1m", input_series: input, promql_expr_test: checks }]);
 });
 
 test("the agents' metrics Service has a numeric targetPort, not a named one", () => {

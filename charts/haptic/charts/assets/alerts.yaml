@@ -209,8 +209,9 @@
   annotations:
     summary: A certificate, CA or revocation list has expired or is missing, so handshakes fail.
     description: Renew it in the object that the labels name. That object's Events name the part.
+# Internal frontends are left out. A relay passes a client from one frontend to another, so it is subtracted.
 - alert: HAProxyConnectionsNearLimit
-  expr: sum by (pod) (haproxy_frontend_current_sessions{RELEASE}) / max by (pod) (haproxy_frontend_limit_sessions{RELEASE}) > 0.8
+  expr: sum by (pod) (haproxy_frontend_current_sessions{RELEASE,proxy!~"status|annotation-subrequests|route-(checks|mirror)|error-page(s|-reply)|body-limit|cache-(lookup|direct|fetch|origin)|gateway-(closed|relay-.*)|haptic-decrypt"} or -haproxy_backend_current_sessions{RELEASE,proxy=~"ssl-loopback|gateway-(https|terminate)-[0-9]+|haptic-optional-proxy-[0-9]+-(keep|add)"}) / max by (pod) (haproxy_frontend_limit_sessions{RELEASE,proxy!~"status|annotation-subrequests|route-(checks|mirror)|error-page(s|-reply)|body-limit|cache-(lookup|direct|fetch|origin)|gateway-(closed|relay-.*)|haptic-decrypt"}) > 0.8
   for: 5m
   labels: {severity: warning}
   annotations:

@@ -7,8 +7,8 @@
 - title: Connections, share of the limit
   unit: percentunit
   queries:
-    "{{pod}}, old workers": max by (pod) (haptic_agent_old_workers_connections{RELEASE}) / max by (pod) (haproxy_frontend_limit_sessions{RELEASE})
-    "{{pod}}": sum by (pod) (haproxy_frontend_current_sessions{RELEASE}) / max by (pod) (haproxy_frontend_limit_sessions{RELEASE})
+    "{{pod}}, old workers": max by (pod) (haptic_agent_old_workers_connections{RELEASE}) / max by (pod) (haproxy_frontend_limit_sessions{RELEASE,proxy!~"status|annotation-subrequests|route-(checks|mirror)|error-page(s|-reply)|body-limit|cache-(lookup|direct|fetch|origin)|gateway-(closed|relay-.*)|haptic-decrypt"})
+    "{{pod}}": sum by (pod) (haproxy_frontend_current_sessions{RELEASE,proxy!~"status|annotation-subrequests|route-(checks|mirror)|error-page(s|-reply)|body-limit|cache-(lookup|direct|fetch|origin)|gateway-(closed|relay-.*)|haptic-decrypt"} or -haproxy_backend_current_sessions{RELEASE,proxy=~"ssl-loopback|gateway-(https|terminate)-[0-9]+|haptic-optional-proxy-[0-9]+-(keep|add)"}) / max by (pod) (haproxy_frontend_limit_sessions{RELEASE,proxy!~"status|annotation-subrequests|route-(checks|mirror)|error-page(s|-reply)|body-limit|cache-(lookup|direct|fetch|origin)|gateway-(closed|relay-.*)|haptic-decrypt"})
 # The relay for subjectAltNames, whose name has no dot, stays: the backend behind it counts no HTTP responses.
 - title: Backends with the most 5xx responses
   unit: reqps
