@@ -6,6 +6,7 @@ import { readFileSync } from "node:fs";
 import { connect } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connect as connectTls } from "node:tls";
+import { Worker } from "node:worker_threads";
 import * as assert from "uvu/assert";
 import { WebSocket, WebSocketServer } from "ws";
 import { createAuthority } from "../../../src/adapters/pki/authority.ts";
@@ -35,6 +36,16 @@ for (const { server } of pods) {
   new WebSocketServer({ server }).on("connection", (socket) => socket.on("message", (data) => socket.send(data)));
 }
 
+/** For a route with a short deadline. On a busy machine, the clients can keep this thread's pods silent for longer. */
+const worker = new Worker(
+  `const { parentPort, workerData } = process.getBuiltinModule("node:worker_threads");
+  const server = process.getBuiltinModule("node:http").createServer(({ url }, response) => response.end(workerData[url]));
+  server.listen(0, "127.0.0.1", () => parentPort.postMessage(server.address().port));`,
+  { eval: true, workerData: DOWNLOADS },
+);
+const prompt = { name: "prompt", address: "127.0.0.1", port: (await once(worker, "message"))[0] };
+worker.unref();
+
 const long = { "proxy-read-timeout": 3600 };
 const pages = { "custom-http-errors": 404, "default-backend": "web" };
 const sendTimeout = { "configuration-snippet": "send_timeout 100m;" };
@@ -58,12 +69,12 @@ const rules = {
   "deadline-pages": rule("/", "web", { ...deadline, ...uses("pages") }),
   names: rule("/", "named", { timeouts: { request: "1h" }, ...uses("tunnel") }),
   "client-names-rule": rule("/", "named", { timeouts: { request: "1h" } }),
-  "client-deadline": rule("/", "web", { ...deadline, timeouts: { request: "2500ms" }, ...uses("client") }),
+  "client-deadline": rule("/", "prompt", { ...deadline, timeouts: { request: "2500ms" }, ...uses("client") }),
   "client-names": rule("/", "named", uses("client")),
 };
 const backend = { timeouts: { server: "1h", tunnel: "1h" } };
 const objects = [
-  pods.map((pod) => workload(pod)),
+  [...pods, prompt].map((pod) => workload(pod)),
   Object.entries(ingresses).map(([name, annotations]) => site(name, nginx(annotations))),
   Object.entries(rules).map(([name, each]) => httpRoute(name, `${name}.test`, [each])),
   ingress("sibling", { "send-inherited.test/other": "web" }, {}, nginx(ingresses["send-server"])),
