@@ -1,9 +1,11 @@
 """Sends one HTTP/3 request, described by a JSON argument, and prints the response as JSON.
 
 With "sessionFrom", it first sends that request, and then offers its TLS session.
+With "pauseSeconds", it sends the body or the request's end after that time, unless the response has ended by then.
 """
 
 import asyncio
+import contextlib
 import dataclasses
 import json
 import ssl
@@ -55,8 +57,14 @@ async def send(request, on_ticket=None):
         headers = {":method": "GET", ":scheme": "https", ":authority": request["host"], ":path": "/"}
         headers.update(request.get("headers", {}))
         body = request.get("body", "").encode()
-        client.http.send_headers(0, [(name.encode(), value.encode()) for name, value in headers.items()], end_stream=not body)
-        if body:
+        pause = request.get("pauseSeconds")
+        fields = [(name.encode(), value.encode()) for name, value in headers.items()]
+        client.http.send_headers(0, fields, end_stream=not body and not pause)
+        if pause:
+            client.transmit()
+            with contextlib.suppress(asyncio.TimeoutError):
+                await asyncio.wait_for(client.ended.wait(), pause)
+        if (body or pause) and not client.ended.is_set():
             client.http.send_data(0, body, end_stream=True)
         client.transmit()
         await client.ended.wait()

@@ -39,6 +39,10 @@ const wildcard = { tls: [{ hosts: ["*.shop.test"], secretName: "wildcard" }] };
 const shop = (name: string, settings = {}) =>
   ingress(name, { [`${name}.shop.test/`]: "web" }, wildcard, native(settings));
 const limit = native({ "max-request-body-size": "64k" });
+const web = await startBackend("web");
+web.server.on("request", ({ url }, response) => {
+  if (url === "/limited/early") response.writeHead(202, { "content-length": 0 }).flushHeaders();
+});
 const objects = [
   secret("wildcard", await authority.issue(["*.shop.test"], "server")),
   opaque("own-ca", { "ca.crt": authority.certificate }),
@@ -48,7 +52,7 @@ const objects = [
   shop("b", { "auth-tls-secret": "own-ca" }),
   shop("strict", { "ssl-ciphersuites": "TLS_AES_128_GCM_SHA256" }),
   shop("www"),
-  workload(await startBackend("web")),
+  workload(web),
   workload(await startBackend("other")),
   secret("tls", await authority.issue(["site.test"], "server")),
   caBundle("ca", authority.certificate),
@@ -117,6 +121,19 @@ trafficSuite(
           if (!more.upgrade) assert.is((await send(65_536)).echo.body.length, 65_536);
         }
         assert.is((await sendH3(proxy, port, { host, headers: { ":path": "/limited" } })).outcome, "web");
+      }
+    });
+
+    test("it also counts a late body, and passes on a GET whose side stays open", async ({ proxy, rendered }) => {
+      for (const [port, host] of [
+        [8443, "limited.test"],
+        [podPort(rendered, 443), "site.test"],
+      ]) {
+        const send = (path: string, size: number, pauseSeconds: number) =>
+          sendH3(proxy, port, { host, headers: { ":path": path }, body: "b".repeat(size), pauseSeconds });
+        for (const size of [0, 65_536]) assert.is((await send("/limited", size, 0.1)).echo.body.length, size);
+        assert.is((await send("/limited", 65_537, 0.1)).outcome, "413");
+        assert.is((await send("/limited/early", 0, 3600)).outcome, "202");
       }
     });
 

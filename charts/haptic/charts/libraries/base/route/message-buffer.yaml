@@ -8,10 +8,10 @@ templateSnippets:
         const MessageEnded = "internal.htx.has_eom"
       %%}
 
+  # Plain text, because `haptic explain` runs only scripts that equal the bundled ones.
   message-buffer.lua:
     template: |
-      {% import "util-message-buffer" for MessageEnded %}
-      function Routes.has_message_ended(txn) return txn.sf:{{ replace(MessageEnded, ".", "_") }}() == "1" end
+      function Routes.has_message_ended(txn) return txn.sf:internal_htx_has_eom() == "1" end
       function Routes.free_bytes(txn) return txn.f:internal_htx_free() end
       function Routes.total_bytes(txn) return txn.f:internal_htx_size() end
 
