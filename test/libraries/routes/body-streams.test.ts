@@ -226,10 +226,10 @@ trafficSuite(
   },
 );
 
-plainTest("one library file names HAProxy's debugging fetches", () => {
-  const cwd = `${import.meta.dirname}/../../../charts/haptic/charts/libraries`;
-  const namesThem = (file: string) => /internal[._]htx/.test(readFileSync(`${cwd}/${file}`, "utf8"));
-  assert.equal(globSync("**/*.{yaml,lua}", { cwd }).filter(namesThem), ["base/route/message-buffer.yaml"]);
+plainTest("each of HAProxy's debugging fetches is named once in the libraries", () => {
+  const files = globSync(`${import.meta.dirname}/../../../charts/haptic/charts/libraries/**/*.{yaml,lua}`);
+  const fetches = files.flatMap((file) => readFileSync(file, "utf8").match(/(?<=internal[._]htx[._])\w+/g) ?? []);
+  assert.equal(fetches.sort(), ["free", "has_eom", "size"]);
 });
 
 plainTest.run();
