@@ -1,7 +1,7 @@
 /** The controller's code and libraries, of today or of a release, compiled once in a process. */
 import { hash } from "node:crypto";
 import { importFrom } from "../../support/last-release.ts";
-import type { Version } from "../../support/releases.ts";
+import { RELEASES, type Version } from "../../support/releases.ts";
 
 const MODULES = [
   "src/adapters/kube/index.ts",
@@ -16,6 +16,9 @@ const importToday = async () =>
   Object.assign({}, ...(await Promise.all(MODULES.map((path) => import(`../../../${path}`)))));
 
 export async function loadProduct(version?: Version) {
+  if (version !== undefined && !Object.hasOwn(RELEASES, version)) {
+    throw new Error(`HAPTIC_COMPARE is "${version}". Set it to a release: ${Object.keys(RELEASES).join(", ")}.`);
+  }
   const modules = version === undefined ? await importToday() : await importFrom(version, ...MODULES);
   const { schemas } = modules.loadOfflineApi({});
   const programs = new Map();

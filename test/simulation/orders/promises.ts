@@ -35,7 +35,7 @@ function checkRequest(story: Story, recording: Recording, updates, index: number
   const deadline = mayWait ? Infinity : recording.lastWriteTime + editLimitMs(story, recording);
   const isSamePath = ({ host, path }): boolean =>
     describe({ host, path }) === describe({ ...recording.requests[index], key: undefined });
-  const firstAnswers = recording.states[0]!.answers.filter((_, at) => isSamePath(recording.requests[at]));
+  const firstAnswers = new Set(recording.states[0]!.answers.filter((_, at) => isSamePath(recording.requests[at])));
   const violations: Violation[] = [];
   let failedMs = 0;
   /** A pod that has refused the request as this state does must not go back to an earlier one. */
@@ -48,7 +48,7 @@ function checkRequest(story: Story, recording: Recording, updates, index: number
     if (recent.includes(answer)) {
       if (isRefusal(answer)) oldestState = Math.max(oldestState, real.indexOf(answer, oldestState));
     } else if (isServed(answer)) {
-      const mayPass = effects.has("passes") && firstAnswers.includes(answer);
+      const mayPass = effects.has("passes") && firstAnswers.has(answer);
       if (!mayPass) violations.push({ promise: "no guard opens", text });
     } else if (recent.every(isServed) && !mayFailFor(until - time)) {
       violations.push({ promise: "no served request fails", text });

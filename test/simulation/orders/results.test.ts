@@ -40,8 +40,15 @@ const COLUMNS = ["0.7.0", "0.8.0", undefined];
 
 const FILE = new URL("results.md", import.meta.url);
 const { HAPTIC_CASES: selection = "", HAPTIC_COMPARE: version, UPDATE_GOLDEN: isUpdating } = process.env;
-const product = await loadProduct(version);
 const column = COLUMNS.indexOf(version);
+if (column === -1) {
+  throw new Error(`HAPTIC_COMPARE is "${version}". results.md has columns for ${COLUMNS.filter(Boolean).join(", ")}.`);
+}
+const edits = Object.entries(EDITS).filter(([name]) => new RegExp(selection).test(name));
+if (edits.length === 0) {
+  throw new Error(`HAPTIC_CASES is "${selection}", which matches none of: ${Object.keys(EDITS).join(", ")}.`);
+}
+const product = await loadProduct(version);
 
 function readCells(start: string): string[] {
   const row = readFileSync(FILE, "utf8")
@@ -60,9 +67,8 @@ function writeCell(start: string, cell: string): void {
 /** Another order of random numbers moves each backoff a little. */
 const isWorse = (now: number, before: number, slack: number): boolean => !(now <= before * 1.25 + slack);
 
-for (const [editName, edit] of Object.entries(EDITS)) {
+for (const [editName, edit] of edits) {
   for (const [faultName, fault] of Object.entries(FAULTS)) {
-    if (!new RegExp(selection).test(editName)) continue;
     test(`${editName}: ${faultName}`, async () => {
       const story = { ...PLAIN, ...edit, ...fault };
       const { violations, failedRequests, bystanderDelayMs } = judge(story, await play(product, story));

@@ -9,6 +9,9 @@ import { INCIDENTS, type Story } from "./story.ts";
 const RESOURCES = ["httproutes", "haproxyroutepolicies", "secrets", "grpcroutes"];
 const OF_ONE_KIND = ["lists get 429", "lists get 500", "lists hang", "watch fails", "watch lags"] as const;
 
+export const PATHS = Object.keys(new Release("any").rules);
+export const TOOLS = ["helm", "kubectl", "argo"] as const;
+
 export const FAULTS: readonly Fault[] = [
   { type: "none" },
   ...[400, 1500, 5000].map((latencyMs) => ({ type: "slow", latencyMs }) as const),
@@ -36,8 +39,8 @@ export function storyOf(edit: string, fault: Fault, seed: number): Story {
   return {
     seed,
     edit,
-    path: pick(Object.keys(new Release("any").rules)),
-    tool: pick(["helm", "kubectl", "argo"]),
+    path: pick(PATHS),
+    tool: pick(TOOLS),
     fault,
     // An edit that is written during an outage would just arrive after it.
     faultStart: fault.type === "unreachable" ? "during" : pick(["before", "before", "during"]),
