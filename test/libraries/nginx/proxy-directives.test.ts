@@ -54,6 +54,8 @@ const objects = [
   secure("trusted", "trusted", VERIFY),
   secure("unknown", "unknown", VERIFY),
   secure("misnamed", "trusted", VERIFY.replace("pod.test", "other.test")),
+  secure("pod", "trusted", VERIFY.replace("pod.test", "$host")),
+  secure("other-host", "trusted", VERIFY.replace("pod.test", "$host")),
   secure("nameless", "trusted", TRUST),
   secure("untrusting", "trusted", "proxy_ssl_verify on; proxy_ssl_name pod.test;"),
   secure("file", "trusted", VERIFY.replace("/etc/ssl/certs", "/mnt")),
@@ -78,6 +80,8 @@ trafficSuite(
         "trusted.test/": "trusted",
         "unknown.test/": 503,
         "misnamed.test/": 503,
+        "pod.test/": "trusted",
+        "other-host.test/": 503,
         "server.test/": "trusted",
         "server.test/heir": 503,
       }));

@@ -78,9 +78,11 @@ templatingSettings:
             note: "Without proxy-ssl-name, any name from the CA is accepted. A rejected pod gives 503 instead of 502."
           proxy-ssl-name:
             feature: protocols
-            type: host
+            status: different
+            type: nginx-ssl-name
             security: true
-            doc: Name that the pod's certificate must have.
+            doc: Name that the pod's certificate must have. `$host` is the request's host.
+            note: With proxy-ssl-verify, `$host` is sent as SNI even without proxy-ssl-server-name.
           proxy-ssl-server-name: {feature: protocols, type: bool, doc: Sends proxy-ssl-name as SNI.}
           proxy-ssl-ciphers: {setting: backend-ciphers}
           proxy-ssl-protocols:

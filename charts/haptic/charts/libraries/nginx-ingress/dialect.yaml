@@ -88,19 +88,21 @@ templateSnippets:
     template: |
       {%- import "util-annotation-references" for SecretData -%}
       {%- import "util-annotations" for Derive -%}
+      {%- import "util-nginx-ssl-name" for SSLNameSettings -%}
       {%%-
+        isVerified := s["proxy-ssl-secret"] and s["proxy-ssl-verify"]
         if secret := s["proxy-ssl-secret"]; secret {
           if data := SecretData(a, "proxy-ssl-secret"); not data or data contains "tls.key" {
             Derive(a, "proxy-ssl-secret", "backend-crt-secret", secret)
           }
-          if s["proxy-ssl-verify"] {
-            Derive(a, "proxy-ssl-secret", "backend-ca-secret", secret)
-            Derive(a, "proxy-ssl-verify", "backend-verify", true)
-            Derive(a, "proxy-ssl-name", "backend-verify-host", s["proxy-ssl-name"])
-          }
         }
-        if s["proxy-ssl-server-name"] {
-          Derive(a, "proxy-ssl-name", "backend-sni", s["proxy-ssl-name"])
+        if isVerified {
+          Derive(a, "proxy-ssl-secret", "backend-ca-secret", s["proxy-ssl-secret"])
+          Derive(a, "proxy-ssl-verify", "backend-verify", true)
+        }
+        name, sendsName := tostring(s["proxy-ssl-name"]), s["proxy-ssl-server-name"] == true
+        for setting, value := range SSLNameSettings(name, isVerified, sendsName) {
+          Derive(a, "proxy-ssl-name", setting, value)
         }
       -%%}
 

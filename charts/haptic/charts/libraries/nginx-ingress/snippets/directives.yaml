@@ -27,7 +27,7 @@ templateSnippets:
           "proxy_connect_timeout": {Setting: "timeout-connect", Type: "seconds"},
           "proxy_read_timeout": {Setting: "proxy-read-timeout", Type: "seconds"},
           "proxy_send_timeout": {Setting: "proxy-send-timeout", Type: "seconds"},
-          "proxy_ssl_name": {Setting: "proxy-ssl-name", Type: "host"},
+          "proxy_ssl_name": {Setting: "proxy-ssl-name", Type: "nginx-ssl-name"},
           "proxy_ssl_server_name": {Setting: "proxy-ssl-server-name", Type: "bool"},
           "send_timeout": {Setting: "timeout-client", Type: "seconds"},
           "auth_basic*": {Instead: "auth-type and auth-secret"},
