@@ -61,4 +61,8 @@ export async function untilEqual<T>(read: () => T | Promise<T>, expected: T): Pr
   );
 }
 
+/** Like `untilEqual`, for lists and objects. */
+export const untilDeepEqual = (read: () => unknown, expected: unknown): Promise<void> =>
+  untilEqual(async () => JSON.stringify(await read()), JSON.stringify(expected));
+
 const describe = (what: Description): string => (typeof what === "string" ? what : what());

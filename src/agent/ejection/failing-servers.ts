@@ -3,6 +3,7 @@
  * refuses connections, and its counters do not say when they rose. So the agent connects to such a server itself.
  */
 import { readServerStats, type RuntimeSession, type ServerStats } from "../../adapters/haproxy/index.ts";
+import { firstServerOf } from "../../common/address-servers.ts";
 import type { FailingServer } from "../api.ts";
 import { probeConnection } from "./probe.ts";
 
@@ -28,6 +29,16 @@ interface TrackedServer {
   probedAt: number;
 }
 
+/** A DNS name fails only if all its addresses do. */
+function listFailing(servers: ReadonlyMap<string, TrackedServer>): FailingServer[] {
+  const byName = Map.groupBy(servers.values(), ({ stats }) => firstServerOf(stats.name));
+  return [...byName].flatMap(([server, addresses]) => {
+    const { stats, state } = addresses[0]!;
+    const isUsable = state === undefined || addresses.some((each) => each.state === undefined);
+    return isUsable ? [] : { backend: stats.backend, server, address: stats.address, state };
+  });
+}
+
 export class FailingServers {
   readonly #deps: FailingServersDeps;
   /** The servers of the backends that have had a problem, least recently read first. */
@@ -46,9 +57,7 @@ export class FailingServers {
       .then(() => this.#probe())
       .finally(() => (this.#refreshing = undefined));
     await this.#refreshing;
-    return this.#tracked.flatMap(({ stats: { backend, name, address }, state }) =>
-      state === undefined ? [] : { backend, server: name, address, state },
-    );
+    return [...this.#backends.values()].flatMap(listFailing);
   }
 
   get #tracked(): TrackedServer[] {

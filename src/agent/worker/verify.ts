@@ -1,5 +1,6 @@
 /** Read-back: verifies that runtime operations had the intended effect, reading only the objects that they touched. */
 import { isIP } from "node:net";
+import { UNRESOLVED } from "../../common/address-servers.ts";
 import { parseCertificates } from "../../common/pem.ts";
 import { parseMapText } from "../../common/map-file.ts";
 import { RuntimeError } from "../../common/errors.ts";
@@ -278,8 +279,9 @@ function recordExpectation(op: Op, { servers, entries, backends, maps, files, cr
 function compareServer(name: string, expected: ExpectedServer, row: ServerRow | undefined): string | undefined {
   if (!expected.present) return row === undefined || row.maint ? undefined : `server ${name} still takes traffic`;
   if (row === undefined) return `server ${name} is not there`;
-  if (expected.address !== undefined && canonical(row.address) !== canonical(expected.address)) {
-    return `server ${name} has the address ${row.address}, not ${expected.address}`;
+  const { address = UNRESOLVED } = expected;
+  if (address !== UNRESOLVED && canonical(row.address) !== canonical(address)) {
+    return `server ${name} has the address ${row.address}, not ${address}`;
   }
   if (expected.port !== undefined && row.port !== expected.port) {
     return `server ${name} has the port ${row.port}, not ${expected.port}`;

@@ -1,4 +1,5 @@
 /** Rewrites haproxy.cfg so that it routes as before, but listens and connects only on Unix sockets in its directory. */
+import { isFurtherAddress } from "../../common/address-servers.ts";
 import { ConfigError } from "../../common/errors.ts";
 import { blockOf, joinBlocks, type PlanFile, sectionKeyword } from "../../engine/plan/index.ts";
 import { isLoader, PROBE } from "./lua.ts";
@@ -240,6 +241,7 @@ class Rewriter {
 
   #proxy(keyword: string, words: readonly string[]): string[] {
     if (keyword === "bind") return this.#bind(words);
+    if (keyword === "server" && isFurtherAddress(words[1] ?? "")) return [];
     if (keyword === "server" || keyword === "server-template") return [this.#server(keyword, words)];
     if (keyword === "default-server") this.#defaultServer.push(...words.slice(1));
     if (DROPPED.test(words.slice(0, 4).map(unquote).join(" "))) return [];

@@ -1,4 +1,5 @@
 /** The states of a backend's servers for the Routes view. */
+import { isFurtherAddress } from "../../common/address-servers.ts";
 import type { FailingBackend } from "../../engine/config/index.ts";
 import type { DeployedRender } from "../../controller/index.ts";
 import type { ServerFailure } from "../explain/basis.ts";
@@ -45,7 +46,8 @@ export function listServers(
   const failed = hasFinding ? traffic?.failedServers(backend) : undefined;
   const report = failing?.get(backend);
   const failures = new Map(report?.servers.map((server) => [server.name, server]));
-  return (plan.backends.get(backend)?.record.servers ?? []).map(({ name, disabled, weight }): ServerRow => {
+  const servers = plan.backends.get(backend)?.record.servers.filter(({ name }) => !isFurtherAddress(name)) ?? [];
+  return servers.map(({ name, disabled, weight }): ServerRow => {
     if (disabled === true || weight === 0) return { name, state: disabled === true ? "not ready" : "draining" };
     const failure = failures.get(name);
     if (failure !== undefined) return { name, state: failure.state, detail: describe(failure, report!) };

@@ -1,4 +1,5 @@
 /** The rows of the route table on the controller's debug web page, built from one render. */
+import { isFurtherAddress } from "../../common/address-servers.ts";
 import type { DeployedRender } from "../../controller/index.ts";
 import type { RenderPlan } from "../../engine/plan/index.ts";
 import type { RenderEffects } from "../../engine/render/types.ts";
@@ -66,8 +67,9 @@ const ERROR_BACKENDS = new Map([
 export function healthOf(plan: RenderPlan, name: string): BackendHealth | undefined {
   const record = plan.backends.get(name)?.record;
   if (record === undefined || (record.servers.length === 0 && /^\s*server/m.test(record.body ?? ""))) return undefined;
-  const ready = record.servers.filter(({ disabled, weight }) => disabled !== true && weight !== 0).length;
-  return { name, service: record.upstream, ready, total: record.servers.length };
+  const servers = record.servers.filter((server) => !isFurtherAddress(server.name));
+  const ready = servers.filter(({ disabled, weight }) => disabled !== true && weight !== 0).length;
+  return { name, service: record.upstream, ready, total: servers.length };
 }
 
 /** `Kind namespace/name` for a route id. */

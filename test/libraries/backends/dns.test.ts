@@ -15,6 +15,7 @@ import { gateway, listener, podPort, route, rule, withGatewayClass } from "../ga
 import { endpointSlice, service, startBackend, workload } from "../harness/index.ts";
 import { serve } from "../harness/proxy.ts";
 import { startDnsServer } from "./dns-server.ts";
+import { hurried } from "./local-names.ts";
 
 const local = await startBackend("local");
 const web = await startBackend("web");
@@ -38,18 +39,6 @@ const objects = [
 /** On a machine without an IPv6 route, HAProxy 3.2 and later ask for AAAA records only with this setting. */
 const snippets = { "global-settings-900-ipv6": ".if version_atleast(3.2)\ndns-accept-family ipv4,ipv6\n.endif\n" };
 const REACHED = { app: "local", checked: "local", listed: "local", unready: 503, auth: "web", gateway: "local" };
-
-/**
- * Shortens the resolver's timeouts. With these hold times, HAProxy would by default drop an address as soon as the DNS
- * server stops responding.
- */
-function hurried(rendered) {
-  const periods = "timeout resolve 100ms\n    timeout retry 50ms\n    hold nx 1ms\n    hold timeout 1ms";
-  return {
-    ...rendered,
-    files: new Map(rendered.files).set("haproxy.cfg", rendered.cfg.replace("timeout resolve 5s", periods)),
-  };
-}
 
 for (const version of haproxyVersions) {
   const test = needing(suite(`DNS backends on HAProxy ${version}`), missingHaproxy(version));

@@ -26,6 +26,8 @@ export interface Backend {
 
 interface Options {
   readonly address?: string;
+  /** Default: a free one. */
+  readonly port?: number;
   /** With `tls`, HTTP/2 over TLS. */
   readonly h2c?: boolean;
   readonly tls?: ServerOptions;
@@ -44,7 +46,7 @@ function createBackendServer(h2c: Options["h2c"], tls: Options["tls"]): Server {
 
 export async function startBackend(
   name: string,
-  { address = "127.0.0.1", h2c, tls, handle }: Options = {},
+  { address = "127.0.0.1", port: wantedPort = 0, h2c, tls, handle }: Options = {},
 ): Promise<Backend> {
   const requests: Echo[] = [];
   const server = createBackendServer(h2c, tls);
@@ -62,7 +64,7 @@ export async function startBackend(
       );
     });
   });
-  await once(server.listen(0, address).unref(), "listening");
+  await once(server.listen(wantedPort, address).unref(), "listening");
   const { port } = server.address() as AddressInfo;
   backendNames.set(`${address}:${port}`, name);
   return { name, address, port, server, requests };

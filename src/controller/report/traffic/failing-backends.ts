@@ -1,5 +1,6 @@
 /** Combines the agents' lists of failing servers into one verdict for each backend. It does no I/O. */
 import type { FailingServer } from "../../../agent/api.ts";
+import { isFurtherAddress } from "../../../common/address-servers.ts";
 import type { FailingBackend } from "../../../engine/config/index.ts";
 import type { PlanBackend, RenderPlan, ServerRecord } from "../../../engine/plan/types.ts";
 
@@ -20,7 +21,8 @@ const WORDING: Readonly<Record<State, readonly [one: string, many: string]>> = {
 const STATES = Object.keys(WORDING) as State[];
 
 const portOf = (address: string): number => Number(address.split(":").at(-1));
-export const isReady = ({ disabled, weight }: ServerRecord): boolean => disabled !== true && weight !== 0;
+export const isReady = ({ name, disabled, weight }: ServerRecord): boolean =>
+  disabled !== true && weight !== 0 && !isFurtherAddress(name);
 
 /** The Service behind a backend of the bundled libraries, or else the object that it was rendered for. */
 export function objectOf({ record, origin }: PlanBackend): string {

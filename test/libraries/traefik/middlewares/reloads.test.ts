@@ -110,7 +110,7 @@ podSuite("Middlewares at run time", optionsWith({ allowLoopback: true }), (test)
     }
   });
 
-  test("an auth host follows a new address, and keeps it for a while without an answer", async (pod) => {
+  test("an auth host follows a new address, and keeps it without an answer", async (pod) => {
     // HAProxy itself reuses an answer for 10 seconds.
     const outlastAnswer = () => sleep(11_000);
     dns.records["moving.example.test"] = pod.address;
@@ -123,9 +123,13 @@ podSuite("Middlewares at run time", optionsWith({ allowLoopback: true }), (test)
     await outlastAnswer();
     await expectAll(pod, "auth");
     dns.silent = false;
-    delete dns.records["moving.example.test"];
-    await pod.runtime("set map virt@haptic-dns-answered moving.example.test 0");
-    assert.equal(await pod.outcome("shop.test"), 500);
+  });
+
+  test("a new auth host is asked at its working address from the first request on", async (pod, version) => {
+    dns.records["partly.example.test"] = [pod.address, "127.0.0.1"];
+    await deployAtRunTime(pod, version, asking(`http://partly.example.test:${auth.port}`));
+    const outcomes = await Promise.all(Array.from({ length: 12 }, () => pod.outcome("shop.test")));
+    assert.deepEqual([...new Set(outcomes)], ["auth"]);
   });
 });
 

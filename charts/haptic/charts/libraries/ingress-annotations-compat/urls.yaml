@@ -22,7 +22,8 @@ templateSnippets:
     template: |
       {%- import "util-annotations" for Invalid, Rule, Unresolved -%}
       {%- import "util-backend-protocols" for SchemeRule -%}
-      {%- import "util-dns" for AwaitAddress, CompanionBackend, CompanionServer, NoAddress, Resolve -%}
+      {%- import "util-dns" for AwaitAddress, CompanionBackend, NoAddress -%}
+      {%- import "util-dns-servers" for AddressServers, Companions -%}
       {%- import "util-names" for IsIPv4 -%}
       {%- import "util-own-ports" for MayBePrivatePort -%}
       {%- import "util-service-backend" for UseService -%}
@@ -87,25 +88,33 @@ templateSnippets:
           return flags
         }
 
+        var addBackend = func(name string, lines []string, servers []map[string]any) {
+          section := append([]string{"backend " + name + " from haptic-base"}, lines...)
+          for _, each := range servers {
+            line := sprintf("server %v %v:%v %v", each.name, each.address, each.port, each.extra)
+            section = append(section, strip(line))
+          }
+          Rule("sections", section...)
+        }
+
         var externalBackend = func(url URL, flags string, lines []string) string {
-          server := strip("server external " + url.Host + ":" + url.Port + " " + flags)
           if url.GRPC {
             lines = append(lines, SchemeRule(url.TLS) + " # haptic:no-guard")
           }
           hasCompanion := not IsIPv4(url.Host) or MayBePrivatePort(toint(url.Port))
           if hasCompanion {
             shared.Publish("dns", "used", true)
-            server += " " + NoAddress
+            flags = strip(flags + " " + NoAddress)
             lines = append(AwaitAddress(), lines...)
           }
           lines = append(lines, "timeout connect 2s", "http-reuse always", "retry-on conn-failure empty-response")
-          lines = append(lines, server)
-          name := "annotation_url-" + sha256(join(lines, "\n"))[:16]
-          Rule("sections", append([]string{"backend " + name + " from haptic-base"}, lines...)...)
+          serverLine := strip("server external " + url.Host + ":" + url.Port + " " + flags)
+          name := "annotation_url-" + sha256(join(lines, "\n") + "\n" + serverLine)[:16]
+          server := map[string]any{"name": "external", "address": url.Host, "port": url.Port, "extra": flags}
+          servers := AddressServers(server)
+          addBackend(name, lines, servers)
           if hasCompanion {
-            serverName := CompanionServer("external", url.Host)
-            companion := sprintf("server %s %s:%s %s", serverName, url.Host, url.Port, Resolve)
-            Rule("sections", "backend " + CompanionBackend(name) + " from haptic-base", companion)
+            addBackend(CompanionBackend(name), nil, Companions(servers))
           }
           return name
         }

@@ -19,24 +19,53 @@ templateSnippets:
         var CompanionServer = func(server string, host string) string { return server + ":" + host }
       %%}
 
+  util-dns-servers:
+    template: |
+      {%- import "util-backend-servers" for ResolveDirectly -%}
+      {%- import "util-dns" for CompanionServer, Resolve -%}
+      {%- import "util-names" for IsIP -%}
+      {%%
+        const MaxAddresses = 8
+
+        // A server and its copies NAME_addr2 and so on, one for each address that its DNS name may have.
+        // dns-servers.lua, route-sessions.lua and src/common/address-servers.ts know that suffix.
+        var AddressServers = func(server map[string]any) []map[string]any {
+          servers := []map[string]any{server}
+          for i := 2; i <= MaxAddresses and not IsIP(server.address); i++ {
+            suffix := "_addr" + i
+            extra := regexp(`( cookie \S+)$`).ReplaceAll(server.extra, "${1}" + suffix)
+            servers = append(servers, merge(server, map[string]any{"name": server.name + suffix, "extra": extra}))
+          }
+          return servers
+        }
+
+        // HAProxy gives each of these another address. The first one's placeholder shows that DNS has not answered yet.
+        var Companions = func(servers []map[string]any) []map[string]any {
+          companions, extra := []map[string]any{}, Resolve
+          for _, server := range servers {
+            name := CompanionServer(server.name, server.address)
+            companion := map[string]any{"name": name, "address": server.address, "port": server.port, "extra": extra}
+            companions, extra = append(companions, companion), ResolveDirectly
+          }
+          return companions
+        }
+      %%}
+
   util-dns-backend:
     template: |
       {%- import "util-backend" for Backend -%}
       {%- import "util-backend-servers" for ResolveDirectly -%}
-      {%- import "util-dns" -%}
+      {%- import "util-dns" for AwaitAddress, CompanionBackend, NoAddress -%}
+      {%- import "util-dns-servers" for AddressServers, Companions -%}
       {%%
         // Like Backend, for the result of BackendServers if all servers have DNS names, or may be the pod itself.
         var DNSBackend = func(name string, servers []any, options map[string]any) string {
           targets, companions := []any{}, []any{}
           for _, server := range servers {
             extra := replace(server.extra, ResolveDirectly, NoAddress)
-            targets = append(targets, merge(server, map[string]any{"extra": extra}))
-            companions = append(companions, map[string]any{
-              "name": CompanionServer(server.name, server.address),
-              "address": server.address,
-              "port": server.port,
-              "extra": Resolve,
-            })
+            copies := AddressServers(merge(server, map[string]any{"extra": extra}))
+            targets = append(targets, toSlice(copies)...)
+            companions = append(companions, toSlice(Companions(copies))...)
           }
           body := append(AwaitAddress(), toStringSlice(options.body)...)
           section := Backend(name, targets, merge(options, map[string]any{"body": body}))
@@ -56,7 +85,7 @@ templateSnippets:
   global-settings-700-dns:
     template: |
       {% import "util-dns-usage" for UsesDNS %}
-      {% if UsesDNS() %}
+      {% if UsesDNS() or strip(render_glob "resolver-users-*") != "" %}
           {% script := fileRegistry.Register("file", "dns-servers.lua", render "dns-servers.lua") %}
           {% socket := "${HAPTIC_WORKER_SOCKET-" + pathResolver.GetBaseDir() + "/haproxy-worker.sock}" %}
           lua-load {{ script }} "{{ socket }}.dns" {{ extraContext.externalName.allowLoopback == true }}
@@ -69,7 +98,7 @@ templateSnippets:
       {{ render "dns-resolvers-section" }}
       {% end %}
 
-  # A library whose own rules need this section prints its name in a resolver-users-* snippet.
+  # A library whose own rules need this section and dns-servers.lua prints its name in a resolver-users-* snippet.
   # Users' copies of the snippet above do not know those, and may print the section on other conditions.
   global-top-101-preloaded-resolvers:
     template: |
@@ -90,6 +119,7 @@ templateSnippets:
           {% end %}
           accepted_payload_size 8192
           timeout resolve 5s
-          # An address outlives a silent DNS server, but not a negative answer.
+          # Addresses outlive a failing DNS server, but not NXDOMAIN. "other" is both SERVFAIL and an empty answer.
+          hold other 1h
           hold timeout 20d
           hold refused 20d

@@ -154,7 +154,7 @@ local function resume(txn, step, text)
       namespace = choices[i + POD_BACKEND]:match("^[^_]*_") or ""
     end
   end
-  if SERVICE_SERVERS[pod] then return nil end
+  if SERVICE_SERVERS[pod:gsub("_addr%d$", "")] then return nil end
   -- A promotion moves a canary's pods to another Service. In another namespace, the name is another pod's.
   for i = 1, #choices, WIDTH do
     local backend = choices[i + POD_BACKEND]
