@@ -175,8 +175,8 @@ async function fileDifference(
   files: Expected["files"],
 ): Promise<Difference | undefined> {
   for (const [path, { noun, present }] of files) {
-    // A deleted file stays loaded while it is in use.
-    if (!present) continue;
+    // A deleted file stays loaded while it is in use. The agent may then unload it without an operation.
+    if (!present || !store.model.files.has(path)) continue;
     const object = noun === "cert" ? ("certificate" as const) : ("ca" as const);
     const shown = (await session.command(`show ssl ${noun} ${store.nameOf(path)}`)).text;
     if (!/^Filename: /m.test(shown)) return { object, text: `${path} is not loaded` };
