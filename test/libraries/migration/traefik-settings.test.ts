@@ -133,4 +133,13 @@ test("an entry point with another name is recognized by its port, and replaces t
   });
 });
 
+test("a port that the chart's values turn off has neither an entry point nor a place in the Service", () => {
+  const ports = { web: { enabled: false, hostPort: 80 }, websecure: { enabled: true } };
+  const release = flux({ values: { ports } });
+  assert.deepEqual(translate(release).context.traefik.entryPoints, { web: null, websecure: { port: "https" } });
+  const { generated, unknownValues } = installationOf(findReleases(new ObjectIndex([release]))[0]);
+  const { spec } = generated.find(({ kind }) => kind === "Service");
+  assert.deepEqual([spec.ports.map(({ name }) => name), unknownValues], [["websecure"], []]);
+});
+
 test.run();

@@ -31,7 +31,7 @@ const KNOWN_VALUES = [
   /^(logs?|accessLog|metrics|tracing|global|api|ingressRoute|experimental|env|envFrom|common(Labels|Annotations))$/,
   /^(podDisruptionBudget|affinity|nodeSelector|tolerations|topologySpreadConstraints|priorityClassName|autoscaling)$/,
   /^((pod)?[sS]ecurity(Context|Policy)|serviceAccount\w*|updateStrategy|\w+Probe|persistence|volumes|additionalVolumeMounts)$/,
-  /^ports\.[^.]+\.(port|(exposed|target|node|host|container)Port|expose|protocol|asDefault|forwardedHeaders)$/,
+  /^ports\.[^.]+\.(enabled|port|(exposed|target|node|host|container)Port|expose|protocol|asDefault|forwardedHeaders)$/,
   /^ports\.[^.]+\.(proxyProtocol|transport|http3?|middlewares|redirections|redirectTo|tls|observability|reusePort)$/,
   /^service\.(enabled|single|type|spec|labels|annotations(TCP|UDP)?|additionalServices|loadBalancer(SourceRanges|Class))$/,
   /^service\.(nameOverride|externalIPs|ipFamil(yPolicy|ies))$/,
@@ -61,6 +61,9 @@ function sectionsAt(values: unknown, ...path: readonly string[]): [string, Field
   const [map = {}] = itemsAt(values, ...path);
   return Object.entries(map).filter((entry): entry is [string, Fields] => isRecord(entry[1]));
 }
+
+const enabledPortsOf = (values: Fields): [string, Fields][] =>
+  sectionsAt(values, "ports").filter(([, { enabled }]) => enabled !== false);
 
 /** Unlike in Traefik's own file, an empty section of the values sets nothing. */
 function optionsOfValues(value: unknown, name: string): Option[] {
@@ -94,7 +97,7 @@ function providerOptions([name, provider]: [string, Fields], values: Fields, nam
 }
 
 function optionsOf(values: Fields, namespace: string): Option[] {
-  const entryPoints = sectionsAt(values, "ports").flatMap(entryPointOptions);
+  const entryPoints = enabledPortsOf(values).flatMap(entryPointOptions);
   const providers = sectionsAt(values, "providers").flatMap((each) => providerOptions(each, values, namespace));
   const core = optionsOfValues(values["core"], "core");
   const resolvers = optionsOfValues(
@@ -110,7 +113,7 @@ const asTexts = (map: unknown): Record<string, string> => Object.fromEntries(opt
 
 /** `key` is "default" or the name of an additional Service. */
 function serviceOf(values: Fields, { name, namespace }: Release, [key, service]: [string, Fields]): KubeObject {
-  const ports = sectionsAt(values, "ports")
+  const ports = enabledPortsOf(values)
     .filter(([, { expose }]) => expose === true || dig(expose, key) === true)
     .map(([portName, { exposedPort, port, nodePort, targetPort, protocol }]) => ({
       name: portName,
@@ -171,7 +174,7 @@ function listUnknownValues(values: Fields): string[] {
   const usedKeysOf = (section: unknown): string[] =>
     isRecord(section) ? Object.keys(section).filter((key) => optionsOfValues(section[key], "value").length > 0) : [];
   const paths = usedKeysOf(values).filter((key) => key !== "ports" && key !== "service");
-  for (const [name, port] of sectionsAt(values, "ports")) {
+  for (const [name, port] of enabledPortsOf(values)) {
     for (const key of usedKeysOf(port)) paths.push(`ports.${name}.${key}`);
   }
   for (const key of usedKeysOf(values["service"])) paths.push(`service.${key}`);
@@ -226,7 +229,7 @@ export function installationOf(release: Release): Installation {
   const unread = [...release.unread];
   if (options.get("configFile") !== "") unread.push("The file of --configFile is not in the input");
   if (textsAt(values, "extraObjects").length > 0) unread.push("The templates in extraObjects were not rendered");
-  const ports = sectionsAt(values, "ports").flatMap(([, { hostPort }]) => (hostPort ? { hostPort } : []));
+  const ports = enabledPortsOf(values).flatMap(([, { hostPort }]) => (hostPort ? { hostPort } : []));
   const fullName = release.name.includes("traefik") ? release.name : `${release.name}-traefik`;
   return {
     source: { ...release.source, metadata: { name: release.source.metadata.name, namespace: release.namespace } },
