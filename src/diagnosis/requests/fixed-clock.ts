@@ -62,8 +62,14 @@ do
   }
   -- The class of txn.f and txn.sf can be reached only through a transaction.
   local is_fixed = false
-  local function fix_fetches(class)
+  local function fix_fetches(txn)
     is_fixed = true
+    -- Rate limits refill by the age of their entries.
+    local converters = getmetatable(txn.c).__index
+    local table_idle = converters.table_idle
+    function converters.table_idle(...) return table_idle(...) and 0 end
+
+    local class = getmetatable(txn.f).__index
     for name, value in pairs(values) do
       local fetch = class[name]
       class[name] = function(self, ...)
@@ -77,7 +83,7 @@ do
       local arguments = { ... }
       local callback = arguments[position]
       arguments[position] = function(txn, ...)
-        if not is_fixed then fix_fetches(getmetatable(txn.f).__index) end
+        if not is_fixed then fix_fetches(txn) end
         return callback(txn, ...)
       end
       return register(table.unpack(arguments))

@@ -12,8 +12,14 @@ export interface Limit {
   readonly burst: number;
 }
 
-/** Takes up to `count` tokens from the shared budget and returns how many it got. Rejects if the store fails. */
-export type TakeTokens = (limit: Limit, count: number) => Promise<number>;
+export interface Grant {
+  readonly tokens: number;
+  /** The time until the next token if none was granted, and otherwise 0. */
+  readonly waitMs: number;
+}
+
+/** Takes up to `count` tokens from the shared budget. Rejects if the store fails. */
+export type TakeTokens = (limit: Limit, count: number) => Promise<Grant>;
 
 interface Lease {
   tokens: number;
@@ -23,6 +29,7 @@ interface Lease {
 
 const MAX_LEASES = 50_000;
 
+/** Each method returns 0 if it admits the request, and otherwise the milliseconds that the client must wait. */
 export class Buckets {
   readonly #take: TakeTokens;
   readonly #leases = new LRUCache<string, Lease>({ max: MAX_LEASES });
@@ -31,8 +38,8 @@ export class Buckets {
     this.#take = take;
   }
 
-  async admitExactly(limit: Limit): Promise<boolean> {
-    return (await this.#take(limit, 1)) > 0;
+  async admitExactly(limit: Limit): Promise<number> {
+    return (await this.#take(limit, 1)).waitMs;
   }
 
   /**
@@ -41,7 +48,7 @@ export class Buckets {
    * number of pods. The extra tokens are also limited to a twentieth of the burst. A lease expires after the time that
    * the whole burst takes to refill.
    */
-  async admitFromLease(limit: Limit): Promise<boolean> {
+  async admitFromLease(limit: Limit): Promise<number> {
     let lease = this.#leases.get(limit.key);
     if (lease === undefined) {
       lease = { tokens: 0, admitted: 0, isRenewing: false };
@@ -51,14 +58,15 @@ export class Buckets {
       if (lease.isRenewing) return this.admitExactly(limit);
       lease.isRenewing = true;
       try {
-        lease.tokens = await this.#take(limit, 1 + Math.floor(Math.min(lease.admitted / 10, limit.burst / 20)));
+        const grant = await this.#take(limit, 1 + Math.floor(Math.min(lease.admitted / 10, limit.burst / 20)));
+        if (grant.tokens === 0) return grant.waitMs;
+        lease.tokens = grant.tokens;
       } finally {
         lease.isRenewing = false;
       }
-      if (lease.tokens === 0) return false;
     }
     lease.tokens -= 1;
     lease.admitted += 1;
-    return true;
+    return 0;
   }
 }

@@ -9,20 +9,22 @@ import { Buckets } from "./buckets.ts";
 import { type Arguments, serveSpop } from "./spop.ts";
 import { openStore, type StoreOptions } from "./store.ts";
 
-type Verdict = "allow" | "deny" | "degraded";
+/** `wait` is the time in milliseconds until the client may send again. */
+type Decision = { readonly verdict: "allow" | "deny" | "degraded"; readonly wait?: number };
 
-async function decide(buckets: Buckets, message: Arguments): Promise<Verdict> {
+async function decide(buckets: Buckets, message: Arguments): Promise<Decision> {
   const number = (name: string): number => Number(message.get(name));
   const requests = number("requests");
   const periodMs = number("period");
   const burst = number("burst");
-  if (![requests, periodMs, burst].every((value) => value > 0)) return "deny";
+  if (![requests, periodMs, burst].every((value) => value > 0)) return { verdict: "deny" };
   const limit = { key: String(message.get("key")), requests, periodMs, burst };
   try {
     const isExact = message.get("algorithm") === "gcra";
-    return (await (isExact ? buckets.admitExactly(limit) : buckets.admitFromLease(limit))) ? "allow" : "deny";
+    const wait = await (isExact ? buckets.admitExactly(limit) : buckets.admitFromLease(limit));
+    return wait === 0 ? { verdict: "allow" } : { verdict: "deny", wait };
   } catch {
-    return "degraded";
+    return { verdict: "degraded" };
   }
 }
 

@@ -1,11 +1,12 @@
 /**
- * The agent's side of HAProxy's Stream Processing Offload Protocol 2.0, for messages whose result is one string.
+ * The agent's side of HAProxy's Stream Processing Offload Protocol 2.0, for messages whose results are variables.
  * A frame is `length (4 bytes), type, flags (4 bytes), stream ID, frame ID, payload`. After the hello frames, HAProxy
- * sends each message in a NOTIFY frame, and gets an ACK with the same IDs that sets a variable.
+ * sends each message in a NOTIFY frame, and gets an ACK with the same IDs that sets the variables.
  */
 import type { Socket } from "node:net";
 
 type Value = string | number | boolean | undefined;
+type Variables = Readonly<Record<string, string | number>>;
 export type Arguments = ReadonlyMap<string, Value>;
 
 const FRAME = { haproxyHello: 1, notify: 3, agentHello: 101, agentDisconnect: 102, ack: 103 } as const;
@@ -80,11 +81,14 @@ function encodeValue(value: string | number): number[] {
   return [TYPE.uint32, ...encodeVarint(value)];
 }
 
-const encodePairs = (values: Record<string, string | number>): number[] =>
+const encodePairs = (values: Variables): number[] =>
   Object.entries(values).flatMap(([name, value]) => encodeString(name).concat(encodeValue(value)));
 
-/** Serves one connection. The result of `decide`, which must not reject, becomes the variable `verdict`. */
-export function serveSpop(socket: Socket, decide: (message: Arguments) => Promise<string>): void {
+const encodeActions = (variables: Variables): number[] =>
+  Object.entries(variables).flatMap(([name, value]) => SET_TRANSACTION_VARIABLE.concat(encodePairs({ [name]: value })));
+
+/** Serves one connection. `decide` returns the variables to set, and must not reject. */
+export function serveSpop(socket: Socket, decide: (message: Arguments) => Promise<Variables>): void {
   function receive(reader: Reader): void {
     const type = reader.byte();
     // Skip the flags, and keep the stream and frame IDs, which the reply must repeat.
@@ -103,9 +107,7 @@ export function serveSpop(socket: Socket, decide: (message: Arguments) => Promis
       // Skip the message's name. The number of its arguments follows.
       reader.string();
       const message = reader.pairs(reader.byte());
-      void decide(message).then((verdict) =>
-        reply(FRAME.ack, SET_TRANSACTION_VARIABLE.concat(encodePairs({ verdict }))),
-      );
+      void decide(message).then((variables) => reply(FRAME.ack, encodeActions(variables)));
     } else {
       reply(FRAME.agentDisconnect, encodePairs({ "status-code": 0, message: "" }));
       socket.end();

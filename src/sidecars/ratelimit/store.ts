@@ -9,7 +9,7 @@ import { delay, firstValueFrom, mergeMap, race, throwError, timer } from "rxjs";
 import { createActor, fromPromise } from "xstate";
 import { exponentialBackoff } from "../../common/backoff.ts";
 import { rateLimitStoreMachine } from "../../../machines/ratelimit/rateLimitStore.ts";
-import type { Limit, TakeTokens } from "./buckets.ts";
+import type { Grant, Limit, TakeTokens } from "./buckets.ts";
 import { ANY_ADDRESS_FAMILY } from "../../common/valkey.ts";
 import { type Address, isConnectedTo, watchFailovers } from "../../common/valkey-sentinel.ts";
 
@@ -26,6 +26,7 @@ export interface StoreOptions {
 
 /**
  * The generic cell rate algorithm. A key holds the time in microseconds, by the store's clock, when its budget is full.
+ * The script returns the tokens that it granted, and the milliseconds to wait if there are none.
  */
 const TAKE_SCRIPT = `
 local interval, burst, wanted = tonumber(ARGV[1]), tonumber(ARGV[2]), tonumber(ARGV[3])
@@ -33,14 +34,14 @@ local time = redis.call("TIME")
 local now = time[1] * 1000000 + time[2]
 local debt = math.max(0, tonumber(redis.call("GET", KEYS[1]) or 0) - now)
 local granted = math.min(wanted, burst - math.ceil(debt / interval))
-if granted <= 0 then return 0 end
+if granted <= 0 then return { 0, math.max(1, math.ceil((debt - (burst - 1) * interval) / 1000)) } end
 debt = debt + granted * interval
 redis.call("SET", KEYS[1], string.format("%.0f", now + debt), "PX", string.format("%.0f", math.ceil(debt / 1000)))
-return granted`;
+return { granted, 0 }`;
 
-type Client = Redis & { take(key: string, interval: number, burst: number, count: number): Promise<number> };
+type Client = Redis & { take(key: string, interval: number, burst: number, count: number): Promise<[number, number]> };
 
-const probe = (client: Client): Promise<number> => client.take("haptic:probe", 1, 1_000, 1);
+const probe = (client: Client): Promise<unknown> => client.take("haptic:probe", 1, 1_000, 1);
 
 function withTimeout<T>(response: Promise<T>, timeoutMs: number): Promise<T> {
   const expiry = timer(timeoutMs).pipe(
@@ -166,11 +167,13 @@ export function openStore(options: StoreOptions): { take: TakeTokens; close(): v
   const stopWatching = watchFailovers(connection, (primary) => void followPrimary(primary));
 
   return {
-    async take({ key, requests, periodMs, burst }: Limit, count: number): Promise<number> {
+    async take({ key, requests, periodMs, burst }: Limit, count: number): Promise<Grant> {
       if (!actor.getSnapshot().matches("ready")) throw new Error("the store is unavailable");
       const interval = Math.ceil((periodMs * 1_000) / requests);
       try {
-        return await withTimeout(client!.take(`haptic:limit:${key}`, interval, burst, count), timeoutMs);
+        const reply = client!.take(`haptic:limit:${key}`, interval, burst, count);
+        const [tokens, waitMs] = await withTimeout(reply, timeoutMs);
+        return { tokens, waitMs };
       } catch (error) {
         recordError(error);
         actor.send({ type: "COMMAND.FAILED" });

@@ -90,7 +90,7 @@ const objects = [
       "require-headers": "X-A",
       "require-content-type": "text/csv",
     }),
-    rate: nginx({ "limit-rpm": 1, "limit-burst-multiplier": 3, "limit-whitelist": "127.0.3.0/24" }),
+    rate: nginx({ "limit-rpm": 1, "limit-burst-multiplier": 2, "limit-whitelist": "127.0.3.0/24" }),
     tenant: native({ "rate-limit-requests": 2, "rate-limit-period": "1h", "rate-limit-key": "$http_x_tenant" }),
     concurrent: haproxyIngress({ "limit-connections": 1 }),
     basic: nginx({ "auth-type": "basic", "auth-secret": "users", "auth-realm": 'The "shop"', "enable-cors": true }),

@@ -135,7 +135,8 @@ const CASES = [
     ],
     admitted: keyed("ip"),
   },
-  { rule: { setting: "rate-limit-burst", max: 50 }, denied: bursts(100), admitted: bursts(50) },
+  // ingress-nginx's limits admit one more request at once.
+  { rule: { setting: "rate-limit-burst", max: 51 }, denied: bursts(55), admitted: bursts(50) },
   { rule: { setting: "max-request-body-size", max: "1k" }, denied: [sized(1025), sized(0)], admitted: [sized(1024)] },
   { rule: { setting: "hsts", required: true }, denied: hstsRemovals, admitted: [{ annotations: {} }] },
   {
@@ -253,6 +254,15 @@ test("one rule denies the same violation in each spelling of a setting, and admi
   );
   assert.equal(wrong.join("\n"), "");
   assert.ok(tried.length > 500, `only ${tried.length} spellings`);
+});
+
+test("a rule on bursts counts the additional request that ingress-nginx's limits admit", async () => {
+  const live = cluster({ governance: { rules: { burst: { enabled: true, setting: "rate-limit-burst", max: 50 } } } });
+  const routes = [
+    anIngress("team/own", native({ "rate-limit-rps": 10, "rate-limit-burst-multiplier": 5 })),
+    anIngress("team/nginx", { "nginx.ingress.kubernetes.io/limit-rps": "10" }),
+  ];
+  assert.deepEqual(await verdicts(live, routes), ["admitted", "burst"]);
 });
 
 test.run();

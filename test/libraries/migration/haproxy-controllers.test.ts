@@ -221,10 +221,12 @@ test("another controller's leftover annotations turn on no library", async () =>
   });
 });
 
-test("only a move from NGINX gets the notes about framing, header names, URLs and metrics", async () => {
-  const notes = /without Content-Length.*headerCase.*non-ASCII.*nginx_ingress_controller_.*ingressNginxRules/;
+test("only a move from NGINX gets the notes about framing, header names, URLs, timeouts and metrics", async () => {
+  const notes =
+    /without Content-Length.*headerCase.*non-ASCII.*read timeout.*nginx_ingress_controller_.*ingressNginxRules/;
   const report = await check([...cluster, site("old", nginx({ "auth-response-headers": "X-User" }))]);
   assert.match(report.notes.join(" "), notes);
+  assert.equal(JSON.stringify(report).match(/after a read timeout/g)?.length, 1);
   assert.deepEqual(verdicts(report, "old"), nginx({ "auth-response-headers": "different" }));
   assert.doesNotMatch(techReport.notes.join(" "), notes);
 });

@@ -118,16 +118,22 @@ function backendTls(cluster, namespace, a) {
 
 const zoneOf = ({ metadata }) => `${metadata.namespace}_${metadata.name}`.replaceAll("-", "_");
 
+/** The rate limits, each with the unit of its rate. */
+const ratesOf = (a) => ["s", "m"].filter((unit) => a[`limit-rp${unit}`]).map((unit) => [unit, a[`limit-rp${unit}`]]);
+
 /** An exempt client has an empty key, which NGINX does not count. */
 function limitZone(ingress) {
   const a = annotationsOf(ingress);
   const zone = zoneOf(ingress);
   const exempt = list(a["limit-allowlist"] ?? a["limit-whitelist"]).map((network) => `${network} 1;`);
+  const rates = ratesOf(a).map(
+    ([unit, rate]) => `limit_req_zone $key_${zone} zone=${zone}_${unit}:64k rate=${rate}r/${unit};`,
+  );
   return (
-    a["limit-connections"] &&
+    (a["limit-connections"] || rates.length > 0) &&
     `geo $exempt_${zone} { default 0; ${exempt.join(" ")} }
      map $exempt_${zone} $key_${zone} { 0 $binary_remote_addr; 1 ""; }
-     limit_conn_zone $key_${zone} zone=${zone}:64k;`
+     limit_conn_zone $key_${zone} zone=${zone}:64k; ${rates.join(" ")}`
   );
 }
 
@@ -223,6 +229,10 @@ function locationBody(cluster, { ingress, a, path }, hasTls) {
     ...cluster.entries(namespace, a["custom-headers"]).map((header) => `more_set_headers ${quote(header.join(": "))};`),
     ...backendTls(cluster, namespace, a),
     pair(`limit_conn ${zoneOf(ingress)}`, a["limit-connections"]),
+    ...ratesOf(a).map(
+      ([unit, rate]) =>
+        `limit_req zone=${zoneOf(ingress)}_${unit} burst=${rate * (a["limit-burst-multiplier"] ?? 5)} nodelay;`,
+    ),
     a["limit-rate"] && `limit_rate ${a["limit-rate"]}k;`,
     pair("proxy_connect_timeout", a["proxy-connect-timeout"]),
     pair("proxy_read_timeout", a["proxy-read-timeout"]),

@@ -83,8 +83,8 @@ trafficSuite(
         try {
           const tables = await text(connect(socket).end("show table\n"));
           const sizes = [...tables.matchAll(/haptic-limits\/(\w+)-\d+s,.* size:(\d+)/g)].map((m) => `${m[1]} ${m[2]}`);
-          // A table holds two entries per client, one for each of two time windows.
-          assert.equal([...new Set(sizes)].toSorted(), ["default 204800", "large 400000"]);
+          // A table holds three entries per client.
+          assert.equal([...new Set(sizes)].toSorted(), ["default 307200", "large 600000"]);
         } finally {
           await proxy.close();
           rmSync(folder, { recursive: true });

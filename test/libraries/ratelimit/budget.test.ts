@@ -10,13 +10,16 @@ import { missingHaproxy } from "../../support/parts.ts";
 import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
 import { haproxyVersions } from "../../support/tier.ts";
+import { nginx, native, site } from "../annotations/fixtures.ts";
 import { ingress } from "../harness/index.ts";
-import { APIS } from "../routes/site.ts";
+import { APIS, clientOf } from "../routes/site.ts";
 import { PASSWORD, startFleet } from "./fleet.ts";
+import { checkedClient, sendSequence } from "./leaky-bucket.ts";
 
 const guide = readFileSync(new URL("../../../docs/guides/shared-rate-limits.md", import.meta.url), "utf8");
 const manifest = parse(/^# quota\.yaml\n(.*?)^```/ms.exec(guide)[1]);
 const quota = ingress("quota", {}, { rules: manifest.spec.rules }, manifest.metadata.annotations);
+const imitated = site("nginx", { ...nginx({ "limit-rpm": 1 }), ...native({ "rate-limit-algorithm": "gcra" }) });
 
 for (const version of haproxyVersions) {
   const missing = missingPrograms("valkey-server", "valkey-cli") ?? missingHaproxy(version);
@@ -25,7 +28,7 @@ for (const version of haproxyVersions) {
   test.after(() => fleet?.close());
 
   test("without the rate limit sidecar, each HAProxy pod counts requests on its own and logs that fallback", async () => {
-    fleet = await startFleet({ version, objects: [quota] });
+    fleet = await startFleet({ version, objects: [quota, imitated], libraries: ["nginx-ingress"] });
     assert.equal(await fleet.count("small", 8), { web: 6, 429: 2 });
     assert.is(JSON.parse(await fleet.proxies[0].logLine("small.test")).rate_limit_degraded, "true");
   });
@@ -59,6 +62,28 @@ for (const version of haproxyVersions) {
       assert.ok(counts.web >= 90 && counts.web <= 100 && counts.web + counts[429] === 120, JSON.stringify(counts));
     });
   }
+
+  /** Sends the requests of one client to the pods in turn. */
+  function sender(name, api, client) {
+    let sent = 0;
+    const get = () => clientOf({ proxy: fleet.proxies[sent++ % 2], rendered: fleet.rendered }, api);
+    return () => get()(name, { headers: { "x-client": client } });
+  }
+
+  test("a shared limit refills as a leaky bucket, and Retry-After counts down to the next request", async () => {
+    const run = async (api, name) => {
+      const request = checkedClient(sender(name, api, "waiting"), { capacity: 3, intervalMs: 28_800_000 });
+      for (let i = 0; i < 3; i++) await request();
+      await sendSequence(sender("refills", api, name), { capacity: 1, intervalMs: 200 }, 1, 1_200);
+      assert.match((await request()).headers["retry-after"], /^\d+$/);
+    };
+    await Promise.all(APIS.flatMap((api) => ["small", "small-leased"].map((name) => run(api, name))));
+  });
+
+  test("a shared limit in ingress-nginx's annotation keeps its burst and its response", async () => {
+    assert.equal(await fleet.count("nginx", 8), { web: 6, 503: 2 });
+    assert.is((await sender("nginx", "Ingress", "")()).headers["retry-after"], undefined);
+  });
 
   test("a rate limit shared across pods admits its burst, then rejects with the configured status code", async () => {
     assert.equal(await fleet.count("burst", 8), { web: 5, 403: 3 });

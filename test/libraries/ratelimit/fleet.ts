@@ -40,7 +40,7 @@ export function signalAll(child, signal) {
 }
 
 /** `names` has the address of each Valkey pod by host name. By default, `stores` pods have only an address. */
-export async function startFleet({ version, failClosed = false, stores = 1, names, objects = [] }) {
+export async function startFleet({ version, failClosed = false, stores = 1, names, objects = [], libraries = [] }) {
   const folder = mkdtempSync(join(tmpdir(), "haptic-limits-"));
   const block = await takeAddresses();
   const hosts = names ? Object.keys(names) : Array.from({ length: stores }, (_, i) => block.pod(i));
@@ -91,13 +91,14 @@ export async function startFleet({ version, failClosed = false, stores = 1, name
     );
 
   const extraContext = { sharedRateLimit: { enabled: true, failClosed, timeoutMs: 2_000 } };
-  const rendered = await withEdge({ version, extraContext })
+  const rendered = await withEdge({ version, libraries, extraContext })
     .put(
       workload(web),
       ...objects,
       ...site("exact", limit(100, "gcra")),
       ...site("leased", limit(100, "token-bucket")),
       ...site("small", limit(3, "gcra")),
+      ...site("small-leased", limit(3, "token-bucket")),
       ...site("burst", limit(100, undefined, { "rate-limit-burst": "5", "rate-limit-status-code": "403" })),
       ...site("refills", limit(1, "token-bucket", { "rate-limit-period": "200ms" })),
       ...site("local", limit(3)),

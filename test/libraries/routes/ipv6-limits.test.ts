@@ -102,6 +102,8 @@ trafficSuite("IPv6 clients of limits", build({}), (test) => {
 
   test("other controllers' annotations count each address", async (context) => {
     const get = clientOf(context, "Ingress");
+    // NGINX admits two requests at once.
+    await get("nginx", from(NEIGHBORS[0]));
     for (const name of ["nginx", "haproxytech"]) assert.not.ok(await sharesRate(get, name, NEIGHBORS), name);
     assert.not.ok(await sharesConcurrency(get, "haproxy-ingress", NEIGHBORS));
   });

@@ -32,6 +32,7 @@ const fixtures = {
     site("tls", {}, "web", { tls: [{ hosts: ["tls.test"], secretName: "tls" }] }),
     site("empty", {}, "empty"),
     site("office", { "allowlist-source-range": "10.0.0.0/8" }),
+    site("limited", { "rate-limit-requests": "1", "rate-limit-period": "1ms" }),
     site("upload", { "max-request-body-size": "100k" }),
     site("token", { "jwt-secret": "key", "jwt-algorithm": "ES256", "jwt-leeway": "0s" }),
     site("http", { "auth-url": "http://auth.default.svc/check", "auth-headers-succeed": "x-user" }),
@@ -75,6 +76,9 @@ const chunked = (size: number) => ({
 });
 
 const passing = [
+  // The fixed clock refills no limit.
+  get("limited.test", { backend: "web" }),
+  get("limited.test", { status: 429, reason: "rate_limit" }),
   get("upload.test", { backend: "web" }, [], chunked(102_400)),
   get("upload.test", { status: 413, reason: "body_size" }, [], chunked(102_401)),
   get("https://tls.test/a?b", { status: 200, backend: "default/web", path: "/a?b" }),

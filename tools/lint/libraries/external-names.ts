@@ -44,7 +44,7 @@ export const EXTERNAL_LUA_FIELDS: readonly string[] = [
     _beg _ip _reg _str backends channel code del_map ERROR FLT_CFG_FL_HTX get_info msleep register_action register_cli
     register_converters
     register_data_filter register_fetches register_filter register_init register_service register_task sec servers
-    set_body_len set_map src srv_is_up Stopping table_gpc0 table_inc_gpc0 tcp unregister_data_filter usec wake_time
+    set_body_len set_map src srv_is_up Stopping table_gpc0 table_idle tcp unregister_data_filter usec wake_time
     frontends listeners Nbthread Pid thread yield
     match_addr parse_addr Warning
   `),

@@ -113,6 +113,7 @@ templateSnippets:
             `Unlike NGINX, HAProxy sends a chunked upload to the pod without Content-Length, which PHP may read as empty. proxy-request-buffering: "on" adds the length up to about 24 KiB.`,
             "HAProxy sends header names in lower case. List those that a client or pod needs in one spelling in the setting headerCase.",
             "HAProxy answers 400 to an HTTP/1 URL with unencoded non-ASCII characters, and logs the method <BADREQ>. Clients must percent-encode them.",
+            `By default, ingress-nginx sends a request to another pod after a read timeout, and HAPTIC answers 504. To retry it, give the Ingress proxy-next-upstream: "error timeout".`,
             "Alerts, autoscalers and Flagger find no nginx_ingress_controller_* metrics. The Helm values haproxy.telemetry.enabled and monitoring.ingressNginxRules.enabled record the request count and duration under those names.",
           )
         }

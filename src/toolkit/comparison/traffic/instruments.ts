@@ -7,6 +7,8 @@ export const GUARD_HEADER = "haptic-check-guard";
 /** Fields that hold generated ids, which differ between the forms. */
 const ID_FIELD = /^(name|table|scope|exempt|keys|backend|client)$/;
 const ID_TYPE = /^(addresses|credentials|backend|rest)$/;
+/** Fields in which other controllers' limits differ from the converted ones, which admit no more. */
+const DIALECT_FIELD = /^(host_bits|extra|retry_after)$/;
 
 type Catalog = Readonly<Record<string, StepEntry>>;
 
@@ -20,8 +22,7 @@ export function reportGuards(routeSteps: Catalog): string {
     const names = parseStepFields(fields)
       .filter(({ name, type = "" }) => !ID_FIELD.test(name) && !ID_TYPE.test(type))
       .map(({ name }) => name)
-      // Other controllers' limits count each IPv6 address. The converted ones count networks, which admits no more.
-      .filter((name) => name !== "host_bits")
+      .filter((name) => !DIALECT_FIELD.test(name))
       // The stand-in of an HTTP auth service reports the Service and the Host that were asked.
       .filter((name, _, all) => name !== "authority" || !all.includes("method"));
     return `${step} = { fields = "${names.join(" ")}", is_limit = ${limit}, has_credential = ${Boolean(credential)} }`;

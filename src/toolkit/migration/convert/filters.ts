@@ -79,7 +79,9 @@ export function takeHostRewrite(settings: Settings, pathRewrite: Filter | undefi
 /** The CORS of ingress-nginx has a step of its own, which the filter cannot reproduce. */
 export function takeCORS(settings: Settings, steps: readonly Step[]): Filter[] {
   const fields = steps.find(({ name }) => name === "cors")?.fields;
-  if (fields === undefined || fields["pattern"] !== "" || take(settings, "cors-enable") === undefined) return [];
+  // The filter takes no expression, and no origin with an IPv6 address.
+  if (fields === undefined || fields["pattern"] !== "" || fields["origins"]!.includes("[")) return [];
+  if (take(settings, "cors-enable") === undefined) return [];
   for (const name of settings.keys()) if (name.startsWith("cors-")) settings.delete(name);
   const lists = { allowOrigins: "origins", allowMethods: "methods", allowHeaders: "headers", exposeHeaders: "exposed" };
   const entries = Object.entries(lists).map(([name, field]) => [name, fields[field]!.match(/[^,\s]+/g)] as const);

@@ -67,6 +67,12 @@ export const CONVERTIBLE = [
     }),
   ),
   ingress(
+    "six",
+    { "six.test/": "web" },
+    {},
+    native({ "cors-enable": "true", "cors-allow-origin": "http://[::1]:3000" }),
+  ),
+  ingress(
     "tech",
     { "tech.test/": "web" },
     {},

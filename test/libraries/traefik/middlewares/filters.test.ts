@@ -191,4 +191,9 @@ differentialSuite("Middlewares that change traffic", { objects }, (test) => {
       "gzip",
     );
   });
+
+  test("unlike with Traefik, a client that accepts no compression gets Vary too", async ({ proxy }) => {
+    const { headers } = await proxy.request({ host: "compress.test", headers: { "x-type": "text/html" } });
+    assert.is(headers.vary, "Accept-Encoding");
+  });
 });

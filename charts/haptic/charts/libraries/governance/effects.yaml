@@ -79,7 +79,7 @@ templateSnippets:
         }
 
         // Each limit of the layer, as a rate in the unit of `setting`, or as the requests that it admits at once.
-        var rateEffects = func(layer any, setting string) []Effect {
+        var rateEffects = func(layer any, sources any, setting string) []Effect {
           periods := map[string]int{"rps": 1000, "rpm": 60000, "requests": toint(layer["rate-limit-period"])}
           multiplier, burst := max(1, toint(layer["rate-limit-burst-multiplier"])), toint(layer["rate-limit-burst"])
           effects := []Effect{}
@@ -92,7 +92,12 @@ templateSnippets:
             case setting == "rate-limit-burst" and burst > 0 and extraContext.sharedRateLimit.enabled:
               effect.Value = burst
             case setting == "rate-limit-burst":
-              effect.Value, effect.IsImplied = max(burst, requests * multiplier), burst == 0 and multiplier == 1
+              atOnce := requests * multiplier
+              if burst == 0 {
+                library := tostring(sources["rate-limit-" + name].library)
+                atOnce += toint(extraContext.annotationDialects[library].extraBurst)
+              }
+              effect.Value, effect.IsImplied = max(burst, atOnce), burst == 0 and multiplier == 1
             }
             effect.IsAvoidable = coversEveryone(layer["rate-limit-allowlist"])
             effects = append(effects, effect)
@@ -104,7 +109,7 @@ templateSnippets:
           key := tostring(layer["rate-limit-key"])
           isAddress := []string{"", "ip", "$remote_addr", "$binary_remote_addr"} contains key
           switch {
-          case not layer["rate-limit-connections"] and not rateEffects(layer, ""):
+          case not layer["rate-limit-connections"] and not rateEffects(layer, nil, ""):
             return nil
           case isAddress and route.clientHeader == "":
             return []Effect{{Value: "ip", IsImplied: true}}
@@ -181,10 +186,14 @@ templateSnippets:
             return nil
           }
           effects := []Effect{}
-          for layer in route.layers {
+          for position, layer := range route.layers {
             switch {
             case regex_search(setting, `^rate-limit-(rps|rpm|requests|burst)$`):
-              effects = append(effects, rateEffects(layer, setting)...)
+              var sources any
+              if position == 0 {
+                sources = route.sources
+              }
+              effects = append(effects, rateEffects(layer, sources, setting)...)
             case setting == "rate-limit-key":
               effects = append(effects, keyEffects(route, layer)...)
             case feature == "waf":

@@ -6,6 +6,8 @@ templatingSettings:
         source: ingress-nginx
         detect: {ingressClasses: [nginx], annotationPrefixes: [nginx.ingress.kubernetes.io/]}
         controllerDefaults: {sslRedirect: {enabled: true, code: 308}, hsts: {enabled: true, includeSubdomains: true}}
+        # NGINX's burst counts the requests after the first.
+        extraBurst: 1
         annotations:
           proxy-connect-timeout:
             status: different
@@ -253,12 +255,12 @@ templatingSettings:
           denylist-source-range: {}
           satisfy: {status: different, note: The deny list always applies.}
           limit-rps:
-            status: different
             setting: rate-limit-rps
             defaults: &limits {rate-limit-burst-multiplier: 5, rate-limit-status-code: 503}
-            note: &window A sliding window replaces the leaky bucket.
-          limit-rpm: {status: different, setting: rate-limit-rpm, defaults: *limits, note: *window}
-          limit-burst-multiplier: {status: different, setting: rate-limit-burst-multiplier, note: *window}
+          limit-rpm: {setting: rate-limit-rpm, defaults: *limits}
+          limit-burst-multiplier:
+            setting: rate-limit-burst-multiplier
+            doc: A client may send this many times its limit at once, and one more request.
           limit-connections: {setting: rate-limit-connections, defaults: *limits}
           limit-allowlist: {setting: rate-limit-allowlist}
           limit-whitelist: {setting: rate-limit-allowlist}

@@ -31,7 +31,7 @@ const servesClass = (wanted: string, route: KubeObject): boolean =>
 
 const MIDDLEWARE_DIFFERENCES = {
   compress: "HAPTIC uses only gzip, for common text types or includedContentTypes.",
-  rateLimit: "HAPTIC counts in a sliding window with the same rate and burst, and delays no request.",
+  rateLimit: "HAPTIC admits the same rate and burst, but delays no request and sends no Retry-After.",
 };
 
 const ANY_ORIGIN =

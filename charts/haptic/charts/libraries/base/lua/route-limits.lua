@@ -69,36 +69,101 @@ local function tables_for(txn, own)
     or R.fail("limit_not_loaded", 503)
 end
 
-local function read(txn, stick_table, key) return stick_table and txn.c:table_gpc0(key, stick_table) or 0 end
+local function read(bucket, key) return bucket.txn.c:table_gpc0(key, bucket.table) or 0 end
 
--- HAProxy 3.0 has no converter for this, so a rule of the internal frontend counts.
-local function increment(txn, stick_table, key)
-  if txn.c.table_inc_gpc0 then return txn.c:table_inc_gpc0(key, stick_table) end
-  local response = R.internal_check("/count", "x-table: " .. stick_table .. "\r\nx-key: " .. key .. "\r\n")
-  return tonumber(response.fields["x-count"] or "")
+local function age_of(bucket, key) return bucket.txn.c:table_idle(key, bucket.table) or math.huge end
+
+-- HAProxy 3.0 has no converters that write, so rules of the internal frontend do it. Many requests can be on their way
+-- there, so those that would raise a count above `most` get their result without being counted.
+local function writer(converter, path)
+  return function(bucket, key, most)
+    local converters = bucket.txn.c
+    local count
+    if converters[converter] then
+      count = converters[converter](converters, key, bucket.table)
+    else
+      local fields = ("x-table: %s\r\nx-key: %s\r\nx-most: %s\r\n"):format(bucket.table, key, most or "")
+      count = tonumber(R.internal_check(path, fields).fields["x-count"] or "")
+    end
+    return count or R.fail("limit_table_full", 503)
+  end
 end
+local increment, clear = writer("table_inc_gpc0", "/count"), writer("table_clr_gpc0", "/clear")
 
--- A sliding window over two fixed ones. The period is part of the key, so one table serves any period.
--- Rejected requests are not counted, so a client that keeps sending still gets its share.
-function R.request.rate_limit(context, step)
-  local txn, now = context.txn, R.milliseconds()
-  if R.is_listed(txn, step.exempt) then return end
-  local client, window = client_key(context, step), now // step.period
-  local function key(number)
-    -- A spare table may hold entries of its previous namespace.
+-- A rate limit is a leaky bucket: each admitted request raises its level by one, and `limit` requests drain in a
+-- `period`. Lua can only increment or clear a stick table's counter, and read its age. So the level is derived from:
+--
+--   counter, timer     The requests since the bucket was empty, and a cleared entry whose age is the time since then.
+--                      The two swap roles at each new start, so threads that start at once lose no request.
+--   current, previous  The requests that drain during the next period of the clock, and during this one. They take
+--                      over after two periods, because the timer expires. That forgives a fraction of one request.
+local function read_bucket(txn, stick_table, step, client)
+  local now, rate = R.milliseconds(), step.limit / step.period
+  local bucket = { txn = txn, table = stick_table, window = now // step.period, position = now % step.period * rate }
+  function bucket.key(number)
+    -- A spare table may hold entries of its previous namespace. One table serves any period.
     local text = ("%s %s %d %d %s"):format(step.table, step.name, step.period, number, client)
     return txn.c:hex(txn.c:sha1(text)):sub(1, 20)
   end
 
+  local stem = bucket.key(-1):sub(2)
+  local counter, timer = stem .. "a", stem .. "b"
+  local lead = read(bucket, counter) - read(bucket, timer)
+  if lead < 0 or lead == 0 and age_of(bucket, timer) < age_of(bucket, counter) then counter, timer = timer, counter end
+  bucket.counter, bucket.timer = counter, timer
+  local age = age_of(bucket, timer)
+  if age < 2 * step.period then
+    bucket.drained = age * rate
+    -- Read after the age, because another thread may have cleared it for a new start.
+    bucket.level = read(bucket, counter) - bucket.drained
+  else
+    bucket.previous = read(bucket, bucket.key(bucket.window - 1))
+    bucket.current = read(bucket, bucket.key(bucket.window))
+    bucket.level = math.max(0, bucket.previous - bucket.position) + bucket.current
+  end
+  return bucket
+end
+
+-- Adds a request, and returns the new level. It includes the requests that other threads have added meanwhile.
+local function fill(bucket, limit, capacity)
+  local function add(key, offset) return increment(bucket, key, math.floor(capacity - offset)) + offset end
+  if bucket.level <= 0 then
+    clear(bucket, bucket.counter)
+    bucket.counter, bucket.drained = bucket.timer, 0
+  end
+  if bucket.drained then
+    local level = add(bucket.counter, -bucket.drained)
+    local drains_later = bucket.position + level - 1 >= limit
+    -- The timer outlasts the period in which it started, so that one needs no count.
+    if level <= capacity and (drains_later or bucket.drained > bucket.position) then
+      increment(bucket, bucket.key(drains_later and bucket.window or bucket.window - 1))
+    end
+    return level
+  end
+  if bucket.current == 0 and bucket.previous < limit then
+    return add(bucket.key(bucket.window - 1), -bucket.position)
+  end
+  return add(bucket.key(bucket.window), bucket.level - bucket.current)
+end
+
+local function reject(step, wait_ms)
+  local seconds = ("%d"):format(math.max(1, math.ceil(wait_ms / 1000)))
+  return { status = step.status, headers = step.retry_after and { { "retry-after", seconds } } or nil }
+end
+
+-- Rejected requests are not counted, so a client that keeps sending still gets its share.
+function R.request.rate_limit(context, step)
+  local txn = context.txn
+  if R.is_listed(txn, step.exempt) then return end
+  if step.limit < 1 then return reject(step, step.period) end
+  local client, capacity = client_key(context, step), step.limit + (tonumber(step.extra) or 0)
   local counters, earlier = tables_for(txn, step.table)
-  local previous, current = key(window - 1), key(window)
-  local overlap = 1 - now % step.period / step.period
-  local carried = (read(txn, counters, previous) + read(txn, earlier, previous)) * overlap
-  local allowed = step.limit - math.floor(carried + 0.5) - read(txn, earlier, current)
-  if read(txn, counters, current) >= allowed then return { status = step.status } end
-  -- Another thread may have counted meanwhile.
-  local count = increment(txn, counters, current) or R.fail("limit_table_full", 503)
-  return count > allowed and { status = step.status }
+  local bucket = earlier and read_bucket(txn, earlier, step, client)
+  if not bucket or bucket.level <= 0 then bucket = read_bucket(txn, counters, step, client) end
+
+  local level = bucket.level + 1
+  if level <= capacity then level = fill(bucket, step.limit, capacity) end
+  return level > capacity and reject(step, math.min((level - capacity) / step.limit, 2) * step.period)
 end
 
 -- Takes from the budget of all pods. Without a verdict, the pod counts alone or fails the request.
@@ -107,10 +172,14 @@ function R.request.shared_rate_limit(context, step)
   if R.is_listed(txn, step.exempt) then return end
   local key = ("%s %d %d %d %s"):format(step.name, step.period, step.limit, step.burst, client_key(context, step))
   local fields = "x-key: %s\r\nx-algorithm: %s\r\nx-requests: %d\r\nx-period: %d\r\nx-burst: %d\r\n"
-  fields = fields:format(R.sha256(txn, key):sub(1, 32), step.method, step.limit, step.period, step.burst)
-  local verdict = R.catch(function() return R.internal_check("/limit", fields).fields["x-verdict"] end)
-  if verdict == "allow" then return end
-  if verdict == "deny" then return { status = step.status } end
+  local burst = step.burst + (tonumber(step.extra) or 0)
+  fields = fields:format(R.sha256(txn, key):sub(1, 32), step.method, step.limit, step.period, burst)
+  local answer = R.catch(R.internal_check, "/limit", fields).fields or {}
+  if answer["x-verdict"] == "allow" then return end
+  if answer["x-verdict"] == "deny" then
+    -- No wait is longer than the time between two requests.
+    return reject(step, tonumber(answer["x-wait"] or "") or step.period / math.max(1, step.limit))
+  end
   txn:set_var("txn.rate_limit_degraded", "true")
   if step.strict then R.fail("rate_limit_degraded", 503) end
   return R.request.rate_limit(context, step)

@@ -18,11 +18,11 @@ templateSnippets:
           return min(max(wanted, DefaultClients), toint(extraContext.budgets.rateLimitClients))
         }
 
-        // The lines of a set for the peers section. A client has an entry for each of two windows.
+        // The lines of a set for the peers section. A client has up to three entries that matter.
         var TableLines = func(set string, clients int, marker string) string {
           lines := ""
           for longest in TablePeriods {
-            capacity := sprintf("size %d expire %d", 2 * clients, 2 * longest)
+            capacity := sprintf("size %d expire %d", 3 * clients, 2 * longest)
             name := TableName(set, longest)
             lines += sprintf("    table %s type string len 20 %s store gpc0 # %s\n", name, capacity, marker)
           }
@@ -87,6 +87,10 @@ templateSnippets:
           Algorithm string
           // The requests that may arrive at once. The default is Requests.
           Burst int
+          // Requests that may arrive at once in addition to Requests, unless Burst is set.
+          Extra int
+          // A rate limit's rejection tells the client when to try again.
+          RetryAfter bool
         }
 
         // Declares all tables of a namespace, and returns the one for the period.
@@ -117,6 +121,9 @@ templateSnippets:
           if limit.Period > 0 {
             step, fields = "rate_limit", append([]any{limit.Name, tableFor(limit), limit.Period}, fields...)
           }
+          if limit.Burst > 0 {
+            limit.Extra = 0
+          }
           if limit.Period > 0 and limit.Shared and extraContext.sharedRateLimit.enabled {
             if limit.Burst == 0 {
               limit.Burst = limit.Requests
@@ -124,10 +131,20 @@ templateSnippets:
             step = "shared_rate_limit"
             fields = append(fields, limit.Algorithm, limit.Burst, extraContext.sharedRateLimit.failClosed)
           }
-          if limit.Key == "" and limit.HostBits > 0 {
-            fields = append(fields, limit.Scope, limit.HostBits)
-          } else if limit.Scope != "" {
-            fields = append(fields, limit.Scope)
+          if limit.Key != "" {
+            limit.HostBits = 0
+          }
+          if limit.Period == 0 {
+            limit.RetryAfter, limit.Extra = false, 0
+          }
+          // Optional fields are empty, or left out at the end.
+          unwritten := []any{}
+          for value in []any{limit.Scope, limit.HostBits, limit.RetryAfter, limit.Extra} {
+            if value {
+              fields, unwritten = append(append(fields, unwritten...), value), []any{}
+            } else {
+              unwritten = append(unwritten, "")
+            }
           }
           return Filter(step, fields...)
         }
@@ -169,9 +186,19 @@ templateSnippets:
           {% for set in SpareSets() %}
       {{ CounterRules(set, "haptic:removable") -}}
           {% end %}
-          http-request set-var(txn.count) sc0_inc_gpc0 if { path /count }
+          {% const exceeds = "{ req.hdr(x-most) -m len 1: } { req.hdr_val(x-most),sub(txn.count) -m int lt 0 }" %}
+          http-request set-var(txn.count) sc0_get_gpc0,add(1) if { path /count }
+          http-request set-var(txn.count) sc0_inc_gpc0 unless !{ path /count } || {{ exceeds }}
           http-request return status 204 hdr x-count %[var(txn.count)] if { path /count }
           .endif
+      {% end %}
+
+  # Follows the rules of route-checks-limits, which track the entry.
+  route-checks-clear-limit:
+    template: |
+      {% if not capabilities.supports_table_increment %}
+          http-request set-var(txn.count) sc0_clr_gpc0 if { path /clear }
+          http-request return status 204 hdr x-count %[var(txn.count)] if { path /clear }
       {% end %}
 
   util-concurrency-limits:

@@ -90,7 +90,8 @@ templateSnippets:
           edits.Response = append(edits.Response, vary)
           edits.Origin = append(append(edits.Origin, vary), ifAllowed...)
           // Rules match *, a plain origin and a wildcard domain. Requests from other origins go to Lua.
-          matchable := origins | filter(origin => regex_search(origin, `^(\*|https?://(\*\.)?[-.\w]+(:\d+)?)$`))
+          const plain = `^(\*|https?://((\*\.)?[-.\w]+|\[[\w:.]+\])(:\d+)?)$`
+          matchable := origins | filter(origin => regex_search(origin, plain))
           edits.Origins = join(matchable, ",") + ","
         }
 

@@ -40,7 +40,8 @@ templateSnippets:
           {% config := fileRegistry.Register("file", "rate-limiter-spoe.conf", render "rate-limiter-spoe.conf") %}
           filter spoe engine rate-limiter config {{ config }}
           http-request send-spoe-group rate-limiter take if { path /limit } { nbsrv(rate_limiter) gt 0 }
-          http-request return status 204 hdr x-verdict %[var(txn.limiter.verdict)] if { path /limit }
+          {% const answer = "hdr x-verdict %[var(txn.limiter.verdict)] hdr x-wait %[var(txn.limiter.wait)]" %}
+          http-request return status 204 {{ answer }} if { path /limit }
       {% end %}
 
   log-fields-510-shared-limits:

@@ -355,18 +355,20 @@ templatingSettings:
         limit: true
       rate_limit:
         doc: Limits a client's request rate in each HAProxy pod
-        fields: name table period:int key exempt limit:int status:int scope host_bits
-        public: name
+        fields: name table period:int key exempt limit:int status:int scope host_bits retry_after:bool extra
+        public: name extra
         guard: true
-        looser: limit:higher exempt:wider host_bits:lower status:never period:lower name:never
+        looser: limit:higher exempt:wider host_bits:lower status:never period:lower name:never retry_after:never
+          extra:higher
         limit: true
       shared_rate_limit:
         doc: Limits a client's request rate across all HAProxy pods
         fields: name table period:int key exempt limit:int status:int method burst:int strict:bool scope
-          host_bits
-        public: name method
+          host_bits retry_after:bool extra
+        public: name method extra
         guard: true
         looser: limit:higher exempt:wider host_bits:lower status:never period:lower name:never burst:higher
+          retry_after:never extra:higher
         limit: true
       allow:
         doc: Accepts clients on an address list

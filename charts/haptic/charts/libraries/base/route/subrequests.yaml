@@ -176,6 +176,7 @@ templateSnippets:
       {{ render "route-checks-tokens" -}}
       {{ render "route-checks-pods" -}}
       {{ render "route-checks-limits" }}
+      {{ render "route-checks-clear-limit" -}}
           http-request return status 403
 
   frontends-502-route-mirror:

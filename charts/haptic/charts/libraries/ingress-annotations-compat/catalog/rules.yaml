@@ -20,7 +20,7 @@ templatingSettings:
       annotationDialects.*:
         fields:
           {source: "", detect: {}, annotations: {}, controllerDefaults: {}, readsServices: false, serviceRoutes: [],
-           trueWords: [], falseWords: []}
+           extraBurst: 0, trueWords: [], falseWords: []}
       annotationDialects.*.detect: {fields: {ingressClasses: [], annotationPrefixes: [], sharedPrefixes: []}}
       annotationDialects.*.annotations: {open: true}
       annotationDialects.*.annotations.*: &entry

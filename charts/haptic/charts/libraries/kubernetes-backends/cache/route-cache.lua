@@ -87,7 +87,7 @@ local function add_step_headers(names, chain, is_choice)
 end
 
 local function keyed_headers(txn, headers, key)
-  -- HAProxy's compression sends no Vary with an uncompressed response, which would then be served to all clients.
+  -- A pod that compresses may send no Vary with an uncompressed response, which would then be served to all clients.
   local names = { URL_HEADERS, "authorization cookie accept-encoding", key.headers }
   local checked = add_step_headers(names, R.decode_chain(txn:get_var("txn.policy") or ""))
     .. add_step_headers(names, R.decode_chain(txn:get_var("txn.filters") or ""))

@@ -56,6 +56,7 @@ templateSnippets:
   # Inherits: add, s, serverOpts
   annotation-backend-600-bodies:
     template: |
+      {%- import "util-compression" for CompressionLines -%}
       {%%-
         if serverOpts.mode == "tcp" {
           return
@@ -66,17 +67,16 @@ templateSnippets:
         addFilter := func(line string) { add("body", line + " # haptic:no-guard") }
         if s["compress-enable"] {
           types := "text/html text/plain text/css text/javascript application/javascript" +
-            " application/json application/xml image/svg+xml"
+            " application/json application/ld+json application/manifest+json application/problem+json" +
+            " text/xml application/xml application/atom+xml application/rss+xml application/xhtml+xml image/svg+xml"
           if s["compress-types"] {
             types = join(s["compress-types"], " ")
           }
           if s["upload-bandwidth-limit"] or s["download-bandwidth-limit"] {
             addFilter("filter compression")
           }
-          add("body", "compression algo " + dig_string(s, "gzip", "compress-algorithm"))
-          // HAProxy accepts 64 words in a line.
-          for line in regexp(`\S+( \S+){0,59}`).FindAll(types, -1) {
-            add("body", "compression type " + line)
+          for line in CompressionLines(dig_string(s, "gzip", "compress-algorithm"), types) {
+            add("body", line)
           }
         }
         if limit := toint(s["upload-bandwidth-limit"]); limit > 0 {

@@ -123,10 +123,10 @@ templateSnippets:
           if name != "connections" {
             burst = max(1, toint(s["rate-limit-burst-multiplier"]))
           }
-          // Other controllers count each address.
-          library := tostring(a.sources["rate-limit-" + name].library)
+          // Other controllers count each address, and send no Retry-After.
+          dialect := extraContext.annotationDialects[tostring(a.sources["rate-limit-" + name].library)]
           hostBits := 128 - toint(extraContext.rateLimitIPv6Prefix)
-          if extraContext.annotationDialects[library].controllerDefaults {
+          if dialect.controllerDefaults {
             hostBits = 0
           }
           show LimitStep(Limit{
@@ -143,6 +143,8 @@ templateSnippets:
             Shared: tostring(s["rate-limit-algorithm"]) != "" or toint(s["rate-limit-burst"]) > 0,
             Algorithm: tostring(s["rate-limit-algorithm"]),
             Burst: toint(s["rate-limit-burst"]),
+            Extra: toint(dialect.extraBurst),
+            RetryAfter: not dialect.controllerDefaults,
           })
         }
       -%%}

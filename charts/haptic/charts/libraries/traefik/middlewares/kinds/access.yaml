@@ -184,7 +184,7 @@ templateSnippets:
           m.steps = LimitStep(Limit{Key: key, Requests: toint(settings.amount), Status: 429})
         }
 
-        // A window that admits one burst, and lasts as long as the token bucket takes to refill, has the same rate.
+        // The limit is one burst, and its period the time that the token bucket takes to refill.
         var ReadRateLimit = func(m Middleware, settings any, apiVersion string) {
           period, criterion := readPeriod(m, tostring(settings.period)), settings.sourceCriterion
           if toint(settings.average) <= 0 {

@@ -36,6 +36,7 @@ templateSnippets:
 
   util-traefik-compression:
     template: |
+      {%- import "util-compression" for CompressionLines -%}
       {%%
         // Makes the backend with these options compress the media types, unless it has settings of its own for that.
         var Compress = func(serverOpts map[string]any, types string) {
@@ -47,8 +48,7 @@ templateSnippets:
           if lines | filter(line => hasPrefix(line, "filter ")) {
             serverOpts["body"] = append([]string{"filter compression # haptic:no-guard"}, lines...)
           }
-          settings := []string{"compression algo gzip", "compression type " + types}
-          serverOpts["profile"] = append(toStringSlice(serverOpts.profile), settings...)
+          serverOpts["profile"] = append(toStringSlice(serverOpts.profile), CompressionLines("gzip", types)...)
         }
       %%}
 
