@@ -118,6 +118,18 @@ test("the Gateway gets the target under each prefix in use, and a host that diff
   );
 });
 
+test("a record whose target comes from another object is reported, unless a literal target overrides that", () => {
+  for (const prefix of [OLD_DNS, DNS]) {
+    const from = { [`${prefix}target-from`]: "services/edge/cdn#status.loadBalancer.ingress[*].ip" };
+    const problemsOf = (annotations: object) =>
+      chooseDNSTarget([{ ingress: ingress("a", {}, {}, annotations), hosts: ["a.test"] }], new Existing([], edge))
+        .problems;
+    assert.match(problemsOf(from)[0].problem, /target-from.*record would change/);
+    assert.deepEqual(problemsOf({ ...from, [`${prefix}target`]: "cdn.test" }), []);
+    assert.deepEqual(routeAnnotationsOf(ingress("a", {}, {}, from)), {});
+  }
+});
+
 test("the step that moves a record names both prefixes, whichever the Ingress has", () => {
   const old = ingress("a", {}, {}, { [`${OLD_DNS}ttl`]: "60" });
   const situation = { target: edge, existing: new Existing([], edge), objects: [], ingresses: [] };

@@ -10,6 +10,8 @@ type Annotation = readonly [key: string, value: string];
 
 export const isDNSAnnotation = (key: string): boolean => PREFIX.test(key);
 const isTarget = ([key]: Annotation): boolean => key.replace(PREFIX, "") === "target";
+/** It takes the target from another object. A literal target overrides it, and a route cannot have it. */
+const isTargetFrom = ([key]: Annotation): boolean => key.replace(PREFIX, "") === "target-from";
 const annotationsOf = ({ metadata }: KubeObject): Annotation[] =>
   Object.entries(metadata.annotations ?? {}).filter(([key]) => isDNSAnnotation(key));
 const targetAnnotationsOf = (object: KubeObject): Annotation[] => annotationsOf(object).filter(isTarget);
@@ -21,7 +23,7 @@ export function targetOf(object: KubeObject): string | undefined {
 }
 
 export function routeAnnotationsOf(ingress: KubeObject): Record<string, string> {
-  const own = annotationsOf(ingress).filter((each) => !isTarget(each));
+  const own = annotationsOf(ingress).filter((each) => !isTarget(each) && !isTargetFrom(each));
   return Object.fromEntries(
     own.map(([key, value]) => [key.replace(/\/ingress-(?=hostname-source$)/, "/gateway-"), value]),
   );
@@ -47,6 +49,10 @@ export function chooseDNSTarget<T extends Member>(members: readonly T[], { gatew
   const current = gateway && targetOf(gateway);
   const chosen = current ?? (routes.length > 0 ? undefined : common);
   const problems = members.flatMap((member) => {
+    if (targetOf(member.ingress) === undefined && annotationsOf(member.ingress).some(isTargetFrom)) {
+      const cause = "external-dns does not read target-from on a route, so its record would change.";
+      return { member, problem: `${cause} Replace it with the annotation target.` };
+    }
     const host = member.hosts.find((each) => byHost.has(each) && byHost.get(each) !== chosen);
     if (host === undefined) return [];
     const problem = `The external-dns target of ${host} is ${byHost.get(host) ?? "none"}, but the Gateway's is ${chosen ?? "none"}, so its record would change.`;
