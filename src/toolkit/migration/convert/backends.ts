@@ -10,7 +10,10 @@ export function backendRefOf(
   { service }: IngressBackend,
 ): JsonMap {
   const ports = portsOf(installation.find("Service", `${ingress.split("/")[0]}/${service?.name}`));
-  const port = service?.port?.number ?? ports.find(({ name }) => name === service?.port?.name)?.port;
+  const wanted = service?.port?.number ?? service?.port?.name;
+  const named = ports.find(({ name, port }) => name === wanted || port === wanted);
+  // ingress-nginx also finds a port by its targetPort.
+  const port = (named ?? ports.find(({ targetPort }) => targetPort === wanted))?.port ?? service?.port?.number;
   if (service !== undefined && port !== undefined) return { name: service.name, port };
   const problem =
     service === undefined ? "A backend is not a Service" : `The number of port ${service.port?.name} is unknown`;

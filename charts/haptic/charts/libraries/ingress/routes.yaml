@@ -68,6 +68,16 @@ templateSnippets:
           return serverOpts
         }
 
+        // The number of the Service's first TCP port that has this targetPort, or "".
+        var portWithTarget = func(namespace string, name string, target string) string {
+          for _, each := range resources.services.GetSingle(namespace, name).spec.ports {
+            if tostring(each.targetPort) == target and dig_string(each, "TCP", "protocol") == "TCP" {
+              return tostring(each.port)
+            }
+          }
+          return ""
+        }
+
         // The name of the backend for a path. A broken reference returns 503 instead of falling to another route.
         // It leaves the finished backend options in options.serverOpts.
         var BackendFor = func(ingress any, options map[string]any, path any) string {
@@ -84,12 +94,22 @@ templateSnippets:
           if reference == "" {
             reference = tostring(toint(path.backend.service.port.number))
           }
-          var backend ServiceBackend
-          if options.skipsBackends {
-            port := RoutePort(ingress.metadata.namespace, svcName, reference)
-            backend = ServiceBackend{"service_unavailable", port.Reason, port.Message}
-          } else {
-            backend = UsePermittedService(ingress, ingress.metadata.namespace, svcName, reference, options.serverOpts)
+          namespace := tostring(ingress.metadata.namespace)
+          use := func(port string) ServiceBackend {
+            if options.skipsBackends {
+              resolved := RoutePort(namespace, svcName, port)
+              return ServiceBackend{"service_unavailable", resolved.Reason, resolved.Message}
+            }
+            return UsePermittedService(ingress, namespace, svcName, port, options.serverOpts)
+          }
+          backend := use(reference)
+          if backend.Reason == "ServicePortNotFound" {
+            // ingress-nginx also finds a port by its targetPort.
+            if number := portWithTarget(namespace, svcName, reference); number != "" and options.isNginx {
+              backend = use(number)
+            } else if number != "" {
+              backend.Message += ". That is a targetPort, so set the backend's port.number to " + number
+            }
           }
           if backend.Reason != "" {
             effect := "Its paths return 503."
