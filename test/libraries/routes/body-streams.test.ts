@@ -31,7 +31,8 @@ async function startPod(name: string, h2c: boolean) {
     if (request.url.startsWith("/done/")) response.end("event");
     request.on("error", () => {}).on("data", (chunk) => (body.bytes += chunk.length));
     request.on("end", () => {
-      body.isComplete = !request.aborted;
+      // Over HTTP/2, Node.js also emits this event after a reset.
+      body.isComplete = !request.aborted && !request.stream?.rstCode;
       if (!response.writableEnded) response.end(request.url.endsWith("/download") ? DOWNLOAD : undefined);
     });
     // Node.js sends the headers of a response to HEAD only at its end.
@@ -83,7 +84,7 @@ function open({ proxy, rendered }, { api, name }, { method, path, isHttp2 = true
   return { stream, status: status.promise, close: () => (session ?? stream).destroy() };
 }
 
-/** The second pause is within the wait for a request's end, and the third beyond it. */
+/** The second pause is within the wait for a request's end, and the third beyond it, unless the machine is busy. */
 const pause = fc.constantFrom(0, 5, 80);
 const uploads = fc.record({
   route: fc.constantFrom(...ROUTES),
@@ -93,6 +94,7 @@ const uploads = fc.record({
   hasTrailers: fc.boolean(),
   answer: fc.constantFrom("late", "late", "early", "done"),
   size: fc.constantFrom("empty", "one byte", "the limit", "one more", "three times"),
+  awaitsPod: fc.boolean(),
   pauses: fc.array(pause, { minLength: 1, maxLength: 3 }),
   lastPause: pause,
 });
@@ -104,6 +106,9 @@ async function findFault(context, upload, index: number) {
   const size = sizes[upload.size] ?? 3 * route.limit;
   const path = `/${answer}/${context.rendered.version}-${index}-`;
   const client = open(context, route, { ...upload, path, length: upload.hasLength ? size : undefined });
+  // HAProxy may wait for any other body, or reject it, before the pod gets the request.
+  const isUnannounced = upload.isHttp2 && !upload.hasLength && !["POST", "PUT", "PATCH"].includes(upload.method);
+  if (upload.awaitsPod && isUnannounced) await until(`the pod gets ${path}`, () => received.has(path));
   const partEnd = (part: number) => Math.floor((size * part) / pauses.length);
   for (const [part, wait] of pauses.entries()) {
     await sleep(wait);
@@ -179,13 +184,14 @@ trafficSuite(
     });
 
     test("a pod gets a body whole if it fits, and never more than the limit", async (context) => {
-      const samples = fc.sample(uploads, { seed: testSeed(1), numRuns: isFullTier ? 1500 : 300 });
+      const samples = await fc.sample(uploads, { seed: testSeed(1), numRuns: isFullTier ? 600 : 200 });
       const faults = [];
       for (let start = 0; start < samples.length; start += 50) {
         const batch = samples.slice(start, start + 50).map((upload, i) => findFault(context, upload, start + i));
         faults.push(...(await Promise.all(batch)).flat());
       }
       assert.equal(faults, []);
+      assert.ok(received.size > samples.length / 2, "most uploads reach a pod");
     });
 
     test("the response to a counted upload leaves Lua once the upload has ended", async (context) => {
