@@ -27,6 +27,7 @@ include:
   - migrate-nginx/classes.yaml
   - migrate-nginx/annotations.yaml
   - migrate-nginx/service-upstream.yaml
+  - migrate-remarks.yaml
   - migrate-requests.yaml
 events:
   missingReference: '(?<kind>Secret|ConfigMap|Service|Middleware|ServersTransport|TLSOption|TraefikService) "?(?:(?<namespace>[-\w]+)/)?(?<name>[-.@\w]+)"? (does not exist|(of rootCAs )?is missing or)'
@@ -174,6 +175,7 @@ spec:
         {%- import "util-ingress-class" for ClassOf, IsOurs -%}
         {%- import "util-migration" -%}
         {%- import "util-migration-ignored" for AnnotationFinding -%}
+        {%- import "util-migration-remarks" for RemarkApplies -%}
         {%- import "util-migration-service-upstream" for ClusterIPHosts, NoteFallbacks -%}
         {%- import "util-nginx-ingress" for IsNginxIngress, NginxPrefix -%}
         {%- import "util-nginx-read-as" for ReadAs -%}
@@ -210,14 +212,16 @@ spec:
           }
 
           annotationFindings := func(kind string, object any, class string) []any {
-            findings := []any{}
-            for key, value := range to_str_map(dig(object, "metadata", "annotations")) {
+            findings, annotations := []any{}, to_str_map(dig(object, "metadata", "annotations"))
+            for key, value := range annotations {
               read := readAs(class, key, kind == "Service")
               if IsLeftover(class, key) {
                 findings = append(findings, LeftoverFinding(ID(kind, object), key, value))
               } else if finding := AnnotationFinding(ID(kind, object), key, value, read[0], read[1]); finding {
                 if ForeignLibrary(class, key) != "" and finding.library {
                   finding["status"], finding["message"] = "different", "By default, the controller of this class ignores this. These values apply it."
+                } else if read[0] != "" and finding.status == "different" and not RemarkApplies(tostring(finding.library), key, annotations) {
+                  finding["status"], finding["message"] = "same", ""
                 }
                 findings = append(findings, finding)
               }
