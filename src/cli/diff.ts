@@ -61,6 +61,7 @@ const flagSpecs = {
     multiple: true,
     help: "With --requests, a Gateway (NAMESPACE/NAME) or a class that only trusted clients reach, so that a move to it passes",
   },
+  verbose: { help: "With --requests, list the assumptions instead of counting them" },
   haproxy: { ...haproxyFlag, help: "With --requests, the HAProxy binary or version to run" },
   "run-lua": { help: "With --requests, run Lua that is not bundled; it has your permissions on this machine" },
   untrusted: {
@@ -150,7 +151,7 @@ function checkMode(flags: Flags): void {
   const ofRequests =
     flags.output === "markdown"
       ? "output markdown"
-      : findGiven("base", "fail-on", "internal", "haproxy", "run-lua", "untrusted");
+      : findGiven("base", "fail-on", "internal", "haproxy", "run-lua", "untrusted", "verbose");
   if (ofRequests && !flags.requests) throw new UsageError(`--${ofRequests} requires --requests`);
 }
 

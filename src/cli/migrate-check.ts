@@ -48,6 +48,7 @@ export const command = defineCommand({
       default: "blocked",
       help: "Exit with 1 on this result or a later one",
     },
+    verbose: { help: "Also list the objects that stay the same, and the assumptions" },
     output: {
       ...outputFlag,
       choices: ["text", "json", "values"],
@@ -103,7 +104,8 @@ export const command = defineCommand({
       traefikValues,
     });
     if (flags.output === "json") printJson(report);
-    else process.stdout.write(flags.output === "values" ? formatHelmValues(report) : formatReport(report));
+    else if (flags.output === "values") process.stdout.write(formatHelmValues(report));
+    else process.stdout.write(formatReport(report, flags.verbose));
     const failed = report.objects.filter(({ verdict }) => failing.has(verdict)).length;
     if (failed > 0 && flags.output === "values") {
       say(`The values were written, but ${failed} of the objects fail the check. Run it without -o values to see why.`);

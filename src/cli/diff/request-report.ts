@@ -25,6 +25,7 @@ const MAX_VALUE_LENGTH = 400;
 /** A comment on GitHub has at most 65,536 characters. */
 const MAX_MARKDOWN_LENGTH = 60_000;
 const MAX_QUESTIONS = 5;
+const QUESTIONS = "To decide";
 
 const CAUSES: Readonly<Record<Unverified["cause"], string>> = {
   unreached: "no request reached this rule",
@@ -305,7 +306,7 @@ function listSections(comparison: LocatedComparison, quote: Quote): Section[] {
   const untouchedGaps = gaps.filter(({ isAffected }) => !isAffected);
   const unverifiedItems = [...describeChanges(unverified, quote), ...describeGaps(riskyGaps, quote)];
   const sections: Section[] = [
-    { title: "To decide", items: listQuestions(comparison, quote) },
+    { title: QUESTIONS, items: listQuestions(comparison, quote) },
     { title: "Lost protection", items: describeChanges(lost, quote) },
     { title: "Unverified protection", items: unverifiedItems },
     { title: "Broken", items: describeChanges(broken, quote) },
@@ -321,7 +322,7 @@ function listSections(comparison: LocatedComparison, quote: Quote): Section[] {
 function describeAssumption({ assumedClasses = [] }: LocatedComparison, quote: Quote): string {
   if (assumedClasses.length === 0) return "";
   const classes = `${assumedClasses.length === 1 ? "class" : "classes"} ${assumedClasses.map(quote).join(", ")}`;
-  return `Assuming that HAPTIC serves the ${classes}: routes are evaluated as HAPTIC would serve them. Another controller may differ.\n\n`;
+  return `Assuming that HAPTIC serves the ${classes}: routes are evaluated as HAPTIC would serve them. Another controller may differ.\n`;
 }
 
 function summarize(comparison: LocatedComparison): string {
@@ -341,20 +342,20 @@ function summarize(comparison: LocatedComparison): string {
 }
 
 export function formatText(comparison: LocatedComparison): string {
-  let text = describeAssumption(comparison, asText);
+  let text = "";
   for (const { title, items } of listSections(comparison, asText)) {
     const indented = items.map((lines) => `  ${lines.join("\n    ")}\n`);
     text += `${title}\n${indented.join("")}\n`;
   }
-  return text + summarize(comparison);
+  return text + describeAssumption(comparison, asText) + summarize(comparison);
 }
 
 export function formatMarkdown(comparison: LocatedComparison, notes: readonly string[]): string {
   const sections = listSections(comparison, asCode);
   if (notes.length > 0) sections.push({ title: "Input", items: notes.map((note) => [asCode(note)]), isFolded: true });
-  const hasQuestions = listQuestions(comparison, asCode).length > 0;
-  let text = `## Changes to requests\n\n${describeAssumption(comparison, asCode)}`;
-  text += `${hasQuestions ? "" : "**Nothing to decide.** "}${summarize(comparison)}`;
+  const summary = summarize(comparison) + describeAssumption(comparison, asCode);
+  const hasQuestions = sections[0]?.title === QUESTIONS;
+  let text = `## Changes to requests\n${hasQuestions ? "" : `\n**Nothing to decide.** ${summary}`}`;
   for (const { title, items, isFolded } of sections) {
     const end = isFolded ? "\n</details>\n" : "";
     text += isFolded ? `\n<details><summary>${title} (${items.length})</summary>\n\n` : `\n### ${title}\n\n`;
@@ -365,7 +366,7 @@ export function formatMarkdown(comparison: LocatedComparison, notes: readonly st
       }
       text += next;
     }
-    text += end;
+    text += title === QUESTIONS ? `\n${summary}` : end;
   }
   return text;
 }

@@ -7,6 +7,7 @@ import { compile } from "../../toolkit/input/compile.ts";
 import type { Templates } from "../../toolkit/input/loading.ts";
 import { type ClusterModel, describeModel, modelVersions } from "../../toolkit/input/model/cluster-model.ts";
 import { listMistakes } from "../../toolkit/input/model/mistakes.ts";
+import { countAssumptions } from "../../toolkit/input/model/notes.ts";
 import { listUnseenServices } from "../../toolkit/input/model/unseen-services.ts";
 import { findHaproxy } from "../input/haproxy.ts";
 import { httpSources } from "../input/http.ts";
@@ -28,6 +29,7 @@ export interface RequestOptions {
   readonly "run-lua": boolean;
   readonly "fail-on": readonly (readonly string[])[];
   readonly fetch: boolean;
+  readonly verbose: boolean;
   readonly output: string;
 }
 
@@ -125,9 +127,11 @@ export function printComparison(
   options: RequestOptions,
 ): number {
   const { changes, inherited, unverified, protection } = comparison;
-  if (options.output === "text") for (const note of notes) say(toOneLine(note));
   if (options.output === "json") printJson({ ok: true, ...comparison, notes });
   else process.stdout.write(options.output === "markdown" ? formatMarkdown(comparison, notes) : formatText(comparison));
+  if (options.output === "text") {
+    for (const note of options.verbose ? notes : countAssumptions(notes)) say(toOneLine(note));
+  }
   const failures: Record<string, boolean> = {
     change: changes.length + inherited.length > 0 || unverified.some(({ isAffected }) => isAffected),
     protection: protection !== "kept",

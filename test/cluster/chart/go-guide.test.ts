@@ -97,7 +97,7 @@ test("a moved Ingress passes the check, and the new release outlives the old one
   run(move, 0);
   run(remove, 0);
   assert.match(
-    run("haptic migrate-check --class haptic-next --values values.yaml", 0),
+    run("haptic migrate-check --class haptic-next --values values.yaml --verbose", 0),
     /shop \(class haptic-next\): same/,
   );
   assert.equal(kubectl("get ingressclasses -o jsonpath={.items[*].metadata.name}"), "haptic-next");

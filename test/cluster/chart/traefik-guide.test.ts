@@ -48,7 +48,7 @@ test.after(async () => {
 
 test("the check reads Traefik's objects and its Deployment from the cluster, and its values pass preflight", () => {
   assert.deepEqual(untested, []);
-  const report = run(check, 0, 0);
+  const report = run(check.replace("migrate-check", "migrate-check --verbose"), 0, 0);
   assert.match(report, /IngressRoute default\/shop: same/);
   assert.match(report, /same +entryPoints.websecure.http.middlewares/);
   folder.write({ "image.yaml": "image: {repository: example.com/haptic}" });

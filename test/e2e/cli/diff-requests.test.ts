@@ -50,6 +50,16 @@ test.after(() => folder.remove());
 const diff = (words) => folder.call(["diff", ...words.split(" ")]);
 const diffAsChild = (words, input) => folder.haptic(["diff", ...words.split(" ")], input);
 
+test("the report counts its assumptions in one line, and lists them on request", async () => {
+  const counted = await diff("--requests old.yaml open.yaml");
+  assert.match(counted.err, /^\d assumptions were made .* --verbose .*\n$/);
+  const listed = await diff("--requests --verbose old.yaml open.yaml");
+  assert.equal(listed.err.match(/^assuming /gm).length, Number.parseInt(counted.err));
+  assert.equal(listed.out, counted.out);
+  const { out } = await diff("--requests -o markdown old.yaml open.yaml");
+  assert.match(out, /^## .*\n\n### To decide\n\n- .*\n\nCompared 2 routes.*\n\n### Lost protection/);
+});
+
 test("a removed allow list fails the check, in files without an IngressClass", async () => {
   const { code, out, err } = await diffAsChild("--requests --fail-on protection old.yaml open.yaml");
   assert.match(

@@ -157,7 +157,7 @@ test("a chart's defaults need not have a host, and the report tells no effect fr
   assert.match(idle.log, /Nothing to decide.* No effect on routes: the change leaves 1 rendered route object/);
   const edited = await repository.commit({ [TEMPLATE]: template("5s") }).diff(["--untrusted", "-o", "markdown"]);
   assert.equal(edited.code, 0, edited.log);
-  assert.match(edited.log, /^## .*\n\nAssuming that HAPTIC serves the class `nginx`.*Compared 1 route/s);
+  assert.match(edited.log, /^## .*\n\n.*Compared 1 route.*\nAssuming that HAPTIC serves the class `nginx`/);
 });
 
 test.run();

@@ -12,6 +12,7 @@ import { loadStores } from "../resources.ts";
 import { assumeClasses, findUnserved, type Unserved } from "./classes.ts";
 import { listAuthServices } from "./auth-services.ts";
 import {
+  ASSUMING,
   describeAssumed,
   describeAuthServices,
   describeDuplicates,
@@ -144,5 +145,5 @@ export async function modelVersions(
 
 /** The lines to print, without the warnings. */
 export function describeModel({ assumed, unused }: Pick<ClusterModel, "assumed" | "unused">): string[] {
-  return [...assumed.map((line) => `assuming ${line}`), ...unused.map((line) => `left out: ${line}`)];
+  return [...assumed.map((line) => ASSUMING + line), ...unused.map((line) => `left out: ${line}`)];
 }

@@ -8,6 +8,19 @@ import type { SecretSource } from "./secret-sources.ts";
 
 const MAX_NAMED = 5;
 
+/** Starts each note about an assumption. */
+export const ASSUMING = "assuming ";
+
+export const isAssumption = (note: string): boolean => note.startsWith(ASSUMING);
+
+/** Replaces the notes about assumptions with one that counts them. */
+export function countAssumptions(notes: readonly string[]): string[] {
+  const { length } = notes.filter(isAssumption);
+  const counted = length === 1 ? "1 assumption was made" : `${length} assumptions were made`;
+  const others = notes.filter((note) => !isAssumption(note));
+  return length === 0 ? others : [...others, `${counted} about what the input lacks. Pass --verbose for the list.`];
+}
+
 const nameSome = (names: readonly string[]): string =>
   names.slice(0, MAX_NAMED).join(", ") + (names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : "");
 
@@ -41,6 +54,9 @@ export function describeSource({ object, metadata, isUndeclared }: SecretSource,
     object.kind === "Secret" ? "SOPS has encrypted" : `the ${object.kind} ${object.metadata.name} provides`;
   return `valid content in the ${keyOf("Secret", metadata)}, which ${origin}`;
 }
+
+export const describeEncrypted = (names: readonly string[]): string =>
+  `Secrets that SOPS has encrypted are unreadable, so they count as not in the input: ${nameSome(names)}`;
 
 export function describeUnserved(unserved: readonly Pick<Unserved, "object" | "reason">[]): string[] {
   return [...Map.groupBy(unserved, ({ reason }) => reason)].map(

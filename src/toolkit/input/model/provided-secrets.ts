@@ -1,5 +1,7 @@
 /** Stands in for the Secrets whose content the files do not show, such as that of an ExternalSecret. */
+import type { LoadedFiles } from "../../../engine/config/index.ts";
 import type { KubeObject } from "../../../engine/stores/index.ts";
+import { describeEncrypted } from "./notes.ts";
 import { SecretStandIns } from "./secret-stand-ins.ts";
 import { describeObject, keyOf, listCertificates, listWords, valuesAt } from "./references.ts";
 import { listSecretSources, type SecretSource } from "./secret-sources.ts";
@@ -43,6 +45,16 @@ export function provideSecrets(versions: readonly Version[], now: Date): Promise
     return { source, secret: await standIns.create(source, mentioned.has(source.metadata.name)) };
   };
   return Promise.all(versions.map((version) => Promise.all(listSources(version).map(provide))));
+}
+
+/** Leaves out the encrypted Secrets, with a note. `namespace` applies to those that have none. */
+export function withoutEncrypted(files: LoadedFiles, namespace: string): LoadedFiles {
+  const sources = listSecretSources(files.objects.map(({ object }) => object)).filter(isEncrypted);
+  if (sources.length === 0) return files;
+  const encrypted = new Set(sources.map(({ object }) => object));
+  const note = describeEncrypted(sources.map(({ metadata }) => `${metadata.namespace ?? namespace}/${metadata.name}`));
+  const objects = files.objects.filter(({ object }) => !encrypted.has(object));
+  return { ...files, objects, notes: [...files.notes, note] };
 }
 
 /** Replaces the encrypted Secrets, which no API server would accept. */

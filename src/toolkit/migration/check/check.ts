@@ -12,6 +12,7 @@
 import { HELM_SETTINGS, withSettingPaths } from "../../../common/setting-paths.ts";
 import { mergeAll } from "../../../engine/config/index.ts";
 import { loadObjects } from "../../input/loading.ts";
+import { withServerCertificates } from "../../input/model/server-certificates.ts";
 import { assertValid } from "../../input/problems.ts";
 import {
   applyEvents,
@@ -252,14 +253,16 @@ function review(
   return { objects, notChecked: [...unread.notChecked, ...network.notChecked] };
 }
 
-export async function checkMigration(input: Input, rules: Rules, given: Options = {}): Promise<Report> {
-  assertValid(input.problems);
+export async function checkMigration(read: Input, rules: Rules, given: Options = {}): Promise<Report> {
+  assertValid(read.problems);
   const go = given.goValues && translateGoValues(given.goValues, given.settings);
   const options = { ...given, settings: given.settings ?? (go && settingsOf(go.helmValues)) };
   const { classes = [], namespace } = options;
   // This first check only finds Traefik's objects. The one below, which is reported, leaves them to `checkIngresses`.
-  const all = new GatewayCheck(input, rules, classes, namespace);
+  const all = new GatewayCheck(read, rules, classes, namespace);
   const traefik = selectTraefik(all, classes, options.traefikValues);
+  const users = [...all.index.all, ...(traefik?.objects.map(({ object }) => object) ?? [])];
+  const input = read.isFromFiles ? await withServerCertificates(read, users, options.settings?.extraContext) : read;
   const readsTraefik = traefik !== undefined && (options.settings?.libraries.includes("traefik") ?? true);
   const gateways = new GatewayCheck(forGatewayCheck(input, traefik, all), rules, classes, namespace, {
     isReported: (object) => traefik !== undefined && (isTraefikKind(object) || isInstallation(object, traefik)),
@@ -268,7 +271,7 @@ export async function checkMigration(input: Input, rules: Rules, given: Options 
   const hasIngresses = input.objects.some(
     ({ object }) => object.kind === rules.subject.kind && (classes.length === 0 || classes.includes(classOf(object))),
   );
-  if (!hasIngresses && !traefik && !gateways.hasSelection) throw nothingFound(input);
+  if (!hasIngresses && !traefik && !gateways.hasSelection) throw nothingFound(read);
   const differences = goAnnotationFindings(gateways.index, go !== undefined);
   const report =
     hasIngresses || traefik

@@ -1,18 +1,22 @@
 /** The text form of a migration report. */
 import { formatYaml } from "../../../engine/manifest/index.ts";
+import { countAssumptions, isAssumption } from "../../input/model/notes.ts";
 import type { Comparison } from "./compare.ts";
-import { describeObject, VERDICTS } from "./findings.ts";
-import type { Report } from "./types.ts";
+import { describeObject, VERDICTS, worstVerdict } from "./findings.ts";
+import type { Finding, Report } from "./types.ts";
 
 const SHOWN_OBJECTS = 3;
 
 const joinLines = (lines: readonly string[]): string =>
   lines.map((line) => `${line.replace(/[\p{Cc}\p{Zl}\p{Zp}]/gu, " ")}\n`).join("");
 
+const rank = (findings: readonly Finding[]): number => VERDICTS.indexOf(worstVerdict(findings));
+
 function formatObject(subject: Report["objects"][number]): string[] {
   const id = describeObject(subject);
   const lines = [`${id}${subject.class ? ` (class ${subject.class})` : ""}: ${subject.verdict}`];
-  for (const { object, key, status, impact, message, accepted, source } of subject.findings) {
+  const findings = subject.findings.toSorted((a, b) => rank([b]) - rank([a]));
+  for (const { object, key, status, impact, message, accepted, source } of findings) {
     const label = accepted ? "accepted" : (impact?.toUpperCase() ?? status);
     lines.push(`  ${label.padEnd(12)}${key}${object === id ? "" : ` on ${object}`}${source ? ` (${source})` : ""}`);
     if (message !== "") lines.push(`${" ".repeat(16)}${message}`);
@@ -28,7 +32,7 @@ function formatValues(title: string, values: object): string[] {
  * Formats the Helm values, preceded by comments that list the old controller's settings that they cannot carry over.
  */
 export function formatHelmValues({ objects, helmValues, notes }: Report): string {
-  const comments = [...notes];
+  const comments = notes.filter((note) => !isAssumption(note));
   // The subjects without a class are the old controller's settings.
   for (const { findings } of objects.filter((subject) => subject.class === undefined)) {
     for (const { object, key, status, message, impact, accepted } of findings) {
@@ -48,16 +52,21 @@ function formatUnchecked(notChecked: Report["notChecked"]): string[] {
   return lines.length === 0 ? [] : ["Not checked. No result covers these, so review them yourself:", ...lines, ""];
 }
 
-/** The worst objects come last, where a terminal still shows them. */
-export function formatReport({ objects, summary, helmValues, optInValues, notChecked, notes }: Report): string {
-  const sorted = objects.toSorted((a, b) => VERDICTS.indexOf(a.verdict) - VERDICTS.indexOf(b.verdict));
+/** The worst objects come first. Unless `isVerbose`, those that are the same and the assumptions are only counted. */
+export function formatReport(report: Report, isVerbose = false): string {
+  const { objects, summary, helmValues, optInValues, notChecked, notes } = report;
+  const shown = objects.filter(({ verdict }) => isVerbose || verdict !== "same");
+  const hidden = objects.length - shown.length;
   const counts = VERDICTS.map((verdict) => `${summary[verdict]} ${verdict}`).join(", ");
   const sections = [
-    sorted.flatMap(formatObject),
+    shown.toSorted((a, b) => VERDICTS.indexOf(b.verdict) - VERDICTS.indexOf(a.verdict)).flatMap(formatObject),
+    formatUnchecked(notChecked),
     formatValues("Helm values to set", helmValues),
     formatValues("Opt-ins, only if you trust every author of these objects. Check again with --values.", optInValues),
-    formatUnchecked(notChecked),
-    notes.map((note) => `Note: ${note}`),
+    (isVerbose ? notes : countAssumptions(notes)).map((note) => `Note: ${note}`),
+    hidden === 0
+      ? []
+      : `${hidden} ${hidden === 1 ? "object stays" : "objects stay"} the same. Pass --verbose for the list.`,
   ];
   return joinLines([...sections.flat(), `Checked ${objects.length}: ${counts}`]);
 }

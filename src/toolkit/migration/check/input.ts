@@ -8,17 +8,17 @@ import { packagePath } from "../../../common/package-path.ts";
 import { editDistance } from "../../../common/spelling.ts";
 import type { KubeObject } from "../../../engine/stores/index.ts";
 import { InputError } from "../../../common/input-error.ts";
+import { withPosition } from "../../input/loading.ts";
+import { withoutEncrypted } from "../../input/model/provided-secrets.ts";
 import { ofFile } from "../../input/problems.ts";
+import { textAt } from "./gateway/objects.ts";
 import type { Input, Rules } from "./types.ts";
 
 /** Stands for the file of an object that was listed. */
 export const CLUSTER = "the cluster";
 
 /** For an object that has no file. `file` names its origin in messages. */
-export function asLoaded(object: KubeObject, file: string): LoadedObject {
-  const position = { file, line: 1 };
-  return { object, position, templates: new Map(), locate: () => position };
-}
+export const asLoaded = (object: KubeObject, file: string): LoadedObject => withPosition(object, { file, line: 1 });
 
 export const loadSpec = (name: string): object =>
   parseYaml(readFileSync(packagePath(`charts/haptic/files/${name}`), "utf8"))[0] as object;
@@ -28,18 +28,15 @@ export function loadRules(): Rules {
   return { ...rules, spec: mergeAll([rules.spec, ...rules.include.map(loadSpec)]) };
 }
 
+const patternOf = ({ spec }: Rules, name: string): string =>
+  textAt(spec, "templatingSettings", "extraContext", "migration", name);
+
 /** Matches the annotations of controllers that have no library. */
-export function foreignPattern({ spec }: Rules): RegExp {
-  type Spec = { templatingSettings: { extraContext: { migration: { foreignPattern: string } } } };
-  return new RegExp((spec as Spec).templatingSettings.extraContext.migration.foreignPattern);
-}
+export const foreignPattern = (rules: Rules): RegExp => new RegExp(patternOf(rules, "foreignPattern"));
 
 /** Matches the names of annotations that look like a protection. */
-export function protectivePattern({ spec }: Rules): RegExp {
-  type Spec = { templatingSettings: { extraContext: { migration: { foreignSecurityPattern: string } } } };
-  const { foreignSecurityPattern } = (spec as Spec).templatingSettings.extraContext.migration;
-  return new RegExp(`auth|list|source-range|${foreignSecurityPattern}`);
-}
+export const protectivePattern = (rules: Rules): RegExp =>
+  new RegExp(`auth|list|source-range|${patternOf(rules, "foreignSecurityPattern")}`);
 
 export const classOf = ({ spec, metadata }: KubeObject): string =>
   (spec as { ingressClassName?: string } | undefined)?.ingressClassName ??
@@ -69,7 +66,8 @@ export function nothingFound({
 }
 
 /** `namespace` applies to objects that have none. Throws InputError for an object that cannot be checked. */
-export function fromFiles(files: LoadedFiles, { subject, references }: Rules, namespace = "default"): Input {
+export function fromFiles(given: LoadedFiles, { subject, references }: Rules, namespace = "default"): Input {
+  const files = withoutEncrypted(given, namespace);
   const known = [subject, ...references];
   const objects = files.objects.filter(({ object }) => known.some(({ kind }) => kind === object.kind));
   const misspelled = files.objects.flatMap((loaded) => {
@@ -103,6 +101,7 @@ export function fromFiles(files: LoadedFiles, { subject, references }: Rules, na
     objects,
     others: files.objects.filter(({ object }) => !known.some(({ kind }) => kind === object.kind)),
     unreadable: [],
+    isFromFiles: true,
     knows: (kind, scope, name) => scope !== undefined && ids.has(`${kind} ${scope}/${name}`),
   };
 }

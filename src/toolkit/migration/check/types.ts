@@ -38,6 +38,7 @@ export interface Input extends LoadedFiles {
   readonly others: readonly LoadedObject[];
   /** The kinds of policies that could not be listed. */
   readonly unreadable: readonly string[];
+  readonly isFromFiles?: true;
   /** Whether the input proves that the object exists, or that it does not. */
   knows(kind: string, namespace: string | undefined, name: string): boolean;
 }
