@@ -22,6 +22,9 @@ import { progressBar, showProgress } from "./output/progress.ts";
 import { defineCommand } from "./program/command.ts";
 import { ingressInputFlags, integer, outputFlag } from "./program/flags.ts";
 
+/** The flags that pass the Helm values of the old controller. */
+const OLD_VALUES = ["go-values", "nginx-values", "traefik-values"] as const;
+
 export const command = defineCommand({
   description:
     "Report for each Ingress, Gateway and route what stays the same, differs or is lost under HAPTIC, and the Helm values to set.",
@@ -38,6 +41,7 @@ export const command = defineCommand({
     },
     values: { value: "file", multiple: true, help: "Check with these Helm values instead of the suggested ones" },
     "go-values": { value: "file", multiple: true, help: "Translate and check these Helm values of Go HAPTIC" },
+    "nginx-values": { value: "file", multiple: true, help: "Translate these Helm values of ingress-nginx's chart" },
     "traefik-values": { value: "file", multiple: true, help: "Translate these Helm values of Traefik's chart" },
     accept: { value: "key", multiple: true, help: "Count findings with this key only as differences" },
     compare: { help: "Send the same GET, HEAD and OPTIONS requests to both addresses and report the differences" },
@@ -67,16 +71,16 @@ export const command = defineCommand({
     if (flags.compare && (flags.output === "values" || flags.values.length > 0 || accept.length > 0)) {
       throw new UsageError("--compare takes none of -o values, --values and --accept");
     }
-    for (const name of ["go-values", "traefik-values"] as const) {
+    for (const name of OLD_VALUES) {
       if (flags.compare && flags[name].length > 0) throw new UsageError(`--compare takes no --${name}`);
     }
     const [old, next] = args.map(parseAddress);
     const failing = new Set(VERDICTS.slice(VERDICTS.indexOf(flags["fail-on"])));
     const rules = loadRules();
     const settings = flags.values.length === 0 ? undefined : readSettings(flags.values);
-    const goValues = flags["go-values"].length === 0 ? undefined : readSettings(flags["go-values"]).values;
-    const traefikValues =
-      flags["traefik-values"].length === 0 ? undefined : readSettings(flags["traefik-values"]).values;
+    const [goValues, nginxValues, traefikValues] = OLD_VALUES.map((name) =>
+      flags[name].length === 0 ? undefined : readSettings(flags[name]).values,
+    );
     const input =
       file.length > 0
         ? fromFiles(loadRepository(file, flags.recursive), rules, namespace)
@@ -101,6 +105,7 @@ export const command = defineCommand({
       namespace,
       settings,
       goValues,
+      nginxValues,
       traefikValues,
     });
     if (flags.output === "json") printJson(report);

@@ -56,7 +56,7 @@ test("an annotation that nothing reads is not checked, or exposed if its name su
   assert.match(formatReport(report), /Not checked.*\n.*timeout: Ingress default\/tuned/);
 });
 
-test("Traefik's values and options that are not translated are listed", async () => {
+test("Traefik's values and options that are not translated fail the check", async () => {
   const traefikValues = {
     ports: { web: { appProtocol: "h2c", http: { sanitizePath: false } } },
     resources: { limits: { memory: "1Gi" } },
@@ -64,8 +64,9 @@ test("Traefik's values and options that are not translated are listed", async ()
     firewall: { enabled: true },
   };
   const report = await check([service("web"), routeTo("open")], { traefikValues });
-  const keys = report.notChecked.map(({ key }) => key).sort();
-  assert.deepEqual(keys, ["entryPoints.web.http.sanitizePath", "ocsp", "ports.web.appProtocol"]);
+  const exposed = report.objects.flatMap(({ findings }) => findings.filter(({ impact }) => impact === "exposed"));
+  const keys = exposed.map(({ key }) => key).sort();
+  assert.deepEqual(keys, ["entryPoints.web.http.sanitizePath", "firewall", "ocsp", "ports.web.appProtocol"]);
   assert.match(formatReport(report), /EXPOSED +firewall/);
 });
 

@@ -163,7 +163,7 @@ test("a protection in the ConfigMap or the flags is carried over or reported as 
   assert.deepEqual(Object.fromEntries(failing(techReport, "main")), {
     "client-ca": "exposed",
     "frontend-config-snippet": "exposed",
-    colour: "unverified",
+    colour: "exposed",
   });
   assert.deepEqual(failing(communityReport, "main"), [["auth-tls-secret", "exposed"]]);
   assert.deepEqual(failing(communityReport, "controller"), [["--annotations-prefix", "exposed"]]);

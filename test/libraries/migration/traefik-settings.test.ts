@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "uvu";
 import { ObjectIndex } from "../../../src/toolkit/migration/check/gateway/objects.ts";
 import { installationOf } from "../../../src/toolkit/migration/check/traefik/chart.ts";
-import { findReleases } from "../../../src/toolkit/migration/check/traefik/releases.ts";
+import { findReleases } from "../../../src/toolkit/migration/check/releases.ts";
 import { translateOptions } from "../../../src/toolkit/migration/check/traefik/settings.ts";
 import { findWorkloads } from "../../../src/toolkit/migration/check/traefik/workload.ts";
 import { extraContextOf, nestValues } from "../../../src/toolkit/migration/check/values.ts";
@@ -11,7 +11,7 @@ import { inSystem, traefikDeployment, withFlags } from "./traefik-installation.t
 
 function translate(...objects) {
   const index = new ObjectIndex(objects);
-  const found = [...findWorkloads(index), ...findReleases(index).map(installationOf)];
+  const found = [...findWorkloads(index), ...findReleases(index, "traefik").map(installationOf)];
   assert.equal(found.length, 1);
   const { values, findings } = translateOptions(found[0]);
   const changes = findings.filter(({ status }) => status !== "same");
@@ -137,7 +137,7 @@ test("a port that the chart's values turn off has neither an entry point nor a p
   const ports = { web: { enabled: false, hostPort: 80 }, websecure: { enabled: true } };
   const release = flux({ values: { ports } });
   assert.deepEqual(translate(release).context.traefik.entryPoints, { web: null, websecure: { port: "https" } });
-  const { generated, unknownValues } = installationOf(findReleases(new ObjectIndex([release]))[0]);
+  const { generated, unknownValues } = installationOf(findReleases(new ObjectIndex([release]), "traefik")[0]);
   const { spec } = generated.find(({ kind }) => kind === "Service");
   assert.deepEqual([spec.ports.map(({ name }) => name), unknownValues], [["websecure"], []]);
 });

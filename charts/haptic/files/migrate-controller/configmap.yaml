@@ -4,7 +4,6 @@ templateSnippets:
   migration-step-100-configmap:
     template: |
       {%- import "util-old-controller" for ConfigMapNamed, Context, Nginx -%}
-      {%- import "util-migration" for LooksProtective -%}
       {%%-
         configMap := ConfigMapNamed(flags["configmap"])
         data, handled := map[string]string{}, map[string]bool{}
@@ -53,10 +52,7 @@ templateSnippets:
             }
           }
           if not handled[key] {
-            message := "This setting is not translated. Move it to Helm values or annotations."
-            // The HAProxy controllers add access rules as keys of the ConfigMap too.
-            isProtective := regex_search(key, profile.protectiveKeys) or dialect != Nginx and LooksProtective(key, data[key])
-            skipped("ConfigMap", origins[key], key, "unverified", message, isProtective)
+            leaveUnread("ConfigMap", origins[key], key)
           }
         }
       -%%}

@@ -6,7 +6,7 @@ files:
       {%- import "util-haproxy-classes" for HaproxyDialectOf, HaproxyDialects, ServesClass -%}
       {%- import "util-ingress-class" for ClassOf, IsSelected -%}
       {%- import "util-migration" for Finding, ID, Unread -%}
-      {%- import "util-nginx-classes" for IsServedByNginx -%}
+      {%- import "util-nginx-classes" for FitsBest, IsServedByNginx -%}
       {%- import "util-nginx-ingress" for IsNginxIngress -%}
       {%- import "util-old-controller" for ConfigMapNamed, Context, LabeledConfigMaps, Nginx, Workloads -%}
       {%%-
@@ -14,7 +14,7 @@ files:
           return
         }
         values, subjects, notes := map[string]any{}, map[string]any{}, []string{}
-        notChecked, pods := []any{}, []any{}
+        pods := []any{}
         record := func(kind string, object any, finding map[string]any) {
           id := ID(kind, object)
           findings := append(toSlice(subjects[id].findings), finding)
@@ -37,6 +37,11 @@ files:
         skipped := func(kind string, object any, key string, status string, message string, security bool) {
           record(kind, object, Unread(ID(kind, object), key, status, message, security))
         }
+        // Such a finding fails the check until it is accepted.
+        leaveUnread := func(kind string, object any, key string) {
+          finding := Finding(ID(kind, object), key, "unverified", "This setting is not translated.", false)
+          record(kind, object, merge(finding, map[string]any{"unread": true}))
+        }
         ambiguous := "The input has several controllers, so this one was not translated. Select one with --class, or pass its files alone."
 
         // Traefik ignores the annotations of other controllers, so they do not show who serves its classes.
@@ -55,18 +60,11 @@ files:
         classesOf[Nginx] = unique(toStringSlice(nginxIngresses | map(ingress => ClassOf(ingress))))
 
         workloadsOf := func(dialect string) []map[string]any {
-          selected := toStringSlice(extraContext.migration.classes)
-          return workloads | filter(func(each map[string]any) bool {
-            if each.dialect != dialect {
-              return false
-            }
-            if dialect != Nginx {
-              isOnly := len(workloads | filter(other => other.dialect == dialect)) == 1
-              return isOnly or len(classesOf[dialect] | filter(class => ServesClass(each, class))) > 0
-            }
-            servesClassless := selected contains "" and each.flags["watch-ingress-without-class"] == "true"
-            return not selected or selected contains tostring(each.flags["ingress-class"]) or servesClassless
-          })
+          own, selected := workloads | filter(each => each.dialect == dialect), toStringSlice(extraContext.migration.classes)
+          if dialect != Nginx {
+            return own | filter(each => len(own) == 1 or len(classesOf[dialect] | filter(class => ServesClass(each, class))) > 0)
+          }
+          return own | filter(each => not selected or len(selected | filter(class => FitsBest(each, own, class))) > 0)
         }
 
         // Returns the workload, if the input has it, and its flags.
@@ -191,6 +189,6 @@ files:
         })
         show toJSON(map[string]any{
           "values": values, "subjects": keys(subjects) | map(id => subjects[id]), "notes": notes, "unusedDialects": unused,
-          "notChecked": notChecked, "pods": pods,
+          "pods": pods,
         })
       -%%}

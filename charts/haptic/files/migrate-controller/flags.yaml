@@ -2,7 +2,6 @@
 templateSnippets:
   migration-step-200-flags:
     template: |
-      {%- import "util-migration" for LooksProtective -%}
       {%- import "util-old-controller" for ConfigMapNamed, Context, Nginx -%}
       {%%-
         if not controller {
@@ -72,8 +71,7 @@ templateSnippets:
             sets := map[string]any{"extraObjects": append(toSlice(values.extraObjects), ingress), Context + "annotations.defaultBackendService": value}
             set(flag, sets, "Keep the Service " + value + " when you uninstall " + profile.name + ".", false)
           } else {
-            isProtective := profile.protectiveFlags and value != "false" and regex_search(flag, profile.protectiveFlags)
-            skip(flag, "unverified", "This flag is not translated.", isProtective or LooksProtective(flag, value))
+            leaveUnread(controller.kind, controller.object, "--" + dig_string(controller, flag, "flagNames", flag))
           }
         }
       -%%}

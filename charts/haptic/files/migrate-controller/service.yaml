@@ -192,7 +192,7 @@ templateSnippets:
             }
           }
           if not targets and not regex_search(tostring(port.targetPort), `^(|https?|80|443|8080|8443)$`) {
-            notChecked = append(notChecked, map[string]any{"object": ID("Service", service), "key": key + ".targetPort"})
+            leaveUnread("Service", service, key + ".targetPort")
           }
           if kind == "NodePort" and port.nodePort {
             message := "The node port is in use, so HAPTIC gets another. Set " + prefix + name + ".nodePort when you switch."
@@ -210,7 +210,7 @@ templateSnippets:
             sets := map[string]any{prefix + "http.enabled": true, prefix + "http.port": toint(port.port), prefix + "http.targetPort": target}
             translated("Service", service, "spec.ports." + name, sets, "", true)
           } else if tcpServices not contains tostring(port.port) and not regex_search(name, `metrics|stat|^traefik$|webhook`) {
-            notChecked = append(notChecked, map[string]any{"object": ID("Service", service), "key": "spec.ports." + name})
+            leaveUnread("Service", service, "spec.ports." + name)
           }
         }
       -%%}

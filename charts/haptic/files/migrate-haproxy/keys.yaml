@@ -20,7 +20,6 @@ templatingSettings:
             forwarded-for: {route: forwardfor, accepts: ["true"], values: {"false": ignore}}
             http-connection-mode: {accepts: [http-keep-alive], note: Connections are kept alive.}
             client-strict-sni: {accepts: ["false"], security: true, note: Unknown names fail the handshake only without a default certificate.}
-          protectiveKeys: '^((global|frontend)-config-snippet|cr-(global|defaults|frontend-(http|https|ssl)))$'
           harmlessKeys:
             '^(syslog-server|log-format.*|logasap|dontlognull)$': &log The access log is JSON on stdout. Add fields with extraContext.accessLog.fields.
             '^(nbthread|clean-certs|scale-server-slots|client-crt-optional)$': &tuning This tunes the other controller itself.
@@ -46,7 +45,6 @@ templatingSettings:
             ssl-cipher-suites: {context: tlsCiphersuites, type: ciphers, security: true}
             use-proxy-protocol: {context: proxyProtocol.enabled, type: bool, security: true}
             no-tls-redirect-locations: {accepts: [/.well-known/acme-challenge], note: 'Give these paths an Ingress with ssl-redirect: "false".'}
-          protectiveKeys: '^(config-.*|ssl-options|bind-(https?|ip-addr-http)|modsecurity-endpoints)$'
           harmlessKeys:
             '^(syslog-.*|.*-log-format)$': *log
             '^(nb(thread|proc.*)|(use-)?cpu-map|use-(chroot|htx|haproxy-user)|(user|group)name|master-.*|worker-.*|load-server-state|external-has-lua|slots-min-free|dynamic-scaling|backend-server-.*|auth-proxy)$': *tuning

@@ -6,6 +6,27 @@ templateSnippets:
       {%- import "util-ingress-class" for ClassOf -%}
       {%- import "util-nginx-scope" for NginxPrefix -%}
       {%%
+        // A workload serves a class that its flags name, and one whose IngressClass has its controller. Several often
+        // keep the default for one of the two, so this counts both.
+        var fit = func(workload map[string]any, class string) int {
+          flags, count := to_str_map(workload.flags), 0
+          if class == flags["ingress-class"] or class == "" and flags["watch-ingress-without-class"] == "true" {
+            count++
+          }
+          for _, each := range resources.ingressClasses.List() {
+            isDefault := dig_string(each, "", "metadata", "annotations", "ingressclass.kubernetes.io/is-default-class") == "true"
+            isOwn := each.spec.controller == coalesce(flags["controller-class"], "k8s.io/ingress-nginx")
+            if isOwn and (each.metadata.name == class or class == "" and isDefault) {
+              return count + 2
+            }
+          }
+          return count
+        }
+
+        var FitsBest = func(workload map[string]any, all []map[string]any, class string) bool {
+          return fit(workload, class) > 0 and len(all | filter(other => fit(other, class) > fit(workload, class))) == 0
+        }
+
         // The IngressClass or the workload decides. Without them, the class's name and annotations must leave no doubt,
         // because the annotations of other controllers will be ignored.
         var IsServedByNginx = func(class string, flags map[string]string, ingresses []any) bool {

@@ -62,12 +62,10 @@ templatingSettings:
             enable-modsecurity: &waf {accepts: ["false"], security: true, note: Enable the library spoa-hub and connect a WAF.}
             enable-owasp-modsecurity-crs: *waf
 
-          # The untranslated keys that may hold a protection. Any other key needs a review, but does not fail the check.
-          protectiveKeys: '^((http|main|stream|global-auth|modsecurity)-snippet|plugins|bind-address|limit-rate|global-rate-limit-memcached-host)$'
-
           # Keys that change no response, as regular expressions with the reason.
           harmlessKeys:
             '^(log-format-.*|(http-|stream-)?access-log-.*|error-log-.*|skip-access-log-urls)$': The access log is JSON on stdout. Add fields with extraContext.accessLog.fields.
+            '^(enable-(opentelemetry|opentracing|syslog|access-log-for-default-backend|auth-access-log)|(opentelemetry|opentracing|otlp|otel|zipkin|jaeger|datadog|syslog)-.*)$': Logs and traces have settings of their own.
             '^(annotations-risk-level|annotation-value-word-blocklist)$': Snippets are translated, so no tenant text reaches the configuration.
             '^strict-validate-path-type$': Admission accepts Exact and Prefix paths with special characters. No path can change the configuration.
             '^(worker-.*|max-worker-.*|.*hash-(max|bucket)-size|upstream-keepalive-.*|keep-alive-requests|reuse-port|enable-multi-accept|lua-shared-dicts)$': This tunes NGINX itself.

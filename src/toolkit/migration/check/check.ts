@@ -18,6 +18,7 @@ import {
   applyEvents,
   applyLibraries,
   describeObject,
+  failUnread,
   type Notice,
   renderFailure,
   VERDICTS,
@@ -30,12 +31,14 @@ import { goAnnotationFindings } from "./go/annotations.ts";
 import { loadGoCatalog } from "./go/catalog.ts";
 import { translateGoValues } from "./go/values.ts";
 import { classOf, loadSpec, noteUnusedClasses, nothingFound } from "./input.ts";
+import { findNginxReleases } from "./nginx/chart.ts";
 import { suggestCoraza } from "./nginx/modsecurity.ts";
 import { type Probe, probesOf, type Site } from "./probes.ts";
 import { loadWithRules, type Options, readJson, render } from "./rendering.ts";
 import { createLocator } from "./review/locations.ts";
 import { reviewNetworkPolicies } from "./review/network-policies.ts";
 import { divideUnread, listUnreadAnnotations } from "./review/not-checked.ts";
+import { reviewReleases, withReleases } from "./review/releases.ts";
 import { gatewayFindings, sharedHostFindings } from "./traefik/gateways.ts";
 import { forGatewayCheck, isInstallation, MIDDLEWARE_TYPES, withSelection } from "./traefik/input.ts";
 import { isTraefikKind, type Selection, selectTraefik } from "./traefik/selection.ts";
@@ -113,6 +116,8 @@ interface Checked {
   readonly translation?: Translation | undefined;
 }
 
+type CheckedIngresses = Checked & Pick<Report, "helmValues" | "notes">;
+
 /** `differences` replace the findings that call the same annotation unchanged. */
 async function checkIngresses(
   input: Input,
@@ -120,7 +125,7 @@ async function checkIngresses(
   options: Options,
   differences: readonly Finding[] = [],
   traefik?: Selection,
-): Promise<Checked & Pick<Report, "helmValues" | "notes">> {
+): Promise<CheckedIngresses> {
   const translation = await translateSettings(input, rules, options, traefik);
   const translated = nestValues(translation);
   const unused = translation.unusedDialects;
@@ -234,8 +239,7 @@ function review(
   rules: Rules,
   options: Options,
 ): Pick<Report, "objects" | "notChecked"> {
-  const ofController = translation?.notChecked.map((each) => ({ ...each, subject: each.object })) ?? [];
-  const unread = divideUnread([...listUnreadAnnotations(subjects, index, rules), ...ofController], rules);
+  const unread = divideUnread(listUnreadAnnotations(subjects, index, rules), rules);
   const pods = translation?.pods ?? [];
   const network = reviewNetworkPolicies(index, {
     pods,
@@ -247,7 +251,7 @@ function review(
   const locate = createLocator(sources);
   const objects = [...subjects, ...network.subjects].map((subject) => {
     const id = describeObject(subject);
-    const findings = [...subject.findings, ...(unread.findings.get(id) ?? [])].map(locate);
+    const findings = [...subject.findings.map(failUnread), ...(unread.findings.get(id) ?? [])].map(locate);
     return conclude({ ...subject, findings }, failures.get(id), options);
   });
   return { objects, notChecked: [...unread.notChecked, ...network.notChecked] };
@@ -273,14 +277,17 @@ export async function checkMigration(read: Input, rules: Rules, given: Options =
   );
   if (!hasIngresses && !traefik && !gateways.hasSelection) throw nothingFound(read);
   const differences = goAnnotationFindings(gateways.index, go !== undefined);
-  const report =
+  const releases = findNginxReleases(all.index, options.nginxValues);
+  const complete = withReleases(withSelection(input, traefik), releases, all);
+  const report: CheckedIngresses =
     hasIngresses || traefik
-      ? await checkIngresses(withSelection(input, traefik), rules, options, differences, traefik)
+      ? await checkIngresses(complete, rules, options, differences, traefik)
       : { subjects: [], failures: new Map<string, string>(), helmValues: {}, notes: input.notes };
   // Gateways will run in the same release as the Ingresses, so they get the values suggested for those.
   const settings = options.settings ?? settingsOf(report.helmValues);
   const ofGateways = await checkGateways(gateways, input, rules, { ...options, settings }, traefik);
-  const subjects = [...report.subjects, ...(go ? [go.subject] : []), ...ofGateways.subjects];
+  const ofReleases = report.translation ? reviewReleases(releases, all.index, report.translation) : [];
+  const subjects = [...report.subjects, ...ofReleases, ...(go ? [go.subject] : []), ...ofGateways.subjects];
   const failures = new Map([...report.failures, ...ofGateways.failures]);
   const { objects, notChecked } = review({ ...report, subjects, failures }, all, rules, options);
   const coraza = suggestCoraza(report.subjects, all.index, settings.values ?? {});

@@ -2,6 +2,7 @@
  * The annotation libraries declare how well they support each annotation. This file corrects that status with the
  * Events that rendering the actual objects produced.
  */
+import type { KubeObject } from "../../../engine/stores/index.ts";
 import type { Finding, Input, Rules, Subject, Verdict } from "./types.ts";
 
 /** From best to worst. */
@@ -18,6 +19,28 @@ export const closesRoute = ({ reason, severity }: Notice, { blockingReasons }: R
 
 export const describeObject = ({ kind, namespace, name }: Pick<Subject, "kind" | "namespace" | "name">): string =>
   `${kind} ${namespace}/${name}`;
+
+export const subjectOf = ({ kind, metadata }: KubeObject, findings: readonly Finding[]): Subject => ({
+  kind,
+  namespace: metadata.namespace ?? "",
+  name: metadata.name,
+  findings,
+});
+
+export const unreadSetting = (object: string, key: string, cause = "This setting is not translated"): Finding => ({
+  object,
+  key,
+  status: "unverified",
+  message: `${cause}.`,
+  security: false,
+  unread: true,
+});
+
+/** A controller's setting that nothing has read may protect every route, so it fails the check until it is accepted. */
+export function failUnread(finding: Finding): Finding {
+  const advice = "It may protect routes. Carry over what you need, then pass its key to --accept.";
+  return finding.unread ? { ...finding, impact: "exposed", message: `${finding.message} ${advice}` } : finding;
+}
 
 export const uniqueFindings = (findings: readonly Finding[]): Finding[] => [
   ...new Map(findings.map((finding) => [JSON.stringify(finding), finding])).values(),

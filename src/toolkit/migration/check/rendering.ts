@@ -23,6 +23,8 @@ export interface Options {
   readonly settings?: Settings | undefined;
   /** The Helm values of a release of Go HAPTIC. */
   readonly goValues?: object | undefined;
+  /** The Helm values of a release of ingress-nginx. */
+  readonly nginxValues?: object | undefined;
   /** The Helm values of a release of Traefik. */
   readonly traefikValues?: object | undefined;
 }

@@ -58,6 +58,8 @@ export interface Finding {
   readonly helmValues?: readonly string[];
   /** Set if neither the old controller nor HAPTIC reads the annotation. */
   readonly ignored?: true;
+  /** Set for a setting of the old controller that the check has not read. */
+  readonly unread?: true;
   /** Set if routes fail without those values. */
   readonly isEssential?: true;
   /** The `FILE:LINE` of a lost annotation. */
@@ -74,7 +76,7 @@ export interface Subject {
   readonly findings: readonly Finding[];
 }
 
-/** An annotation, flag, value or field that the check neither understands nor knows to be harmless. */
+/** An annotation or field that the check neither understands nor knows to be harmless. */
 export interface Unchecked {
   readonly object: string;
   readonly key: string;
@@ -91,7 +93,6 @@ export interface Translation {
   readonly values: Readonly<Record<string, unknown>>;
   readonly subjects: readonly Subject[];
   readonly notes: readonly string[];
-  readonly notChecked: readonly (Unchecked & { readonly isOff?: boolean })[];
   /** The old controller's, if the input has its workload. */
   readonly pods: readonly Pods[];
   /** Libraries that would claim annotations of the old controller under a shared prefix. */

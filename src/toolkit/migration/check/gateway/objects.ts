@@ -28,6 +28,9 @@ export const textAt = (value: unknown, ...path: readonly string[]): string => {
   return typeof found === "string" ? found : "";
 };
 
+export const textsAt = (value: unknown, ...path: readonly string[]): string[] =>
+  [dig(value, ...path)].flat().filter((each) => typeof each === "string");
+
 /** The maps in a list, or the one map at the path. */
 export const itemsAt = (value: unknown, ...path: readonly string[]): Fields[] =>
   [dig(value, ...path)].flat().filter(isRecord);

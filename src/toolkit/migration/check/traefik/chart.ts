@@ -6,9 +6,10 @@
 import { isRecord } from "../../../../common/json.ts";
 import { mergeAll } from "../../../../engine/config/index.ts";
 import type { KubeObject } from "../../../../engine/stores/index.ts";
-import { dig, type Fields, itemsAt, textAt } from "../gateway/objects.ts";
+import { dig, type Fields, itemsAt, textAt, textsAt } from "../gateway/objects.ts";
+import { listUnknownValues, type Release } from "../releases.ts";
 import { type Option, optionsOfFlags, optionsOfTree, StaticOptions } from "./options.ts";
-import { type Installation, textsAt } from "./workload.ts";
+import type { Installation } from "./workload.ts";
 
 export const INGRESS_CONTROLLER = "traefik.io/ingress-controller";
 export const GATEWAY_CONTROLLER = "traefik.io/gateway-controller";
@@ -34,6 +35,8 @@ const KNOWN_VALUES = [
   /^ports\.[^.]+\.(enabled|port|(exposed|target|node|host|container)Port|expose|protocol|asDefault|forwardedHeaders)$/,
   /^ports\.[^.]+\.(proxyProtocol|transport|http3?|middlewares|redirections|redirectTo|tls|observability|reusePort)$/,
   /^service\.(enabled|single|type|spec|labels|annotations(TCP|UDP)?|additionalServices|loadBalancer(SourceRanges|Class))$/,
+  // Traefik Hub is off without these two.
+  /^hub\.(?!token$|enabled$)/,
   /^service\.(nameOverride|externalIPs|ipFamil(yPolicy|ies))$/,
 ];
 
@@ -46,15 +49,6 @@ const SERVICE_FIELDS = new Set([
   "ipFamilyPolicy",
   "ipFamilies",
 ]);
-
-export interface Release {
-  readonly source: KubeObject;
-  readonly name: string;
-  readonly namespace: string;
-  /** Later values override earlier ones. */
-  readonly layers: readonly object[];
-  readonly unread: readonly string[];
-}
 
 /** The entries of the map at a path whose values are maps too. */
 function sectionsAt(values: unknown, ...path: readonly string[]): [string, Fields][] {
@@ -170,17 +164,6 @@ function gatewaysOf(values: Fields, { namespace }: Release): KubeObject[] {
   ];
 }
 
-function listUnknownValues(values: Fields): string[] {
-  const usedKeysOf = (section: unknown): string[] =>
-    isRecord(section) ? Object.keys(section).filter((key) => optionsOfValues(section[key], "value").length > 0) : [];
-  const paths = usedKeysOf(values).filter((key) => key !== "ports" && key !== "service");
-  for (const [name, port] of enabledPortsOf(values)) {
-    for (const key of usedKeysOf(port)) paths.push(`ports.${name}.${key}`);
-  }
-  for (const key of usedKeysOf(values["service"])) paths.push(`service.${key}`);
-  return paths.filter((path) => !KNOWN_VALUES.some((pattern) => pattern.test(path)));
-}
-
 function providerFilesOf(values: Fields): string[] {
   const content = dig(values, "providers", "file", "content");
   if (!content) return [];
@@ -239,7 +222,7 @@ export function installationOf(release: Release): Installation {
     },
     options,
     unread,
-    unknownValues: listUnknownValues(values),
+    unknownValues: listUnknownValues(values, /^(ports(\.[^.]+)?|service|hub)$/, KNOWN_VALUES),
     providerFiles: providerFilesOf(values),
     generated: objectsOf(values, { ...release, name: textAt(values, "fullnameOverride") || fullName }),
   };

@@ -1,9 +1,10 @@
 /** Turns the middlewares of Traefik's file provider into Middleware objects. */
 import { isRecord } from "../../../../common/json.ts";
 import type { KubeObject } from "../../../../engine/stores/index.ts";
-import { type Fields, itemsAt } from "../gateway/objects.ts";
+import { type Fields, itemsAt, textsAt } from "../gateway/objects.ts";
+import { parseMap } from "../releases.ts";
 import { SETTINGS, type Translator } from "./translator.ts";
-import { type Installation, parseMap, textsAt } from "./workload.ts";
+import type { Installation } from "./workload.ts";
 
 const SECTION = "providers.file";
 

@@ -1,9 +1,9 @@
 /** Gives each of Traefik's entry points a port of HAPTIC's pods. */
 import { podsOf, resolveTargetPort, selects } from "../../../../common/workloads.ts";
 import type { KubeObject } from "../../../../engine/stores/index.ts";
-import { dig, type Fields, itemsAt, textAt } from "../gateway/objects.ts";
+import { dig, type Fields, itemsAt, textAt, textsAt } from "../gateway/objects.ts";
 import { isTrue, splitList, type StaticOptions } from "./options.ts";
-import { type Installation, textsAt } from "./workload.ts";
+import type { Installation } from "./workload.ts";
 
 export const ANNOTATION_PREFIX = "traefik.ingress.kubernetes.io/";
 

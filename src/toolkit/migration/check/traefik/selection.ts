@@ -19,10 +19,10 @@ import {
 } from "../gateway/objects.ts";
 import type { GatewayCheck } from "../gateway/subjects.ts";
 import { asLoaded, classOf } from "../input.ts";
+import { findReleases, releaseOfValues } from "../releases.ts";
 import { INGRESS_CONTROLLER, installationOf } from "./chart.ts";
 import { readFileMiddlewares } from "./file-provider.ts";
 import { ANNOTATION_PREFIX, type EntryPoint, findServices, planEntryPoints, type Usage } from "./ports.ts";
-import { findReleases, releaseOfValues } from "./releases.ts";
 import { findWorkloads, type Installation } from "./workload.ts";
 
 export interface Selection {
@@ -55,9 +55,10 @@ const classFilters = ({ options }: Installation): string[] =>
   ["CRD", "Ingress"].flatMap((provider) => options.get(`providers.kubernetes${provider}.ingressClass`) || []);
 
 function findInstallations(index: ObjectIndex, classes: readonly string[], values: object | undefined): Installation[] {
-  if (values !== undefined) return [installationOf(releaseOfValues(values, findReleases(index)))];
+  const releases = findReleases(index, "traefik");
+  if (values !== undefined) return [installationOf(releaseOfValues(values, "traefik", releases))];
   const workloads = findWorkloads(index);
-  const all = workloads.length > 0 ? workloads : findReleases(index).map(installationOf);
+  const all = workloads.length > 0 ? workloads : releases.map(installationOf);
   if (all.length === 1 || classes.length === 0) return all;
   const named = all.filter((each) => classFilters(each).some((name) => classes.includes(name)));
   return named.length > 0 ? named : all.filter((each) => classFilters(each).length === 0);

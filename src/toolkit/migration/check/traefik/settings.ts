@@ -27,9 +27,9 @@ const HARMLESS = [
   /^providers\.\w+\.(endpoint|token|certauthfilepath|throttleduration|experimentalchannel|defaulttlsresourcesnamespace)/,
 ];
 
-/** Options that are off unless they are set, and that have a translation or a finding when they are on. */
+/** Options that are off unless they are set, so that false changes nothing. */
 const OFF_BY_DEFAULT =
-  /^providers\.[^.]+$|\.(insecure\w*|asdefault|http3|allowcrossnamespace|strictprefixmatching|nativelbbydefault)$/;
+  /^providers\.[^.]+$|\.(insecure|strict|disable|notappend|asdefault$|http3$|allowcrossnamespace$|nativelbbydefault$)\w*$/;
 
 /** Traefik can limit each provider to some objects. Serving the others would publish them. */
 function translateScope(translator: Translator): void {
@@ -69,7 +69,7 @@ function reportUntranslated(translator: Translator): void {
     if (HARMLESS.some((pattern) => pattern.test(name.toLowerCase()))) continue;
     const section = name.split(".", 2).join(".");
     if (value === "false" && !isFilter) {
-      if (!OFF_BY_DEFAULT.test(name.toLowerCase())) translator.leaveUnchecked(name, true);
+      if (!OFF_BY_DEFAULT.test(name.toLowerCase())) translator.leaveUnread(name);
     } else if (/^certificatesresolvers\./i.test(name)) {
       translator.skip(section, "lost", ACME_ADVICE);
     } else if (/^providers\.(?!kubernetes(crd|ingress|gateway)\.)/i.test(name)) {
@@ -85,7 +85,7 @@ function reportUntranslated(translator: Translator): void {
         "HAProxy limits pauses instead of whole transfers. Review extraContext.timeouts.",
       );
     } else {
-      translator.skip(name, "unverified", "This option is not translated.");
+      translator.leaveUnread(name);
     }
   }
 }
@@ -96,11 +96,8 @@ export function translateOptions(
 ): Translator {
   const translator = new Translator(installation);
   const { options, unread } = installation;
-  for (const cause of unread) {
-    const message = `${cause}, so the values may lack settings, such as the middlewares of an entry point.`;
-    translator.skip("configuration", "unverified", message);
-  }
-  for (const key of installation.unknownValues) translator.leaveUnchecked(key);
+  for (const cause of unread) translator.leaveUnread("configuration", cause);
+  for (const key of installation.unknownValues) translator.leaveUnread(key);
   translateEntryPoints(translator, entryPoints);
   translateFileProvider(translator, installation);
   if (["v2", "v3"].includes(options.get(SYNTAX))) {

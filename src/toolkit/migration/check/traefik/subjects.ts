@@ -1,18 +1,16 @@
 /** The findings for Traefik's objects and annotations. What the library supports follows from its Events. */
 import type { KubeObject } from "../../../../engine/stores/index.ts";
 import { servesOnlyTraefik } from "../../../input/model/references.ts";
-import { describeObject, type Notice } from "../findings.ts";
+import { describeObject, type Notice, subjectOf } from "../findings.ts";
 import { lost } from "../gateway/fields.ts";
-import { dig, idOf, itemsAt, textAt } from "../gateway/objects.ts";
+import { dig, idOf, itemsAt, textAt, textsAt } from "../gateway/objects.ts";
 import { classOf } from "../input.ts";
 import type { Finding, Input, Subject } from "../types.ts";
 import { get, type Settings } from "../values.ts";
 import { ACME_ADVICE, mayDefineResolver, UNDEFINED_RESOLVER } from "./entry-points.ts";
 import { ANNOTATION_PREFIX, listPrivateEntryPoints } from "./ports.ts";
 import { isRoute, isTraefikKind, type Selection } from "./selection.ts";
-import { subjectOf } from "./translation.ts";
 import { LIBRARY } from "./translator.ts";
-import { textsAt } from "./workload.ts";
 
 const GUARDING_ANNOTATION = /\.(middlewares|entrypoints|tls\.options)$/i;
 

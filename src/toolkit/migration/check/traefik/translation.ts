@@ -1,11 +1,11 @@
 /** The Helm values with which HAPTIC serves what Traefik serves. */
 import { HELM_SETTINGS } from "../../../../common/setting-paths.ts";
 import type { KubeObject } from "../../../../engine/stores/index.ts";
-import { describeObject } from "../findings.ts";
+import { describeObject, subjectOf } from "../findings.ts";
 import { lost } from "../gateway/fields.ts";
 import { idOf, itemsAt } from "../gateway/objects.ts";
 import { classOf } from "../input.ts";
-import type { Finding, Input, Subject, Translation } from "../types.ts";
+import type { Input, Translation } from "../types.ts";
 import { INGRESS_CONTROLLER } from "./chart.ts";
 import { gatewayValues } from "./gateways.ts";
 import { choosePortNames, entryPointOf } from "./ports.ts";
@@ -23,13 +23,6 @@ const CLASS_NOTE =
 const NOT_FOUND =
   "Traefik's installation is not in the input, so the values lack its Service and its entry points, whose middlewares may protect every route. " +
   "Add its Deployment, HelmChartConfig or HelmRelease, or pass --traefik-values.";
-
-export const subjectOf = ({ kind, metadata }: KubeObject, findings: readonly Finding[]): Subject => ({
-  kind,
-  namespace: metadata.namespace ?? "",
-  name: metadata.name,
-  findings,
-});
 
 /** Both controllers serve the existing IngressClass. */
 function classValues({ installation, ingresses, ingressClasses }: Selection, input: Input): Record<string, unknown> {
@@ -132,7 +125,6 @@ export function addTraefikSettings(rendered: Translation, selection: Selection, 
       ...same[0]!,
       findings: same.flatMap(({ findings }) => findings),
     })),
-    notChecked: [...rendered.notChecked, ...(translator?.notChecked ?? [])],
     pods: [
       ...rendered.pods,
       ...candidates.map(({ source, podTemplate }) => ({

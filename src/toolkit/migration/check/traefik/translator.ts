@@ -1,7 +1,8 @@
 /** Collects the Helm values and the findings for Traefik's static options. */
 import { HELM_SETTINGS } from "../../../../common/setting-paths.ts";
+import { unreadSetting } from "../findings.ts";
 import { idOf } from "../gateway/objects.ts";
-import type { Finding, Translation } from "../types.ts";
+import type { Finding } from "../types.ts";
 import type { StaticOptions } from "./options.ts";
 import type { Installation } from "./workload.ts";
 
@@ -12,7 +13,6 @@ export class Translator {
   /** By dotted path. */
   readonly values: Record<string, unknown> = {};
   readonly findings: Finding[] = [];
-  readonly notChecked: Translation["notChecked"][number][] = [];
   readonly options: StaticOptions;
   /** Whether all of the configuration could be read. */
   readonly isComplete: boolean;
@@ -53,9 +53,8 @@ export class Translator {
     this.findings.push({ object: this.#object, key, message, security: verdict === "exposed", ...outcome });
   }
 
-  /** `isOff` tells that its value is false. */
-  leaveUnchecked(key: string, isOff = false): void {
-    this.notChecked.push({ object: this.#object, key, isOff });
+  leaveUnread(key: string, cause?: string): void {
+    this.findings.push(unreadSetting(this.#object, key, cause));
   }
 
   /** Whether the option or one of its sections has a finding. */

@@ -3,10 +3,9 @@
  * file that it mounts from a ConfigMap or Secret.
  */
 import { posix } from "node:path";
-import { isRecord } from "../../../../common/json.ts";
-import { parseDocuments } from "../../../../engine/manifest/index.ts";
 import type { KubeObject } from "../../../../engine/stores/index.ts";
-import { dig, type Fields, itemsAt, type ObjectIndex, textAt } from "../gateway/objects.ts";
+import { dig, type Fields, itemsAt, type ObjectIndex, textAt, textsAt } from "../gateway/objects.ts";
+import { parseMap, readData } from "../releases.ts";
 import { type Option, optionsOfFlags, optionsOfTree, optionsOfVariables, StaticOptions } from "./options.ts";
 
 export interface Installation {
@@ -28,35 +27,6 @@ const IMAGE = /(^|[-/])traefik([:@][^/]*)?$/;
 const DEFAULT_FILES = ["/etc/traefik", ""].flatMap((folder) =>
   ["toml", "yaml", "yml"].map((extension) => `${folder}/traefik.${extension}`),
 );
-
-export const textsAt = (value: unknown, ...path: readonly string[]): string[] =>
-  [dig(value, ...path)].flat().filter((each) => typeof each === "string");
-
-/** Undefined unless the text is empty or a YAML map. */
-export function parseMap(text: string): Fields | undefined {
-  const { documents, problems } = parseDocuments(text, "");
-  const value = documents[0]?.value ?? {};
-  return problems.length === 0 && isRecord(value) ? value : undefined;
-}
-
-/** The entries of a ConfigMap or Secret in the namespace of `user`, if the input has them in plain text. */
-export function readData(
-  index: ObjectIndex,
-  user: KubeObject,
-  kind: string,
-  name: string,
-): Map<string, string> | undefined {
-  const object = index.find({ type: `/${kind}`, namespace: user.metadata.namespace ?? "", name });
-  if (object === undefined || "sops" in object) return undefined;
-  const entries = new Map<string, string>();
-  for (const field of ["data", "stringData"]) {
-    const encoding = kind === "Secret" && field === "data" ? "base64" : "utf8";
-    for (const key of Object.keys(object[field] ?? {})) {
-      entries.set(key, Buffer.from(textAt(object, field, key), encoding).toString());
-    }
-  }
-  return entries;
-}
 
 class ContainerReader {
   readonly unread: string[] = [];
