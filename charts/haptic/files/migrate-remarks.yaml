@@ -14,9 +14,7 @@ templatingSettings:
           connection-proxy-header: {value: "close|upgrade"}
           enable-modsecurity: *off
           enable-owasp-core-rules: *off
-          limit-rate-after: &zero {value: "0"}
-          limit-rpm: *zero
-          limit-rps: *zero
+          limit-rate-after: {value: "0"}
           load-balance: {value: round_robin}
           proxy-body-size: {value: "0", backend-protocol: "|https?|auto_http"}
           proxy-buffer-size: &set {value: ".+"}
