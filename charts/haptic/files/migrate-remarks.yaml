@@ -24,6 +24,7 @@ templatingSettings:
           proxy-next-upstream-tries: {value: '[1-9]\d*'}
           proxy-redirect-from: *off
           proxy-request-buffering: *off
+          proxy-ssl-name: {value: "[^$]+"}
           proxy-ssl-protocols: {value: 'TLSv[\d.]+|TLSv1\.2 TLSv1\.3'}
           proxy-ssl-verify: *off
           satisfy: {value: all}

@@ -24,6 +24,7 @@ const CASES = [
   ["different", NGINX, { "proxy-body-size": "1m", "backend-protocol": "GRPC" }],
   ["same", NGINX, { "proxy-read-timeout": "600", "proxy-send-timeout": "600" }],
   ["different", NGINX, { "proxy-read-timeout": "600" }],
+  ["same", NGINX, { "proxy-ssl-name": "web.test" }],
   ["same", NGINX, { "proxy-buffer-size": "16k" }],
   ["lost", NGINX, { "proxy-buffer-size": "8m" }],
   ["same", NGINX, { "auth-secret": "users", "auth-type": "basic" }],
