@@ -30,7 +30,7 @@ const ROUTES = {
   UnknownEntryPoint: warns("Name another entry point, or give this one a port in extraContext.traefik.entryPoints."),
   InvalidTLSOption: fails("Create or correct the TLSOption that the message names."),
   TLSDefaultIgnored: warns("Name the object's namespace in extraContext.traefik.tlsNamespace, or delete the object."),
-  GuardedRuleBypassed: warns("Give the route the access checks of the other namespace's rule, or a higher priority."),
+  GuardedRuleBypassed: warns("Give the route the access checks of the protected rule, or a higher priority."),
   FieldIgnored: warns("Remove the field once Traefik no longer reads the object."),
   LiteralPath: warns("Use a plain path, or turn on regular expressions for the Ingress."),
   RouteConflict: warns("Remove the host and path from one of the two objects."),

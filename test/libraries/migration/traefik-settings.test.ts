@@ -104,6 +104,7 @@ test("an option that cannot be carried over is reported without its value", () =
       "--providers.redis.password=s3cret",
       "--hub.token=s3cret",
       "--log.level=DEBUG",
+      "--providers.kubernetescrd.safeNaming=true",
     ),
   );
   assert.deepEqual(verdicts, {

@@ -6,7 +6,7 @@ import { isFullTier } from "../../../support/tier.ts";
 import { native } from "../../annotations/fixtures.ts";
 import { assertRoutes, explainedSuite, ingress, issue, secret, trafficSuite } from "../../harness/index.ts";
 import { observe, withTraefik } from "../differential.ts";
-import { ingressRoute, traefikClass } from "../objects.ts";
+import { ingressRoute, middleware, traefikClass, traefikObject } from "../objects.ts";
 import { asTraefik, eventsOf, outcome, site, startPods, streamRoute, traefikIngress, when } from "./fixtures.ts";
 
 const pods = await startPods("web", "api", "b/web");
@@ -94,6 +94,20 @@ const objects = [
     when("Host('sibling.test') && (PathPrefix('/b') || Path('/'))"),
   ]),
   site("victim"),
+  middleware("my.lan", { ipAllowList: { sourceRange: ["192.0.2.0/24"] } }),
+  traefikObject("TLSOption", "my-option", { minVersion: "VersionTLS12" }),
+  ...["my.lan", "absent"].map((name) =>
+    traefikIngress(
+      `safe-${name}`,
+      { [`safe.test/${name}`]: "web" },
+      {
+        "router.middlewares": `default_${name}@kubernetescrd`,
+        "router.tls.options": "default_my-option@kubernetescrd",
+      },
+    ),
+  ),
+  ingressRoute("slow", [when("Host('slow.test')", "web", { respondingTimeouts: { readTimeout: "5s" } })]),
+  traefikIngress("slow", { "slow.test/ingress": "api" }, { "router.respondingtimeouts.writetimeout": "5s" }),
   ingressRoute("b/broken", [when("Host('victim.test') && (")]),
   streamRoute("b/stream", when("HostSNI('victim.test') || HostSNI('plain.test')"), { passthrough: true }),
   ingress("b/stream", { "former.test/x": "web" }, {}, native({ "ssl-passthrough": true })),
@@ -151,6 +165,18 @@ explainedSuite(
         "shop.test/typo": 503,
         "child.test/": 503,
       }));
+
+    test("references may have the form of Traefik's safeNaming", async ({ proxy, rendered }) => {
+      await assertRoutes(proxy, { "safe.test/my.lan": 403, "safe.test/absent": 503 }, true);
+      assert.match(eventsOf(rendered, "Ingress default/safe-absent"), 'Middleware "default/absent" does not exist');
+    });
+
+    test("respondingTimeouts is ignored, with an Event", async ({ proxy, rendered }) => {
+      await assertRoutes(proxy, { "slow.test/": "web", "slow.test/ingress": "api" });
+      for (const kind of ["IngressRoute", "Ingress"]) {
+        assert.match(eventsOf(rendered, `${kind} default/slow`), /^FieldIgnored .*respondingTimeouts/i);
+      }
+    });
 
     test("a quarantined object keeps its matches, and answers 503", ({ proxy }) =>
       assertRoutes(proxy, { "shop.test/rejected": 503, "shop.test/ingress2": 503 }));

@@ -24,6 +24,7 @@ const HARMLESS = [
   /^entrypoints\.[^.]+\.(address$|http\.tls($|\.domains|\.options)|transport\.lifecycle|observability|reuseport)/,
   /^providers(\.providersthrottleduration|\.kubernetes(crd|ingress|gateway))?$/,
   /^providers\.\w+\.(allow(empty|externalname)services|ingressendpoint|publishedservice|statusaddress|ingressclass)/,
+  /^providers\.kubernetescrd\.safenaming$/,
   /^providers\.\w+\.(endpoint|token|certauthfilepath|throttleduration|experimentalchannel|defaulttlsresourcesnamespace)/,
 ];
 

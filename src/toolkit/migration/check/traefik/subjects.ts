@@ -38,7 +38,7 @@ const ANY_ORIGIN =
 
 /** The fields of the Middleware `headers` that only Traefik 2 reads. */
 const REMOVED_FIELDS =
-  /^These settings are ignored: (spec\.headers\.(ssl(Redirect|TemporaryRedirect|Host|ForceHost)|featurePolicy)(, |$))+$/;
+  /^These settings are ignored: (spec\.headers\.(ssl(Redirect|TemporaryRedirect|Host|ForceHost)|featurePolicy)(, |$))+$/i;
 
 function specFinding(object: KubeObject): Finding {
   // No route names the default TLSOption, so none would report its loss.
@@ -50,6 +50,14 @@ function specFinding(object: KubeObject): Finding {
   }
   const [, message] = Object.entries(MIDDLEWARE_DIFFERENCES).find(([kind]) => dig(object, "spec", kind)) ?? [];
   return message === undefined ? finding : { ...finding, status: "different", message };
+}
+
+/** A host with a port never matches in Traefik either, and one with a variable is not the deployed one. */
+function skipsGuardedRule(route: KubeObject, message: string): boolean {
+  const [, position, host] = /^spec\.routes\[(\d+)\]\.match: the host "(.*)"/.exec(message) ?? [];
+  if (host === undefined || /^[^:]+:\d+$|\$\{/.test(host)) return false;
+  const rule = itemsAt(route, "spec", "routes")[Number(position)];
+  return itemsAt(rule, "middlewares").length + itemsAt(route, "spec", "tls", "options").length > 0;
 }
 
 type NoticesByObject = ReadonlyMap<string, readonly Notice[]>;
@@ -174,6 +182,8 @@ export class TraefikFindings {
     const { key, message } = finding;
     const { impact: _, ...harmless } = finding;
     if (servesOnlyTraefik(object)) return harmless;
+    if (key === "InvalidHost" && skipsGuardedRule(object, message))
+      return lost(finding.object, key, message, "exposed");
     if (key === "UnknownAnnotation" && message.startsWith(ANNOTATION_PREFIX)) {
       return { ...harmless, status: "different", ignored: true };
     }

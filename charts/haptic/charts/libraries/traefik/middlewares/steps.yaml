@@ -44,6 +44,10 @@ templateSnippets:
             return "", quoted + " names no Middleware object. Create one, and write NAMESPACE-NAME" + provider
           }
           id := trimSuffix(name, provider)
+          // With Traefik's safeNaming, it is NAMESPACE_NAME.
+          if id contains "_" {
+            return replace(id, "_", "/"), ""
+          }
           found := shared.SelectValues("route-inputs", "traefik-middleware-ids/" + id)
           if len(found) == 0 {
             isOwnName := len(shared.SelectValues("route-inputs", "traefik-middleware-ids/" + namespace + "-" + id)) > 0

@@ -77,8 +77,11 @@ templateSnippets:
       {%%
         const CrossNamespaceAdvice = "Move it, or set extraContext.traefik.allowCrossNamespace"
 
-        // The objects that NAMESPACE-NAME can stand for.
+        // The objects that NAMESPACE-NAME can stand for. With Traefik's safeNaming, it is NAMESPACE_NAME.
         var findByJoinedName = func(kinds string, joined string) []any {
+          if parts := split(joined, "_"); len(parts) == 2 {
+            return []any{TraefikObject(kinds, parts[0], parts[1])}
+          }
           words, found := split(joined, "-"), []any{}
           for i := 1; i < min(len(words), 33); i++ {
             found = append(found, TraefikObject(kinds, join(words[:i], "-"), join(words[i:], "-")))

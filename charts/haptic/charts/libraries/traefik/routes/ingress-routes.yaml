@@ -102,7 +102,7 @@ templateSnippets:
             Field: rule.Field + ".middlewares", References: toSlice(rule.Spec.middlewares),
           })
           const fields = "kind match middlewares priority services syntax"
-          isKnown := CheckFields(read.Object, rule.Field, rule.Spec, fields, "observability")
+          isKnown := CheckFields(read.Object, rule.Field, rule.Spec, fields, "observability respondingTimeouts")
           return chain.Steps, chain.CompressedTypes, isKnown and chain.Problem == ""
         }
 

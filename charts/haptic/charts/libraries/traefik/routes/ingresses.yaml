@@ -59,7 +59,7 @@ templateSnippets:
               router.Priority = toint(value)
             case name == "router.pathmatcher" and pathTypes contains value:
               router.PathType = pathTypes[value]
-            case regex_search(name, `^router\.(tls\.(certresolver$|domains\.)|observability\.)`):
+            case regex_search(name, `^router\.(tls\.(certresolver$|domains\.)|observability\.|respondingtimeouts\.)`):
               ReportIgnored(ingress, key)
             case hasPrefix(name, "router."):
               ReportClosed(ingress, "InvalidAnnotationValue", key + describeInvalid(name))

@@ -109,7 +109,7 @@ templateSnippets:
           reportRule(object, field + ".match cannot be read: " + problem + ". Correct the rule")
         }
 
-        // No request has another kind of host, in Traefik either.
+        // Only this alternative is skipped: working rules often list a name once more with a port, which never matches.
         var CheckHost = func(object any, field string, host string) bool {
           if len(host) <= 253 and regex_search(host, `^((\*\.)?\w[-\w.]*)?$`) {
             return true

@@ -1,4 +1,4 @@
-# Finds the requests that Traefik would give to another namespace's guarded rule, because of its priority.
+# Finds the requests that Traefik would give to a guarded rule, because of a priority that does not count here.
 #   routes: traefik-rules/OWNER          an object's rules and paths
 #   routes: traefik-guards/HOST/START    the guarded rules
 #   routes: traefik-guard-lengths/HOST   the lengths of their starts
@@ -12,11 +12,11 @@ templateSnippets:
       {%- import "util-traefik-rule-summary" for RuleSummary -%}
       {%%
         // `age` is that of the namespace on the host.
-        type RankedRule record { match RuleSummary; age string; guards []ClaimedGuard }
+        type RankedRule record { match RuleSummary; age string; guards []ClaimedGuard; hasPriority bool }
 
         // Without `mayGuard`, Traefik would not know the guards of the rule.
         var PublishRankedRule = func(owner string, match RuleSummary, age string, steps string, mayGuard bool) {
-          rule := RankedRule{match: match, age: age}
+          rule := RankedRule{match: match, age: age, hasPriority: mayGuard}
           isClosed := steps != "" and steps == RespondStep(Response{Status: 503})
           if isClosed {
             rule.guards = []ClaimedGuard{{name: "unknown, because it fails closed", id: "closed"}}
@@ -81,7 +81,7 @@ templateSnippets:
           return all[:min(len(all), maxComparisons)]
         }
 
-        // The guarded rules that lose some requests to this one, if they are another namespace's.
+        // The guarded rules that lose some requests to this one, unless their priority counts.
         var beatenBy = func(own RankedRule) []RankedRule {
           host, start, beaten := own.match.host, own.match.start, []RankedRule{}
           for length in affordable("traefik-guard-lengths/" + host) | filter(each => toint(each) <= len(start)) {
@@ -106,13 +106,16 @@ templateSnippets:
         }
 
         var ReportLostGuards = func(object any) {
-          const format = "In Traefik, another namespace's rule with the priority %d protects requests for %q (%s). " +
+          const format = "In Traefik, a rule with the priority %d protects requests for %q (%s). " +
             "Here, this route serves them. Give it those access checks, or put them on the entry point."
           var rules []RankedRule = shared.SelectValues("routes", "traefik-rules/" + OwnerID(object.kind, object))
           for own in rules {
             match, kept := own.match, own.guards | map(guard => guard.id)
             for other in beatenBy(own) {
-              outranks := other.match.namespace != match.namespace and other.match.priority > match.priority
+              // Within a namespace, only another controller's Ingress beats a wider rule of any priority.
+              isUnranked := other.match.namespace != match.namespace
+              isUnranked = isUnranked or not own.hasPriority and other.match.host != match.host
+              outranks := isUnranked and other.match.priority > match.priority
               if not outranks or not (other.match.ports | filter(port => match.ports contains port)) {
                 continue
               }

@@ -5,7 +5,7 @@ templateSnippets:
       {%- import "util-expressions" for ExpressionError, LiteralStart, ToPCRE -%}
       {%- import "util-names" for IsCIDR, IsPath, NormalizePath -%}
       {%- import "util-route-filters" for Filter, IsHeaderValue -%}
-      {%- import "util-traefik-parser" for Matcher, ParseRule -%}
+      {%- import "util-traefik-parser" for IsHostName, Matcher, ParseRule -%}
       {%%
         type RuleMatch struct {
           // A name, *.DOMAIN, or "" for any host.
@@ -38,10 +38,17 @@ templateSnippets:
           return ToPCRE(path)
         }
 
+        // **.DOMAIN stands for its names at any depth. No map has a key for those, so it is a condition.
+        var isDeepWildcard = func(host string) bool {
+          return hasPrefix(host, "**.") and IsHostName(host[1:])
+        }
+
         var HostCondition = func(host string) (string, string) {
           pattern := "^" + sanitize_regex(host) + "$"
           if hasPrefix(host, "*.") {
             pattern = "^[^.]+" + sanitize_regex(host[1:]) + "$"
+          } else if isDeepWildcard(host) {
+            pattern = "^.+" + sanitize_regex(host[2:]) + "$"
           }
           return Filter("if_host", pattern), pattern
         }
@@ -128,6 +135,9 @@ templateSnippets:
               match.Conditions += Filter("if_not", description, trimSuffix(conditionOf(matcher), "!"))
             // Every request has this prefix.
             case matcher.Name == "pathprefix" and matcher.Arguments[0] == "/":
+            case matcher.Name == "host" and isDeepWildcard(hostOf(matcher)):
+              condition, pattern := HostCondition(hostOf(matcher))
+              match.Conditions, match.HostPattern = match.Conditions + condition, pattern
             case matcher.Name == "host" and match.Host == "":
               match.Host = hostOf(matcher)
             case hasPrefix(matcher.Name, "path") and not hasPath:

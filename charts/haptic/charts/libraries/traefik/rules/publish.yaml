@@ -72,7 +72,8 @@ templateSnippets:
         // Takes an entry of spec.routes.
         var PriorityOf = func(rule any) int {
           if not rule.priority {
-            return len(tostring(rule.match))
+            // The stars of **.DOMAIN do not count, so that it ranks below *.DOMAIN.
+            return len(tostring(rule.match) | replace("`**.", "`.") | replace(`"**.`, `".`))
           }
           return int(max(-float64(TopPriority), min(tofloat(rule.priority), float64(TopPriority))))
         }
