@@ -5,13 +5,7 @@
  *       shop.example.com/admin: 403 becomes 200; the allow list is gone
  *         Ingress default/shop (new.yaml:2)
  */
-import type {
-  Comparison,
-  InheritedChange,
-  RouteChange,
-  SettingChange,
-  Unverified,
-} from "../../toolkit/comparison/index.ts";
+import type { InheritedChange, RouteChange, SettingChange, Unverified } from "../../toolkit/comparison/index.ts";
 import type { Warning } from "../../diagnosis/explain/index.ts";
 import { describeMembers, type Quote, splitCommon } from "./common-findings.ts";
 import type { Located, LocatedComparison } from "./positions.ts";
@@ -109,12 +103,15 @@ function describeFields({ kind, setting, change, fields }: SettingChange, quote:
   return parts.length === 0 ? [] : [`${prefix}${quote(setting)}: ${parts.join("; ")}`];
 }
 
+const findFailing = ({ isBroken, requests }: RouteChange): RouteChange["requests"][number] | undefined =>
+  requests.find(({ field, before }) => isBroken && field === "status" && /^(200|connected)$/.test(before ?? ""));
+
 /** Picks the requests to show: one for each finding, or all if neither a status nor a setting explains them. */
-function selectExamples({ isBroken, settings, requests }: RouteChange): RouteChange["requests"] {
+function selectExamples(change: RouteChange): RouteChange["requests"] {
+  const { settings, requests } = change;
   const statuses = requests.filter(({ field }) => field === "status");
   const exposed = requests.find(({ isExposed }) => isExposed);
-  const failing = isBroken ? statuses.find(({ before }) => /^(200|connected)$/.test(before ?? "")) : undefined;
-  const findings = [exposed, failing].filter((each) => each !== undefined);
+  const findings = [exposed, findFailing(change)].filter((each) => each !== undefined);
   if (findings.length > 0) return findings;
   if (statuses.length > 0) return statuses.slice(0, 1);
   return settings.length > 0 ? requests.slice(0, 1) : requests;
@@ -257,6 +254,8 @@ function describeGaps(gaps: readonly Located<Unverified>[], quote: Quote): Item[
   return [...common.map((group) => describeCommonGap(group, quote)), ...ofObjects];
 }
 
+const isRisky = ({ protection, isFailedBuild }: Unverified): boolean => protection !== "kept" && !isFailedBuild;
+
 function phraseQuestion({ cause, subject, object = subject }: Unverified, quote: Quote): string {
   if (cause === "bypass") return `Should ${quote(subject)} reach its pods without their other routes' access checks?`;
   if (cause === "service") return `Does the new Service of ${quote(subject)} exist?`;
@@ -276,11 +275,12 @@ function nameRoutes(changes: readonly RouteChange[], quote: Quote): string[] {
   });
 }
 
-/** One question for each object and kind of finding, the worst first. */
-function listQuestions({ changes, unverified: gaps }: Comparison, quote: Quote): Item[] {
+/** The builds that the change breaks, and then one question for each object and kind of finding, the worst first. */
+function listQuestions({ changes, unverified: gaps }: LocatedComparison, quote: Quote): Item[] {
   const { lost = [], unverified = [] } = Object.groupBy(changes, ({ protection }) => protection);
-  const broken = changes.filter(({ isBroken }) => isBroken);
-  const riskyGaps = gaps.filter(({ protection }) => protection !== "kept");
+  // A route that only gains an access check which HAPTIC cannot run has no failing request, and is not under "Broken".
+  const broken = changes.filter((change) => (change.protection === "kept" ? change.isBroken : findFailing(change)));
+  const riskyGaps = gaps.filter(isRisky);
   const questions = new Set<string>();
   for (const routes of nameRoutes(lost, quote)) questions.add(`Should ${routes} admit more requests?`);
   for (const routes of nameRoutes(unverified, quote)) {
@@ -294,14 +294,20 @@ function listQuestions({ changes, unverified: gaps }: Comparison, quote: Quote):
   for (const routes of nameRoutes(broken, quote)) questions.add(`Should requests for ${routes} fail?`);
   const lines = [...questions].slice(0, MAX_QUESTIONS);
   if (questions.size > MAX_QUESTIONS) lines.push(`See below for ${questions.size - MAX_QUESTIONS} more.`);
-  return lines.map((line) => [line]);
+  const failedBuilds = gaps
+    .filter(({ isFailedBuild }) => isFailedBuild)
+    .map((gap): Item => [
+      `${quote(gap.subject)}${describePosition(gap, quote)} no longer builds, so what it deploys was not compared`,
+      quote(gap.detail ?? ""),
+    ]);
+  return [...failedBuilds, ...lines.map((line): Item => [line])];
 }
 
 function listSections(comparison: LocatedComparison, quote: Quote): Section[] {
   const { changes, inherited, unverified: gaps, warnings } = comparison;
   const { lost = [], unverified = [], kept = [] } = Object.groupBy(changes, ({ protection }) => protection);
   const { broken = [], working = [] } = Object.groupBy(kept, ({ isBroken }) => (isBroken ? "broken" : "working"));
-  const riskyGaps = gaps.filter(({ protection }) => protection !== "kept");
+  const riskyGaps = gaps.filter(isRisky);
   const harmlessGaps = gaps.filter(({ protection, isAffected }) => protection === "kept" && isAffected);
   const untouchedGaps = gaps.filter(({ isAffected }) => !isAffected);
   const unverifiedItems = [...describeChanges(unverified, quote), ...describeGaps(riskyGaps, quote)];

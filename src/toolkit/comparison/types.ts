@@ -121,6 +121,8 @@ export interface Unverified {
   readonly detail?: string | undefined;
   /** The keys that differ in the object of a closed rule, or in an object that is not served. */
   readonly annotations?: readonly string[];
+  /** The change breaks the build of this part of a repository. */
+  readonly isFailedBuild?: true;
   /** False if everything that it depends on is equal in both versions. */
   readonly isAffected: boolean;
   readonly protection: Exclude<Protection, "lost">;

@@ -9,6 +9,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { LoadedObject } from "../../engine/config/index.ts";
 import type { KubeObject } from "../../engine/stores/index.ts";
 import { classOf } from "../input/model/classes.ts";
+import { isService } from "../input/model/pods.ts";
 import { describeObject, stringsAt } from "../input/model/references.ts";
 import { ROUTING_KIND } from "../input/unread/route-parts.ts";
 import type { Omission } from "./build/build.ts";
@@ -43,7 +44,8 @@ export const listHosts = ({ object }: LoadedObject): string[] =>
 /** Parts that define one of these in different ways cannot be in the same cluster. */
 const isDistinctive = (source: LoadedObject): boolean =>
   isRouting(source) ||
-  /^(Service|Middleware|Kustomization|HelmRelease|HAProxyTemplateConfig)$/.test(source.object.kind);
+  isService(source.object) ||
+  /^(Middleware|Kustomization|HelmRelease|HAProxyTemplateConfig)$/.test(source.object.kind);
 
 /** The words in routes, policies and Middlewares, any of which may name a Service. */
 function listReferencedNames(parts: readonly Part[]): Set<string> {
@@ -191,13 +193,22 @@ function selectSimilarRoutes(own: readonly LoadedObject[], routes: readonly Load
   return routes.filter((route) => classes.has(ingressClassOf(route)));
 }
 
+/** A Service of another API group, such as an entry of a catalog, protects nothing. Its deletion is no change. */
+function withoutDeletedForeignServices({ before, after }: Pair): Content {
+  const isForeign = ({ object }: LoadedObject): boolean => object.kind === "Service" && !isService(object);
+  const kept = new Set(after.objects.filter(isForeign).map(({ object }) => describeObject(object)));
+  const objects = before.objects.filter((each) => !isForeign(each) || kept.has(describeObject(each.object)));
+  return { ...before, objects };
+}
+
 export function pairEnvironments(before: RenderedVersion, after: RenderedVersion): Environment[] {
   const deployed = pairParts(before.deployed, after.deployed, (name) => name ?? "default");
   const nameUnlisted = (name: string | undefined): string => (name === undefined ? UNLISTED : `${UNLISTED} (${name})`);
   const unlisted = pairParts(before.unlisted, withoutDisabled(before, after), nameUnlisted);
   const everything = [...before.deployed, ...before.unlisted].flatMap(({ objects }) => objects).filter(isRouting);
   return [...deployed, ...unlisted].map((pair) => {
-    const { objects } = pair.before;
-    return { ...pair, precedents: [...objects, ...selectSimilarRoutes(objects, everything)] };
+    const former = withoutDeletedForeignServices(pair);
+    const precedents = [...former.objects, ...selectSimilarRoutes(former.objects, everything)];
+    return { ...pair, before: former, precedents };
   });
 }

@@ -16,9 +16,18 @@ export interface Gap extends Subject {
   readonly cause?: "class";
   readonly detail: string;
   readonly isAffected: boolean;
+  readonly isFailedBuild?: true;
 }
 
 const MAX_NAMED = 4;
+const MAX_REASON_LENGTH = 360;
+
+/** A tool's message may quote a URL with a password, or a whole file. Its cause can stand at either end. */
+function cleanReason(reason: string): string {
+  const text = reason.replaceAll(/(?<=:\/\/)[^/\s]*@/g, "");
+  const half = MAX_REASON_LENGTH / 2;
+  return text.length > MAX_REASON_LENGTH ? `${text.slice(0, half)} … ${text.slice(-half)}` : text;
+}
 
 /** The paths of the fields that differ. A key that ends with a colon is a file. */
 function listDifferences(before: unknown, after: unknown, path = ""): string[] {
@@ -60,11 +69,11 @@ export function compareOmissions(before: readonly Omission[], after: readonly Om
     const edited = newGroups.get(key) ?? [];
     const removed = findUnmatched(old, edited);
     const added = findUnmatched(edited, old);
-    const { subject, position, reason, isAssumption, isHarmlessFault } = added ?? removed ?? first!;
+    const { subject, position, reason, isAssumption, isHarmlessFault, isNewFailure } = added ?? removed ?? first!;
     if ((isAssumption && !(added && removed)) || (isHarmlessFault && edited.length === 0)) return [];
     const isAffected = (added ?? removed) !== undefined;
-    // A tool's message may quote a URL with a password.
-    const cause = reason.replaceAll(/(?<=:\/\/)[^/\s]*@/g, "");
+    const cause = cleanReason(reason);
+    if (isNewFailure) return { subject, position, isAffected: true, detail: cause, isFailedBuild: true as const };
     return {
       subject,
       position,

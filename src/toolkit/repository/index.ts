@@ -14,7 +14,7 @@ export {
   withClasses,
   withoutInvalid,
 } from "./platform.ts";
-export { renderVersion } from "./render.ts";
+export { renderTrees } from "./render.ts";
 export { readSettings, type Settings, SETTINGS_FILE } from "./settings.ts";
 export { compareUnreadParts, withoutForeignFields } from "./assumed-classes.ts";
 export { withoutRepairedFaults } from "./repaired-files.ts";

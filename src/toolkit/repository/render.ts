@@ -1,5 +1,5 @@
 /**
- * Renders one version of a repository:
+ * Renders each version of a repository:
  *
  * 1. `listEntries` finds all that someone may apply, such as clusters/prod with Flux's objects, and apps/shop.
  * 2. `renderRoots` keeps the roots: the entries that no other uses. If Flux deploys apps/shop, that is no root.
@@ -12,6 +12,7 @@ import { findRouteParts, ROUTING_KIND } from "../input/unread/route-parts.ts";
 import { Build, ofPath, type Omission } from "./build/build.ts";
 import type { Tools } from "./build/tools.ts";
 import { type Entry, guessEnvironment, isManifestFile, isUnlisted, listEntries, listTargets } from "./entries.ts";
+import { BuildResults } from "./failed-builds.ts";
 import { isWithin, listAncestors, type Tree } from "./git/tree.ts";
 import { expand, type Part } from "./gitops/expand.ts";
 import type { Surroundings } from "./gitops/scope.ts";
@@ -61,17 +62,24 @@ function listOwners(entry: Entry, targets: Targets): Entry[] {
   return [...targets].flatMap(([owner, paths]) => (owner !== entry && contains(paths) ? owner : []));
 }
 
-async function renderEntry(tree: Tree, tools: Tools, surroundings: Surroundings, entry: Entry): Promise<Rendered> {
+async function renderEntry(
+  tree: Tree,
+  tools: Tools,
+  surroundings: Surroundings,
+  builds: BuildResults,
+  entry: Entry,
+): Promise<Rendered> {
   const build = new Build(tree, tools);
-  const objects = [...(await build.attempt({ ...ofPath(entry.file), subject: entry.name }, {}, entry.render))];
+  const objects = await build.attempt({ ...ofPath(entry.file), subject: entry.name }, {}, entry.render);
+  const output = builds.record(entry.name, entry.name, { objects, omissions: build.omissions });
   const root = {
     name: entry.name,
     entryFile: entry.file,
     environment: guessEnvironment(entry),
-    objects,
-    omissions: build.omissions,
+    objects: [...output.objects],
+    omissions: [...output.omissions],
   };
-  return { entry, parts: await expand(build, surroundings, root), usedFiles: build.usedFiles };
+  return { entry, parts: await expand(build, surroundings, root, builds), usedFiles: build.usedFiles };
 }
 
 /** An overlay stays an environment of its own if another overlay builds on it. */
@@ -164,7 +172,7 @@ function divideParts(
   return { deployed, unlisted };
 }
 
-export async function renderVersion(tree: Tree, options: RenderOptions): Promise<RenderedVersion> {
+async function renderVersion(tree: Tree, options: RenderOptions, builds: BuildResults): Promise<RenderedVersion> {
   const isCandidate = (file: string): boolean => !NEVER_DEPLOYED.test(file) && !matchesAny(file, options.exclude);
   const isWanted = (file: string): boolean => options.paths.some((path) => isWithin(file, path));
   const files = tree.list(".").filter(isCandidate);
@@ -175,7 +183,9 @@ export async function renderVersion(tree: Tree, options: RenderOptions): Promise
   const targets: Targets = new Map(gitOps.map((entry) => [entry, listTargets(tree, entry)]));
   const others = entries.filter((entry) => !entry.isGitOps && entry.files.some(isWanted));
   const surroundings = { ...options, written };
-  const all = await renderRoots(targets, others, (entry) => renderEntry(tree, options.tools, surroundings, entry));
+  const all = await renderRoots(targets, others, (entry) =>
+    renderEntry(tree, options.tools, surroundings, builds, entry),
+  );
   const wanted = all.filter((root) => root.usedFiles.values().some(isWanted) && !isIncompleteChart(root, all));
   const roots = wanted.map((root) => withoutPlaceholderRoutes(root, wanted));
   const { deployed, unlisted } = divideParts(tree, roots, targets, options.environments);
@@ -188,4 +198,18 @@ export async function renderVersion(tree: Tree, options: RenderOptions): Promise
   const stray = listStrayFiles(tree, unused, options.annotationPrefixes);
   const templates = listUnrenderedTemplates(tree, files.filter(isWanted), [...deployed, ...unlisted]);
   return { tree, deployed, unlisted, omissions: [...links, ...stray, ...templates] };
+}
+
+/** Renders both again if the change breaks a build. That costs little, because `Tools` keeps its results. */
+export async function renderTrees(
+  old: Tree,
+  edited: Tree,
+  options: RenderOptions,
+): Promise<[RenderedVersion, RenderedVersion]> {
+  const renderBoth = (ofOld: BuildResults, ofEdited: BuildResults): Promise<[RenderedVersion, RenderedVersion]> =>
+    Promise.all([renderVersion(old, options, ofOld), renderVersion(edited, options, ofEdited)]);
+  const former = new BuildResults();
+  const [before, after] = await renderBoth(former, new BuildResults());
+  const broken = former.listBroken([...after.deployed, ...after.unlisted].flatMap(({ omissions }) => omissions));
+  return broken.size === 0 ? [before, after] : renderBoth(new BuildResults(broken), new BuildResults(broken));
 }

@@ -130,6 +130,38 @@ await testEnvironments(test, {
     ],
     "",
   ],
+  "a Middleware in the values of k3s has a field with the name of a harmless one": [
+    (isNew) => {
+      const plugin = { guard: { resources: isNew ? [] : ["/admin"] } };
+      return [nginx, k3s(JSON.stringify({ extraObjects: [{ kind: "Middleware", spec: { plugin } }] }))];
+    },
+    "unread",
+    /plugin\.guard\.resources/,
+  ],
+  "a controller's sidecar runs another program": [
+    (isNew) => {
+      const containers = [{ image: "traefik:v3.6" }, { image: `registry.test:5000/${isNew ? "echo" : "auth"}:1` }];
+      return [nginx, object("apps/v1", "Deployment", "edge", { spec: { template: { spec: { containers } } } })];
+    },
+    "unread",
+    /containers\.image/,
+  ],
+  "a Service of another API group is deleted with its Ingress": [
+    (isNew) => {
+      const entry = (name) => object("catalog.test/v1", "Service", name, { spec: { host: "wiki.HOST" } });
+      return [nginx, isNew ? [] : [ingress("wiki", {}, "wiki.HOST", "nginx"), entry("wiki"), entry("traefik")]];
+    },
+    "",
+    /wiki\..*the route is gone/,
+  ],
+  "an open route gains a plugin": [
+    (isNew) => [
+      isNew ? object("traefik.io/v1alpha1", "Middleware", "shield", { spec: { plugin: { shield: {} } } }) : [],
+      ingressRoute("shop", "traefik", [rule("HOST", "shop", { middlewares: isNew ? [{ name: "shield" }] : [] })]),
+    ],
+    "broken unverified",
+    /^To decide\n {2}Are the access checks of \S+ still strict enough\?\n\n/m,
+  ],
   "a field of the controller's own kind has the name of a harmless one": [
     (isNew) => [
       nginx,

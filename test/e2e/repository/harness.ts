@@ -9,7 +9,7 @@ import {
   compareStrayFiles,
   listEditedMoves,
   pairEnvironments,
-  renderVersion,
+  renderTrees,
   Tools,
 } from "../../../src/toolkit/repository/index.ts";
 import { kubernetesFolder } from "../../parts/programs.ts";
@@ -112,9 +112,7 @@ export class Repository extends Folder {
       annotationPrefixes: ["haproxy-haptic.org/"],
     };
     const options = { tools: new Tools(true), paths: ["."], environments: {}, variables: {}, ...lists, ...overrides };
-    const [before, after] = await Promise.all(
-      ["main", "HEAD"].map((ref) => renderVersion(checkout.readCommit(ref), options)),
-    );
+    const [before, after] = await renderTrees(checkout.readCommit("main"), checkout.readCommit("HEAD"), options);
     const environments = pairEnvironments(before, after);
     const omitted = environments.flatMap((each) => compareOmissions(each.before.omissions, each.after.omissions));
     const gaps = [...compareStrayFiles(before, after), ...omitted, ...listEditedMoves(environments)];

@@ -7,7 +7,7 @@ import { test as base } from "uvu";
 import { missingPrograms } from "../../parts/programs.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
-import { chart, ingress, object, OFFICE, Repository } from "./harness.ts";
+import { chart, flux, ingress, object, OFFICE, release, Repository } from "./harness.ts";
 
 const test = needing(base, missingHaproxy("3.4") ?? missingPrograms("helm", "kubectl"));
 
@@ -67,6 +67,40 @@ test("a file that the clone lacks is left out, and counts only if it changed", a
   assert.deepEqual(allowLists, { default: ["shop 10.0.0.0/8", "shop open"] });
   assert.match(untouched, /^a\.json: the checkout lacks/);
   assert.match(touched, /^b\.json: .*the checkout lacks/);
+});
+
+test("an error that quotes a binary file is cut", async () => {
+  using repository = new Repository({
+    "shop.yaml": ingress("shop"),
+    "app/kustomization.yaml": { configMapGenerator: [{ name: "logo", files: ["logo.bin"] }] },
+    "app/logo.bin": "\u0080\u007f".repeat(50_000),
+  });
+  const { untouched } = await repository.render();
+  assert.match(untouched, /^app: .{100,400}control characters are not allowed$/);
+});
+
+test("the report starts with a build that the change breaks, and asks nothing about what that deploys", async () => {
+  const listing = (directory, ...resources) => ({ [`${directory}/kustomization.yaml`]: { resources } });
+  using repository = new Repository({
+    "clusters/prod/all.yaml": [flux("apps", { path: "apps" }), flux("web", { path: "web" })],
+    ...listing("apps", "releases.yaml", "team"),
+    "apps/releases.yaml": ["a", "b"].map((name) => release(name, { chart: `absent/${name}` })),
+    ...listing("apps/team", "shop"),
+    ...listing("apps/team/shop", "admin.yaml"),
+    "apps/team/shop/admin.yaml": ingress("admin", OFFICE, "admin.shop.test"),
+    "web/all.yaml": [ingress("wide", {}, "*.shop.test"), ingress("blog", OFFICE)],
+  });
+  repository.commit({
+    "apps/team/shop/admin.yaml": "kind: [",
+    "web/all.yaml": [ingress("wide", {}, "*.shop.test"), ingress("blog")],
+  });
+  const { code, log } = await repository.diff(["-o", "text"]);
+  assert.equal(code, 1, log);
+  assert.match(
+    log,
+    /^To decide\n {2}Kustomization apps .*no longer builds.*\n.*in apps\/team\/shop: .*admin\.yaml.*line \d/,
+  );
+  assert.deepEqual(log.match(/(?<= {2})\w.*\?$/gm), ["Should blog.example.com/ admit more requests?"]);
 });
 
 test("an environment gets no route from its chart's other values", async () => {

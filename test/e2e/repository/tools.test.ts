@@ -92,6 +92,18 @@ test("a pattern does not apply a listed values file again", async () => {
   assert.deepEqual(allowLists, { default: ["shop 10.0.0.0/8", "shop 0.0.0.0/0"] });
 });
 
+for (const [pattern, first, last] of [
+  ["**/*.yaml", "values.yaml", "prod/shop.yaml"],
+  ["**/prod/*.yaml", "prod/shop.yaml", "eu/prod/shop.yaml"],
+  ["*/*.yaml", "prod/shop.yaml", "prod-eu/shop.yaml"],
+]) {
+  test(`the pattern ${pattern} applies ${first} before ${last}`, async () => {
+    const files = { ...withValueFiles([`/envs/${pattern}`]), [`envs/${first}`]: { annotations: OFFICE } };
+    const { allowLists } = await render(files, { [`envs/${last}`]: { annotations: { [ALLOW]: "0.0.0.0/0" } } });
+    assert.deepEqual(allowLists.default, ["shop 10.0.0.0/8", "shop 0.0.0.0/0"]);
+  });
+}
+
 test("an ApplicationSet can call normalize and slugify", async () => {
   const names = [
     "{{ normalize .name }}",

@@ -18,7 +18,7 @@ import {
   listEditedMoves,
   pairEnvironments,
   readSettings,
-  renderVersion,
+  renderTrees,
   resolvePath,
   SETTINGS_FILE,
   Tools,
@@ -138,7 +138,7 @@ async function compareCheckout(
     standIns,
   };
   const deployable = withoutRepairedFaults(old, edited, (text) => platform.mayHaveGuard(text));
-  const [before, after] = await Promise.all([renderVersion(deployable, options), renderVersion(edited, options)]);
+  const [before, after] = await renderTrees(deployable, edited, options);
   const environments = pairEnvironments(before, after);
   const general = [
     ...compareGivenFiles(old, edited, [...settings.values, ...settings.files]),

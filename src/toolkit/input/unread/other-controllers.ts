@@ -1,10 +1,8 @@
 /** Recognizes the settings and the own kinds of the controllers that HAPTIC stands in for. None of them is evaluated. */
-import { isRecord } from "../../../common/json.ts";
 import { podsOf } from "../../../common/workloads.ts";
-import { parseDocuments } from "../../../engine/manifest/index.ts";
 import type { KubeObject } from "../../../engine/stores/index.ts";
+import { isService } from "../model/pods.ts";
 import { listWords, stringsAt, valuesAt } from "../model/references.ts";
-import { isHarmlessKey } from "./harmless-keys.ts";
 import { targetsRoutes } from "./route-parts.ts";
 
 const CONTROLLER_NAME =
@@ -12,37 +10,9 @@ const CONTROLLER_NAME =
 const MONITORING_NAME = /dashboard|metrics|monitor/;
 const CONTROLLER_GROUP =
   /^[^/]*(projectcontour|istio|getambassador|konghq|nginx|apisix|solo\.io|kgateway|agentgateway|envoyproxy|traefik|haproxy\.org|elbv2|networking\.gke|pomerium|ngrok|route\.openshift)[^/]*\//;
-const SETTINGS_KIND = /^(ConfigMap|Service|HelmChart(Config)?)$/;
+const SETTINGS_KIND = /^(ConfigMap|HelmChart(Config)?)$/;
 /** Istio's kinds for requests that leave the cluster. */
 const EGRESS_KIND = /^(ServiceEntry|DestinationRule)$/;
-const VERSION_OR_SIZE = /^(image|tag|replicas|replicaCount|resources)$/;
-
-/** Without its status, and without what only chooses the controller's version and size. */
-export function withoutHarmless(object: KubeObject): Record<string, unknown> {
-  const { metadata, status: _status, ...content } = object;
-  // In any other kind, a field of such a name may be part of a guard.
-  const installsController = podsOf(object) !== undefined || object.kind.startsWith("HelmChart");
-  const isHarmlessField = (name: string): boolean =>
-    installsController && (VERSION_OR_SIZE.test(name) || isHarmlessKey(name));
-  return { ...omitDeep(content, isHarmlessField), metadata: omitDeep(metadata, isHarmlessKey) };
-}
-
-function omitDeep(record: object, isOmitted: (name: string) => boolean): Record<string, unknown> {
-  const clean = (value: unknown, name = ""): unknown => {
-    if (name === "valuesContent" && typeof value === "string") {
-      const { documents, problems } = parseDocuments(value, "");
-      return problems.length > 0 ? value : documents.map((each) => clean(each.value));
-    }
-    if (Array.isArray(value)) return value.map((each) => clean(each));
-    return isRecord(value) ? omitDeep(value, isOmitted) : value;
-  };
-  const kept = Object.entries(record).filter(([name]) => !isOmitted(name));
-  const members = kept.map(([name, member]) => [name, clean(member, name)] as const);
-  return Object.fromEntries(members.filter(([name, member]) => !isEmptyMetadata(name, member)));
-}
-
-const isEmptyMetadata = (name: string, member: unknown): boolean =>
-  /^(metadata|labels|annotations)$/.test(name) && Object.keys(member ?? {}).length === 0;
 
 function runsController(object: KubeObject): boolean {
   if (object.kind.endsWith("Job")) return false;
@@ -50,9 +20,11 @@ function runsController(object: KubeObject): boolean {
 }
 
 /** A ConfigMap, Service or chart that is named or labeled after a controller. */
-function holdsSettings({ kind, metadata: { name, labels } }: KubeObject): boolean {
+function holdsSettings(object: KubeObject): boolean {
+  const { name, labels } = object.metadata;
   const names = [name, labels?.["app.kubernetes.io/name"], labels?.["app"]].join();
-  return SETTINGS_KIND.test(kind) && CONTROLLER_NAME.test(names) && !MONITORING_NAME.test(name);
+  const hasSettingsKind = SETTINGS_KIND.test(object.kind) || isService(object);
+  return hasSettingsKind && CONTROLLER_NAME.test(names) && !MONITORING_NAME.test(name);
 }
 
 const isClassWithParameters = ({ kind, spec }: KubeObject): boolean =>

@@ -25,6 +25,10 @@ export interface Omission extends Subject {
   readonly hidesObjects?: boolean;
   /** It matters only if something that shapes routes refers to this name. */
   readonly neededAs?: string;
+  /** Identifies the entry point or deployer whose build has failed. */
+  readonly failedBuild?: string;
+  /** That build worked in the old version. */
+  readonly isNewFailure?: boolean;
 }
 
 export const ofPath = (file: string): Subject => ({ subject: file, position: { file, line: 1 } });

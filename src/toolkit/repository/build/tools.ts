@@ -33,6 +33,15 @@ function writeFiles(directory: string, files: Files): void {
   }
 }
 
+/** Kustomize wraps an error once for each enclosing kustomization, and first reads each directory as a file. */
+function unwrapError(text: string): string {
+  const wrappers = [...text.matchAll(/recursed accumulation of path '([^']*)': /g)];
+  const innermost = wrappers.at(-1);
+  const cause = innermost ? text.slice(innermost.index + innermost[0].length) : text;
+  const own = cause.replaceAll(/accumulating (resources|components): (accumulation err=')?/g, "");
+  return innermost ? `in ${innermost[1]}: ${own}` : own;
+}
+
 function describeFailure(error: unknown): string {
   const { killed, stderr, message } = error as Error & { killed?: boolean; stderr?: Buffer };
   if (killed) return `no result within ${TIMEOUT_MS / 1000} s`;
@@ -41,10 +50,7 @@ function describeFailure(error: unknown): string {
   const lines = (stderr?.toString() || message)
     .split("\n")
     .filter((line) => !/^(# )?warning|^Use --debug|^level=/i.test(line));
-  return lines
-    .join(" ")
-    .replace(/^error: /i, "")
-    .trim();
+  return unwrapError(lines.join(" ").replace(/^error: /i, "")).trim();
 }
 
 /** Calls with equal inputs run once, so both versions get the same output, even from a chart with random values. */

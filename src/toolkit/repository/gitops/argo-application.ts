@@ -104,6 +104,18 @@ interface ValueFiles {
   readonly isPattern: boolean;
 }
 
+/** Argo CD walks the directories by name. It applies the matches in one before those in the directories below. */
+function listMatches({ tree }: Build, pattern: string): string[] {
+  // An empty name sorts first. It marks the end of the directories that `**` stands for.
+  const endingLength = Math.max(0, pattern.split("/").toReversed().indexOf("**"));
+  const sortKeyOf = (path: string): string => {
+    const names = path.split("/");
+    return names.toSpliced(names.length - endingLength, 0, "").join("\0");
+  };
+  const matches = tree.list(".").filter((each) => matchesGlob(each, pattern));
+  return matches.sort((a, b) => (sortKeyOf(a) < sortKeyOf(b) ? -1 : 1));
+}
+
 function findValueFiles(context: Context, source: Fields, directory: string | undefined, written: string): ValueFiles {
   const { build, application } = context;
   const entry = expandVariables(written, context, source);
@@ -111,9 +123,8 @@ function findValueFiles(context: Context, source: Fields, directory: string | un
   const other = recordsAt(application.object.spec, "sources").find((each) => ref !== undefined && each["ref"] === ref);
   if (other === undefined && directory === undefined) return { entry, paths: undefined, isPattern: false };
   const path = other ? join(".", rest) : join(entry.startsWith("/") ? "." : directory!, entry);
-  const listMatches = (pattern: string): string[] => build.tree.list(".").filter((each) => matchesGlob(each, pattern));
   if (path.includes("$")) {
-    const candidates = listMatches(path.replaceAll(/\$\{?\w*\}?/g, "*"));
+    const candidates = listMatches(build, path.replaceAll(/\$\{?\w*\}?/g, "*"));
     const inputs = Object.fromEntries(candidates.map((file) => [`${file}:`, toComparable(build.readText(file))]));
     const reason = `the values file ${entry} is not applied, because its variable is unknown`;
     build.omissions.push({ ...subjectOf(application), reason, inputs: { entry, ...inputs } });
@@ -121,7 +132,7 @@ function findValueFiles(context: Context, source: Fields, directory: string | un
   }
   const isPattern = /[*?[]/.test(path);
   const mayBeMissing = recordAt(source, "helm")["ignoreMissingValueFiles"] === true;
-  const matches = isPattern ? listMatches(path) : [path];
+  const matches = isPattern ? listMatches(build, path) : [path];
   const present = mayBeMissing ? matches.filter((each) => build.tree.isFile(each)) : matches;
   const paths = present.map((each) => resolveIn(context, other ?? source, each));
   return { entry, paths, isPattern };

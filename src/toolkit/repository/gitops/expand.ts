@@ -5,6 +5,7 @@ import { describeObject } from "../../input/model/references.ts";
 import { findRouteParts } from "../../input/unread/route-parts.ts";
 import { Build, type Omission } from "../build/build.ts";
 import { listTexts, recordsAt, textAt } from "../build/fields.ts";
+import type { BuildResults } from "../failed-builds.ts";
 import { renderApplication } from "./argo-application.ts";
 import { LOCAL_CLUSTER, renderApplicationSet } from "./argo-application-set.ts";
 import { renderFluxKustomization } from "./flux-kustomization.ts";
@@ -80,7 +81,12 @@ function listUnknownVariables({ objects, omissions }: Part, scope: Scope): Omiss
 }
 
 /** The parts still hold their deployers. Adds the files that it reads to `build`. */
-export async function expand(build: Build, surroundings: Surroundings, root: Part): Promise<Part[]> {
+export async function expand(
+  build: Build,
+  surroundings: Surroundings,
+  root: Part,
+  builds: BuildResults,
+): Promise<Part[]> {
   const scope = new Scope(surroundings);
   const parts: Part[] = [{ ...root, objects: [] }];
   const tasks = new Set<Task>();
@@ -122,9 +128,10 @@ export async function expand(build: Build, surroundings: Surroundings, root: Par
         part = { name, sourcePath, environment: cluster ?? parent.environment, objects: [], omissions: [] };
         parts.push(part);
       }
-      part.omissions.push(...own.omissions);
+      const output = builds.record(root.name, name, { objects, omissions: own.omissions });
+      part.omissions.push(...output.omissions);
       for (const file of own.usedFiles) build.usedFiles.add(file);
-      add(part, objects, depth + 1);
+      add(part, output.objects, depth + 1);
     }
   }
   return parts.map((part) => ({
