@@ -160,7 +160,7 @@ await testEnvironments(test, {
       ingressRoute("shop", "traefik", [rule("HOST", "shop", { middlewares: isNew ? [{ name: "shield" }] : [] })]),
     ],
     "broken unverified",
-    /^To decide\n {2}Are the access checks of \S+ still strict enough\?\n\n/m,
+    /^To decide\n {2}Are the access checks of \S+ still strict enough\?\n\n/,
   ],
   "a field of the controller's own kind has the name of a harmless one": [
     (isNew) => [

@@ -15,8 +15,8 @@ export interface Result {
 
 const WORST_FIRST: readonly Protection[] = ["lost", "unverified", "kept"];
 
-function toUnverified({ cause = "unread", position: { file, line }, ...gap }: Gap): Located<Unverified> {
-  return { cause, ...gap, protection: "unverified", file, line };
+function toUnverified({ cause, position: { file, line }, ...gap }: Gap): Located<Unverified> {
+  return { cause: cause ?? "unread", ...gap, protection: "unverified", file, line };
 }
 
 const listUntouched = (results: readonly Result[]): Gap[] =>

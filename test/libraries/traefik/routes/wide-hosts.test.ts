@@ -25,7 +25,11 @@ const UNREADABLE = [
   ...["***.D", "a.*.D", "**D", "*D", "**.*.D", "**", "?.D", "{name}.D", ".D", "-a.D", "ä.D", "::1", "[::1]"].map(
     (host) => `Host('${host}')`,
   ),
-  ...["HostGlob('**.D')", "HostRegexp('(?<=a).D')", "Host('**.D', 'D')", "Host(**.D)", "Host('**.D') && Cookie('a')"],
+  "HostGlob('**.D')",
+  "HostRegexp('(?<=a).D')",
+  "Host('**.D', 'D')",
+  "Host(**.D)",
+  "Host('**.D') && Cookie('a')",
 ];
 
 const rulesFor = (hosts) => hosts.map((host) => when(`Host('${host}')`));

@@ -19,7 +19,7 @@ const parseFiles = ({ providerFiles }: Installation): (Fields | undefined)[] =>
 
 /** Traefik ignores the case of a file's keys. */
 const sectionsNamed = (name: string, parent: Fields | undefined): Fields[] =>
-  Object.entries(parent ?? {}).flatMap(([key, value]) => (key.toLowerCase() === name && isRecord(value) ? value : []));
+  Object.keys(parent ?? {}).flatMap((key) => (key.toLowerCase() === name ? itemsAt(parent, key) : []));
 
 /** The library's table of each kind's fields, and the other names that matter to it. */
 function readKnownFields(): Fields {

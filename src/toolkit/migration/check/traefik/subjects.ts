@@ -182,8 +182,9 @@ export class TraefikFindings {
     const { key, message } = finding;
     const { impact: _, ...harmless } = finding;
     if (servesOnlyTraefik(object)) return harmless;
-    if (key === "InvalidHost" && skipsGuardedRule(object, message))
+    if (key === "InvalidHost" && skipsGuardedRule(object, message)) {
       return lost(finding.object, key, message, "exposed");
+    }
     if (key === "UnknownAnnotation" && message.startsWith(ANNOTATION_PREFIX)) {
       return { ...harmless, status: "different", ignored: true };
     }
