@@ -14,8 +14,7 @@ import { closerFor } from "./child.ts";
 import { nginxServers } from "./oracle-config.ts";
 
 /** Starts NGINX on a loopback address of its own. It fails with NGINX's message if the configuration is rejected. */
-export async function startNginx(objects) {
-  const { program, headersMore } = findNginx();
+export async function runNginx(module: string, configure, libraries?: string) {
   const folder = mkdtempSync(join(tmpdir(), "haptic-nginx-"));
   chmodSync(folder, 0o755);
   let files = 0;
@@ -27,10 +26,11 @@ export async function startNginx(objects) {
   const block = await takeAddresses();
   const address = block.pod(0);
   const temporary = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((use) => `${use}_temp_path ${use};`);
-  const configuration = save(`load_module ${headersMore};
+  const configuration = save(`load_module ${module};
     daemon off; master_process off; pid nginx.pid; error_log stderr; events {}
-    http { access_log off; default_type text/html; root empty; ${temporary.join(" ")}\n${nginxServers(objects.flat(2), address, save)}\n}`);
-  const child = spawn(program, ["-p", folder, "-e", "stderr", "-c", configuration]);
+    http { access_log off; default_type text/html; root empty; ${temporary.join(" ")}\n${configure(address, save)}\n}`);
+  const env = { ...process.env, ...(libraries && { LD_LIBRARY_PATH: libraries }) };
+  const child = spawn(findNginx().program, ["-p", folder, "-e", "stderr", "-c", configuration], { env });
   const close = closerFor(child, block, folder);
   let stderr = "";
   child.stderr.on("data", (chunk) => (stderr += chunk));
@@ -43,6 +43,9 @@ export async function startNginx(objects) {
   await close();
   throw new Error(`NGINX did not start:\n${stderr}`);
 }
+
+export const startNginx = (objects) =>
+  runNginx(findNginx().headersMore, (address, save) => nginxServers(objects.flat(2), address, save));
 
 /** Headers that describe the connection, the proxy or its own error page. */
 const IGNORED = ["date", "server", "connection", "keep-alive", "content-length", "transfer-encoding"];

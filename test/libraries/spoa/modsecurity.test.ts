@@ -2,21 +2,17 @@
 // runner: needs haproxy, coraza
 /** The real Coraza runs the applications that migrate-check writes for modsecurity-snippet. */
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { test as base } from "uvu";
 import { mergeAll } from "../../../src/engine/config/index.ts";
 import { formatReport } from "../../../src/toolkit/migration/check/format.ts";
 import { settingsOf } from "../../../src/toolkit/migration/check/values.ts";
-import { Folder } from "../../e2e/cli/harness.ts";
-import { goProgram, missingGoProgram } from "../../parts/go-programs.ts";
+import { missingGoProgram } from "../../parts/go-programs.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { nginx, site } from "../annotations/fixtures.ts";
-import { assertRoutes, Libraries, startBackend, workload } from "../harness/index.ts";
-import { serve } from "../harness/proxy.ts";
-import { check, contextOf } from "../migration/controller.ts";
-import { defaultCertificate } from "../nginx/oracle.ts";
+import { assertRoutes, startBackend, workload } from "../harness/index.ts";
+import { check } from "../migration/controller.ts";
+import { withCoraza } from "./coraza-agent.ts";
 import { recipeValues } from "./recipe.ts";
 
 const test = needing(base, missingGoProgram("coraza-agent") ?? missingHaproxy("3.4"));
@@ -57,20 +53,8 @@ test("the rules apply once the operator has bound their text, and any other text
     formatReport(after),
   );
 
-  const folder = new Folder().write({ "config.yaml": report.optInValues.extraObjects.at(-1).data["config.yaml"] });
-  const agent = spawn(goProgram("coraza-agent"), [`${folder.path}/config.yaml`], {
-    stdio: ["ignore", "pipe", "inherit"],
-  });
-  let proxy;
-  try {
-    const [port] = await once(agent.stdout, "data");
-    const extraContext = mergeAll([
-      contextOf({ helmValues }),
-      { spoaHub: { address: `127.0.0.1:${Number(String(port))}` } },
-    ]);
-    const edited = guarded("edited", "SecRuleEngine On\nSecRuleRemoveById 942100 941100");
-    const libraries = new Libraries({ libraries: ["nginx-ingress", "spoa-hub"], extraContext });
-    proxy = await serve(await libraries.put(defaultCertificate, ...objects, edited).render());
+  const edited = guarded("edited", "SecRuleEngine On\nSecRuleRemoveById 942100 941100");
+  await withCoraza(report, [...objects, edited], async (proxy) => {
     await assertRoutes(proxy, {
       [`plain.test${SQL}`]: 403,
       [`tuned.test${SQL}`]: "web",
@@ -83,11 +67,7 @@ test("the rules apply once the operator has bound their text, and any other text
       "reading.test/": 503,
       "edited.test/": 503,
     });
-  } finally {
-    await proxy?.close();
-    agent.kill();
-    folder.remove();
-  }
+  });
 });
 
 base.run();

@@ -32,6 +32,7 @@ export const PARTS = [
   "varnish",
   "keycloak",
   "nginx",
+  "modsecurity",
   "traefik",
   "nvim",
   "oauth2-proxy",

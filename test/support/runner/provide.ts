@@ -10,7 +10,7 @@ import { provideGuestKernel } from "../../parts/emulated-node/index.ts";
 import { provideGoPrograms } from "../../parts/go-programs.ts";
 import { provideDocker } from "../../parts/docker.ts";
 import { provideKeycloak } from "../../parts/keycloak.ts";
-import { provideNginx } from "../../parts/nginx.ts";
+import { provideModSecurity, provideNginx } from "../../parts/nginx.ts";
 import { provideDebianPackage } from "../../parts/debian.ts";
 import { providePolicyEngine } from "../../parts/policy-engine/index.ts";
 import { CONTROL_PLANE, provideOldestKubernetes, providePrograms } from "../../parts/programs.ts";
@@ -82,6 +82,7 @@ export async function provideParts(needed: ReadonlySet<Part>, tier: Tier): Promi
     "policy-engine": () => providePolicyEngine(console.log),
     varnish: () => provideVarnish(console.log),
     keycloak: () => provideKeycloak(console.log),
+    modsecurity: () => provideModSecurity(console.log),
     nginx: () => provideNginx(console.log),
     pebble: () => provideDebianPackage("pebble", console.log),
     crowdsec: () => provideDebianPackage("crowdsec", console.log),

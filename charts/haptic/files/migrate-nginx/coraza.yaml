@@ -21,16 +21,14 @@ values:
         extraContext:
           spoaHub: {timeout: 5s, maxFrameSize: 65532, extraArgs: exportRuleIDs=bool(true)}
 
-# The agent's file. The first application is for the Ingresses that turn ModSecurity on without rules of their own.
+# The agent's file, without its applications.
 config: {bind: "127.0.0.1:9000", log_format: json}
-applications:
-  - name: default
-    log_format: json
-    directives: |
-      Include @coraza.conf-recommended
-      Include @crs-setup.conf.example
-      SecRuleEngine On
-      SecAction "id:100001,phase:1,pass,nolog,setvar:'tx.allowed_methods=GET HEAD POST PUT PATCH DELETE OPTIONS'"
-      # The start of a large body is no valid JSON or multipart. Inspect what can be parsed.
-      SecRule &REQUEST_HEADERS:X-Haptic-Truncated "@gt 0" "id:100002,phase:1,pass,nolog,ctl:ruleRemoveById=200002-200003"
-      Include @owasp_crs/*.conf
+# The application default, unless the ConfigMap of ingress-nginx turns ModSecurity on.
+defaultDirectives: |
+  Include @coraza.conf-recommended
+  Include @crs-setup.conf.example
+  SecRuleEngine On
+  SecAction "id:100001,phase:1,pass,nolog,setvar:'tx.allowed_methods=GET HEAD POST PUT PATCH DELETE OPTIONS'"
+  # The start of a large body is no valid JSON or multipart. Inspect what can be parsed.
+  SecRule &REQUEST_HEADERS:X-Haptic-Truncated "@gt 0" "id:100002,phase:1,pass,nolog,ctl:ruleRemoveById=200002-200003"
+  Include @owasp_crs/*.conf

@@ -59,8 +59,6 @@ templatingSettings:
             enable-ocsp: {accepts: ["false"], note: List your CAs' responders in extraContext.ocspResponders.}
             no-auth-locations: {accepts: [/.well-known/acme-challenge], note: Give these paths an Ingress without authentication.}
             no-tls-redirect-locations: {accepts: [/.well-known/acme-challenge], note: 'Give these paths an Ingress with ssl-redirect: "false".'}
-            enable-modsecurity: &waf {accepts: ["false"], security: true, note: Enable the library spoa-hub and connect a WAF.}
-            enable-owasp-modsecurity-crs: *waf
 
           # Keys that change no response, as regular expressions with the reason.
           harmlessKeys:

@@ -143,6 +143,20 @@ templateSnippets:
         set("allow-snippet-annotations", nil, "", false)
       -%%}
 
+  # src/toolkit/migration/check/nginx/modsecurity.ts suggests the opt-ins that resolve these findings.
+  migration-nginx-configmap-560-waf:
+    template: |
+      {%%-
+        isOff := func(key string) bool { return regex_search(data[key], `^(?i)(false|f|0|)$`) }
+        for key in []string{"enable-modsecurity", "enable-owasp-modsecurity-crs", "modsecurity-snippet"} {
+          if isOff("enable-modsecurity") or isOff(key) {
+            set(key, nil, "", false)
+          } else {
+            lose(key, "Use the opt-ins, which run these rules in Coraza, or connect a WAF with the library spoa-hub.", true)
+          }
+        }
+      -%%}
+
   # HAProxy has one buffer size, which must hold the largest headers that NGINX accepts in either direction.
   migration-nginx-configmap-600-buffers:
     template: |

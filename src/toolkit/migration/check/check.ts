@@ -32,7 +32,7 @@ import { loadGoCatalog } from "./go/catalog.ts";
 import { translateGoValues } from "./go/values.ts";
 import { classOf, loadSpec, noteUnusedClasses, nothingFound } from "./input.ts";
 import { findNginxReleases } from "./nginx/chart.ts";
-import { suggestCoraza } from "./nginx/modsecurity.ts";
+import { applyGlobalRules, suggestCoraza } from "./nginx/modsecurity.ts";
 import { type Probe, probesOf, type Site } from "./probes.ts";
 import { loadWithRules, type Options, readJson, render } from "./rendering.ts";
 import { createLocator } from "./review/locations.ts";
@@ -164,7 +164,7 @@ async function checkIngresses(
     const findings = applyEvents(subject, events, rules, input).map((finding) => {
       const weighed = ofTraefik?.weigh(finding) ?? finding;
       const withLibraries = applyLibraries(withDifference(weighed), settings.libraries);
-      return applyValues(withLibraries, translation, settings);
+      return applyValues(applyGlobalRules(withLibraries, settings), translation, settings);
     });
     return { ...subject, findings: [...findings, ...(ofTraefik?.portFindings(subject) ?? [])] };
   });
@@ -290,7 +290,8 @@ export async function checkMigration(read: Input, rules: Rules, given: Options =
   const subjects = [...report.subjects, ...ofReleases, ...(go ? [go.subject] : []), ...ofGateways.subjects];
   const failures = new Map([...report.failures, ...ofGateways.failures]);
   const { objects, notChecked } = review({ ...report, subjects, failures }, all, rules, options);
-  const coraza = suggestCoraza(report.subjects, all.index, settings.values ?? {});
+  const withGenerated = [...all.index.all, ...complete.objects.map(({ object }) => object)];
+  const coraza = suggestCoraza(report.subjects, withGenerated, settings.values ?? {});
   const optIns = suggestOptIns(report.subjects, new RegExp(rules.events.optIn), settings);
   const { controller } = loadGoCatalog();
   const lacksGoValues = !go && input.objects.some(({ object }) => textAt(object, "spec", "controller") === controller);

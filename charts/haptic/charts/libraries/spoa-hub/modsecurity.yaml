@@ -3,7 +3,8 @@
 templatingSettings:
   extraContext:
     spoaHub:
-      # Policies by the SHA-256 digest of a snippet, without the white space around its lines.
+      # Policies by the SHA-256 digest of a snippet, without the white space around its lines. It ends in -crs for
+      # Ingresses with enable-owasp-core-rules.
       modsecuritySnippets: {}
     settingRules:
       spoaHub.modsecuritySnippets: {open: true}
@@ -13,11 +14,16 @@ templateSnippets:
   annotation-expand-700-modsecurity:
     template: |
       {%%-
-        if entry.expands != "modsecurity" or regex_search(entry.text, `^(?i)SecRuleEngine (On|DetectionOnly)$`) {
+        if entry.expands != "modsecurity" {
           return
         }
         digest := sha256(regexp(`[ \t\r]*\n[ \t\r\n]*`).ReplaceAll(entry.text, "\n"))
-        policy := extraContext.spoaHub.modsecuritySnippets[digest]
+        entry["wafDigest"] = digest
+        if regex_search(entry.text, `^(?i)SecRuleEngine (On|DetectionOnly)$`) {
+          return
+        }
+        bound := extraContext.spoaHub.modsecuritySnippets
+        policy := bound[digest] | fallback(bound[digest + "-crs"])
         if not policy {
           entry["problem"] = "the operator has bound no WAF policy to these rules. Run haptic migrate-check, " +
             "or add " + digest + " to extraContext.spoaHub.modsecuritySnippets"
@@ -33,8 +39,21 @@ templateSnippets:
     template: |
       {%- import "util-annotations" for Derive -%}
       {%%-
-        if policy := a.sources["waf-mode"].wafPolicy; policy and fallback(s.waf, true) {
-          Derive(a, "waf-mode", "waf-policy", policy)
+        from, digest := "waf-mode", a.sources["waf-mode"].wafDigest
+        if not s["waf-mode"] or a.sources["waf-mode"].layer == "extraContext.routeDefaults" {
+          // An Ingress without a snippet has the digest of the empty text.
+          for setting in []string{"waf-core-rules", "waf"} | filter(each => s[each] == true) {
+            from, digest = setting, sha256("")
+          }
+        }
+        if not digest or not fallback(s.waf, true) {
+          return
+        }
+        if s["waf-core-rules"] {
+          digest = digest + "-crs"
+        }
+        if policy := extraContext.spoaHub.modsecuritySnippets[digest] | fallback(a.sources[from].wafPolicy); policy {
+          Derive(a, from, "waf-policy", policy)
         }
       -%%}
 
@@ -42,7 +61,8 @@ templateSnippets:
     template: |
       {%%-
         for digest, policy := range extraContext.spoaHub.modsecuritySnippets {
-          if not regex_search(digest, `^[\da-f]{64}$`) or keys(extraContext.spoaHub.policies) not contains policy {
+          isDigest := regex_search(digest, `^[\da-f]{64}(-crs)?$`)
+          if not isDigest or keys(extraContext.spoaHub.policies) not contains policy {
             subject := "extraContext.spoaHub.modsecuritySnippets has " + digest + ": " + toJSON(policy)
             fail(subject + ". Map the digest from an Ingress's Event to a key of policies.")
           }

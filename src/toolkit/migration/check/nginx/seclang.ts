@@ -14,7 +14,14 @@ const INCLUDES: Readonly<Record<string, string>> = {
   [INCLUDE_DEFAULTS]: "Include @coraza.conf-recommended",
   [INCLUDE_CORE_RULES]: "Include @crs-setup.conf.example\nInclude @owasp_crs/*.conf",
 };
-const RULES = /^Sec(Rule|Action|Marker|DefaultAction|RuleEngine|ArgumentsLimit|RequestBody(Access|Limit(Action)?))\s/i;
+/** What ModSecurity does without a setting, and what its default file sets. Coraza alone would read no body. */
+const DEFAULT_SETTINGS = ["SecRuleEngine DetectionOnly", "SecRequestBodyAccess On"];
+/** The start of a large body is no valid JSON or multipart. The id is unlikely to be taken. */
+const ACCEPT_TRUNCATED =
+  'SecRule &REQUEST_HEADERS:X-Haptic-Truncated "@gt 0" "id:87654321,phase:1,pass,nolog,ctl:ruleRemoveById=200002-200003"';
+const RULES = /^Sec(Rule|Action|Marker)\s/i;
+const DEFAULT_ACTIONS = /^SecDefaultAction\s/i;
+const SETTINGS = /^Sec(RuleEngine|ArgumentsLimit|RequestBody(Access|Limit(Action)?))\s/i;
 const EXCLUSIONS = /^SecRule(RemoveBy(Id|Tag|Msg)|UpdateTargetBy(Id|Tag)|UpdateActionById)\s/i;
 /** These concern logs, temporary files and limits of ModSecurity itself, or responses, which the agent does not get. */
 const WITHOUT_EFFECT = /^Sec(Audit|Debug|Status|Tmp|DataDir|Upload|Pcre|Unicode|ResponseBody|RequestBodyNoFiles)/i;
@@ -39,28 +46,33 @@ const splitDirectives = (text: string): string[] =>
     .filter((line) => line !== "" && !line.startsWith("#"));
 
 function findProblem(directive: string): string | undefined {
-  if (!RULES.test(directive) && !EXCLUSIONS.test(directive)) {
+  if (![RULES, DEFAULT_ACTIONS, SETTINGS, EXCLUSIONS].some((pattern) => pattern.test(directive))) {
     return `${directive.split(/\s/, 1)[0]!.slice(0, 40)} is not translated`;
   }
   const [, cause] = UNSUPPORTED.find(([pattern]) => pattern.test(directive)) ?? [];
   return cause && `a rule ${cause}`;
 }
 
-/** `parts` are texts in the order in which NGINX loads them. */
-export function translateRules(parts: readonly string[]): { directives: string } | { problem: string } {
-  const all = parts.flatMap(splitDirectives).filter((each) => !WITHOUT_EFFECT.test(each));
+/** NGINX runs the rules of an Ingress before those that it inherits from the ConfigMap, but its settings still win. */
+export function translateRules(ofIngress: string, inherited: string): { directives: string } | { problem: string } {
+  const all = splitDirectives(`${ofIngress}\n${inherited}`).filter((each) => !WITHOUT_EFFECT.test(each));
   const own = all.filter((each) => !Object.hasOwn(INCLUDES, each));
   const ids = own.flatMap((each) => (EXCLUSIONS.test(each) ? [] : (/["\s,]id:'?(\d+)/.exec(each)?.[1] ?? [])));
   const problem = own.map(findProblem).find((each) => each !== undefined);
   if (problem !== undefined) return { problem };
   if (new Set(ids).size < ids.length) return { problem: "two rules have the same id" };
-  const isRepeatedInclude = (each: string, position: number): boolean =>
-    Object.hasOwn(INCLUDES, each) && all.indexOf(each) < position;
-  const rules = all.filter((each, position) => !EXCLUSIONS.test(each) && !isRepeatedInclude(each, position));
+  const isFirstInclude = (each: string, position: number): boolean =>
+    Object.hasOwn(INCLUDES, each) && all.indexOf(each) === position;
+  const rules = all.filter((each, position) => RULES.test(each) || isFirstInclude(each, position));
+  const settings = splitDirectives(`${INCLUDE_DEFAULTS}\n${inherited}\n${ofIngress}`)
+    .flatMap((each) => (each === INCLUDE_DEFAULTS ? DEFAULT_SETTINGS : each))
+    .filter((each) => SETTINGS.test(each));
   const lines = [
-    "SecRuleEngine DetectionOnly",
+    ACCEPT_TRUNCATED,
+    ...new Set(all.filter((each) => DEFAULT_ACTIONS.test(each))),
     ...rules.map((each) => INCLUDES[each] ?? each),
     ...all.filter((each) => EXCLUSIONS.test(each)),
+    ...new Map(settings.map((each) => [each.split(/\s/, 1)[0]!.toLowerCase(), each])).values(),
   ];
   return { directives: `${lines.join("\n")}\n` };
 }
