@@ -46,6 +46,7 @@ test("a release's allow list, global auth and source ranges are in the suggested
   });
   assert.deepEqual(report.helmValues.haproxy.service, { loadBalancerSourceRanges: ["10.0.0.0/8"] });
   assert.deepEqual(failing(report), []);
+  assert.doesNotMatch(report.notes.join(), /HelmRelease/);
 });
 
 const sources = {

@@ -24,7 +24,7 @@ import {
   VERDICTS,
   worstVerdict,
 } from "./findings.ts";
-import { textAt } from "./gateway/objects.ts";
+import { idOf, textAt } from "./gateway/objects.ts";
 import { renderedObjects, renderFindings } from "./gateway/rendering.ts";
 import { GatewayCheck } from "./gateway/subjects.ts";
 import { goAnnotationFindings } from "./go/annotations.ts";
@@ -268,8 +268,11 @@ export async function checkMigration(read: Input, rules: Rules, given: Options =
   const users = [...all.index.all, ...(traefik?.objects.map(({ object }) => object) ?? [])];
   const input = read.isFromFiles ? await withServerCertificates(read, users, options.settings?.extraContext) : read;
   const readsTraefik = traefik !== undefined && (options.settings?.libraries.includes("traefik") ?? true);
+  const releases = findNginxReleases(all.index, options.nginxValues);
   const gateways = new GatewayCheck(forGatewayCheck(input, traefik, all), rules, classes, namespace, {
-    isReported: (object) => traefik !== undefined && (isTraefikKind(object) || isInstallation(object, traefik)),
+    isReported: (object) =>
+      releases.some(({ source }) => idOf(source) === idOf(object)) ||
+      (traefik !== undefined && (isTraefikKind(object) || isInstallation(object, traefik))),
     filterTypes: readsTraefik ? MIDDLEWARE_TYPES : [],
   });
   const hasIngresses = input.objects.some(
@@ -277,7 +280,6 @@ export async function checkMigration(read: Input, rules: Rules, given: Options =
   );
   if (!hasIngresses && !traefik && !gateways.hasSelection) throw nothingFound(read);
   const differences = goAnnotationFindings(gateways.index, go !== undefined);
-  const releases = findNginxReleases(all.index, options.nginxValues);
   const complete = withReleases(withSelection(input, traefik), releases, all);
   const report: CheckedIngresses =
     hasIngresses || traefik
