@@ -193,7 +193,7 @@ async function scrapeDuringUploads() {
   }
 }
 
-test("the alert and the panel for connections count each client once, against the clients' limit", async () => {
+test("the alerts and the panel count each client once, and a counted upload as three requests", async () => {
   const metrics = (await scrapeDuringUploads()).matchAll(
     /^(haproxy_\w+end_(?:current|limit)_sessions)\{(.*)\} (\d+)$/gm,
   );
@@ -201,14 +201,16 @@ test("the alert and the panel for connections count each client once, against th
     [...metrics].map(([, name, labels, value]) => [`haproxy-a ${name} ,${labels}`, value]),
   );
   const { panels } = JSON.parse(get("ConfigMap", "haptic-dashboard").data["edge-haptic.json"]);
-  const alert = get("PrometheusRule").spec.groups[0].rules.find((rule) => rule.alert === "HAProxyConnectionsNearLimit");
-  const queries = [
-    alert.expr.replace(/ > 0.8$/, ""),
+  const { rules } = get("PrometheusRule").spec.groups[0];
+  const queryOf = (name) => rules.find(({ alert }) => alert === name).expr.replace(/ > 0.8$/, "");
+  const connections = [
+    queryOf("HAProxyConnectionsNearLimit"),
     ...panels.find(({ title }) => title.startsWith("Connections")).targets.map(({ expr }) => expr),
   ];
   const input = seriesOf("haptic", { ...values, "haproxy-a haptic_agent_old_workers_connections": "100" });
-  const expected = [{ labels: '{pod="haptic-haproxy-a"}', value: 100 / 1000 }];
-  const checks = queries.map((expr) => ({ expr, eval_time: "0m", exp_samples: expected }));
+  const labels = '{pod="haptic-haproxy-a"}';
+  const check = (expr, count) => ({ expr, eval_time: "0m", exp_samples: [{ labels, value: count / 1000 }] });
+  const checks = [...connections.map((expr) => check(expr, 100)), check(queryOf("HAProxyRequestsNearLimit"), 300)];
   promtool([], [{ interval: "1m", input_series: input, promql_expr_test: checks }]);
 });
 

@@ -217,8 +217,9 @@
   annotations:
     summary: A pod uses more than 80% of its connections.
     description: Add replicas, or raise the memory limit or haproxy.maxconn.
+# Hops and relays are left out. A counted upload weighs BodyHopWeight, 3, and its own backend has one of those.
 - alert: HAProxyRequestsNearLimit
-  expr: sum by (pod) (haproxy_backend_current_sessions{RELEASE,proxy!~"error_pages|body_limit|cache|cache_fetch|ssl-loopback"}) / max by (pod) (haproxy_backend_limit_sessions{RELEASE,proxy="haptic-requests"}) > 0.8
+  expr: sum by (pod) (haproxy_backend_current_sessions{RELEASE,proxy!~"error_pages|body_limit|cache|cache_fetch|ssl-loopback|gateway-(https|terminate)-[0-9]+|haptic-optional-proxy-[0-9]+-(keep|add)"} or 2 * haproxy_backend_current_sessions{RELEASE,proxy="body_limit"}) / max by (pod) (haproxy_backend_limit_sessions{RELEASE,proxy="haptic-requests"}) > 0.8
   for: 1m
   labels: {severity: warning}
   annotations:

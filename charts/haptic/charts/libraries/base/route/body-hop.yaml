@@ -22,7 +22,7 @@ templateSnippets:
     template: |
       {%%
         // If its pod stops reading, a request fills the buffers of both ends of the hop and the socket between them.
-        // It then takes the memory of this many requests. See docs/concepts/overload.md.
+        // It then takes the memory of this many requests. See docs/concepts/overload.md, and alerts.yaml.
         const BodyHopWeight = 3
       %%}
 
