@@ -3,7 +3,7 @@ templateSnippets:
     template: |
       {%- import "util-aws-lc" for ExpectedCipherList -%}
       {%- import "util-expressions" for ExpressionError, ToPCRE -%}
-      {%- import "util-names" for IsCIDR, IsHostname -%}
+      {%- import "util-names" for IsCIDR, IsHostname, IsIP -%}
       {%- import "util-route-filters" for IsModifiableHeader -%}
       {%- import "util-services" for IsExternalHost -%}
       {%%
@@ -44,6 +44,16 @@ templateSnippets:
           return len(text) <= 6000 and not hasControls and regex_search(text, "^(?:" + kind.pattern + ")$")
         }
 
+        // Browsers send an IPv6 address in its shortest form.
+        var readOrigin = func(text string) (string, bool) {
+          address := trim(regexp(`\[.*\]`).Find(text), "[]")
+          if not IsIP(address) {
+            return text, address == ""
+          }
+          network := toStringSlice(cidr_partition([]string{address})[address])[0]
+          return replace(text, "[" + address + "]", "[" + trimSuffix(network, "/128") + "]"), true
+        }
+
         // Durations become milliseconds, sizes bytes, and headers and rewrites pairs.
         var convert = func(kind string, text string) (any, bool) {
           switch kind {
@@ -71,7 +81,7 @@ templateSnippets:
           case "ciphers":
             return regexp(`, *`).ReplaceAll(text, ":"), true
           case "origins":
-            return trimSuffix(text, "/"), true
+            return readOrigin(trimSuffix(text, "/"))
           case "regex":
             return ToPCRE(text), IsRegex(text)
           case "template", "location", "url", "auth-url":

@@ -43,7 +43,7 @@ templatingSettings:
       address: {pattern: '[\d.]+', expected: an IPv4 address that is not loopback or link-local}
       networks: {pattern: '!?[\da-fA-F.:/]+', separator: '[,\s]+', expected: a list of IP addresses or CIDRs}
       origins:
-        pattern: '\*|null|[a-z][-+.a-z\d]*://((\*\.)?[-.\w]+|\[[\da-fA-F]*:[\da-fA-F:.]+\])(:\d+)?/?'
+        pattern: '\*|null|[a-z][-+.a-z\d]*://((\*\.)?[-.\w]+|\[[\da-fA-F]*:[\da-fA-F:]+\])(:\d+)?/?'
         separator: '[,\s]+'
         expected: "a list of origins such as https://*.example.com"
       path: {pattern: '/[-.~\w/%@:+=]*', expected: a path}
