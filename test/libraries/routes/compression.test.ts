@@ -8,6 +8,8 @@ import { clientOf, site, withEdge } from "./site.ts";
 const web = await startBackend("web", {
   handle({ headers }, response) {
     response.setHeader("content-type", headers["x-type"]);
+    response.statusCode = Number(headers["x-status"] ?? 200);
+    if (headers["x-cache-control"]) response.setHeader("cache-control", headers["x-cache-control"]);
     if (headers["x-vary"]) response.setHeader("vary", headers["x-vary"]);
     response.end("text ".repeat(400));
   },
@@ -46,6 +48,15 @@ trafficSuite("compression", build, (test) => {
         assert.equal(await answer(get, name, "text/css", headers, options), [undefined, "accept-encoding"]);
       }
       assert.equal(await answer(get, name, "image/png", GZIP), [undefined, undefined]);
+    });
+
+    test(`errors, no-transform and other XML types are not compressed (${api})`, async (context) => {
+      const encoding = async (type, headers) =>
+        (await answer(clientOf(context, api), name, type, { ...GZIP, ...headers }))[0];
+      assert.is(await encoding("text/xml", { "x-status": "203" }), "gzip");
+      assert.is(await encoding("text/xml", { "x-status": "404" }), undefined);
+      assert.is(await encoding("text/xml", { "x-cache-control": "no-transform" }), undefined);
+      assert.is(await encoding("application/soap+xml"), undefined);
     });
 
     test(`a pod's Vary is kept, and names Accept-Encoding once (${api})`, async (context) => {
