@@ -99,6 +99,7 @@ const ROUTES = {
   TopologyIgnored: warns("Remove the setting that conflicts with zone-aware routing."),
   CanaryUnused: warns("Give the canary the host and path of a main Ingress, and another Service."),
   CanaryWeightExceeded: warns("Lower the canary's weight, or raise the total."),
+  RateLimitPeriodTooLong: warns("Use a period of at most 12 days, and lower the limit to match."),
   GovernanceViolation: warns("Change the object to follow the rule, or ask the cluster's operator for an exemption."),
 };
 

@@ -3,7 +3,7 @@ import { hash } from "node:crypto";
 import * as assert from "uvu/assert";
 import { isFullTier, testSeed } from "../../support/tier.ts";
 import { haproxyIngress, haproxytech, nginx, repeat, site as ingressSite } from "../annotations/fixtures.ts";
-import { startBackend, trafficSuite, workload } from "../harness/index.ts";
+import { reasons, startBackend, trafficSuite, workload } from "../harness/index.ts";
 import { policy, routeTarget } from "../policies/fixtures.ts";
 import { APIS, clientOf, onBothApis, site, withEdge } from "../routes/site.ts";
 import { checkedClient, sendSequence } from "./leaky-bucket.ts";
@@ -22,6 +22,12 @@ const objects = [
   site("daily", limit(3, "1d")),
   site("parallel", limit(20, "1d")),
   site("stored", limit(3, "1d")),
+  site("longest", limit(1, "12d")),
+  site("monthly", limit(1, "30d")),
+  site("stretched", { ...limit(1, "7d"), "rate-limit-burst-multiplier": 2 }),
+  site("quota"),
+  policy("monthly", { ...routeTarget("quota"), rateLimit: { requests: 1, period: "30d" } }),
+  site("unlimited", { "rate-limit-rpm": "0" }),
   site("policy"),
   policy("daily", { ...routeTarget("policy"), rateLimit: { requests: 3, period: "1d", statusCode: 503 } }),
   ingressSite("nginx", nginx({ "limit-rpm": 1, "limit-burst-multiplier": 1 })),
@@ -65,6 +71,21 @@ trafficSuite("refill of rate limits", build, (test) => {
 
   test("a policy's limit sends Retry-After, also with another status", (context) =>
     assertRetryAfter(() => clientOf(context, "HTTPRoute")("policy"), 503));
+
+  test("a period above 12 days is reported, because it counts as 12 days", async (context) => {
+    const isReported = (object) => reasons(context.rendered, object).includes("RateLimitPeriodTooLong");
+    for (const api of APIS) {
+      const reported = ["longest", "monthly", "stretched"].filter((name) => isReported(`${api} default/${name}`));
+      assert.equal(reported, ["monthly", "stretched"]);
+      const request = checkedClient(() => clientOf(context, api)("monthly"), { capacity: 1, intervalMs: 12 * DAY });
+      assert.equal(await repeat(2, request), ["web", 429]);
+    }
+    assert.ok(isReported("HTTPRoute default/quota"));
+  });
+
+  onBothApis(test)("a limit of 0 is no limit", async (get) => {
+    assert.equal(await repeat(3, () => get("unlimited")), ["web", "web", "web"]);
+  });
 
   test("other controllers' annotations send no Retry-After", async (context) => {
     const get = clientOf(context, "Ingress");

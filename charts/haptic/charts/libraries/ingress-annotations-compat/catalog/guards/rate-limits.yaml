@@ -33,7 +33,8 @@ templatingSettings:
         security: true
         field: rateLimit.period
         enabledBy: [rate-limit-requests]
-        doc: The time in which a client's requests are counted, such as `1m`. A bare number is milliseconds.
+        doc: The time in which a client's requests are counted, such as `1m`, up to `12d`.
+          A bare number is milliseconds.
         defaultDoc: "`1s`"
       rate-limit-burst-multiplier:
         feature: rate-limits
@@ -107,6 +108,7 @@ templateSnippets:
   route-guard-limit-500-rates:
     template: |
       {%- import "util-annotations" for Invalid, Networks -%}
+      {%- import "util-limit-tables" for TablePeriods -%}
       {%- import "util-route-limits" for Limit, LimitStep -%}
       {%%-
         a, key := guard.Context, tostring(s["rate-limit-key"])
@@ -122,6 +124,10 @@ templateSnippets:
           burst := 1
           if name != "connections" {
             burst = max(1, toint(s["rate-limit-burst-multiplier"]))
+          }
+          if periods[name] * burst > TablePeriods[len(TablePeriods)-1] {
+            const problem = "The rate limit refills in 12 days, the longest period, so it admits more than intended."
+            recordEvent(a.object, "RateLimitPeriodTooLong", problem + " Shorten the period, and lower the limit.")
           }
           // Other controllers count each address, and send no Retry-After.
           dialect := extraContext.annotationDialects[tostring(a.sources["rate-limit-" + name].library)]
