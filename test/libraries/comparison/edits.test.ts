@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "uvu";
 import { listRules } from "../../../src/toolkit/comparison/rules/rules.ts";
 import { compareSettings, worstOf } from "../../../src/toolkit/comparison/rules/setting-changes.ts";
+import { native, nginx } from "../annotations/fixtures.ts";
 import { placementsOf } from "../features/features.ts";
 import { guards } from "../features/guards.ts";
 import { featureOptions, objectsOf, sitesOf } from "../features/routes.ts";
@@ -95,6 +96,30 @@ test("a user's limit without `looser` is rated like the bundled ones", async () 
   const render = (a = {}, b = {}) => versionOf([site("a", a), site("b", b), serviceOf("web")], options);
   const versions = [await render(), await render({ limit: "9" }, { status: "503" })];
   assert.deepEqual(await rate(["a.test", "b.test"], ...versions), ["lost", "kept"]);
+});
+
+test("an upgrade from 0.8.0 keeps the protection of an unchanged limit, and not that of a raised one", async () => {
+  const hosts = ["nginx.test", "own.test", "concurrent.test"];
+  const render = (limit) => {
+    const annotations = [
+      nginx({ "limit-rps": limit }),
+      native({ "rate-limit-rps": limit }),
+      native({ "rate-limit-connections": limit }),
+    ];
+    const sites = hosts.map((host, index) => ingress(`site-${index}`, { [`${host}/`]: "web" }, {}, annotations[index]));
+    return versionOf([sites, serviceOf("web")], { libraries: ["nginx-ingress"] });
+  };
+  const unchanged = await render(5);
+  // The catalog of 0.8.0 lacks the last fields of these steps, and their directions.
+  const routeSteps = { ...unchanged.extraContext.routeSteps };
+  const withoutNew = (text) => text.replaceAll(/ (host_bits|retry_after|extra)\S*/g, "");
+  for (const name of ["rate_limit", "connection_limit"]) {
+    const { fields, looser } = routeSteps[name];
+    routeSteps[name] = { ...routeSteps[name], fields: withoutNew(fields), looser: withoutNew(looser) };
+  }
+  const released = { ...unchanged, extraContext: { ...unchanged.extraContext, routeSteps } };
+  assert.deepEqual(await rate(hosts, released, unchanged), ["kept", "kept", "kept"]);
+  assert.deepEqual(await rate(hosts, released, await render(6)), ["lost", "lost", "lost"]);
 });
 
 test.run();

@@ -111,8 +111,13 @@ function compareFields(before?: Setting, after?: Setting): Pick<SettingChange, "
     .map((name) => ({ name, old: before?.fields[name] ?? shown(), now: after?.fields[name] ?? shown() }))
     .filter(({ old, now }) => JSON.stringify(old.items) !== JSON.stringify(now.items));
   if (before && after && kind !== after.kind) pairs.push({ name: "kind", old: shown(kind), now: shown(after.kind) });
+  const ratings = pairs.map(({ name, old, now }) => {
+    // After an upgrade, only the newer catalog knows the direction of a field that it has added.
+    const isNewField = after?.kind === kind && !(name in setting.fields);
+    return { protection: ratingOf(isNewField ? { ...setting, looser: after.looser } : setting, name)(old, now) };
+  });
   return {
-    protection: worstOf(pairs.map(({ name, old, now }) => ({ protection: ratingOf(setting, name)(old, now) }))),
+    protection: worstOf(ratings),
     fields: pairs.map(({ name, old, now }) => ({
       name,
       before: describeField(old, now),

@@ -349,26 +349,28 @@ templatingSettings:
       connection_limit:
         doc: Limits a client's concurrent requests
         fields: key exempt limit:int status:int scope host_bits
+        public: host_bits
         guard: true
         looser: limit:higher exempt:wider host_bits:lower status:never
         prepares: true
         limit: true
+      # `extra` is at most one request and leaves the rate alone, so it does not count as looser.
       rate_limit:
         doc: Limits a client's request rate in each HAProxy pod
         fields: name table period:int key exempt limit:int status:int scope host_bits retry_after:bool extra
-        public: name extra
+        public: name host_bits extra
         guard: true
         looser: limit:higher exempt:wider host_bits:lower status:never period:lower name:never retry_after:never
-          extra:higher
+          extra:never
         limit: true
       shared_rate_limit:
         doc: Limits a client's request rate across all HAProxy pods
         fields: name table period:int key exempt limit:int status:int method burst:int strict:bool scope
           host_bits retry_after:bool extra
-        public: name method extra
+        public: name method host_bits extra
         guard: true
         looser: limit:higher exempt:wider host_bits:lower status:never period:lower name:never burst:higher
-          retry_after:never extra:higher
+          retry_after:never extra:never
         limit: true
       allow:
         doc: Accepts clients on an address list
