@@ -30,7 +30,8 @@ include:
   - migrate-remarks.yaml
   - migrate-requests.yaml
 events:
-  missingReference: '(?<kind>Secret|ConfigMap|Service|Middleware|ServersTransport|TLSOption|TraefikService) "?(?:(?<namespace>[-\w]+)/)?(?<name>[-.@\w]+)"? (does not exist|(of rootCAs )?is missing or)'
+  # A name may have a ${VARIABLE} that Flux would substitute.
+  missingReference: '(?<kind>Secret|ConfigMap|Service|Middleware|ServersTransport|TLSOption|TraefikService) "?(?:(?<namespace>[-\w]+)/)?(?<name>(?:[-.@\w]|\$\{[^{}]*\})+)"? (does not exist|(of rootCAs )?is missing or)'
   optIn: '("?(?<item>[-\w]+/[-\w*]+)"? in )?extraContext\.(?<path>(annotations|nginxIngress)\.allow\w+|externalName\.enabled|sharedServices|traefik\.allowCrossNamespace)'
   # Like an Event with the severity `error`, these close a route.
   blockingReasons:

@@ -74,8 +74,9 @@ test("a Secret whose content matters stays unverified, and what HAPTIC cannot us
     "own-ca": "unverified",
     pair: "unverified",
     nameless: "unverified",
+    variable: "unverified",
   };
-  const expected = { ...unverified, broken: "lost", variable: "lost", digest: "blocked", waf: "blocked" };
+  const expected = { ...unverified, broken: "lost", digest: "blocked", waf: "blocked" };
   assert.partialDeepStrictEqual(verdictsOf(report), expected, formatReport(report));
 });
 
