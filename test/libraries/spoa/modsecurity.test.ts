@@ -11,7 +11,7 @@ import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { nginx, site } from "../annotations/fixtures.ts";
 import { assertRoutes, startBackend, workload } from "../harness/index.ts";
-import { check } from "../migration/controller.ts";
+import { check, settings } from "../migration/controller.ts";
 import { withCoraza } from "./coraza-agent.ts";
 import { recipeValues } from "./recipe.ts";
 
@@ -68,6 +68,30 @@ test("the rules apply once the operator has bound their text, and any other text
       "edited.test/": 503,
     });
   });
+});
+
+test("a snippet that only detects is exposed while a rule of the ConfigMap can turn blocking on", async () => {
+  const rules = `SecRule REQUEST_URI "@beginsWith /admin" "id:1,phase:1,pass,nolog,ctl:ruleEngine=On"
+    SecRule ARGS:debug "@streq 1" "id:2,phase:1,deny,status:403"`;
+  const detecting = "SecRuleEngine DetectionOnly";
+  const all = [
+    ...workload(await startBackend("web")),
+    settings("ingress-nginx-controller", { "enable-modsecurity": "true", "modsecurity-snippet": rules }),
+    guarded("bare", detecting, {}),
+    guarded("off", detecting, { "enable-modsecurity": "false" }),
+    guarded("advised", `# Blocks below /admin.\n${detecting}`, {}),
+  ];
+  const report = await check(all);
+  const after = await check(all, { settings: settingsOf(mergeAll([report.helmValues, report.optInValues])) });
+  const failing = after.objects.filter(({ verdict }) => ["exposed", "blocked"].includes(verdict));
+  assert.deepEqual(
+    failing.map(({ name, verdict }) => [name, verdict]),
+    [["bare", "exposed"]],
+    formatReport(after),
+  );
+  await withCoraza(report, all, (proxy) =>
+    assertRoutes(proxy, { "advised.test/admin?debug=1": 403, "advised.test/?debug=1": "web" }),
+  );
 });
 
 base.run();

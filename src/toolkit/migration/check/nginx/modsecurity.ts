@@ -15,6 +15,7 @@ const WAF_KEY = /(^|\/)(enable-modsecurity|enable-owasp-[-\w]+|modsecurity-snipp
 const ENGINE_ONLY = /^(SecRuleEngine (On|DetectionOnly))?$/i;
 /** HAPTIC's own mode `detect` does the same. */
 const DETECTION_ONLY = /^SecRuleEngine DetectionOnly$/i;
+const TURNS_ENGINE_ON = /^(?!\s*#).*ctl:\W*ruleEngine=On/im;
 const CONFIG_MAP = "coraza";
 
 const isOn = (text: string): boolean => /^(true|t|1)$/i.test(text);
@@ -48,14 +49,40 @@ function rulesOf(global: unknown, { text, hasCoreRules }: Snippet): ReturnType<t
   return translateRules(`${text}\n${ownCoreRules}`, `${inherited}\n${hasGlobalCoreRules ? INCLUDE_CORE_RULES : ""}`);
 }
 
+/** The value of an annotation that the old controller reads, whatever its prefix. */
+function annotationOf(ingress: KubeObject | undefined, findings: readonly Finding[], name: string): string {
+  const key = findings.find((each) => each.key.endsWith(`/${name}`) && !each.ignored)?.key ?? "";
+  return textAt(ingress, "metadata", "annotations", key).trim();
+}
+
 function snippetsOf(ingress: KubeObject, findings: readonly Finding[]): Snippet[] {
-  const annotation = (name: string): string => {
-    const key = findings.find((each) => each.key.endsWith(`/${name}`) && !each.ignored)?.key ?? "";
-    return textAt(ingress, "metadata", "annotations", key).trim();
-  };
-  const text = annotation("modsecurity-snippet");
+  const text = annotationOf(ingress, findings, "modsecurity-snippet");
   if (DETECTION_ONLY.test(text)) return [];
-  return [{ text, hasCoreRules: isOn(annotation("enable-owasp-core-rules")), object: idOf(ingress) }];
+  const hasCoreRules = isOn(annotationOf(ingress, findings, "enable-owasp-core-rules"));
+  return [{ text, hasCoreRules, object: idOf(ingress) }];
+}
+
+/** A rule of the ConfigMap can turn blocking on for a request, but HAPTIC's mode `detect` never blocks. */
+export function applyEngineSwitches(subjects: readonly Subject[], all: readonly KubeObject[]): readonly Subject[] {
+  const objects = new Map(all.map((each) => [idOf(each), each]));
+  const isSwitched = subjects.some((each) => {
+    const data = objects.get(describeObject(each))?.["data"];
+    return isOn(textAt(data, "enable-modsecurity")) && TURNS_ENGINE_ON.test(textAt(data, "modsecurity-snippet"));
+  });
+  if (!isSwitched) return subjects;
+  const message =
+    "A rule of the ConfigMap has ctl:ruleEngine=On, so it blocks here too, but HAPTIC would only detect. " +
+    "Add a comment line to this snippet, and the opt-ins will give it an application that does both.";
+  return subjects.map((subject) => {
+    const annotation = annotationOf.bind(undefined, objects.get(describeObject(subject)), subject.findings);
+    const isOff = /^(false|f|0)$/i.test(annotation("enable-modsecurity"));
+    if (isOff || !DETECTION_ONLY.test(annotation("modsecurity-snippet"))) return subject;
+    const expose = (finding: Finding): Finding =>
+      finding.key.endsWith("/modsecurity-snippet") && !finding.impact
+        ? { ...finding, status: "lost", impact: "exposed", security: true, message }
+        : finding;
+    return { ...subject, findings: subject.findings.map(expose) };
+  });
 }
 
 /** The ConfigMap's WAF is no longer lost once the values have the opt-ins for it. */
