@@ -21,7 +21,7 @@ export function countAssumptions(notes: readonly string[]): string[] {
   return length === 0 ? others : [...others, `${counted} about what the input lacks. Pass --verbose for the list.`];
 }
 
-const nameSome = (names: readonly string[]): string =>
+export const nameSome = (names: readonly string[]): string =>
   names.slice(0, MAX_NAMED).join(", ") + (names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : "");
 
 /** Each line completes "assuming …". `why` says why an object is not known. */

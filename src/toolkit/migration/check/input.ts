@@ -8,6 +8,7 @@ import { packagePath } from "../../../common/package-path.ts";
 import { editDistance } from "../../../common/spelling.ts";
 import type { KubeObject } from "../../../engine/stores/index.ts";
 import { InputError } from "../../../common/input-error.ts";
+import { asKustomized } from "../../input/kustomized.ts";
 import { withPosition } from "../../input/loading.ts";
 import { withoutEncrypted } from "../../input/model/provided-secrets.ts";
 import { ofFile } from "../../input/problems.ts";
@@ -67,7 +68,7 @@ export function nothingFound({
 
 /** `namespace` applies to objects that have none. Throws InputError for an object that cannot be checked. */
 export function fromFiles(given: LoadedFiles, { subject, references }: Rules, namespace = "default"): Input {
-  const files = withoutEncrypted(given, namespace);
+  const files = withoutEncrypted(asKustomized(given), namespace);
   const known = [subject, ...references];
   const objects = files.objects.filter(({ object }) => known.some(({ kind }) => kind === object.kind));
   const misspelled = files.objects.flatMap((loaded) => {

@@ -6,6 +6,7 @@
  */
 import type { LoadedObject } from "../../../../engine/config/index.ts";
 import type { KubeObject } from "../../../../engine/stores/index.ts";
+import { nameSome } from "../../../input/model/notes.ts";
 import { describeObject, uniqueFindings } from "../findings.ts";
 import { foreignPattern, protectivePattern } from "../input.ts";
 import type { Finding, Input, Rules, Subject } from "../types.ts";
@@ -234,10 +235,8 @@ export class GatewayCheck {
     const notes: string[] = [];
     const unread = this.#unmatched.filter((each) => unmatchedFindings(each, this.#deps).length === 0);
     for (const [type, objects] of Map.groupBy(unread, typeOf)) {
-      const names = objects.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`).join(", ");
-      notes.push(
-        `HAPTIC does not read the ${objects.length} objects of the kind ${type}, so they were not checked: ${names}`,
-      );
+      const names = nameSome(objects.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`));
+      notes.push(`HAPTIC does not read the kind ${type}, so these were not checked: ${names}`);
     }
     for (const each of this.checked.keys()) {
       if (each.kind !== "Gateway" || this.index.classOf(each)) continue;
