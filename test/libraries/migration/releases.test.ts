@@ -4,6 +4,9 @@ import assert from "node:assert/strict";
 import { test } from "uvu";
 import { ObjectIndex } from "../../../src/toolkit/migration/check/gateway/objects.ts";
 import { findNginxReleases } from "../../../src/toolkit/migration/check/nginx/chart.ts";
+import { findReleases } from "../../../src/toolkit/migration/check/releases.ts";
+import { installationOf } from "../../../src/toolkit/migration/check/traefik/chart.ts";
+import { nest } from "../../../src/toolkit/migration/check/values.ts";
 import { ingress, service } from "../harness/objects.ts";
 import { check, contextOf } from "./controller.ts";
 
@@ -117,6 +120,57 @@ test("unread settings fail the check until they are accepted, and only in the re
 test("the values of a chart that is not translated fail the check", async () => {
   const report = await check([flux({ values }, "edge", "nginx-ingress-controller"), ...site("nginx")]);
   assert.deepEqual(failing(report), ["configuration"]);
+});
+
+test("a variable in place of a list fails the check, and the other values are still translated", async () => {
+  const controller = { ...values.controller, service: { loadBalancerSourceRanges: "${LAN}", ports: { http: "${P}" } } };
+  const report = await check([flux({ values: { controller } }), ...site("nginx")]);
+  assert.deepEqual(failing(report), ["configuration", "configuration"]);
+  assert.equal(contextOf(report).routeDefaults["auth-url"], SSO);
+  assert.equal(report.helmValues.haproxy?.service, undefined);
+});
+
+test("a text in place of a list, map or number is unread, and reaches no object", () => {
+  const charts = {
+    "ingress-nginx": ["tcp", "controller.config", "controller.extraArgs", "controller.service.annotations"],
+    traefik: ["additionalArguments", "ports.web.exposedPort", "service.externalIPs", "service.spec.externalIPs"],
+  };
+  for (const [chart, paths] of Object.entries(charts)) {
+    for (const path of paths) {
+      const index = new ObjectIndex([flux({ values: nest(path, "${VALUE}") }, chart, chart)]);
+      const [{ unread, objects, generated }] = [
+        ...findNginxReleases(index, undefined),
+        ...findReleases(index, "traefik").map(installationOf),
+      ];
+      assert.deepEqual(
+        unread.map((cause) => cause.split(" ")[0]),
+        [path],
+      );
+      assert.doesNotMatch(JSON.stringify(objects ?? generated), /VALUE|"port":0/);
+    }
+  }
+});
+
+test("a values file overrides the values of the only release, and keeps its others", () => {
+  const controller = { ...values.controller, service: { loadBalancerSourceRanges: "${LAN}" } };
+  const given = { controller: { service: { loadBalancerSourceRanges: ["10.1.0.0/16"] } } };
+  const [{ objects, unread }] = releasesOf([flux({ values: { controller } })], given);
+  const ofKind = (kind) => objects.find((each) => each.kind === kind);
+  assert.equal(ofKind("ConfigMap").data["global-auth-url"], SSO);
+  assert.deepEqual([ofKind("Service").spec.loadBalancerSourceRanges, unread], [["10.1.0.0/16"], []]);
+});
+
+test("an entry point of Traefik that none of its Services publishes is unverified", async () => {
+  const traefikValues = {
+    ports: { ssh: { port: 2222, expose: { default: true } } },
+    additionalArguments: ["--entryPoints.db.address=:5432"],
+  };
+  const { objects } = await check(site("traefik"), { traefikValues });
+  const unverified = objects.flatMap(({ findings }) => findings).filter(({ status }) => status === "unverified");
+  assert.deepEqual(
+    unverified.map(({ key }) => key),
+    ["entryPoints.db"],
+  );
 });
 
 test.run();

@@ -36,6 +36,10 @@ read:
   - '^controller\.ingressClassResource\.(enabled|name|default|controllerValue|aliases)$'
   - '^controller\.service(\.internal)?\.(enabled|enableHttps?|external|annotations|labels|type|(target|node)?[pP]orts)$'
   - '^controller\.service(\.internal)?\.(loadBalancer(IP|SourceRanges|Class)|external(IPs|TrafficPolicy)|ipFamil(yPolicy|ies))$'
+# Of those, these are lists, maps or numbers.
+notText:
+  - '^(tcp|udp|controller\.(config|addHeaders|proxySetHeaders|extra(Args|Envs)|scope))$'
+  - '^controller\.service(\.internal)?\.(annotations|labels|loadBalancerSourceRanges|externalIPs|ipFamilies|ports(\.https?)?)$'
 # These cannot affect requests.
 harmless:
   - '^(enabled|global|commonLabels|revisionHistoryLimit|rbac|serviceAccount|podSecurityPolicy|imagePullSecrets|portNamePrefix)$'

@@ -1,5 +1,6 @@
 /** Finds the Helm values of a controller in the objects of k3s, Flux and Argo CD. */
 import { isRecord } from "../../../common/json.ts";
+import { mergeAll } from "../../../engine/config/index.ts";
 import { parseDocuments } from "../../../engine/manifest/index.ts";
 import { type KubeObject, objectId } from "../../../engine/stores/index.ts";
 import { dig, type Fields, itemsAt, type ObjectIndex, referencesAt, textAt, typeOf } from "./gateway/objects.ts";
@@ -143,10 +144,34 @@ export function findReleases(index: ObjectIndex, chart: string): Release[] {
   });
 }
 
-/** The release of a values file. The values may be those of a chart that has `chart` as a dependency. */
-export function releaseOfValues(values: object, chart: string, [found]: readonly Release[]): Release {
+/**
+ * The release of a values file, which overrides the values of the input's only release. The file may be that of a
+ * chart that has `chart` as a dependency.
+ */
+export function releaseOfValues(values: object, chart: string, [found, second]: readonly Release[]): Release {
   const source = { apiVersion: "v1", kind: "HelmValues", metadata: { namespace: chart, name: "values" } };
-  return releaseOf(source, found ?? { name: chart, namespace: "", version: "" }, [itemsAt(values, chart)[0] ?? values]);
+  const layers = [...(found && !second ? found.layers : []), itemsAt(values, chart)[0] ?? values];
+  return releaseOf(source, found ?? { name: chart, namespace: "", version: "" }, layers);
+}
+
+/** A text at a path that matches `notText`, such as a `${VARIABLE}` for a list, gives way to the default and is unread. */
+export function mergeValues(
+  defaults: object,
+  release: Release,
+  notText: readonly RegExp[],
+): { values: Fields; unread: string[] } {
+  const unread = [...release.unread];
+  const clean = (value: unknown, path: readonly string[]): unknown => {
+    if (isRecord(value)) {
+      const entries = Object.entries(value).map(([key, member]) => [key, clean(member, [...path, key])]);
+      return Object.fromEntries(entries.filter(([, member]) => member !== undefined));
+    }
+    const name = path.join(".");
+    if (typeof value !== "string" || !/\D/.test(value) || !notText.some((each) => each.test(name))) return value;
+    unread.push(`${name} was not read, because it is a text where the chart needs a list, map or number`);
+    return dig(defaults, ...path);
+  };
+  return { values: clean(mergeAll([defaults, ...release.layers]), []) as Fields, unread };
 }
 
 /** The dotted paths of the values that are set, but not `known`. It looks into the maps whose path matches `sections`. */

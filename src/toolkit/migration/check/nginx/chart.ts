@@ -3,7 +3,7 @@ import { mergeAll } from "../../../../engine/config/index.ts";
 import type { KubeObject } from "../../../../engine/stores/index.ts";
 import { dig, type Fields, itemsAt, type ObjectIndex, textAt, textsAt } from "../gateway/objects.ts";
 import { loadSpec } from "../input.ts";
-import { findReleases, listUnknownValues, type Release, releaseOfValues } from "../releases.ts";
+import { findReleases, listUnknownValues, mergeValues, type Release, releaseOfValues } from "../releases.ts";
 import { get } from "../values.ts";
 
 const NAME = "ingress-nginx";
@@ -16,6 +16,7 @@ interface Chart {
   readonly rke2Defaults: object;
   readonly flags: Readonly<Record<string, string>>;
   readonly sections: string;
+  readonly notText: readonly string[];
   readonly read: readonly string[];
   readonly harmless: readonly string[];
 }
@@ -150,11 +151,12 @@ export function findNginxReleases(index: ObjectIndex, given: object | undefined)
   return (given ? [releaseOfValues(given, NAME, found)] : found).map((release) => {
     const chart = loadSpec("migrate-nginx/chart.yaml") as Chart;
     const variant = release.name.startsWith("rke2-") ? chart.rke2Defaults : {};
-    const values = mergeAll([chart.defaults, variant, ...release.layers]);
+    const notText = chart.notText.map((each) => new RegExp(each));
+    const { values, unread } = mergeValues(mergeAll([chart.defaults, variant]), release, notText);
     const known = [...chart.read, ...chart.harmless].map((each) => new RegExp(each));
     const objects = objectsOf(values, release, chart);
     const templates = /\{\{ *[-$.\w]/.test(JSON.stringify(objects)) ? ["Its Helm templates were not rendered"] : [];
     const unknownValues = listUnknownValues(values, new RegExp(chart.sections), known);
-    return { ...release, unread: [...release.unread, ...templates], objects, unknownValues };
+    return { ...release, unread: [...unread, ...templates], objects, unknownValues };
   });
 }

@@ -7,7 +7,7 @@ import { isRecord } from "../../../../common/json.ts";
 import { mergeAll } from "../../../../engine/config/index.ts";
 import type { KubeObject } from "../../../../engine/stores/index.ts";
 import { dig, type Fields, itemsAt, textAt, textsAt } from "../gateway/objects.ts";
-import { listUnknownValues, type Release } from "../releases.ts";
+import { listUnknownValues, mergeValues, type Release } from "../releases.ts";
 import { type Option, optionsOfFlags, optionsOfTree, StaticOptions } from "./options.ts";
 import type { Installation } from "./workload.ts";
 
@@ -38,6 +38,12 @@ const KNOWN_VALUES = [
   // Traefik Hub is off without these two.
   /^hub\.(?!token$|enabled$)/,
   /^service\.(nameOverride|externalIPs|ipFamil(yPolicy|ies))$/,
+];
+
+/** Of the values that this file reads, these are lists, maps or numbers. */
+const NOT_TEXT = [
+  /^(providers|(global|additional)Arguments|tls(Options|Store)|ports\.[^.]+\.(port|exposedPort))$/,
+  /^service\.(.+\.)?(spec|annotations(TCP)?|labels|loadBalancerSourceRanges|externalIPs|ipFamilies)$/,
 ];
 
 /** The values below `service` that the chart copies into the Service's spec. */
@@ -207,9 +213,8 @@ function objectsOf(values: Fields, release: Release): KubeObject[] {
 }
 
 export function installationOf(release: Release): Installation {
-  const values = mergeAll([DEFAULTS, ...release.layers]);
+  const { values, unread } = mergeValues(DEFAULTS, release, NOT_TEXT);
   const options = new StaticOptions(optionsOf(values, release.namespace));
-  const unread = [...release.unread];
   if (options.get("configFile") !== "") unread.push("The file of --configFile is not in the input");
   if (textsAt(values, "extraObjects").length > 0) unread.push("The templates in extraObjects were not rendered");
   const ports = enabledPortsOf(values).flatMap(([, { hostPort }]) => (hostPort ? { hostPort } : []));

@@ -55,6 +55,17 @@ function reportOtherClasses(translator: Translator, { ingressClasses }: Selectio
   translator.skip(CLASS_OPTION, "exposed", `The Ingresses of ${others.join(", ")} would be served too. ${advice}`);
 }
 
+/** The values publish only the ports of the Services that were found, so another Service's would be lost silently. */
+function reportUnpublished(translator: Translator, { installation, entryPoints, usage }: Selection): void {
+  const ports = usage.services.flatMap((service) => itemsAt(service, "spec", "ports"));
+  const published = new Set(ports.map((port) => entryPointOf(port, installation!, entryPoints)));
+  for (const { name, port, protocol } of entryPoints.filter((each) => !published.has(each))) {
+    if (typeof port !== "number" || protocol === "udp") continue;
+    const advice = `If another does, publish the target port ${port} in haproxy.service.`;
+    translator.skip(`entryPoints.${name}`, "unverified", `No Service of this installation publishes it. ${advice}`);
+  }
+}
+
 /** The settings that follow from Traefik's objects. */
 function inferredValues({ installation, objects }: Selection): Record<string, unknown> {
   const all = objects.map(({ object }) => object);
@@ -103,7 +114,10 @@ export function describeWorkload({ installation, classes, usage, entryPoints }: 
 export function addTraefikSettings(rendered: Translation, selection: Selection, input: Input): Translation {
   const { installation, candidates } = selection;
   const translator = installation && translateOptions(installation, selection.entryPoints);
-  if (translator) reportOtherClasses(translator, selection, input);
+  if (translator) {
+    reportOtherClasses(translator, selection, input);
+    reportUnpublished(translator, selection);
+  }
   const own = candidates.map(({ source }) =>
     subjectOf(source, translator?.findings ?? [lost(idOf(source), "controller", SEVERAL, "exposed")]),
   );
