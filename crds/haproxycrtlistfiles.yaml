@@ -72,7 +72,6 @@ spec:
               required:
                 - listName
                 - path
-                - entries
                 - checksum
               x-kubernetes-validations:
                 # Go HAPTIC writes no size, and may update its files in place.
@@ -80,6 +79,8 @@ spec:
                     !has(oldSelf.size) || (has(self.size) &&
                     self.checksum == oldSelf.checksum && self.path == oldSelf.path && self.entries == oldSelf.entries)
                   message: a published file is immutable; change the template instead
+                - rule: has(self.entries) || (has(self.empty) && self.empty)
+                  message: spec.entries is required unless spec.empty is true
               properties:
                 listName:
                   description: Name of the list.
@@ -95,6 +96,9 @@ spec:
                   description: The crt-list entries, base64-encoded if compressed.
                   type: string
                   maxLength: 1500000
+                empty:
+                  description: The file has no bytes. Go HAPTIC sets this in place of entries.
+                  type: boolean
                 checksum:
                   description: SHA-256 of the uncompressed content, in hexadecimal with the prefix sha256.
                   type: string

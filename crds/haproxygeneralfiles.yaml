@@ -73,7 +73,6 @@ spec:
               required:
                 - fileName
                 - path
-                - content
                 - checksum
               x-kubernetes-validations:
                 # Go HAPTIC writes no size, and may update its files in place.
@@ -81,6 +80,8 @@ spec:
                     !has(oldSelf.size) || (has(self.size) &&
                     self.checksum == oldSelf.checksum && self.path == oldSelf.path && self.content == oldSelf.content)
                   message: a published file is immutable; change the template instead
+                - rule: has(self.content) || (has(self.empty) && self.empty)
+                  message: spec.content is required unless spec.empty is true
               properties:
                 fileName:
                   description: Name of the file.
@@ -96,6 +97,9 @@ spec:
                   description: The file content, base64-encoded if compressed.
                   type: string
                   maxLength: 1500000
+                empty:
+                  description: The file has no bytes. Go HAPTIC sets this in place of content.
+                  type: boolean
                 checksum:
                   description: SHA-256 of the uncompressed content, in hexadecimal with the prefix sha256.
                   type: string

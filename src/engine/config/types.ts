@@ -1318,7 +1318,11 @@ export interface HAProxyMapFileSpec {
   /**
    * The map entries, base64-encoded if compressed.
    */
-  readonly entries: string;
+  readonly entries?: string;
+  /**
+   * The file has no bytes. Go HAPTIC sets this in place of entries.
+   */
+  readonly empty?: boolean;
   /**
    * SHA-256 of the uncompressed content, in hexadecimal with the prefix sha256.
    */

@@ -1,11 +1,13 @@
 // runner: needs-in-full kubernetes
 /** The embedded API and a real kube-apiserver both accept the CRDs, and validate objects against them alike. */
 // runner: limit 300 s
+import { hash } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { request as requestHttp } from "node:http";
 import { request as requestHttps } from "node:https";
 import { suite, type Test } from "uvu";
 import * as assert from "uvu/assert";
+import { readPublished } from "../../../src/adapters/publish/read.ts";
 import { statusOf } from "../../../src/adapters/publish/status.ts";
 import { parse } from "yaml";
 import { loadFiles } from "../../../src/engine/config/index.ts";
@@ -273,6 +275,36 @@ function contract(test: Test, start: () => Promise<Api>): void {
       if (kind === "HAProxyCfg") assert.is(answer.status, 200, "the configuration itself goes on under its name");
       else assert.match(answer.body.message ?? "", /a published file is immutable/);
     }
+  });
+
+  test("a published file may say empty: true in place of its content, and then reads as empty", async () => {
+    const checksum = `sha256:${hash("sha256", "")}`;
+    const auxiliaryFiles = {};
+    const lists = {
+      HAProxyMapFile: "mapFiles",
+      HAProxyGeneralFile: "generalFiles",
+      HAProxyCRTListFile: "crtListFiles",
+    };
+    for (const [kind, list] of Object.entries(lists)) {
+      const spec = { ...PUBLISHED[kind], checksum, entries: undefined, content: undefined, size: undefined };
+      const post = (more) =>
+        call(api, "POST", pathOf({ kind }), { ...object({ ...spec, ...more }, kind), metadata: { name: "empty" } });
+      for (const more of [{}, { empty: false }]) assert.match((await post(more)).body.message, /unless spec.empty/);
+      const { status, body } = await post({ empty: true });
+      assert.is(status, 201, body.message);
+      assert.is((await call(api, "PUT", `${pathOf({ kind })}/empty/status`, { ...body, status: {} })).status, 200);
+      auxiliaryFiles[list] = [{ kind, name: "empty" }];
+    }
+    const cfg = { metadata: {}, spec: { ...CFG, content: "", checksum }, status: { auxiliaryFiles } };
+    const get = async ({ resource }, name) => {
+      const kind = Object.keys(lists).find((each) => `${each.toLowerCase()}s` === resource);
+      return kind === undefined ? cfg : (await call(api, "GET", `${pathOf({ kind })}/${name}`)).body;
+    };
+    const { files } = await readPublished({ get }, "default", "old", new AbortController().signal);
+    assert.equal(
+      Array.from(files.values(), ({ size }) => size),
+      [0, 0, 0, 0],
+    );
   });
 
   test("the API server rejects an invalid status.deployedToPods on an HAProxyCfg resource, such as a pod listed twice", async () => {
