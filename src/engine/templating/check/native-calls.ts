@@ -8,7 +8,7 @@ import type { Expression } from "../syntax/tree.ts";
 import { CheckFault } from "./unit.ts";
 import { eraseRecords } from "./records.ts";
 import { type Value } from "./scope.ts";
-import { ANY, STRING, typeName, type Type, typeKey, isBool } from "./types.ts";
+import { ANY, ERROR, STRING, typeName, type Type, typeKey, isBool } from "./types.ts";
 import { rootName, visitNodes } from "../syntax/names.ts";
 import { describeShape } from "../functions/codecs/unmarshal.ts";
 import { IN_PLACE_SUFFIX } from "../functions/define.ts";
@@ -104,7 +104,9 @@ export abstract class NativeCalls extends Dig {
   }
 
   private ordinaryCall(name: string, x: Call, wanted: number, args: Code[], argumentTypes: Type[]): Value {
-    const { fn, type } = this.host.natives.get(name)!;
+    const { fn, type: declared } = this.host.natives.get(name)!;
+    const capturesError = fn.optionalError === true && wanted === 2;
+    const type = capturesError ? { ...declared, results: [...declared.results, ERROR] } : declared;
     this.natives.add(name);
     const results =
       fn.resultType === undefined || x.spread ? type.results : [fn.resultType(argumentTypes), ...type.results.slice(1)];

@@ -27,6 +27,8 @@ export interface TemplateFunction {
   readonly formats?: boolean;
   /** The function stores decoded data in its second argument, whose type is passed as a third argument. */
   readonly decodes?: boolean;
+  /** `v, err := f(x)` captures a failure. Unlike with a `(T, error)` signature, a pipe never drops it. */
+  readonly optionalError?: boolean;
   /** The function has a side effect, so it may be called as a statement. */
   readonly effect?: boolean;
   /** The result depends on time or randomness. Incremental snippets cannot call it, because their output is cached. */

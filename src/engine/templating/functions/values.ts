@@ -182,7 +182,8 @@ export const valueFunctions: readonly TemplateFunction[] = [
   define({
     name: "tofloat",
     signature: "func(value any) float64",
-    doc: "Converts to a float. Nil yields 0. A non-numeric string is an error.",
+    doc: "Converts to a float. Nil yields 0. A non-numeric string is an error, which a second result captures.",
+    optionalError: true,
     examples: [['{{ tofloat("2.50") }} {{ tofloat(nil) }}', "2.5 0"]],
     run: (_: Runtime, value: unknown) => {
       if (value === null) return 0;

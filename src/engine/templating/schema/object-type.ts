@@ -152,13 +152,22 @@ class SchemaObject implements ObjectType {
 const allowsOthers = (schema: Schema): boolean =>
   schema.additionalProperties !== undefined && schema.additionalProperties !== false;
 
-/** Follows `$ref` chains. Keywords next to a reference, such as descriptions and defaults, are ignored. */
+/** Replaces an `allOf` of one element with that element. Undefined if it only adds constraints to the schema's type. */
+function unwrapAllOf({ allOf, ...outer }: Schema): Schema | undefined {
+  if (allOf?.length !== 1 || outer.properties !== undefined) return undefined;
+  const inner = allOf[0]!;
+  const isDescribed = allowsOthers(outer) || outer["x-kubernetes-preserve-unknown-fields"] === true;
+  const addsType = !isDescribed && (inner.type !== undefined || outer.type === undefined);
+  return inner.$ref !== undefined || addsType ? { ...inner, ...outer } : undefined;
+}
+
+/** Follows `$ref` and `allOf`. Keywords next to a reference, such as descriptions and defaults, are ignored. */
 function resolved(schema: Schema, resolve: Resolve): Schema {
   let at = schema;
-  for (let steps = 0; steps < 20; steps++) {
-    const next = at.$ref ?? (at.allOf?.length === 1 && at.properties === undefined ? at.allOf[0]!.$ref : undefined);
+  for (let steps = 0; steps < 40; steps++) {
+    const next = at.$ref === undefined ? unwrapAllOf(at) : (resolve(at.$ref) ?? {});
     if (next === undefined) return at;
-    at = resolve(next) ?? {};
+    at = next;
   }
   return {};
 }

@@ -100,7 +100,8 @@ export const networkFunctions: readonly TemplateFunction[] = [
   define({
     name: "cidr_partition",
     signature: "func(networks any) map[string]any",
-    doc: "Splits overlapping networks into blocks that are either equal or disjoint, and returns the blocks of each input. One map lookup can then find all inputs that contain an address. Single addresses are accepted; anything else is an error.",
+    doc: "Splits overlapping networks into blocks that are either equal or disjoint, and returns the blocks of each input. One map lookup can then find all inputs that contain an address. Single addresses are accepted; anything else is an error, which a second result captures.",
+    optionalError: true,
     examples: [
       [
         '{{ cidr_partition([]string{"10.0.0.0/30", "10.0.0.2"}) | toJSON() }}',

@@ -155,7 +155,8 @@ export function joined(runtime: Runtime, items: unknown, separator: string): str
 const indentFunction = define({
   name: "indent",
   signature: "func(text any, width ...any) string",
-  doc: "Indents lines by width spaces (default 4) or by a string. Two optional bools, both false by default, also indent the first line and blank lines.",
+  doc: "Indents lines by width spaces (default 4) or by a string. Two optional bools, both false by default, also indent the first line and blank lines. A negative width is an error, which a second result captures.",
+  optionalError: true,
   examples: [
     ['{{ indent("a\\nb\\n\\nc", 2) }}', "a\n  b\n\n  c"],
     ['{{ indent("a\\nb", "> ", true) }}', "> a\n> b"],
