@@ -32,4 +32,10 @@ test("supports_crt_list is set for HAProxy 3.2 but not 3.0, and supports_dynamic
   assert.is(capabilitiesOf("3.4.0")["is_enterprise"], false);
 });
 
+test("traces and QUIC's initial rules are supported from HAProxy 3.1, and CA files, CRLs and ACME from 3.2", () => {
+  const names = ["traces", "quic_initial_rules", "ssl_ca_files", "ssl_crl_files", "acme_providers"];
+  const supported = (version) => names.filter((name) => capabilitiesOf(version)[`supports_${name}`]);
+  assert.equal(["3.0.9", "3.1.0", "3.2.0", "3.4.1"].map(supported), [[], names.slice(0, 2), names, names]);
+});
+
 test.run();
