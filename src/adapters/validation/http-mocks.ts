@@ -24,14 +24,15 @@ const serve = (find: (request: HttpRequest) => TestHttpResource): Record<string,
   httpPending: source((request) => find({ ...request, critical: false }).pending === true),
 });
 
-/** Later entries win. A URL without an entry is an error with `strict`, and empty otherwise. */
+/** Later entries win. A URL without an entry is not pending. Fetching it is an error with `strict`, or else empty. */
 export function mockHttp(
   resources: readonly TestHttpResource[],
   { strict }: { readonly strict: boolean },
 ): Record<string, ExternalSource> {
-  return serve(({ url }) => {
+  return serve(({ url, call }) => {
     const found = findMock(resources, url);
-    if (found === undefined && strict) {
+    // Only the request of `http.Pending` has no `call`.
+    if (found === undefined && strict && call !== undefined) {
       throw new TemplateFault(`no httpResources entry for ${redactUrl(url)}`, "mock the URL in the test or in _global");
     }
     return found ?? { url };

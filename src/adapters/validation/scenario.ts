@@ -10,6 +10,7 @@ import {
 } from "../../engine/config/index.ts";
 import { type RenderContext, type RenderProgram, traceOrigins } from "../../engine/render/index.ts";
 import { sameJson } from "../../engine/stores/index.ts";
+import { type AdmissionMode, readAdmissionMode, warnOfAbsentSubjects } from "./admission-mode.ts";
 import { buildCurrentConfig, type ExtraContext, mergeContext } from "./context.ts";
 import { DefinitionError } from "./definition-error.ts";
 import type { FixtureLoader } from "./fixtures.ts";
@@ -52,6 +53,7 @@ export class Scenario {
   readonly #environment: Environment;
   readonly #layers: readonly Partial<ValidationTest>[];
   readonly #context: RenderContext;
+  readonly #admission: AdmissionMode | undefined;
   readonly #isIsolated: boolean;
   readonly #testValues: ExtraContext;
   readonly #deployedValues: ExtraContext;
@@ -72,7 +74,8 @@ export class Scenario {
     this.#deployedValues = layered(extraContext);
     const { snapshot, warnings } = environment.loadFixtures(this.#layers);
     const currentConfig = buildCurrentConfig(test) ?? buildCurrentConfig(global);
-    this.warnings = warnings;
+    this.#admission = readAdmissionMode(test.extraContext ?? {}, snapshot);
+    this.warnings = [...warnings, ...warnOfAbsentSubjects(this.#admission ?? {}, snapshot)];
     this.#context = {
       snapshot,
       haproxyPods: snapshot.alias(PODS_ALIAS),
@@ -92,10 +95,10 @@ export class Scenario {
     return !sameJson(this.#testValues, this.#deployedValues);
   }
 
-  /** Whether the test's values differ only because it is isolated from the configuration's settings. */
+  /** Whether the test's render differs from the deployed one only because it is isolated from the configuration's settings. */
   get restoresDefaults(): boolean {
     const { testExtraContext } = this.#environment.spec.templatingSettings ?? {};
-    return this.#isIsolated && testExtraContext === undefined && this.differsFromDeployed;
+    return this.#isIsolated && testExtraContext === undefined && !this.#admission && this.differsFromDeployed;
   }
 
   /** Each call starts from a fresh render state. */
@@ -108,7 +111,8 @@ export class Scenario {
       this.#layers.flatMap(({ httpResources = [] }) => httpResources),
       { strict: values === "test" && !this.#isIsolated },
     );
-    const context = { ...this.#context, external };
+    // The deployed settings may deny a fixture by design, so that render is always a reconciliation.
+    const context = { ...this.#context, ...(values === "test" && this.#admission), external };
     const service = program.createService(overrides);
     return new Rendered(
       { outcome: await service.render(context, signal), context, service, ...overrides },
@@ -120,7 +124,7 @@ export class Scenario {
   /** The render context as plain data, for `jsonpath` assertions. */
   describe(): unknown {
     const { spec } = this.#environment;
-    const { snapshot, haproxyPods, deployed, capabilities, renderMode } = this.#context;
+    const { snapshot, haproxyPods, deployed, capabilities, renderMode } = { ...this.#context, ...this.#admission };
     return {
       ...this.#testValues,
       ...deployed,

@@ -1,7 +1,7 @@
 /** The outputs of one render, by the target names that assertions use. */
 import { MAIN_TEMPLATE, type SourcePosition } from "../../engine/config/index.ts";
 import { formatYaml } from "../../engine/manifest/index.ts";
-import { canonicalJson, joinBlocks } from "../../engine/plan/index.ts";
+import { canonicalJson, findWithDefaults, joinBlocks } from "../../engine/plan/index.ts";
 import type { FileKind, PlanFile } from "../../engine/plan/types.ts";
 import { type ExplainedFile, type RenderResult, sanitizeName } from "../../engine/render/index.ts";
 import { DefinitionError } from "./definition-error.ts";
@@ -28,9 +28,9 @@ const PREFIXES: Readonly<Record<FileKind, string>> = {
 /** These targets match only files that are published as Secrets. */
 const SECRET_PREFIXES: Readonly<Partial<Record<FileKind, string>>> = { map: "sensitive-map:", general: "secret:" };
 const TARGET =
-  /^(haproxy\.cfg|events|(map|file|cert|crt-list|secret|sensitive-map|k8s):.+|status:[^/]*\/.+:(rendered|deployed|enforced|lagging|renderFailed|deployFailed))$/;
+  /^(haproxy\.cfg|events|(backend|map|file|cert|crt-list|secret|sensitive-map|k8s):.+|status:[^/]*\/.+:(rendered|deployed|enforced|lagging|renderFailed|deployFailed))$/;
 const FORMS =
-  "haproxy.cfg, map:NAME, file:NAME, cert:NAME, crt-list:NAME, secret:NAME, sensitive-map:NAME, k8s:NAME, status:NAMESPACE/NAME:PHASE, events or rendering_error";
+  "haproxy.cfg, backend:NAME, map:NAME, file:NAME, cert:NAME, crt-list:NAME, secret:NAME, sensitive-map:NAME, k8s:NAME, status:NAMESPACE/NAME:PHASE, events or rendering_error";
 
 function* effectOutputs(result: RenderResult, k8sTemplates: readonly string[]): Generator<[string, Output]> {
   const { effects } = result;
@@ -61,6 +61,12 @@ function* effectOutputs(result: RenderResult, k8sTemplates: readonly string[]): 
   for (const [target, group] of Map.groupBy(statuses, (each) => each.target)) {
     yield [target, { text: group.map(({ status }) => canonicalJson(status)).join("\n") }];
   }
+}
+
+function findBackend({ text, secret }: Output = { text: "" }, name: string): Output | undefined {
+  // Comments at the end of a section introduce the next one.
+  const sections = findWithDefaults(text, "backend", name).map((section) => section.replace(/(?:\n(?:#.*)?)+$/, "\n"));
+  return sections.length === 0 ? undefined : { text: sections.join(""), secret };
 }
 
 export class Rendered {
@@ -117,6 +123,7 @@ export class Rendered {
     if (!TARGET.test(target)) throw new DefinitionError(`unknown target "${target}"; use ${FORMS}`);
     const prefix = target.slice(0, target.indexOf(":") + 1);
     const name = target.slice(prefix.length);
+    if (prefix === "backend:") return findBackend(this.outputs.get(MAIN_TEMPLATE), name);
     const candidates = [...this.outputs, ...this.#secrets].filter(([key]) => key.startsWith(prefix));
     const found = candidates.find(
       ([key, { path }]) =>
@@ -130,6 +137,9 @@ export class Rendered {
     const found = this.find(target);
     if (found !== undefined) return found;
     const prefix = target.slice(0, target.indexOf(":") + 1);
+    if (prefix === "backend:") {
+      throw new DefinitionError(`${target} was not rendered; --dump-rendered shows all backends`);
+    }
     const candidates = [...this.outputs, ...this.#secrets].filter(([key]) => key.startsWith(prefix));
     throw new DefinitionError(
       `${target} was not rendered; available: ${candidates.map(([key]) => key).join(", ") || "none"}`,

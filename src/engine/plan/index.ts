@@ -81,3 +81,4 @@ export { annotateAlerts, findLocations, type Location, splitDiagnostics } from "
 export { redactOperations } from "./redaction.ts";
 export { startsServer } from "./ops.ts";
 export { namedByServers } from "./servers/server-files.ts";
+export { findWithDefaults, SECTION_START } from "./inheritance.ts";

@@ -247,4 +247,12 @@ ${HEAD}`;
   });
 });
 
+test("in a validation test, a URL without a mock is not pending", async () => {
+  const result = await run({
+    ...printing('{{ http.Pending("https://lists.example/a") }}'),
+    validationTests: { unmocked: prints("false") },
+  });
+  assert.equal([failures(result), result.passedTests], [{}, 1]);
+});
+
 test.run();
