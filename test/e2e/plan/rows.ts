@@ -948,6 +948,15 @@ const FILES: readonly Row[] = [
     holds: () => ({ "backend web · stat status": "UP" }),
   },
   {
+    change: "emptying a file that needs no reload, and adding an empty one",
+    mode: "file_only",
+    make(model) {
+      model.files["readme.txt"]!.text = "";
+      model.files["empty.txt"] = { text: "", reload: false };
+    },
+    holds: () => ({ "backend web · stat status": "UP" }),
+  },
+  {
     change: "adding a file without reloadOnPush",
     mode: "file_only",
     make: (model) => void (model.files["new.txt"] = { text: "new", reload: false }),

@@ -18,13 +18,13 @@ import {
   treeDifferences,
 } from "../../plan/index.ts";
 import type { Block, PlanBackend, RenderPlan } from "../../plan/types.ts";
-import type { EntryChange } from "../../stores/index.ts";
+import { type EntryChange, OrderedTree } from "../../stores/index.ts";
 import { MAIN, type Root } from "../compile/entry-points.ts";
 import type { Program } from "../compile/program.ts";
 import type { Causes } from "../graph/invalidation-causes.ts";
 import type { Slices } from "../graph/time-slicer.ts";
 import { templateProblem } from "../problems.ts";
-import { findInheritance } from "../registry/base-profile.ts";
+import { findInheritance, hasTcpBase } from "../registry/base-profile.ts";
 import type { BackendDeclaration } from "../registry/backend-declaration.ts";
 import { type Declared, NOTHING_DECLARED } from "../registry/plan-registry.ts";
 import type { Graph } from "../state/graph.ts";
@@ -78,6 +78,9 @@ export class Assembly {
   readonly #structure: ConfigStructure;
   readonly #settings: SettingsMaps;
   readonly #origins: ProvenanceIndex;
+  /** The nodes that declare a profile without a mode, by `NodeId.order`. */
+  readonly #assumingMode: OrderedTree<NodeId>;
+  #hasTcpBase: boolean;
   #trees: Pick<PlanTrees, "structure" | "backends">;
 
   constructor(program: Program, graph: Graph, from?: Assembly) {
@@ -91,6 +94,8 @@ export class Assembly {
     this.#mounts = new Mounts(from && from.#mounts);
     this.#structure = new ConfigStructure(from && from.#structure);
     this.#settings = new SettingsMaps(program.paths, from && from.#settings);
+    this.#assumingMode = new OrderedTree(from && from.#assumingMode);
+    this.#hasTcpBase = from !== undefined && from.#hasTcpBase;
     this.#trees = from === undefined ? emptyTrees() : from.#trees;
   }
 
@@ -154,6 +159,12 @@ export class Assembly {
         "use the name that planRegistry.Profile returned",
         users.map(({ owner }) => owner),
       );
+    }
+    // Inheriting the mode would be unsafe: in TCP mode, HAProxy ignores a backend's `http-request deny`.
+    for (const owner of this.#hasTcpBase ? this.#assumingMode.values() : []) {
+      const message = "a profile has no mode, and defaults haptic-base has mode tcp";
+      const hint = 'add "mode": "tcp" or "mode": "http" to the record of planRegistry.Profile';
+      failures.push({ problem: templateProblem(owner.template, message, hint), owners: [owner] });
     }
     if (this.files.size > MAX_FILES) {
       fail(
@@ -230,6 +241,8 @@ export class Assembly {
     // Reversed, so that an owner's first declaration of a name replaces its later ones.
     for (const backend of after.backends.toReversed()) this.backends.add(backend.name, contribution(owner, backend));
     this.profiles.declare(before, after);
+    if (after.assumesMode) this.#assumingMode.set(owner.order, owner);
+    else if (before.assumesMode) this.#assumingMode.delete(owner.order);
     this.#settings.declare(before, after);
   }
 
@@ -268,7 +281,9 @@ export class Assembly {
   #readProfileGroup(): void {
     const { segments, declared } = outputOf(this.#graph.node(this.#main.id));
     const group = segments.findIndex((segment) => typeof segment === "object" && segment.kind === "profiles");
-    this.profiles.inherit(findInheritance(resolveText(segments.slice(0, group + 1), this.slotText)));
+    const textBeforeGroup = resolveText(segments.slice(0, group + 1), this.slotText);
+    this.profiles.inherit(findInheritance(textBeforeGroup));
+    this.#hasTcpBase = hasTcpBase(textBeforeGroup);
     this.profiles.setLayout((segments[group] as ProfileGroupSlot | undefined)?.layout ?? {}, declared.purposes);
   }
 

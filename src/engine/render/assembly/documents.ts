@@ -12,7 +12,7 @@ import type { Root } from "../compile/entry-points.ts";
 import type { Slices } from "../graph/time-slicer.ts";
 import type { BackendDeclaration } from "../registry/backend-declaration.ts";
 import type { NodeId, OutputFile } from "../state/nodes.ts";
-import { endsLine, wholeLines } from "./line-blocks.ts";
+import { endingOf, endsLine, wholeLines } from "./line-blocks.ts";
 import type { Mounts } from "./mounts.ts";
 import type { Profiles } from "./profiles.ts";
 import {
@@ -69,7 +69,7 @@ export function partVersion(part: Part, mounts: Mounts, profiles: Profiles): unk
 }
 
 export async function joinParts(
-  parts: readonly Part[],
+  { parts, target }: Document,
   mounts: Mounts,
   profiles: Profiles,
   slices: Slices,
@@ -87,5 +87,5 @@ export async function joinParts(
     }
   }
   const blocks = ([] as Block[]).concat(...lists);
-  return whole && blocks.length > 0 ? blocks : wholeLines(blocks);
+  return whole && blocks.length > 0 ? blocks : wholeLines(blocks, "entry" in target ? "\n" : endingOf(target));
 }

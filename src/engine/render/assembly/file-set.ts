@@ -130,7 +130,7 @@ export class FileSet {
       const { owner, target, parts, built } = document;
       if (built !== undefined && parts.every((part, i) => partVersion(part, mounts, profiles) === built[i])) continue;
       this.documents.set(path, { ...document, built: parts.map((part) => partVersion(part, mounts, profiles)) });
-      let blocks = await joinParts(parts, mounts, profiles, slices);
+      let blocks = await joinParts(document, mounts, profiles, slices);
       if ("processing" in target && target.processing !== undefined) {
         try {
           blocks = await target.processing.apply(blocks, slices);

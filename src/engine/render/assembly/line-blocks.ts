@@ -8,10 +8,12 @@ const NEWLINE = 0x0a;
 
 export const endsLine = (block: Block): boolean => block.bytes[block.size - 1] === NEWLINE;
 
-/** Merges each block that ends in the middle of a line with the following ones, and adds a missing final newline. */
-export function wholeLines(parts: readonly Block[]): readonly Block[] {
-  const last = parts.at(-1);
-  if (last !== undefined && parts.every(endsLine)) return parts;
+/** The text that completes a registered file's last line. Only the kind `file` holds exactly the given bytes. */
+export const endingOf = ({ kind, secret }: OutputFile): string => (kind === "general" && !secret ? "" : "\n");
+
+/** Merges each block that ends in the middle of a line with the following ones, and completes the last with `ending`. */
+export function wholeLines(parts: readonly Block[], ending = "\n"): readonly Block[] {
+  if ((parts.length > 0 || ending === "") && parts.every(endsLine)) return parts;
   const blocks: Block[] = [];
   let unfinishedLine: Uint8Array[] = [];
   for (const block of parts) {
@@ -26,16 +28,17 @@ export function wholeLines(parts: readonly Block[]): readonly Block[] {
     }
   }
   if (unfinishedLine.length > 0 || parts.length === 0) {
-    blocks.push(blockOf(Buffer.concat([...unfinishedLine, Buffer.from("\n")])));
+    blocks.push(blockOf(Buffer.concat([...unfinishedLine, Buffer.from(ending)])));
   }
   return blocks;
 }
 
 /** The blocks of a file from `fileRegistry.Register`. Its content must be final, with no text left to insert. */
-export function blocksOf({ blocks, blob, content }: OutputFile): readonly Block[] {
+export function blocksOf(file: OutputFile): readonly Block[] {
+  const { blocks, blob, content } = file;
   if (blocks !== undefined) return blocks;
   if (blob !== undefined) return cutBytes(Buffer.from(blob.data, "latin1"));
-  return wholeLines(cutBytes(unpooled(bytesOfText(content))));
+  return wholeLines(cutBytes(unpooled(bytesOfText(content))), endingOf(file));
 }
 
 /** Copies a small buffer out of Node's shared buffer pool. It would keep the whole pool, mostly garbage, alive. */

@@ -42,6 +42,8 @@ const PROFILE_KEYS = new Set([
 
 export interface ProfileRecord {
   readonly mode: string;
+  /** Neither the key `mode` nor the body states the mode, so it is `http`. */
+  readonly assumesMode: boolean;
   readonly balance?: string;
   readonly hashType?: string;
   readonly defaultServer?: string;
@@ -120,10 +122,11 @@ export function profileRecord(value: unknown): ProfileRecord {
     .flatMap((key) => text(record, key, "a profile") ?? [])
     .join("\n")
     .replace(/\n+$/, "");
-  const mode = text(record, "mode", "a profile") ?? "http";
+  const mode = text(record, "mode", "a profile");
   const settings = record["settings"];
   return {
-    mode,
+    mode: mode ?? "http",
+    assumesMode: mode === undefined && !/^\s*mode\s/m.test(body),
     body,
     settings,
     ...purposeOf(record, "a profile"),
@@ -238,10 +241,14 @@ function rejectUnknownKeys(record: Plain, known: ReadonlySet<string>, where: str
   }
 }
 
-function required(record: Plain, key: string, where: string): string {
+const NAME = /^[\w.:-]+$/;
+/** Such as `check` or `set-proxy-v2-tlv-fmt(0xE0)`. */
+const KEYWORD_NAME = /^[\w.:-]+(?:\([\w.:,-]+\))?$/;
+
+function required(record: Plain, key: string, where: string, namePattern: RegExp = NAME): string {
   const value = text(record, key, where);
   if (value === undefined) throw new TemplateFault(`${where} has no ${key}`);
-  if (key === "name" && !/^[A-Za-z0-9_.:-]+$/.test(value)) {
+  if (key === "name" && !namePattern.test(value)) {
     throw new TemplateFault(
       `${where} has the name ${JSON.stringify(value)}`,
       "names may contain letters, digits, dots, colons, dashes and underscores",
@@ -295,7 +302,7 @@ function keywordText(item: unknown, what: string): string {
   rejectUnknownKeys(keyword, KEYWORD_KEYS, what);
   const args = list(keyword["args"], `${what}: args`).map((arg) => scalar(arg, what));
   if (args.some((arg) => /[\r\n]/.test(arg))) throw new TemplateFault(`${what}: an argument contains a line break`);
-  return [required(keyword, "name", what), ...args].join(" ");
+  return [required(keyword, "name", what, KEYWORD_NAME), ...args].join(" ");
 }
 
 function scalar(item: unknown, what: string): string {

@@ -2,12 +2,10 @@
  * Makes the generated `defaults` sections (profiles) inherit from `defaults haptic-base`, if haproxy.cfg has that
  * section before the profile group, which is the place where they are all printed.
  */
-import { SECTION_KEYWORDS } from "../../../common/section-keywords.ts";
-import { meaningfulLines, planProfile } from "../../plan/index.ts";
+import { findWithDefaults, meaningfulLines, planProfile, SECTION_START } from "../../plan/index.ts";
 import type { PlanProfile } from "../../plan/types.ts";
 
 const BASE_HEADER = /^[ \t]*defaults[ \t]+haptic-base(?![^\s#]).*/m;
-const NEXT_SECTION = new RegExp(String.raw`^[ \t]*(?:${[...SECTION_KEYWORDS].join("|")})(?!\S)`, "m");
 /**
  * Directives that are copied from the base section into each profile. Servers added at runtime inherit nothing, so the
  * controller needs to find these in the profile's own text.
@@ -18,9 +16,15 @@ const REPEATED = /^(?:balance|hash-type|default-server)\s/;
 export function findInheritance(textBeforeGroup: string): string {
   const [, rest] = textBeforeGroup.split(BASE_HEADER, 2);
   if (rest === undefined) return "";
-  const [section = ""] = rest.split(NEXT_SECTION, 1);
+  const [section = ""] = rest.split(SECTION_START, 1);
   const lines = meaningfulLines(section).filter((line) => REPEATED.test(line));
   return [" from haptic-base", ...lines].join("\n    ");
+}
+
+/** Whether the base section says `mode tcp`, itself or through `from`. */
+export function hasTcpBase(textBeforeGroup: string): boolean {
+  const lines = findWithDefaults(textBeforeGroup, "defaults", "haptic-base").flatMap(meaningfulLines);
+  return /^mode\s+["']?tcp\b/.test(lines.findLast((line) => /^mode\s/.test(line)) ?? "");
 }
 
 /** Applies the result of `findInheritance` to a profile of the group. */

@@ -31,6 +31,8 @@ export interface Declared {
   /** Settings that the profiles read from maps. */
   readonly settings: ReadonlySet<string>;
   readonly groups: number;
+  /** A profile does not state its mode. */
+  readonly assumesMode: boolean;
 }
 
 export const NOTHING_DECLARED: Declared = {
@@ -44,6 +46,7 @@ export const NOTHING_DECLARED: Declared = {
   sensitive: new Set(),
   settings: new Set(),
   groups: 0,
+  assumesMode: false,
 };
 
 const NO_SETTINGS: ReadonlyMap<string, string> = new Map();
@@ -138,6 +141,7 @@ export class PlanRecorder {
   #settingsOf: Map<string, ReadonlyMap<string, string>> | undefined;
   #settings: ReadonlySet<string> = NOTHING_DECLARED.settings;
   #groups = 0;
+  #assumesMode = false;
 
   constructor(tokens: Tokens, context: PlanContext) {
     this.#tokens = tokens;
@@ -170,6 +174,7 @@ export class PlanRecorder {
       sensitive: this.#sensitive ?? NOTHING_DECLARED.sensitive,
       settings: this.#settings,
       groups: this.#groups,
+      assumesMode: this.#assumesMode,
     };
   }
 
@@ -205,6 +210,7 @@ export class PlanRecorder {
     if (settled.values.size > 0) this.#settle(record.backend, settled.values);
     const profile = profiles.profile(record, settled);
     this.#profiles.set(profile.name, profile);
+    this.#assumesMode ||= record.assumesMode;
     if (purpose !== undefined) {
       this.#purposes ??= new Map();
       if (!this.#purposes.has(profile.name)) this.#purposes.set(profile.name, purpose);

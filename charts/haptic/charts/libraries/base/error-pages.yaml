@@ -106,7 +106,8 @@ templateSnippets:
           }
           if text == "" {
             name := regexp(`^4(01|05|13|21|29)`).ReplaceAll(status + ".http", "default-${0}")
-            show sprintf("    errorfile %d %s\n", status, pathResolver.GetPath(name, "file"))
+            page = trimSuffix(page, "\n") + "\n"
+          show sprintf("    errorfile %d %s\n", status, pathResolver.GetPath(name, "file"))
             continue
           }
           contentType, headers := "text/html", ""

@@ -33,7 +33,7 @@ templateSnippets:
           name = id + "/" + name
           ReportDependency(policy, problem)
           if not problem {
-            _ = fileRegistry.Register("file", "spoa-hub-" + id + ".yaml", text, false)
+            _ = fileRegistry.Register("file", "spoa-hub-" + id + ".yaml", trimSuffix(text, "\n") + "\n", false)
           }
         }
         source := "HAProxyRoutePolicy " + policy.id

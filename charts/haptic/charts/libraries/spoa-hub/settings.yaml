@@ -79,6 +79,6 @@ templateSnippets:
         for file, content := range hub.files {
           text, isText := content.(string)
           check("files", file, isText and regex_search(file, name), "a plain file name with a string as its content")
-          _ = fileRegistry.Register("file", "spoa-hub-" + file, text, false)
+          _ = fileRegistry.Register("file", "spoa-hub-" + file, trimSuffix(text, "\n") + "\n", false)
         }
       -%%}

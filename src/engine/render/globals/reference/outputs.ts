@@ -22,13 +22,13 @@ export const OUTPUTS: readonly Provided[] = [
   {
     name: "fileRegistry.Register",
     where: "both",
-    doc: "Adds a file and returns its path. The kind is file, cert, map, crt-list, ca-file, jwt-key, sensitive-file or secret; the last two are general files that are published only as Secrets. A jwt-key is a PEM public key, which becomes a certificate for jwt_verify_cert and is loaded at run time on HAProxy 3.4. For general files, reloadOnPush (default true) controls whether a change reloads HAProxy. Registering different content for one path is an error. Incremental snippets need the effect registerFile; among them, the first in winner order wins.",
+    doc: "Adds a file and returns its path. The kind is file, cert, map, crt-list, ca-file, jwt-key, sensitive-file or secret; the last two are general files that are published only as Secrets. A file holds exactly the given bytes, and every other kind gets a final newline if it has none. A jwt-key is a PEM public key, which becomes a certificate for jwt_verify_cert and is loaded at run time on HAProxy 3.4. For general files, reloadOnPush (default true) controls whether a change reloads HAProxy. Registering different content for one path is an error. Incremental snippets need the effect registerFile; among them, the first in winner order wins.",
     examples: [['{{ fileRegistry.Register("file", "note.txt", "hello") }}', "general/note.txt\n"]],
   },
   {
     name: "planRegistry.Profile",
     where: "both",
-    doc: "Declares a shared defaults section and returns its name. Keys: mode, balance, hashType, defaultServer (a string or a list of {name, args}), and profile or body (a string or a list of lines). With backend and settings, per-backend values go into maps where possible, so they change without a reload. Outside incremental snippets, purpose adds a comment to the header and keeps the name. The section inherits from haptic-base if that precedes ProfileGroup. Directives that crash HAProxy in a defaults section are rejected.",
+    doc: "Declares a shared defaults section and returns its name. Keys: mode, balance, hashType, defaultServer (a string or a list of {name, args}), and profile or body (a string or a list of lines). With backend and settings, per-backend values go into maps where possible, so they change without a reload. Outside incremental snippets, purpose adds a comment to the header and keeps the name. The section inherits from haptic-base if that precedes ProfileGroup. The mode defaults to http, but is required if haptic-base has mode tcp. Directives that crash HAProxy in a defaults section are rejected.",
     examples: [
       [
         '{% profile := planRegistry.Profile(map[string]any{"mode": "http", "balance": "leastconn"}) %}{{ planRegistry.ProfileGroup() }}backend web from {{ profile }}',

@@ -113,7 +113,7 @@ test("when a file rendered from a Service changes, the reason reported for the r
   const second = await planOf(on, objects);
   assert.match(
     reasons(second, first)[0]!,
-    /^file general\/api\.http changed: 2 bytes → 3 \(from Service shop\/api, content\); /,
+    /^file general\/api\.http changed: 1 bytes → 2 \(from Service shop\/api, content\); /,
   );
   objects.drop("services", "shop", "api");
   const third = await planOf(on, objects);

@@ -2,6 +2,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { resolveText, Tokens } from "../../../../../src/engine/render/assembly/segments.ts";
 import { PathResolver, sanitizeName } from "../../../../../src/engine/render/globals/path-resolver.ts";
+import { backendRecord } from "../../../../../src/engine/render/registry/arguments.ts";
 import { PlanRecorder, ProfileCache } from "../../../../../src/engine/render/registry/plan-registry.ts";
 import { FileRecorder } from "../../../../../src/engine/render/globals/file-registry.ts";
 
@@ -237,6 +238,17 @@ test("a regex that a template declares for extracting a field from map entries m
   for (const pattern of ["a", "(a)(b)", "(a", "(a)\\1", "(?i)(a)"]) {
     rejects({ guards: [pattern] }, /pattern .* is invalid/);
   }
+});
+
+test("the name of a server keyword may have an argument in parentheses, but that of a server may not", () => {
+  const serverOf = (name, keyword) =>
+    backendRecord({ name: "b", servers: [{ name, address: "192.0.2.1", extra: [{ name: keyword, args: ["x"] }] }] })
+      .servers[0];
+  assert.is(serverOf("s", "set-proxy-v2-tlv-fmt(0xE4)").extra, "set-proxy-v2-tlv-fmt(0xE4) x");
+  for (const keyword of ["a(b c)", "a(b\n)", "a(b", "a(#)", "(b)"]) {
+    assert.throws(() => serverOf("s", keyword), /has the name/, keyword);
+  }
+  assert.throws(() => serverOf("s(1)", "check"), /has the name/);
 });
 
 test.run();

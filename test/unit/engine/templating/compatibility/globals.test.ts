@@ -107,7 +107,7 @@ test("the template variable currentFiles holds the files deployed to HAProxy, ex
   const deployed = deployedStateFromPlan(await renderPlan(FILES));
   const template =
     '{% s := currentConfig.ServerIndex["web"] %}{{ s.a.Address }} {{ *s.a.Port }} {{ s.b.Port == nil }} {{ toJSON(currentFiles) }}';
-  assert.is(await renderText(template, { deployed }), '::1 80 true {"plain":"kept\\n"}');
+  assert.is(await renderText(template, { deployed }), '::1 80 true {"plain":"kept"}');
 });
 
 test.run();
