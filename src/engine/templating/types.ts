@@ -33,6 +33,16 @@ export interface Sink {
 /** The value that a run yields when its time slice is over. */
 export type Suspension = { readonly kind: "slice" };
 
+/** The placeholders in a root template's strings, which stand for text that the host fills in after the run. */
+export interface Placeholders {
+  /** Whether the run may have received one. */
+  exist(): boolean;
+  /** Replaces each with its text, on which the run then depends. */
+  resolve(text: string): string;
+  /** Whether the text consists only of placeholders. */
+  mayBeEmpty(text: string): boolean;
+}
+
 export interface RunEnvironment {
   /** Values of the declared globals, by name. Host objects are made with `hostObject`. */
   readonly globals: Readonly<Record<string, unknown>>;
@@ -51,6 +61,7 @@ export interface RunEnvironment {
   readonly due: () => boolean;
   /** Returns the output of all instances of an incremental snippet, when a root template uses it as a string. */
   readonly renderIncremental?: (snippet: string) => string;
+  readonly placeholders?: Placeholders | undefined;
   /** Measures the run's templates. */
   readonly profile?: Profile;
   /** Records the origin of the run's output. The templates must be compiled with `provenance`. */

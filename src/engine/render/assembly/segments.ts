@@ -51,27 +51,44 @@ export type Slot = FragmentSlot | ProfileGroupSlot | ProfileTargetSlot | Backend
 export type Segment = string | Slot;
 
 const MARK = "\u0001";
+const TOKEN = new RegExp(`${MARK}haptic:[^${MARK}]*:(\\d+)${MARK}`, "g");
+/** A token's number is padded, so that all tokens have one length. */
+const DIGITS = 9;
 
 /** Creates and resolves placeholder tokens. The nonce keeps text in watched objects from forging one. */
 export class Tokens {
   readonly #head: string;
   readonly #slots: Slot[] = [];
+  hasFragments = false;
 
   constructor(nonce: string) {
     this.#head = `${MARK}haptic:${nonce}:`;
   }
 
   make(slot: Slot): string {
-    return `${this.#head}${this.#slots.push(slot) - 1}${MARK}`;
+    this.hasFragments ||= slot.kind === "fragment";
+    return `${this.#head}${String(this.#slots.push(slot) - 1).padStart(DIGITS, "0")}${MARK}`;
+  }
+
+  /** Replaces the tokens of fragments with `textOf`, and keeps the others. */
+  resolveFragments(text: string, textOf: (slot: FragmentSlot) => string): string {
+    if (!this.hasFragments || !text.includes(this.#head)) return text;
+    return text.replace(TOKEN, (token, number: string) => {
+      const slot = token.startsWith(this.#head) ? this.#slots[Number(number)] : undefined;
+      return slot?.kind === "fragment" ? textOf(slot) : token;
+    });
+  }
+
+  hasOnlyFragments(text: string): boolean {
+    // Test the length first. Searching flattens a string, which is quadratic in a loop that appends to it.
+    if (!this.hasFragments || text.length % (this.#head.length + DIGITS + MARK.length) !== 0) return false;
+    return this.split(text).every((segment) => typeof segment === "object" && segment.kind === "fragment");
   }
 
   /** Throws when `text` contains a token, which would never be resolved there. */
   forbid(text: string, where: string): void {
     if (this.#slots.length > 0 && text.includes(this.#head)) {
-      throw new TemplateFault(
-        `${where} contains a placeholder`,
-        "print the results of planRegistry and incremental_ranked_text_fragment directly",
-      );
+      throw new TemplateFault(`${where} contains a placeholder`, "print the results of planRegistry directly");
     }
   }
 

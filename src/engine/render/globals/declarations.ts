@@ -49,13 +49,18 @@ export function hostTypes(
     Controller: { element: "Store", members: { haproxy_pods: "Store" }, unknownHint: "controller has haproxy_pods" },
     PathResolver: { methods: { GetPath: "func(name string, kind string) (any, error)", GetBaseDir: "func() string" } },
     FileRegistry: {
-      methods: { Register: "func(kind string, name string, content string, reloadOnPush ...bool) (string, error)" },
+      methods: {
+        Register: {
+          signature: "func(kind string, name string, content string, reloadOnPush ...bool) (string, error)",
+          passesOn: [2],
+        },
+      },
     },
     PlanRegistry: {
       methods: {
         Profile: "func(record any) (string, error)",
         Section: "func(kind string, name string, text string) (string, error)",
-        Fragment: "func(name string, text string) (string, error)",
+        Fragment: { signature: "func(name string, text string) (string, error)", passesOn: [1] },
         Backend: "func(record any, text string) (string, error)",
         ProfileGroup: "func(layout ...any) string",
         MoveProfileGroup: "func() string",

@@ -7,6 +7,8 @@
  */
 import { deepFreeze } from "../../stores/index.ts";
 import { bytesOfText, type HostMethod, plainJson, TemplateFault } from "../../templating/index.ts";
+import type { Placeholders } from "../../templating/types.ts";
+import type { FragmentSlot } from "../assembly/segments.ts";
 import { publishes } from "../compile/components.ts";
 import type { Run } from "../graph/run.ts";
 import { Dependency } from "../state/dependency-index.ts";
@@ -104,16 +106,32 @@ function textCell(run: Run, group: string, cell: string): string {
   return key;
 }
 
-export function publicationFunctions(current: () => Run): Methods {
-  const text = (group: string, cell: string, separator = ""): string => {
-    const run = current();
-    const key = textCell(run, group, cell);
-    run.reads.add(Dependency.cell + key);
-    return run.scope.graph.publications
-      .byRank(key)
-      .map(({ value }) => value as string)
-      .join(separator);
+function readText(run: Run, cell: string, separator: string): string {
+  run.reads.add(Dependency.cell + cell);
+  return run.scope.graph.publications
+    .byRank(cell)
+    .map(({ value }) => value as string)
+    .join(separator);
+}
+
+/** Lets a root template look at the text of `incremental_ranked_text_fragment`. Only then does it depend on the cell. */
+export function fragmentPlaceholders(run: Run): Placeholders {
+  const { tokens } = run.recorder;
+  const texts = new Map<string, string>();
+  const textOf = ({ key, cell, separator }: FragmentSlot): string => {
+    if (!texts.has(key)) texts.set(key, readText(run, cell, separator));
+    return texts.get(key)!;
   };
+  return {
+    exist: () => tokens.hasFragments,
+    resolve: (text) => tokens.resolveFragments(text, textOf),
+    mayBeEmpty: (text) => tokens.hasOnlyFragments(text),
+  };
+}
+
+export function publicationFunctions(current: () => Run): Methods {
+  const text = (group: string, cell: string, separator = ""): string =>
+    readText(current(), textCell(current(), group, cell), separator);
   const placeholder = (group: string, name: string, separator = ""): string => {
     const cell = textCell(current(), group, name);
     return current().recorder.tokens.make({ kind: "fragment", key: cell + separator, cell, separator });

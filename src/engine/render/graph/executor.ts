@@ -15,6 +15,7 @@ import type { RunEnvironment, Suspension, TemplateProblem } from "../../templati
 import { OutputSink, resolveText } from "../assembly/segments.ts";
 import { bindingTemplateName } from "../compile/program.ts";
 import type { Host } from "../globals/host.ts";
+import { fragmentPlaceholders } from "../globals/publications.ts";
 import { templateProblem } from "../problems.ts";
 import type { Returned, RunResult } from "../state/nodes.ts";
 import { bindingsResult } from "./bindings.ts";
@@ -184,6 +185,7 @@ export class Executor {
       sink,
       due: slices.due,
       renderIncremental: (snippet: string): string => run.snippetText(snippet),
+      placeholders: id.kind === "root" ? fragmentPlaceholders(run) : undefined,
       onTimeBucket: (ms: number): void => void run.context("timeBucket", String(ms)),
       limits: limitsOf(run),
       // An incremental snippet's output is cached, so it gets no `now`. It gets the time as `instant`, which only the

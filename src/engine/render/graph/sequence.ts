@@ -53,8 +53,8 @@ export class GroupSequence {
     this.#usage.completedGroups.add(group);
   }
 
+  /** All snippets run before any root template, so a read gets all of the group's values wherever it stands. */
   read(group: string): void {
-    if (this.#partlyRendered.has(group)) throw this.#outOfSequence(group, "its values are read");
     this.#usage.readGroups.add(group);
   }
 

@@ -8,6 +8,9 @@ import { FLOAT, isFloat, VOID, type FunctionType, type Type } from "./types.ts";
 
 export type Call = Expression & { kind: "call" };
 
+/** The positions of the arguments that keep their placeholders. Undefined for a template's own function: all do. */
+type PassedOn = readonly number[] | undefined;
+
 /** Whether the function's results are `(value, error)`. */
 export const returnsError = ({ results }: FunctionType): boolean =>
   results.length === 2 && results[1]!.kind === "error";
@@ -22,13 +25,19 @@ export abstract class Arguments extends Rendering {
   }
 
   /**
-   * Emits the arguments, converted to the parameter types. `plain` is set when the callee is written in TypeScript, and
-   * so expects plain JavaScript values.
+   * Emits the arguments, converted to the parameter types. `passesOn` is given when the callee is written in
+   * TypeScript, and so expects plain JavaScript values.
    */
-  protected args(name: string, type: FunctionType, x: Call, plain = false): Code[] {
-    return this.eachArgument(name, type, x, (arg, to) =>
-      this.argument(name, this.expression(arg, to), to, arg.at, plain),
-    );
+  protected args(name: string, type: FunctionType, x: Call, passesOn?: PassedOn): Code[] {
+    return this.eachArgument(name, type, x, passesOn, (arg, to, position) => {
+      const value = this.received(this.expression(arg, to), position, passesOn);
+      return this.argument(name, value, to, arg.at, passesOn !== undefined);
+    });
+  }
+
+  /** An argument as the callee gets it. */
+  protected received(value: Value, position: number, passesOn: PassedOn): Value {
+    return passesOn === undefined || passesOn.includes(position) ? value : this.inspected(value);
   }
 
   /**
@@ -39,11 +48,12 @@ export abstract class Arguments extends Rendering {
     name: string,
     type: FunctionType,
     x: Call,
-    lower: (arg: Expression, to: Type) => Code,
+    passesOn: PassedOn,
+    lower: (arg: Expression, to: Type, position: number) => Code,
   ): Code[] {
     const { params, variadic } = type;
     const fixed = variadic ? params.length - 1 : params.length;
-    const forwarded = this.forwardedResults(name, params.slice(0, fixed), x);
+    const forwarded = this.forwardedResults(name, params.slice(0, fixed), x, passesOn);
     if (forwarded !== undefined) return [forwarded];
     if (x.args.length < fixed) {
       this.arity(name, variadic ? `at least ${fixed}` : String(fixed), x.args.length, true, x.at);
@@ -54,23 +64,28 @@ export abstract class Arguments extends Rendering {
     }
     return x.args.map((arg, i): Code => {
       const to = i < fixed ? params[i]! : params.at(-1)!;
-      if (!x.spread || i < fixed) return lower(arg, to);
+      if (!x.spread || i < fixed) return lower(arg, to, i);
       return [
         "...(",
-        this.convert(this.borrowed(arg), { kind: "slice", element: to }, arg.at, `argument to ${name}`),
+        this.convert(
+          this.received(this.borrowed(arg), i, passesOn),
+          { kind: "slice", element: to },
+          arg.at,
+          `argument to ${name}`,
+        ),
         " ?? [])",
       ];
     });
   }
 
   /** Handles `g(f())`, where f returns one result for each parameter of g. Returns undefined for any other call. */
-  private forwardedResults(name: string, params: readonly Type[], x: Call): Code | undefined {
+  private forwardedResults(name: string, params: readonly Type[], x: Call, passesOn: PassedOn): Code | undefined {
     const [inner] = x.args;
     if (params.length < 2 || x.args.length !== 1 || x.piped || x.spread || inner?.kind !== "call") return undefined;
     try {
       const { code, results } = this.call(inner, params.length);
       const parts = results?.map((type, i) =>
-        this.convert({ code: `$t[${i}]`, type }, params[i]!, x.at, `argument to ${name}`),
+        this.convert(this.received({ code: `$t[${i}]`, type }, i, passesOn), params[i]!, x.at, `argument to ${name}`),
       );
       return parts && ["...(($t) => [", commas(parts), "])(", code, ")"];
     } catch (fault) {

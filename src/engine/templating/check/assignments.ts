@@ -104,7 +104,7 @@ export abstract class Assignments extends Targets {
       }
       if (object.type.kind === "map" || object.type.kind === "any") {
         const [keyType, element] = object.type.kind === "map" ? [object.type.key, object.type.element] : [ANY, ANY];
-        const key = this.convert(this.expression(inner.index), keyType, inner.at, "map index");
+        const key = this.mapKey(this.expression(inner.index), keyType, inner.at);
         return {
           code: [this.site(inner.at), "$.lookup(", object.code, ", ", key, ", ", this.zero(element), ")"],
           results: [element, BOOL],

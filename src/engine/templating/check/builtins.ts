@@ -104,7 +104,7 @@ export abstract class Builtins extends NativeCalls {
     if (map.type.kind !== "map" && map.type.kind !== "any") {
       this.fail(x.args[0]!.at, `invalid argument for delete: ${typeName(map.type)} is not a map`);
     }
-    const key = this.convert(
+    const key = this.mapKey(
       this.expression(x.args[1]!),
       map.type.kind === "map" ? map.type.key : ANY,
       x.args[1]!.at,

@@ -46,7 +46,7 @@ export abstract class Calls extends Builtins {
     const global = this.host.lookup.global(name);
     if (global?.kind === "func") {
       if (wanted === 0 && this.host.lookup.ask("pure", name)) this.notUsed(name, x.at);
-      const args = this.args(name, global, x, true);
+      const args = this.args(name, global, x, []);
       return this.hostCall(global, this.global(name), args, x, wanted);
     }
     if (global !== undefined) return this.valueCall(x, wanted);
@@ -114,7 +114,7 @@ export abstract class Calls extends Builtins {
     if (method === undefined) this.unknownMember(hostName, fn.name, fn.at);
     const { type } = method;
     const name = `${hostName}.${fn.name}`;
-    const args = this.args(name, type, x, true);
+    const args = this.args(name, type, x, method.passesOn);
     const withError = returnsError(type);
     const named: Code = [object.code, `, ${literal(hostName)}, ${literal(fn.name)}`];
     const target: Code = [named, ", [", commas(args), "]"];

@@ -29,6 +29,12 @@ export abstract class Comparisons extends Operators {
     if (isDuration(left.type) || isDuration(right.type)) {
       return this.comparison(op, asNanoseconds(left), asNanoseconds(right), at);
     }
+    const operand = (value: Value, other: Value): Value =>
+      this.inspected(value, isEquality(op) && other.constant === "" ? "inspectEmptiness" : "inspect");
+    return this.compareValues(op, operand(left, right), operand(right, left), at);
+  }
+
+  private compareValues(op: string, left: Value, right: Value, at: number): Value {
     if (isScalar(left) && isScalar(right)) return this.compareScalars(op, left, right, at);
     if (isEquality(op) && isComparableComposite(left.type) && sameType(left.type, right.type)) {
       return { code: [this.site(at), negation(op), "$.equal(", left.code, ", ", right.code, ")"], type: BOOL };

@@ -193,7 +193,7 @@ export abstract class Composites extends Comparisons {
         seen.add(id);
       }
       return [
-        this.convert(key, keyType, element.key.at, "map key"),
+        this.mapKey(key, keyType, element.key.at, "map key"),
         this.convert(this.expression(element.value, elementType), elementType, element.value.at, "map literal"),
       ] as const;
     });

@@ -54,6 +54,24 @@ export abstract class Conversions extends UnitContext {
     return { code: [this.site(at), "$.method(", value.code, `, ${literal(value.type.name)}, "List", [])`], type };
   }
 
+  /** Emits a value that the template looks at, with its placeholders resolved. Only root templates have any. */
+  protected inspected(value: Value, method: "inspect" | "inspectEmptiness" = "inspect"): Value {
+    if (this.kind !== "root" || value.constant !== undefined || !mayHoldText(value.type)) return value;
+    const wrap = (code: Code): Code => [`$.${method}(`, code, ")"];
+    const { code, nullable, stored } = value;
+    return {
+      ...value,
+      code: wrap(code),
+      ...(nullable && { nullable: wrap(nullable) }),
+      ...(stored && { stored: wrap(stored) }),
+    };
+  }
+
+  /** Emits the key of a map lookup or entry. */
+  protected mapKey(key: Value, to: Type, at: number, what = "map index"): Code {
+    return this.convert(this.inspected(key), to, at, what);
+  }
+
   /** Records the type of a newly created list or map. */
   protected tagged(code: Code, type: Type): Value {
     return { code: ["$.typed(", code, `, ${literal(typeKey(type))})`], type };
@@ -229,6 +247,12 @@ export abstract class Conversions extends UnitContext {
   protected zero(type: Type): Code {
     return zeroOf(type);
   }
+}
+
+/** Whether a value can be or contain a string that a template made. */
+function mayHoldText(type: Type): boolean {
+  if ("element" in type) return mayHoldText(type.element);
+  return isString(type) || type.kind === "any" || type.kind === "struct";
 }
 
 /** Structs and arrays have value semantics, but are JavaScript objects. A literal has no other reference. */

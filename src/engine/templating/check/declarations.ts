@@ -19,6 +19,7 @@ export interface Method {
   readonly type: FunctionType;
 
   readonly suspends: boolean;
+  readonly passesOn: readonly number[];
 }
 
 export interface HostType {
@@ -66,7 +67,7 @@ export class Declarations {
         if (type.kind !== "func") {
           throw new TypeError(`method ${name}.${method} is declared as ${typeName(type)}, not as a function`);
         }
-        methods.set(method, { type, suspends: given.suspends ?? false });
+        methods.set(method, { type, suspends: given.suspends ?? false, passesOn: given.passesOn ?? [] });
       }
       const members = new Map<string, Type>();
       for (const [member, type] of Object.entries(declaration.members ?? {})) {

@@ -253,7 +253,7 @@ export abstract class Expressions extends Composites {
         return this.comparison(x.op, coerced(left, right.type), coerced(right, left.type), x.at);
       }
       case "contains":
-        return this.containment(this.borrowed(x.left), this.borrowed(x.right), x.at);
+        return this.containment(this.borrowed(x.left), this.inspected(this.borrowed(x.right)), x.at);
       default: {
         const left = this.borrowed(x.left);
         const right = this.borrowed(x.right);
@@ -358,7 +358,7 @@ export abstract class Expressions extends Composites {
   protected hostEntry({ code, type }: Value, x: Expression & { kind: "index" }): Value | undefined {
     const host = type.kind === "host" ? this.host.lookup.ask("hostType", type.name) : undefined;
     if (host?.element === undefined) return undefined;
-    const key = this.convert(this.expression(x.index), STRING, x.at, "map index");
+    const key = this.mapKey(this.expression(x.index), STRING, x.at);
     const known = x.index.kind === "string" ? this.host.lookup.ask("member", typeName(type), x.index.text) : undefined;
     return {
       code: [this.site(x.at), "$.member(", code, `, ${literal(typeName(type))}, `, key, ")"],
@@ -408,7 +408,7 @@ export abstract class Expressions extends Composites {
     if (entry !== undefined) return entry;
     if (isRecordType(type) && x.index.kind === "string") return this.recordField(object, type, x.index.text, x.at);
     if (type.kind === "map") {
-      const key = this.convert(this.expression(x.index), type.key, x.at, "map index");
+      const key = this.mapKey(this.expression(x.index), type.key, x.at);
       if (object.json === true && type.element.kind === "basic") {
         return this.optional(["R_dug($, ", object.code, ", ", key, ")"], type.element, x.at);
       }
@@ -434,7 +434,7 @@ export abstract class Expressions extends Composites {
       };
     }
     if (type.kind === "object" && x.index.kind === "string") return this.objectField(object, type, x.index.text, x.at);
-    const index = this.expression(x.index);
+    const index = this.inspected(this.expression(x.index));
     if (type.kind === "object") {
       return { code: [this.site(x.at), "$.index(", object.code, ", ", index.code, ")"], type: ANY };
     }

@@ -92,7 +92,12 @@ export abstract class NativeCalls extends Dig {
     if (!constants.every((constant) => typeof constant === "string")) return undefined;
     this.natives.add("join_tokens");
     const rest = constants.map((constant) => `, ${literal(constant)}`);
-    const code = this.renderedThrough(text, text.path, (output) => ["F_join_tokens($, ", output, rest, ")"]);
+    const code = this.renderedThrough(text, text.path, (output) => [
+      "F_join_tokens($, ",
+      this.inspected({ code: output, type: STRING }).code,
+      rest,
+      ")",
+    ]);
     return { code, type: STRING };
   }
 
@@ -147,15 +152,16 @@ export abstract class NativeCalls extends Dig {
       return !isInlined;
     };
     const types: Type[] = [];
-    const args = this.eachArgument(name, type, x, (arg, to) => {
-      const isFirst = types.length === 0;
+    const { passesOn = [] } = fn;
+    const args = this.eachArgument(name, type, x, passesOn, (arg, to, position) => {
+      const isFirst = position === 0;
       if (fn.decodes === true && !isFirst) return this.decodeTarget(arg);
       // In `filter(list, x => …)`, x has the type of the list's elements.
       const element = types[0]?.kind === "slice" ? types[0].element : ANY;
       const value =
         arg.kind === "lambda" && element.kind !== "any"
           ? this.elementLambda(arg, element)
-          : this.listed(this.expression(arg, to), arg.at);
+          : this.received(this.listed(this.expression(arg, to), arg.at), position, passesOn);
       types.push(value.type);
       if (fn.testsNil === true && isFirst && value.nullable !== undefined) return value.nullable;
       return this.argument(name, value, to, arg.at, needsPlainValue(value.type));

@@ -34,9 +34,9 @@ export abstract class Operators extends Conversions {
     if (isDuration(value.type)) return this.condition(asNanoseconds(value), at);
     if (value.type.kind === "host") return ["(", value.code, " !== null)"];
     if (value.type.kind === "object") return ["($.nonZero(", value.code, ") !== null)"];
-    if (isString(value.type)) return ["(", value.code, ' !== "")'];
     if (isNumber(value.type)) return ["(", value.code, " !== 0)"];
-    return ["R_truthy($, ", value.code, ")"];
+    const { code } = this.inspected(value, "inspectEmptiness");
+    return isString(value.type) ? ["(", code, ' !== "")'] : ["R_truthy($, ", code, ")"];
   }
 
   protected logical(op: string, left: Value, right: Value, at: number): Value {

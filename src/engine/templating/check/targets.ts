@@ -88,8 +88,8 @@ export abstract class Targets extends Calls {
     }
     const key =
       type.kind === "map"
-        ? this.convert(this.expression(left.index), type.key, left.at, "map index")
-        : this.expression(left.index).code;
+        ? this.mapKey(this.expression(left.index), type.key, left.at)
+        : this.inspected(this.expression(left.index)).code;
     const element = type.kind === "map" || type.kind === "slice" || type.kind === "array" ? type.element : ANY;
     return [
       this.site(at),

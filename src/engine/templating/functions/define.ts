@@ -23,6 +23,8 @@ export interface TemplateFunction {
   readonly runInPlace?: (runtime: Runtime, ...args: never[]) => unknown;
   /** If the first argument is an absent optional field of a resource, it is passed as nil, not as the zero value. */
   readonly testsNil?: boolean;
+  /** The positions of the arguments whose strings it does not look at. They keep their placeholders. */
+  readonly passesOn?: readonly number[];
   /** Whole floats are passed as FloatValue, so that they are formatted as floats. */
   readonly formats?: boolean;
   /** The function stores decoded data in its second argument, whose type is passed as a third argument. */

@@ -149,6 +149,7 @@ function rememberGlob(items: readonly unknown[], pattern: string, found: readonl
 export const listFunctions: readonly TemplateFunction[] = [
   define({
     name: "toSlice",
+    passesOn: [0],
     signature: "func(value any) []any",
     doc: "Returns the value if it is a list, an empty list for nil, and a nil list for anything else. A nil list has no items.",
     examples: [
@@ -159,6 +160,7 @@ export const listFunctions: readonly TemplateFunction[] = [
   }),
   define({
     name: "toStringSlice",
+    passesOn: [0],
     signature: "func(value any) []string",
     doc: "Converts each item to a string. Nested lists and maps are errors. A value that is not a list yields an empty list.",
     examples: [['{{ toStringSlice([]any{"a", 1}) | join(",") }}', "a,1"]],

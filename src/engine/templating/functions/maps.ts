@@ -22,6 +22,7 @@ function merge(runtime: Runtime, ...maps: unknown[]): Record<string, unknown> {
 export const mapFunctions: readonly TemplateFunction[] = [
   define({
     name: "keys",
+    passesOn: [0],
     signature: "func(m any) []string",
     doc: "Returns the keys of a map in byte order, or an empty list for any other value.",
     examples: [['{{ keys(map[string]any{"b": 1, "a": 2}) | join(",") }}', "a,b"]],
@@ -34,6 +35,7 @@ export const mapFunctions: readonly TemplateFunction[] = [
   }),
   define({
     name: "merge",
+    passesOn: [0, 1],
     signature: "func(a any, b any) map[string]any",
     doc: "Returns a shallow merge of two maps. Entries of b take precedence.",
     examples: [['{{ merge(map[string]any{"x": 1, "y": 1}, map[string]any{"y": 2}) | toJSON() }}', '{"x":1,"y":2}']],
@@ -41,6 +43,7 @@ export const mapFunctions: readonly TemplateFunction[] = [
   }),
   define({
     name: "namespace",
+    passesOn: [0],
     signature: "func(m ...any) map[string]any",
     doc: "Returns a mutable shallow copy of a map, or an empty map.",
     examples: [

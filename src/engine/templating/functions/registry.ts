@@ -79,7 +79,10 @@ export const natives = {
         if (args.length < fixed || (!type.variadic && args.length > fixed)) {
           throw new TemplateFault(`${name} takes ${fixed} arguments, not ${args.length}`);
         }
-        const checked = args.map((arg, i) => runtime.checkType(arg, type.params[Math.min(i, type.params.length - 1)]!));
+        const checked = args.map((arg, i) => {
+          const given = fn.passesOn?.includes(i) === true ? arg : runtime.inspect(arg);
+          return runtime.checkType(given, type.params[Math.min(i, type.params.length - 1)]!);
+        });
         return (fn.run as (runtime: Runtime, ...args: unknown[]) => unknown)(runtime, ...checked);
       }, false);
   },

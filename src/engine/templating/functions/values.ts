@@ -115,6 +115,7 @@ const textOfPart = (part: unknown): string => scalarText(part, "first_seen");
 export const valueFunctions: readonly TemplateFunction[] = [
   define({
     name: "fallback",
+    passesOn: [0, 1],
     testsNil: true,
     signature: "func(value any, otherwise any) any",
     doc: "Returns otherwise if value is nil. Empty strings, 0 and false are kept.",
@@ -123,6 +124,7 @@ export const valueFunctions: readonly TemplateFunction[] = [
   }),
   define({
     name: "coalesce",
+    passesOn: [0, 1],
     testsNil: true,
     signature: "func(value any, otherwise any) any",
     doc: "Alias of fallback.",
@@ -131,6 +133,7 @@ export const valueFunctions: readonly TemplateFunction[] = [
   }),
   define({
     name: "dig",
+    passesOn: [0],
     signature: "func(value any, keys ...any) any",
     doc: "Looks up keys in nested maps. Returns nil if a key is missing or a value is not a map. It does not index lists.",
     examples: [
@@ -148,6 +151,7 @@ export const valueFunctions: readonly TemplateFunction[] = [
   }),
   define({
     name: "dig_string",
+    passesOn: [0, 1],
     signature: "func(value any, otherwise any, keys ...any) string",
     doc: "Like dig, but returns a string and uses otherwise for nil.",
     examples: [['{{ dig_string(map[string]any{"a": 5}, "x", "a") }} {{ dig_string(nil, "x", "a") }}', "5 x"]],
@@ -159,6 +163,7 @@ export const valueFunctions: readonly TemplateFunction[] = [
   }),
   define({
     name: "isNil",
+    passesOn: [0],
     testsNil: true,
     signature: "func(value any) bool",
     doc: "Reports whether value is nil, including a nil list or map stored in an any.",
@@ -167,6 +172,7 @@ export const valueFunctions: readonly TemplateFunction[] = [
   }),
   define({
     name: "tostring",
+    passesOn: [0],
     signature: "func(value any) string",
     doc: "Converts a scalar to a string. Nil is empty and numbers have no exponent. For lists and maps, use toJSON or join.",
     examples: [["{{ tostring(1.50) }} {{ tostring(true) }} [{{ tostring(nil) }}]", "1.5 true []"]],

@@ -56,7 +56,7 @@ export abstract class Collections extends Operations {
       const keys: number[] = [];
       const values: number[] = [];
       let offset = 0;
-      for (const c of v) {
+      for (const c of this.inspectText(v)) {
         const point = runeOf(c);
         keys.push(offset);
         values.push(point);
@@ -117,7 +117,7 @@ export abstract class Collections extends Operations {
 
   index(v: unknown, key: unknown): unknown {
     if (Array.isArray(v)) return this.at(v, key);
-    if (typeof v === "string") return text.byteAt(v, key);
+    if (typeof v === "string") return this.byteAt(v, key);
     return this.get(v, key, null);
   }
 
@@ -243,7 +243,7 @@ export abstract class Collections extends Operations {
   len(v: unknown): number {
     if (typeof v === "string") {
       this.charge(v.length >> 4);
-      return text.byteLength(v);
+      return text.byteLength(this.inspectText(v));
     }
     if (Array.isArray(v)) return v.length;
     if (v === null) return 0;
@@ -324,7 +324,7 @@ export abstract class Collections extends Operations {
     const from = bound(low, 0);
     if (typeof v === "string") {
       this.charge(v.length >> 4);
-      return text.sliceBytes(v, from, high === null ? null : bound(high, 0));
+      return text.sliceBytes(this.inspectText(v), from, high === null ? null : bound(high, 0));
     }
     if (v !== null && !Array.isArray(v)) throw new TemplateFault(`cannot slice ${text.kindOf(v)}`);
     const list: unknown[] = v ?? [];
@@ -341,7 +341,9 @@ export abstract class Collections extends Operations {
     return makeView(base, offset + from, to - from, end - from);
   }
 
-  contains(container: unknown, item: unknown): boolean {
+  contains(searched: unknown, item: unknown): boolean {
+    // A map is searched by its keys, which were resolved when they were stored.
+    const container = typeof searched === "string" || Array.isArray(searched) ? this.inspect(searched) : searched;
     if (typeof container === "string") {
       this.charge(container.length >> 4);
       if (typeof item === "number") return container.includes(this.toText(item));

@@ -9,6 +9,8 @@ export interface MethodDeclaration {
 
   /** The implementation is a generator that can yield, for example because it calls a template function. */
   readonly suspends?: boolean;
+  /** As in `TemplateFunction`. */
+  readonly passesOn?: readonly number[];
 }
 
 export interface HostTypeDeclaration {

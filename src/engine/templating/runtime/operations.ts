@@ -1,9 +1,9 @@
 /** The runtime's operators, conversions and type checks, which emitted code calls. */
 import type { Type } from "../check/types.ts";
-import { Budget } from "./budget.ts";
 import { TemplateFault } from "./faults.ts";
 import { bytesOfText, textOfBytes } from "./bytes.ts";
 import { FunctionValue, ErrorValue } from "./host.ts";
+import { Inspection } from "./inspection.ts";
 import { isMap, matcher } from "./matching.ts";
 import * as numbers from "./numbers.ts";
 import * as text from "./text.ts";
@@ -18,7 +18,7 @@ export function runeOf(c: string): number {
   return point >= 0xd800 && point <= 0xdfff ? 0xfffd : point;
 }
 
-export abstract class Operations extends Budget {
+export abstract class Operations extends Inspection {
   // --- text --------------------------------------------------------------------------------------------------------
 
   show(v: unknown): string {
@@ -68,20 +68,20 @@ export abstract class Operations extends Budget {
 
   textBytes(v: unknown): unknown {
     if (Array.isArray(v) || v === null) return v;
-    const s = this.asString(v);
+    const s = this.inspectText(this.asString(v));
     this.charge(s.length);
     return TypeTag.attach([...bytesOfText(s)], "[]uint8");
   }
 
   textRunes(v: unknown): unknown {
     if (Array.isArray(v) || v === null) return v;
-    const s = this.asString(v);
+    const s = this.inspectText(this.asString(v));
     this.charge(s.length);
     return Array.from(s, runeOf);
   }
 
   byteAt(s: string, i: unknown): number {
-    return text.byteAt(s, i);
+    return text.byteAt(this.inspectText(s), i);
   }
 
   compareText(a: string, b: string): number {
@@ -152,7 +152,7 @@ export abstract class Operations extends Budget {
   }
 
   coerce(v: unknown, kind: ScalarKind): unknown {
-    return coerce(v, kind);
+    return coerce(this.inspectText(v), kind);
   }
 
   typed(v: object, key: string): object {

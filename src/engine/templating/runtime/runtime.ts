@@ -346,7 +346,7 @@ export class Runtime extends Collections {
     if (suspends) result = runToEnd(result as Steps<unknown>);
     this.uninterrupted--;
     this.depth--;
-    return result === undefined ? null : result;
+    return result === undefined ? null : this.inspectText(result);
   }
 
   *callG(fn: unknown, args: readonly unknown[]): Steps<unknown> {
@@ -367,7 +367,7 @@ export class Runtime extends Collections {
   }
 
   panic(v: unknown): never {
-    throw new TemplateFault(text.textOf(v));
+    throw new TemplateFault(text.textOf(this.inspect(v)));
   }
 
   /** The render time in milliseconds. Undefined for a run whose output is cached and must not depend on the clock. */

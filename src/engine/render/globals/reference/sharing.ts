@@ -112,7 +112,7 @@ export const SHARING: readonly Provided[] = [
   {
     name: "incremental_ranked_text_fragment",
     where: "root",
-    doc: "A placeholder for the text of incremental_ranked_fragments. Print it or pass it to fileRegistry.Register, but do not inspect or transform it. The root does not rerun when the cell changes.",
+    doc: "The text of incremental_ranked_fragments, filled in as late as possible. A root that only prints it, concatenates it or passes it to fileRegistry.Register does not rerun when the cell changes. One that inspects or transforms it does.",
     examples: [['{{ incremental_ranked_text_fragment("names", "hosts") }}', "apiweb\n"]],
   },
   {

@@ -278,6 +278,7 @@ export const stringFunctions: readonly TemplateFunction[] = [
   }),
   define({
     name: "join",
+    passesOn: [0, 1],
     signature: "func(items any, separator string) string",
     doc: "Joins items with a separator. Nil items are empty. A value that is not a list yields an empty string.",
     examples: [['{{ []any{"a", 1, true} | join("-") }}', "a-1-true"]],

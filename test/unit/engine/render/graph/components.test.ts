@@ -77,6 +77,19 @@ test("if snippets pass several values for one key to shared.PublishRanked(), the
   ]);
 });
 
+test("a root template that reads a group between two of its snippets gets the values of both", async () => {
+  const publisher = (prefix) => [
+    `{{ shared.Publish("c", "${prefix}" + item.spec.host, "${prefix}" + item.spec.host) }}`,
+    PUBLISH,
+  ];
+  const entries = {
+    "haproxy.cfg": '{{ render "c-a" }}{{ join(incremental_values("g", "c"), " ") }}{{ render "c-b" }}',
+    "c-a": publisher("a"),
+    "c-b": publisher("b"),
+  };
+  assert.equal(await outputs(entries, put("r0", {}), drop("r1")), ["ah0 ah1 bh0 bh1", "ah ah1 bh bh1", "ah bh"]);
+});
+
 test("a template snippet runs only for objects that have one of the fields listed in its whenAnyPathExists setting", async () => {
   const entries = {
     "c-a": ["{{ item.metadata.name }} ", { whenAnyPathExists: ["spec.rules[*].filters", "spec['a.b']"] }],
@@ -186,6 +199,7 @@ for (const [message, entries] of [
     "cycle: g -> h -> g",
     { "c-a": ["", { ...PUBLISH, consumes: ["h"] }], "c-b": ["", { ...PUBLISH, group: "h", consumes: ["g"] }] },
   ],
+  ["cycle: g -> g", { "c-a": ["", PUBLISH], "c-b": ["", { ...PUBLISH, consumes: ["g"] }] }],
   ['renders all members of group "g"', { "c-a": ["", PUBLISH], other: ["", PUBLISH] }],
   ['no root template renders group "g"', { "c-a": ["", { consumes: ["g"] }], other: ["", PUBLISH] }],
   ["c-a already derives routes", { "c-a": ["", DERIVE], "c-b": ["", DERIVE] }],
@@ -231,7 +245,6 @@ const whenAny = (keys) => [
 for (const [message, entries] of [
   ["expects c-a next, but c-b is rendered", { ...PAIR, "haproxy.cfg": '{{ render "c-b" }}{{ render "c-a" }}' }],
   ["but the template ends", { ...PAIR, "map:m": '{{ render "c-a" }}' }],
-  ["but its values are read", { ...PAIR, "map:m": '{{ render "c-a" }}{{ incremental_value_count("g", "c") }}' }],
   ["c-0 is rendered before group", { ...PAIR, "c-0": ["", { consumes: ["g"] }] }],
   [
     "use is rendered before group",
@@ -245,7 +258,7 @@ for (const [message, entries] of [
     "contains a placeholder",
     {
       ...PAIR,
-      "haproxy.cfg": `${ALL}{{ planRegistry.Section("backend", "b", incremental_ranked_text_fragment("g", "x")) }}`,
+      "haproxy.cfg": `${ALL}{{ planRegistry.Section("backend", "b", planRegistry.ProfileGroup()) }}`,
     },
   ],
   ["must not write other text", { "c-a": ['{{ shared.Unique("c", "k", "x") }} ', {}] }],

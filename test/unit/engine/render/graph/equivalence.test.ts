@@ -8,6 +8,7 @@ import { isFullTier, testSeed } from "../../../../support/tier.ts";
 import { context, never, route, slice, target, texts } from "../fixture.ts";
 import { cluster, compile, ID, LIBRARY } from "./configuration.ts";
 
+const HALF = { group: "half", effects: ["publishValue"] };
 const TEMPLATES = {
   ...LIBRARY,
   "haproxy.cfg": `${LIBRARY["haproxy.cfg"]}
@@ -78,6 +79,20 @@ frontend unique
   "file:values": '{{ toJSON(incremental_values("routes", "hosts")) }}',
   "file:projected": '{{ toJSON(incremental_values("stage-4-projection", "c")) }}',
   "file:inlined": '{% var text = render_glob "unique-*" %}{{ toUpper(text) }}',
+  "half-a": ['{{ shared.PublishRanked("c", item.spec.host, "5", item.metadata.name) }}', HALF],
+  "half-b": [
+    '{{ shared.PublishRanked("c", item.spec.service, tostring(item.spec.rank), item.spec.host) }}',
+    { ...HALF, whenAnyPathExists: ["spec.rank"] },
+  ],
+  "file:between":
+    '{{ render "half-a" }}{{ toJSON(incremental_values("half", "c")) }} {{ incremental_value_count("half", "c") }} {{ toUpper(incremental_ranked_text_fragment("half", "c")) }}{{ render "half-b" }}',
+  "rule-lines": '{{ incremental_ranked_text_fragment("routes", "rules") }}',
+  "file:tested": '{% var text = render "rule-lines" %}{% if text != "" %}rules:{{ text }}{% end %}',
+  "file:searched":
+    '{% var text = render "rule-lines" %}{% if len(resources.services.Fetch("n2")) > 0 %}{{ text contains "o1" }} {{ strip(text) }}{% else %}{{ text }}{% end %}',
+  "file:stored-1":
+    '{% list, _ := shared.ComputeIfAbsent("k", func() any { return []any{incremental_ranked_text_fragment_join("routes", "owners", ",")} }) %}{{ list[0] }}',
+  "file:stored-2": '{% if len(resources.endpoints.Fetch("n2")) > 0 %}{{ toJSON(shared.Get("k")) }}{% end %}',
   "file:fails": '{% if len(resources.endpoints.Fetch("n2", "s2")) > 1 %}{% fail("too many") %}{% end %}',
   "k8s:objects": '{{ render "object" }}',
   object: [
