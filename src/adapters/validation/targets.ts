@@ -63,7 +63,7 @@ function* effectOutputs(result: RenderResult, k8sTemplates: readonly string[]): 
   }
 }
 
-function findBackend({ text, secret }: Output = { text: "" }, name: string): Output | undefined {
+function findBackend({ text, secret = false }: Output = { text: "" }, name: string): Output | undefined {
   // Comments at the end of a section introduce the next one.
   const sections = findWithDefaults(text, "backend", name).map((section) => section.replace(/(?:\n(?:#.*)?)+$/, "\n"));
   return sections.length === 0 ? undefined : { text: sections.join(""), secret };
