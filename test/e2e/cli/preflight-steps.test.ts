@@ -179,6 +179,18 @@ test("a condition on objects that were not read is unknown, unless its other ter
   assert.equal(find("own http3, snippet *, text http3"), []);
 });
 
+test("the steps for registered files and for profiles below a TCP base concern only such templates", () => {
+  const { steps } = RELEASES.find(({ version }) => version === "0.9.0");
+  const applies = (subject, template) => {
+    const { condition } = steps.find((step) => step.subject.includes(subject));
+    return findEvidence(condition, installation({ ownSpecs: [{ haproxyConfig: { template } }] })).length > 0;
+  };
+  assert.ok(applies("registers a `file`", '{{ fileRegistry.Register("file", "a", "b") }}'));
+  assert.not(applies("registers a `file`", '{{ fileRegistry.Register("map", "a", "b") }}'));
+  assert.ok(applies("planRegistry.Profile", "defaults haptic-base\n  mode tcp\n{{ planRegistry.Profile(record) }}"));
+  assert.not(applies("planRegistry.Profile", "{{ planRegistry.Profile(record) }}"));
+});
+
 test("only versions after the installed one are printed", () => {
   const releases = ["0.2.0", "0.9.0", "0.10.0"].map((version) => ({ version, page: "notes.md", steps: [] }));
   const printed = (from) => formatUpgradeSteps(releases, from, installation()).match(/(?<=^Version )\S+/gm) ?? [];

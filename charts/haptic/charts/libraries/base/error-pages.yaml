@@ -106,8 +106,7 @@ templateSnippets:
           }
           if text == "" {
             name := regexp(`^4(01|05|13|21|29)`).ReplaceAll(status + ".http", "default-${0}")
-            page = trimSuffix(page, "\n") + "\n"
-          show sprintf("    errorfile %d %s\n", status, pathResolver.GetPath(name, "file"))
+            show sprintf("    errorfile %d %s\n", status, pathResolver.GetPath(name, "file"))
             continue
           }
           contentType, headers := "text/html", ""
@@ -136,6 +135,7 @@ templateSnippets:
           if not regexp(`(?im)^connection:`).Match(head) {
             page = regexp(`^\s*HTTP/[^\n]*\n`).ReplaceAll(page, "${0}Connection: close\n")
           }
+          page = trimSuffix(page, "\n") + "\n"
           show sprintf("    errorfile %d %s\n", status, fileRegistry.Register("file", status + "-close.http", page))
         }
       %%}
