@@ -1,6 +1,6 @@
 // runner: tier full
 /** Every kind of DNS answer, for each place where HAProxy resolves a name. */
-import { mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { suite } from "uvu";
@@ -30,8 +30,13 @@ const servers = [first, ...(await Promise.all(others))];
 const STOPPED = block.pod(10);
 
 const urlOf = (place) => `http://${HOST}:${port}/${place}`;
-const objects = [
+const forwarded = [
   workload(await startBackend("web")),
+  middleware("forward", { forwardAuth: { address: urlOf("forward") } }),
+  ingressRoute("forward", [rule("Host(`forward.test`)", "web", { middlewares: [{ name: "forward" }] })]),
+];
+const objects = [
+  ...forwarded,
   [
     alias("app", HOST, port),
     site("name", {}, undefined, "app"),
@@ -44,8 +49,6 @@ const objects = [
   site("auth", { "auth-url": urlOf("auth") }),
   ingressSite("nginx", nginx({ "auth-url": urlOf("nginx") })),
   ingressSite("mirror", nginx({ "mirror-target": urlOf("mirror") })),
-  middleware("forward", { forwardAuth: { address: urlOf("forward") } }),
-  ingressRoute("forward", [rule("Host(`forward.test`)", "web", { middlewares: [{ name: "forward" }] })]),
 ].flat(2);
 const PLACES = [
   ...["name", "checked", "listed", "auth", "nginx", "mirror", "forward"].map((name) => [name, "Ingress"]),
@@ -58,11 +61,11 @@ for (const version of haproxyVersions) {
   const test = needing(suite(`DNS answers on HAProxy ${version}`), missingHaproxy(version));
   let folder, proxy, rendered, standard;
 
-  const render = (settings = {}) => {
+  const render = (settings = {}, chosen = objects) => {
     const extraContext = { nameservers: [dns.address], externalName: { allowLoopback: true }, ...settings };
     const options = { version, libraries: ["nginx-ingress", "traefik"], crds: traefikCrds, extraContext };
     return withEdge(options)
-      .put(...objects)
+      .put(...chosen)
       .render();
   };
   /** Replaces HAProxy by a new process, as a reload does. */
@@ -114,6 +117,7 @@ for (const version of haproxyVersions) {
 
   test.before.each(() => {
     delete dns.failures[HOST];
+    dns.delayMs = 0;
     answer(0, 1);
     folder = mkdtempSync(join(tmpdir(), "haptic-dns-"));
   });
@@ -187,6 +191,40 @@ for (const version of haproxyVersions) {
       }
     }
     await untilServedBy(0, 1);
+  });
+
+  // Before 3.4, HAProxy resolves the host also while it has no requests.
+  if (version === "3.4") {
+    test("after a quiet day, no request goes to the former address of Traefik's auth host", async () => {
+      answer(0);
+      await start(await render({}, forwarded));
+      assert.equal((await observePlace("forward", "Ingress", 1)).reached(), [0]);
+      const [, backend, askedAt] = (await proxy.runtime("show map virt@haptic-dns-asked")).trim().split(" ");
+      const socket = join(folder, "worker.sock");
+      await until("the address is saved", () => existsSync(`${socket}.dns`) && statSync(`${socket}.dns`).size > 0);
+      await proxy.close();
+
+      // This worker has the address, but no answer in its resolver's cache.
+      proxy = await serve(rendered, { HAPTIC_WORKER_SOCKET: socket });
+      const hasServer = async () => (await proxy.runtime(`show stat ${backend} 4 -1`)).includes(",no check,");
+      await until("the saved address is in use", hasServer);
+      await proxy.runtime(`add map virt@haptic-dns-asked ${backend} ${Number(askedAt) - 86_400}`);
+      answer(1);
+      dns.delayMs = 200;
+      const { statuses, reached } = await observePlace("forward", "Ingress", 6);
+      assert.equal([statuses, reached()], [[200], [1]]);
+    });
+  }
+
+  test("a name with one address is polled without its seven unused servers", async () => {
+    answer(0);
+    const head = "local function address_of(server)";
+    const logReads = (text) => text.replace(head, `${head} core.Warning("reads " .. server:get_name())`);
+    const { files, ...rest } = await render({}, [alias("app", HOST, port), site("name", {}, undefined, "app")]);
+    await start({ ...rest, files: new Map([...files].map(([path, text]) => [path, logReads(text)])) });
+    await untilStatuses({ name: 200 });
+    const listReads = () => proxy.stderr().match(/(?<=reads )\S+/g);
+    await untilDeepEqual(() => listReads().slice(-3), Array(3).fill(`external:${HOST}`));
   });
 
   test("each address passes the checks by itself, and the permitted ones serve", async () => {

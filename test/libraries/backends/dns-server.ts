@@ -13,11 +13,12 @@ const bytesOf = (record: string) =>
 
 /**
  * `records` maps names to IPv4 addresses, or to IPv6 addresses as 32 hexadecimal digits. Other names do not exist.
- * `failures` overrides a name's records, and `queries` counts the queries for it.
+ * `failures` overrides a name's records, `queries` counts the queries for it, and `delayMs` delays each answer.
  */
 export async function startDnsServer(records: Record<string, string | string[]>) {
   const failures: Record<string, keyof typeof FAILURES | "timeout" | undefined> = {};
-  const server = { address: "", records, failures, queries: {} as Record<string, number>, silent: false };
+  const queries: Record<string, number> = {};
+  const server = { address: "", records, failures, queries, silent: false, delayMs: 0 };
   const socket = createSocket("udp4", (query, peer) => {
     const labels: string[] = [];
     let at = 12;
@@ -32,7 +33,8 @@ export async function startDnsServer(records: Record<string, string | string[]>)
       .filter(({ length }) => type === (length === 4 ? A : AAAA))
       .map((data) => Buffer.from([0xc0, 12, 0, type, 0, 1, 0, 0, 0, 60, 0, data.length, ...data]));
     const header = Buffer.from([0x81, 0x80 | (failure ? FAILURES[failure] : 0), 0, 1, 0, answers.length, 0, 0, 0, 0]);
-    socket.send([query.subarray(0, 2), header, query.subarray(12, at + 5), ...answers], peer.port, peer.address);
+    const response = [query.subarray(0, 2), header, query.subarray(12, at + 5), ...answers];
+    setTimeout(() => socket.send(response, peer.port, peer.address), server.delayMs);
   });
   await once(socket.bind(0, "127.0.0.1").unref(), "listening");
   server.address = `127.0.0.1:${socket.address().port}`;

@@ -121,11 +121,17 @@ end
 local function read_companions(entry)
   local backend, answer = core.backends["dns:" .. entry.backend], {}
   if not backend then return end
+  -- Only the companions with an address are active. Reading the others would take most of a round's time.
+  local unread = backend:get_srv_act()
   for _, name in ipairs(entry.servers) do
     local address = address_of(backend.servers[name .. ":" .. entry.host])
     if address == UNRESOLVED then return end
-    if address then answer[address] = true end
+    if address then
+      answer[address], unread = true, unread - 1
+      if unread == 0 then break end
+    end
   end
+  entry.is_resolved = true
   accept_answer(entry, answer)
 end
 
@@ -227,16 +233,20 @@ end)
 
 core.register_task(function()
   local last_problem
-  local function round()
-    for _, entry in ipairs(entries) do update(entry) end
+  local function round(is_full)
+    for _, entry in ipairs(entries) do
+      if is_full or not (entry.is_resolved and entry.is_applied) then update(entry) end
+    end
     if is_unsaved then
       assert(save_state())
       is_unsaved = false
     end
   end
   for count = 1, math.maxinteger do
+    -- The fast rounds after a start are for the names that still wait for an answer.
+    local is_full = count > FAST_POLLS or count % (POLL_MS // FAST_POLL_MS) == 0
     -- An error would end the task, and with it all updates.
-    local _, problem = pcall(round)
+    local _, problem = pcall(round, is_full)
     if problem and problem ~= last_problem then core.Warning("Cannot update DNS servers: " .. tostring(problem)) end
     last_problem = problem
     core.msleep(count <= FAST_POLLS and FAST_POLL_MS or POLL_MS)

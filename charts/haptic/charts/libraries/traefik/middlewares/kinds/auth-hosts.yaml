@@ -52,8 +52,8 @@ templateSnippets:
       {%- import "util-traefik-resolving" for ResolvesOnDemand -%}
       {%- if extraContext.externalName.enabled and ResolvesOnDemand() %}traefik{% end -%}
 
-  # A map in memory holds when DNS was last asked. Other requests do not wait for that answer, unless it is the first or
-  # they have no address. `haptic explain` drops the rules that name txn.haptic_dns_*.
+  # A map in memory holds when DNS was last asked. Other requests do not wait for that answer, unless they have no
+  # address, or the last one is five minutes old. `haptic explain` drops the rules that name txn.haptic_dns_*.
   traefik-resolve-host:
     template: |
       {%- import "util-dns-servers" for MaxAddresses -%}
@@ -64,7 +64,7 @@ templateSnippets:
       %%}
       http-request set-var(txn.haptic_dns_asked) be_name,map_str_int(virt@haptic-dns-asked,0)
       http-request set-{{ host }} be_name,field(2,.,0) unless { date,sub(txn.haptic_dns_asked) lt 5 } { nbsrv gt 0 }
-      {{ noteTime }} { var(txn.haptic_dns_asked) -m int gt 0 }
+      {{ noteTime }} { date,sub(txn.haptic_dns_asked) lt 300 }
       http-request do-resolve(txn.haptic_dns_1,{{ resolver }}) {{ host }} if {{ isDue }}
       {#- Each further lookup returns the next address of the cached answer. #}
       {%- for i := 2; i <= MaxAddresses; i++ %}
