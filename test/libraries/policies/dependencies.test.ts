@@ -180,7 +180,8 @@ test("admission only warns of a missing Secret or ConfigMap, unless that would c
   for (const { name, spec } of cases.filter((each) => each.name.endsWith("-missing"))) {
     const [route] = site("new", "web", uses(name));
     const early = policy("early", { ...spec, ...routeTarget("absent") });
-    for (const object of [policy("new", spec), early, policy(name, spec), route]) {
+    const [unchanged] = site(name);
+    for (const object of [policy("new", spec), early, policy(name, spec), route, unchanged]) {
       const [{ result, message, warnings }] = await live.review(object);
       assert.is(result, "allowed", `${object.kind} ${name}: ${message}`);
       if (object.metadata.name === "new") assert.match(warnings.join("\n"), "does not exist. Create it first");
@@ -191,6 +192,7 @@ test("admission only warns of a missing Secret or ConfigMap, unless that would c
     [policy("valid", apiKey("absent")), "does not exist. Create it first"],
     [policy("new", { ...apiKey("absent"), ...routeTarget("valid") }), "The HTTPRoute valid would return 503"],
     [policy("new", { ...apiKey("absent"), ...target("edge") }), "The Gateway edge would return 503"],
+    [site("valid", "web", uses("answering-missing"))[0], "does not exist. Create it first"],
     [policy("new", alsoMutable), "Set immutable: true"],
   ]) {
     const [{ result, message }] = await live.review(object);

@@ -57,8 +57,10 @@ templateSnippets:
           if policy.unresolved and not firstUnresolved {
             firstUnresolved = Problem(policy.unresolved.reason, problem)
           }
-          if isFromFilter and isOwnProblem and policy.isWaiting and renderSubject.mode == "admission" {
-            // The missing object may be applied next, so the route only gets a warning.
+          mayWait := isFromFilter and isOwnProblem and policy.isWaiting and renderSubject.mode == "admission"
+          if mayWait and (isNil(renderSubject.stored) or toJSON(renderSubject.stored.spec) == toJSON(object.spec)) {
+            // The missing object may be applied next, so a new route only gets a warning. An edit could close one
+            // that works.
             draft.Closed, draft.Invalid, draft.Unresolved = true, "", nil
           } else if isFromFilter {
             draft.Invalid = problem
