@@ -54,6 +54,11 @@ podSuite("routes with one reason", { snippets, extraContext: signInContext }, (t
       assert.is(new RegExp(`"host": "${name}.test".*"reason": "(\\w*)"`).exec(pod.log())?.[1], reason);
       const actual = await tools.verdict(`${name}.test`);
       assert.is(actual.split(":")[0], verdict, actual);
+      const { minutes } = await tools.route(`${name}.test`);
+      assert.is(
+        minutes.reduce((total, { errors }) => total + errors, 0),
+        status >= 500 ? 3 : 0,
+      );
       if (/Rejections|RouteErrors/.test(verdict)) assert.match(actual, `${status} (${reason})`);
     });
   }

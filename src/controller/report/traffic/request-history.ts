@@ -170,6 +170,11 @@ export class RequestHistory {
     statuses[key] = (statuses[key] ?? 0) + count;
   }
 
+  /** Counts failed requests that are in no tally's failures, because they lead to no finding. */
+  countErrors(count: number, at: number): void {
+    this.#bucketAt(at).errors += count;
+  }
+
   forgetFailures(): void {
     this.#episode = [];
   }

@@ -43,6 +43,13 @@ export function classifyEnding({ server, state, status, reason, grpc_status: grp
   return GRPC_ERRORS.has(grpc) ? "grpc" : "answered";
 }
 
+/** Whether HAProxy answered with an error that is no evidence against the route, such as a fixed 503 or that of a limit. */
+export function isExpectedError({ state, status, reason }: RouteEnding, meaning: Meaning): boolean {
+  if (meaning !== "neutral" && meaning !== "denied") return false;
+  // A gRPC client gets its error with the status 200.
+  return reason === "invalid_backend" || (status >= 500 && readTermination(state).side !== "client");
+}
+
 /** The text by which a finding chooses its cause: a state or a kind, then what the client got. */
 export function labelEnding({ state, status, reason, grpc_status: grpc }: RouteEnding, meaning: Meaning): string {
   if (meaning === "rule" || meaning === "denied") return `rule ${status} (${reason ?? "a snippet"})`;

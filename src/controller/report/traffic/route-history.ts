@@ -5,7 +5,7 @@ import type { KubeObject } from "../../../engine/stores/types.ts";
 import { LostPages } from "./lost-pages.ts";
 import { judgeRejections, judgeRequests, type Verdict } from "./request-findings.ts";
 import { HISTORY_MS, RequestHistory, sum, type Tally, UNKNOWN_CLIENT, WINDOW_MS } from "./request-history.ts";
-import { classifyEnding, labelEnding } from "./route-endings.ts";
+import { classifyEnding, isExpectedError, labelEnding } from "./route-endings.ts";
 
 const MAX_RUNNING_SHARE = 0.1;
 
@@ -47,6 +47,7 @@ export class RouteHistory {
         } else if (readTermination(ending.state).side !== "client") {
           this.requests.countStatus(labelStatus(ending), count, at);
         }
+        if (isExpectedError(ending, meaning)) this.requests.countErrors(count, at);
         if (meaning === "intended") {
           intended += count;
         } else if (meaning === "answered") {
