@@ -2,18 +2,24 @@
 import type { KubeObject } from "../../engine/stores/index.ts";
 import { coversHost } from "../route-table/hosts.ts";
 
-type Named = { readonly name?: unknown } | null;
+type ServiceReference = { readonly name?: unknown; readonly port?: unknown } | null;
+type IngressBackend = {
+  readonly service?: { readonly name?: unknown; readonly port?: { name?: unknown; number?: unknown } } | null;
+} | null;
 
 interface Rule {
   readonly host?: string;
-  readonly http?: { readonly paths?: readonly ({ path?: string; backend?: { service?: Named } } | null)[] };
-  readonly backendRefs?: readonly Named[];
+  readonly http?: {
+    readonly paths?: readonly ({ path?: string; pathType?: string; backend?: IngressBackend } | null)[];
+  };
+  readonly backendRefs?: readonly ServiceReference[];
 }
 
 interface Spec {
   readonly rules?: readonly (Rule | null)[];
   readonly tls?: readonly ({ readonly hosts?: readonly unknown[] } | null)[];
-  readonly routes?: readonly ({ readonly match?: unknown } | null)[];
+  readonly defaultBackend?: IngressBackend;
+  readonly routes?: readonly ({ readonly match?: unknown; readonly services?: readonly ServiceReference[] } | null)[];
   readonly hostnames?: readonly unknown[];
   readonly listeners?: readonly ({ readonly hostname?: unknown; readonly port?: unknown } | null)[];
 }
@@ -58,16 +64,44 @@ export const inheritsHosts = (object: KubeObject): boolean =>
 export const declaredPorts = (object: KubeObject): number[] =>
   listOf(specOf(object).listeners).map((listener) => Number(listener?.port));
 
-/** The Services of a route's rules. `place` is the host and path for an Ingress, and the rule's index in Gateway API. */
-export function declaredServices(object: KubeObject): { place: string; name: unknown }[] {
-  return listOf(specOf(object).rules).flatMap((rule, index) => {
-    const ofRoute = listOf(rule?.backendRefs).map((reference) => ({ place: String(index), name: reference?.name }));
-    const ofIngress = listOf(rule?.http?.paths).map((each) => ({
-      place: [rule?.host, each?.path].join("").replace(/\/$/, ""),
-      name: each?.backend?.service?.name,
-    }));
-    return [...ofRoute, ...ofIngress];
-  });
+export interface DeclaredService {
+  /** `placeOfPath` or `default` for an Ingress, and the rule's index in Gateway API. Unknown for Traefik's rules. */
+  readonly place: string | undefined;
+  readonly name: unknown;
+  /** A name or a number. */
+  readonly port: string;
+}
+
+export const placeOfPath = (host: string, path: string, isExact: boolean): string =>
+  isExact ? `=${host}${path}` : (host + path).replace(/\/$/, "");
+
+const describeReference = (place: string | undefined, reference: ServiceReference): DeclaredService => ({
+  place,
+  name: reference?.name,
+  port: String(reference?.port),
+});
+
+function describeBackend(place: string, backend: IngressBackend | undefined): DeclaredService {
+  const { name, port } = backend?.service ?? {};
+  return describeReference(place, { name, port: port?.name || port?.number });
+}
+
+/** The Services to which a route's rules send their requests. */
+export function declaredServices(object: KubeObject): DeclaredService[] {
+  const { rules, defaultBackend, routes } = specOf(object);
+  const ofRules = listOf(rules).flatMap((rule, index) => [
+    ...listOf(rule?.backendRefs).map((reference) => describeReference(String(index), reference)),
+    ...listOf(rule?.http?.paths).map((each) => {
+      const place = placeOfPath(rule?.host ?? "", each?.path ?? "", each?.pathType === "Exact");
+      return describeBackend(place, each?.backend);
+    }),
+  ]);
+  const ofTraefik = listOf(routes).flatMap((route) => listOf(route?.services));
+  return [
+    ...ofRules,
+    ...(defaultBackend ? [describeBackend("default", defaultBackend)] : []),
+    ...ofTraefik.map((reference) => describeReference(undefined, reference)),
+  ];
 }
 
 /** A copy with only the name, hosts and ports, so it holds no credential. */

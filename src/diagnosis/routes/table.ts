@@ -181,7 +181,7 @@ export async function buildTable(
       certificate: first && withUnusableSecret(withChainWarning(first.certificate, warnings), host, object, warnings),
       ...destination,
       ...(waitsForPolicies(flags) && { isWaiting: true }),
-      warnings: selectWarnings(warnings, object, [(host + path).replace(/\/$/, ""), parseRouteId(id).position]),
+      warnings: selectWarnings(warnings, object, route, destination.backends.length > 0),
     };
     add(row);
     sources.set(row, { route, otherCertificates: [...others, ...certificates.belowWildcard(route)] });

@@ -2,13 +2,15 @@
  * Collects the warnings of all objects: Events, failed status conditions and the controller's unresolved problems
  * (faults).
  */
+import { isDefaultRouteId, parseRouteId } from "../../common/route-format.ts";
 import type { DeployedRender } from "../../controller/index.ts";
 import type { RenderEffects } from "../../engine/render/types.ts";
 import type { KubeObject } from "../../engine/stores/index.ts";
-import { declaredServices } from "../explain/declared.ts";
+import { type DeclaredService, declaredServices, placeOfPath } from "../explain/declared.ts";
 import { listWarnings, type Warning } from "../explain/objects.ts";
 import { formatObject, mergeRepeats } from "../findings/index.ts";
 import { partialOutcome } from "./partial-result.ts";
+import type { Route } from "../route-table/index.ts";
 import { type ForEach } from "../route-table/maps/plan-text.ts";
 
 type Warnings = readonly Omit<Warning, "object">[];
@@ -31,15 +33,31 @@ const MAX_MESSAGE_LENGTH = 1_000;
 /** The expression may be the value that a header or query must have. Where its quotation ends is not certain. */
 const QUOTED_EXPRESSION = /(?<=invalid regular expression|contains the unsupported form) ".*/s;
 
-/** An object's warnings, without those about a Service that only its other paths or rules name. */
-export function selectWarnings(warnings: ObjectWarnings, object: string, places: unknown[]): Warnings {
-  const { byObject, declarations } = warnings;
-  return (byObject.get(object) ?? []).filter(({ message }) => {
-    const service = /^Service "([^"]+)" /.exec(message)?.[1];
-    if (service === undefined || !declarations.has(object)) return true;
-    const all = declaredServices(declarations.get(object)!);
-    const own = all.filter(({ place }) => places.includes(place));
-    return own.length === 0 || own.some(({ name }) => name === service) || !all.some(({ name }) => name === service);
+/** How the bundled libraries report a reference to a Service, or to one of its ports, that they cannot use. */
+const BROKEN_REFERENCE = /(?:^|: |^The externalName of the )Service "([^"]+)" (?:has no TCP port "([^"]*)")?/;
+
+/** An object's warnings, without those about a Service or port that only its other paths or rules name. */
+export function selectWarnings(
+  { byObject, declarations }: ObjectWarnings,
+  object: string,
+  { host, path, match, id }: Route,
+  hasBackend: boolean,
+): Warnings {
+  const warnings = byObject.get(object) ?? [];
+  const declaration = declarations.get(object);
+  if (declaration === undefined) return warnings;
+  const places = isDefaultRouteId(id)
+    ? ["default"]
+    : [placeOfPath(host, path, match === "exact"), parseRouteId(id).position ?? ""];
+  return warnings.filter(({ message }) => {
+    const [, service, port] = BROKEN_REFERENCE.exec(message) ?? [];
+    if (service === undefined) return true;
+    const isBroken = (each: DeclaredService): boolean => each.name === service && each.port === (port ?? each.port);
+    const all = declaredServices(declaration);
+    // The Service of a mirror or an access check may concern any route.
+    if (!all.some(isBroken)) return true;
+    const own = all.filter(({ place }) => place !== undefined && places.includes(place));
+    return own.length === 0 ? !hasBackend : own.some(isBroken);
   });
 }
 

@@ -81,18 +81,19 @@ function heading({ label, name, isSortable }) {
 }
 
 /**
- * A finding stands below the first row that has it, not below every route of its object.
+ * Rows that follow each other with the same findings show them once.
  * @template {Row} T @param {T[]} rows @param {Column<T>[]} columns
  */
 function bodies(rows, columns) {
-  const seen = new Set();
-  return rows.map((row) => {
+  return rows.map((row, index) => {
     const cells = columns.map(({ label, name, draw }) => make("td", { class: name, data: { label } }, ...draw(row)));
     const body = make("tbody", {}, make("tr", {}, ...cells));
-    const fresh = row.findings.filter(({ object, cause }) => !seen.has(object + cause) && seen.add(object + cause));
-    if (fresh.length === 0 && row.findings.length > 0) cells[0]?.append(make("small", { text: "as above" }));
-    if (fresh.length === 0) return body;
-    const below = make("td", {}, ...fresh.map((finding) => findingLine(finding, row.object)));
+    if (row.findings.length === 0) return body;
+    if (JSON.stringify(row.findings) === JSON.stringify(rows[index - 1]?.findings)) {
+      cells[0]?.append(make("small", { text: "as above" }));
+      return body;
+    }
+    const below = make("td", {}, ...row.findings.map((finding) => findingLine(finding, row.object)));
     below.colSpan = columns.length - 1;
     body.append(make("tr", { class: "below" }, make("td"), below));
     return body;
