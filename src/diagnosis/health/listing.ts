@@ -24,6 +24,7 @@ export type Counts = Record<"failing" | "warning" | "healthy", number> & Partial
 export interface Page<T> {
   readonly total: number;
   readonly problems: number;
+  /** Of the rows that the search and the object select, whatever health is asked for. */
   readonly counts: Counts;
   readonly matches: number;
   readonly offset: number;
@@ -58,6 +59,10 @@ function textOf(word: string, address: Address | undefined): string {
   return (address.url.hostname + address.url.pathname.replace(/^\/$/, "")).toLowerCase();
 }
 
+function count(counts: Counts, { health }: Assessed): void {
+  if (health !== undefined) counts[health] = (counts[health] ?? 0) + 1;
+}
+
 export class Listing<T extends Assessed> {
   readonly counts: Counts = { failing: 0, warning: 0, healthy: 0 };
   readonly #entries: readonly Entry<T>[];
@@ -74,9 +79,7 @@ export class Listing<T extends Assessed> {
     this.#rateAddress = rateAddress;
     this.#entries = entries;
     this.#keys = { health: ({ health }) => health && RANKS[health], ...keys };
-    for (const { row } of entries) {
-      if (row.health !== undefined) this.counts[row.health] = (this.counts[row.health] ?? 0) + 1;
-    }
+    for (const { row } of entries) count(this.counts, row);
   }
 
   /** One page of the rows that match. An offset beyond the end gives the last page. */
@@ -87,13 +90,15 @@ export class Listing<T extends Assessed> {
       return { text: textOf(word, address), rate: address && this.#rateAddress(address) };
     });
     const byRating = new Map<number, T[]>();
+    const counts = Object.fromEntries(Object.keys(this.counts).map((each) => [each, 0])) as Counts;
     await forEachSliced(await this.#inOrder(query), (entry) => {
       const { row, objects } = entry;
-      if (onlyProblems && row.health !== undefined && WITHOUT_PROBLEM.includes(row.health)) return;
-      if (health !== undefined && row.health !== health) return;
       if (object !== undefined && !objects.includes(object)) return;
       const ratings = words.map(({ rate }) => rate?.(row) ?? 0);
       if (!words.every(({ text }, index) => ratings[index]! > 0 || entry.text.includes(text))) return;
+      count(counts, row);
+      if (onlyProblems && row.health !== undefined && WITHOUT_PROBLEM.includes(row.health)) return;
+      if (health !== undefined && row.health !== health) return;
       const rating = Math.max(0, ...ratings);
       if (!byRating.has(rating)) byRating.set(rating, []);
       byRating.get(rating)!.push(row);
@@ -103,7 +108,7 @@ export class Listing<T extends Assessed> {
     return {
       total: this.#entries.length,
       problems: WITHOUT_PROBLEM.reduce((rest, each) => rest - (this.counts[each] ?? 0), this.#entries.length),
-      counts: this.counts,
+      counts,
       matches: found.length,
       offset,
       pageSize: PAGE_SIZE,
