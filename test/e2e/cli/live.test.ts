@@ -15,6 +15,7 @@ import { issue, startBackend } from "../../libraries/harness/index.ts";
 import { missingPrograms } from "../../parts/index.ts";
 import { eventually, until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
+import { scaled } from "../../support/time-factor.ts";
 import { InstalledRelease } from "../harness/release.ts";
 import { Folder, root } from "./harness.ts";
 
@@ -29,8 +30,15 @@ const PAGES = {
 };
 const commands = [];
 let kubelet;
-/** The tunnels hold back the pods' data until this resolves. */
-let flowing = Promise.resolve();
+const tunnels = new Set();
+/** While this is set, new tunnels hang. */
+let isHanging = false;
+
+/** The tunnel passes nothing on from now on, not even its end. */
+function hang(tunnel) {
+  tunnel.pause();
+  tunnel.send = tunnel.close = () => {};
+}
 
 /** Channel 0 carries data and channel 1 errors. Each starts with the port's number. */
 function forward(tunnel, { url }) {
@@ -38,10 +46,12 @@ function forward(tunnel, { url }) {
   assert.equal(port, "8080");
   const send = (channel, bytes) => tunnel.send(Buffer.concat([Buffer.of(channel), bytes]));
   for (const channel of [0, 1]) send(channel, Buffer.of(port & 255, port >> 8));
+  tunnels.add(tunnel);
+  if (isHanging) hang(tunnel);
   const socket = connect(PAGES[pod]);
-  socket.on("data", (chunk) => flowing.then(() => send(0, chunk)));
+  socket.on("data", (chunk) => send(0, chunk));
   socket.on("error", ({ code }) => send(1, Buffer.from(code)));
-  socket.on("close", () => flowing.then(() => tunnel.close()));
+  socket.on("close", () => tunnel.close());
   tunnel.on("message", (message) => socket.write(message.subarray(1)));
   tunnel.on("close", () => socket.destroy());
 }
@@ -88,6 +98,7 @@ test.before(async () => {
 });
 test.after(async () => {
   for (const { child } of commands) child.kill();
+  for (const tunnel of tunnels) tunnel.terminate();
   kubelet?.close();
   folder.remove();
   await installed.close();
@@ -111,10 +122,9 @@ test("haptic live serves the leader's page on loopback, and ends at Ctrl-C", asy
 const chromium = findChromium();
 const browserTest = needing(test, chromium ? undefined : "needs Chromium: apt-get install chromium");
 
-browserTest("behind haptic live, the page marks its data as old while the port-forward stalls", async () => {
-  const { url } = await live();
+browserTest("behind haptic live, the page is marked as old while tunnels hang, and then gets new ones", async () => {
+  const { url, child } = await live();
   const browser = await launch(chromium);
-  const stall = Promise.withResolvers();
   try {
     const health = await browser.newPage();
     const statecharts = await browser.newPage();
@@ -122,17 +132,22 @@ browserTest("behind haptic live, the page marks its data as old while the port-f
     await statecharts.goto(`${url}statecharts`);
     await health.locator("#who", { hasText: "leader" }).waitFor();
     await statecharts.locator("#connection", { hasText: "live" }).waitFor();
-    flowing = stall.promise;
+    isHanging = true;
+    tunnels.forEach(hang);
     await statecharts.locator("#connection", { hasText: "no updates" }).waitFor();
     for (const page of [health, statecharts]) {
       await page.locator("#age").waitFor();
       assert.doesNotMatch(await page.locator("header").innerText(), /live|leader/);
     }
-    stall.resolve();
-    for (const page of [health, statecharts]) await page.locator("#age").waitFor({ state: "hidden" });
+    isHanging = false;
+    // The browser may try each of its six open connections first.
+    for (const page of [health, statecharts])
+      await page.locator("#age").waitFor({ state: "hidden", timeout: scaled(100_000) });
     assert.equal(await statecharts.locator("#connection").innerText(), "live");
+    child.kill("SIGINT");
+    await until("Ctrl-C ends it, although old tunnels still hang", () => child.exitCode === 0);
   } finally {
-    stall.resolve();
+    isHanging = false;
     await browser.close();
   }
 });

@@ -1,6 +1,7 @@
 /** Calls the controller's API, and keeps a view up to date while it is visible. */
 import { showAge } from "../data-age.js";
 import { byId, setText, short } from "../dom.js";
+import { request } from "../request.js";
 
 /** @typedef {{ plan?: string, state?: string, isLeader: boolean }} Basis */
 
@@ -9,11 +10,12 @@ const REFRESH_MS = 3000;
 /** Resolves with the JSON body. Rejects with a message for the operator.
  * @param {string} path @param {RequestInit} [options] */
 export async function call(path, options) {
-  const response = await fetch(`api/${path}`, options).catch(() => {
+  const response = await request(`api/${path}`, options).catch(() => {
     throw new Error("The controller does not respond. Check that it runs and that its port is still forwarded.");
   });
   const body = await response.json().catch(() => ({ error: `The response (${response.status}) is incomplete.` }));
   if (body.error !== undefined) throw new Error([body.error, body.hint].filter(Boolean).join(" "));
+  if (!response.ok) throw new Error(`A proxy in front of the controller answers ${response.status}.`);
   return body;
 }
 
@@ -45,11 +47,11 @@ export function poll(view, show) {
     if (!document.hidden) timer = window.setTimeout(() => void load(), delayMs);
   };
   const load = async () => {
-    const request = ++requests;
+    const number = ++requests;
     const sentAt = Date.now();
     /** @type {T | string} */
     const data = await call(view + location.search).catch(messageOf);
-    if (request !== requests) return;
+    if (number !== requests) return;
     schedule(REFRESH_MS);
     byId("failure").hidden = typeof data !== "string";
     content.classList.toggle("outdated", typeof data === "string");

@@ -18,6 +18,8 @@ import { findingLine } from "./findings.js";
 
 const input = /** @type {HTMLInputElement} */ (byId("url"));
 const method = /** @type {HTMLSelectElement} */ (byId("method"));
+/** The controller itself gives up after 30 seconds. */
+const TIMEOUT_MS = 40_000;
 const output = byId("answer");
 let newest = { url: "", method: "" };
 
@@ -105,7 +107,8 @@ export async function explain(url = input.value) {
   show("running", make("p", { class: "empty", text: "Starting a private HAProxy…" }));
   try {
     const body = JSON.stringify(query);
-    const response = await call("explain", { method: "POST", headers: { "content-type": "application/json" }, body });
+    const headers = { "content-type": "application/json" };
+    const response = await call("explain", { method: "POST", headers, body, signal: AbortSignal.timeout(TIMEOUT_MS) });
     show("done", describe(response, query));
   } catch (error) {
     show("failed", make("p", { class: "notice bad", text: messageOf(error) }));

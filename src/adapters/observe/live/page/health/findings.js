@@ -1,5 +1,6 @@
 /** Draws findings: an object, a cause and a fix. */
 import { button, make } from "../dom.js";
+import { request } from "../request.js";
 import { objectName } from "./cells.js";
 
 /**
@@ -14,7 +15,7 @@ export function messageButton({ object, code }) {
   const output = make("pre", { class: "message notice" });
   const load = async () => {
     /** @type {{ object: string, reason: string, message: string }[] | undefined} */
-    const faults = await fetch("../debug/vars/faults")
+    const faults = await request("../debug/vars/faults")
       .then((response) => (response.ok ? response.json() : undefined))
       .catch(() => undefined);
     const own = faults?.filter((fault) => fault.object === object && fault.reason === code);

@@ -1,20 +1,30 @@
 /** Lists the controller's running actors, and shows their statechart diagrams with the active states highlighted. */
 import { flash, leaves, make } from "../dom.js";
+import { request } from "../request.js";
 
 /** @typedef {import("./map.js").Actor} Actor */
 
 /** @type {Map<string, Promise<Element | undefined>>} */
 const loaded = new Map();
 
+const RETRY_MS = 3000;
+
+/** Tries until the controller answers. Undefined if it has no such diagram. @param {string} machine */
+async function fetchDiagram(machine) {
+  for (;;) {
+    const response = await request(`charts/${machine}.svg`).catch(() => undefined);
+    if (response?.status === 404) return undefined;
+    const text = response?.ok === true ? await response.text().catch(() => undefined) : undefined;
+    if (text !== undefined) return new DOMParser().parseFromString(text, "image/svg+xml").documentElement;
+    await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+  }
+}
+
 /** Fetches a state machine's SVG diagram, once. @param {string} machine */
 function load(machine) {
   const known = loaded.get(machine);
   if (known !== undefined) return known;
-  const loading = fetch(`charts/${machine}.svg`).then(async (response) => {
-    if (!response.ok) return undefined;
-    const parsed = new DOMParser().parseFromString(await response.text(), "image/svg+xml");
-    return parsed.documentElement;
-  });
+  const loading = fetchDiagram(machine);
   loaded.set(machine, loading);
   return loading;
 }

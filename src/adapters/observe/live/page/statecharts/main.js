@@ -8,6 +8,7 @@ import { button, byId, clock, make, number, redraw, setText } from "../dom.js";
 import { cause, isEmptyDriftCheck, row, stateLabel } from "./traces.js";
 import { ComponentMap } from "./map.js";
 import { showPanels } from "./panels.js";
+import { followStream } from "./stream.js";
 import { bindKeys } from "../frame.js";
 
 /**
@@ -38,8 +39,8 @@ let traces = new Map();
 const podNames = new Map();
 let followed = "";
 let paused = false;
-/** @type {EventSource | undefined} */
-let stream;
+/** @type {(() => void) | undefined} */
+let stopStream;
 let count = 0;
 let dropped = 0;
 let lastCount = 0;
@@ -187,13 +188,11 @@ function follow(id) {
   drawTraces();
 }
 
-function connect() {
-  stream?.close();
-  const source = new EventSource("stream");
-  stream = source;
-  source.addEventListener("error", () => showStatus("reconnecting", "bad"));
-  source.addEventListener("full", (event) => takeFull(JSON.parse(event.data)));
-  source.addEventListener("tick", (event) => takeTick(JSON.parse(event.data)));
+/** A hidden tab leaves the stream to the others, because the browser may put it to sleep. */
+function syncStream() {
+  stopStream?.();
+  if (paused || document.hidden) return;
+  stopStream = followStream({ full: takeFull, tick: takeTick, lost: () => showStatus("reconnecting", "bad") });
 }
 
 /** @param {string} text @param {string} tone */
@@ -211,9 +210,8 @@ function togglePause() {
   paused = !paused;
   byId("pause").setAttribute("aria-pressed", String(paused));
   byId("pause").textContent = paused ? "Resume" : "Pause";
-  if (!paused) return connect();
-  stream?.close();
-  showStatus("paused", "busy");
+  syncStream();
+  if (paused) showStatus("paused", "busy");
 }
 
 function toggleAll() {
@@ -258,9 +256,10 @@ setInterval(() => {
   lastCountAt = now;
   const omitted = dropped === 0 ? "" : `, ${number(dropped)} not listed`;
   setText("rate", `${number(count)} events, ${formatRate(rate)} per second${omitted}`);
-  if (isOld() && !paused) showStatus("no updates", "bad");
+  if (isOld() && !paused && document.body.dataset["connection"] !== "reconnecting") showStatus("no updates", "bad");
   document.body.dataset["rate"] = rate.toFixed(1);
 }, 1000);
 // Start at full size on a phone, where a diagram that is shrunk to fit is unreadable.
 if (matchMedia("(max-width: 760px)").matches) toggleFit();
-connect();
+document.addEventListener("visibilitychange", syncStream);
+syncStream();
