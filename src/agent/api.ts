@@ -284,6 +284,17 @@ export interface FailingServer {
   state: "down" | "ejected" | "refusing" | "unreachable";
 }
 
+/** `GET /v1/response-times?backend=NAME` returns `{servers: ServerTime[]}`. The parameter can be repeated. */
+export interface ServerTime {
+  backend: string;
+  server: string;
+  /** Since the worker started. */
+  responses: number;
+  /** The time to the response headers: HAProxy's average of the last 1,024 requests, and the worker's longest. */
+  average_ms: number;
+  longest_ms: number;
+}
+
 /** What a backend's requests got since its previous reading. Counts that are absent are zero. */
 export interface Outcome {
   backend: string;

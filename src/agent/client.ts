@@ -4,7 +4,16 @@
 import { randomBytes } from "node:crypto";
 import { Pool } from "undici";
 import { AgentClientError, messageOf } from "../common/errors.ts";
-import type { AgentState, ApplyResult, Conflict, FailingServer, Manifest, Missing, OutcomeReport } from "./api.ts";
+import type {
+  AgentState,
+  ApplyResult,
+  Conflict,
+  FailingServer,
+  Manifest,
+  Missing,
+  OutcomeReport,
+  ServerTime,
+} from "./api.ts";
 import { CredentialDirectory, type Credentials } from "./auth/cert-loader.ts";
 import type { BasicCredentials } from "./auth/basic-auth.ts";
 
@@ -78,6 +87,7 @@ export interface AgentClient {
   failingServers(signal?: AbortSignal): Promise<readonly FailingServer[]>;
   /** `cursor` is that of the previous report, or "". */
   outcomes(cursor: string, signal?: AbortSignal): Promise<OutcomeReport>;
+  responseTimes(backends: readonly string[], signal?: AbortSignal): Promise<ServerTime[]>;
   /** Returns and forgets the ids of the key sets in which HAProxy has missed a key. */
   takeRefreshRequests(signal?: AbortSignal): Promise<readonly string[]>;
   /** Closes all connections, which fails their requests. Later requests open new ones. */
@@ -222,6 +232,12 @@ export function createAgentClient(options: AgentClientOptions): AgentClient {
       const reply = await call("GET", `/v1/outcomes?after=${encodeURIComponent(cursor)}`, undefined, "", signal);
       if (reply.status !== 200) throw statusError("outcomes", reply);
       return reply.body as OutcomeReport;
+    },
+    async responseTimes(backends, signal) {
+      const search = new URLSearchParams(backends.map((name): [string, string] => ["backend", name]));
+      const reply = await call("GET", `/v1/response-times?${search}`, undefined, "", signal);
+      if (reply.status !== 200) throw statusError("response times", reply);
+      return (reply.body as { servers: ServerTime[] }).servers;
     },
     async takeRefreshRequests(signal) {
       const reply = await call("POST", "/v1/refresh-requests", undefined, "", signal);

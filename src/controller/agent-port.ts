@@ -2,7 +2,15 @@
  * The part of the agent's HTTP API that the controller uses. `deploy/agents/connection.ts` implements it, and tests use
  * fakes. An apply is the request that updates a pod to a plan, which is the output of one render.
  */
-import type { AgentState, ApplyResult, Conflict, FailingServer, Manifest, OutcomeReport } from "../agent/api.ts";
+import type {
+  AgentState,
+  ApplyResult,
+  Conflict,
+  FailingServer,
+  Manifest,
+  OutcomeReport,
+  ServerTime,
+} from "../agent/api.ts";
 
 export type ApplyAnswer =
   | { readonly kind: "result"; readonly result: ApplyResult }
@@ -30,6 +38,7 @@ export interface AgentPort {
   failingServers(signal: AbortSignal): Promise<readonly FailingServer[]>;
   /** `cursor` is that of the previous report, or "". */
   outcomes(cursor: string, signal: AbortSignal): Promise<OutcomeReport>;
+  responseTimes(backends: readonly string[], signal: AbortSignal): Promise<readonly ServerTime[]>;
   /** Returns and forgets the ids of the key sets in which HAProxy has missed a key. */
   takeRefreshRequests(signal: AbortSignal): Promise<readonly string[]>;
   /** Closes all connections, which fails their requests. Later requests open new ones. */

@@ -115,7 +115,12 @@ export const healthyTraffic = (minutes: (name: string) => object[]) => ({
 export async function startRoutesServer(options: Partial<LiveRoutesOptions> = {}) {
   let current;
   const counts = { builds: 0 };
-  const status = { isLeader: true, pods: [haproxyPod("haproxy-1"), haproxyPod("haproxy-2")], faults: [] as object[] };
+  const status = {
+    isLeader: true,
+    pods: [haproxyPod("haproxy-1"), haproxyPod("haproxy-2")],
+    faults: [] as object[],
+    isSilent: () => false,
+  };
   const routes = new LiveRoutes({
     current: () => current,
     status: () => status,

@@ -7,6 +7,7 @@ import { FailingServers } from "../ejection/failing-servers.ts";
 import { trackConfirmation } from "../lifecycle/confirmation.ts";
 import { checkManifest } from "../wire/validate.ts";
 import { Outcomes } from "../outcomes/outcomes.ts";
+import { readResponseTimes } from "../outcomes/response-times.ts";
 import { readReloadTimings } from "../reload/timings.ts";
 import type { AgentServices } from "../services.ts";
 import { takeRefreshRequests } from "../worker/refresh-requests.ts";
@@ -38,6 +39,7 @@ export function createHandlers(services: AgentServices, noteController?: () => v
       noteController?.();
       return outcomes.report(cursor);
     },
+    responseTimes: async (backends) => readResponseTimes(await connectWorker(paths), backends),
     takeRefreshRequests: () => connectWorker(paths).then(takeRefreshRequests, () => []),
     preview: (candidate) => {
       checkManifest(candidate, reserved);

@@ -5,7 +5,7 @@
 import { createServer } from "node:https";
 import type { IncomingMessage, RequestListener, Server, ServerOptions as HttpOptions, ServerResponse } from "node:http";
 import { AgentRequestError, HapticError, messageOf } from "../../common/errors.ts";
-import { type FailingServer, LIMITS, type OutcomeReport } from "../api.ts";
+import { type FailingServer, LIMITS, type OutcomeReport, type ServerTime } from "../api.ts";
 import { type BodyTimeout, type BodyTimeouts, BODY_TIMES, watchBody } from "./body-timeout.ts";
 import { trustForClientAuth } from "../auth/trust-anchors.ts";
 import { CredentialDirectory } from "../auth/cert-loader.ts";
@@ -24,6 +24,7 @@ export interface ServerHandlers {
   readonly state: (query: StateQuery) => Promise<AgentResponse>;
   readonly failingServers: () => Promise<readonly FailingServer[]>;
   readonly outcomes: (cursor: string) => Promise<OutcomeReport>;
+  readonly responseTimes: (backends: readonly string[]) => Promise<readonly ServerTime[]>;
   readonly takeRefreshRequests: () => Promise<readonly string[]>;
   /** Checks the manifest before the other parts are read, and throws to reject the request. */
   readonly preview: BodyOptions["onManifest"];
@@ -166,6 +167,8 @@ async function route(
       return { status: 200, body: { failing: await handlers.failingServers() } };
     case "GET /v1/outcomes":
       return { status: 200, body: await handlers.outcomes(url.searchParams.get("after") ?? "") };
+    case "GET /v1/response-times":
+      return { status: 200, body: { servers: await handlers.responseTimes(url.searchParams.getAll("backend")) } };
     case "POST /v1/refresh-requests":
       return { status: 200, body: { ids: await handlers.takeRefreshRequests() } };
     case "POST /v1/apply": {

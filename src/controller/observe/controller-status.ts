@@ -3,12 +3,14 @@ import type { PlanState } from "../../../machines/controller/plans/state.ts";
 import type { Fault, RecentChange, FaultRegistry } from "../../adapters/observe/index.ts";
 import type { PodView, PodSessions } from "../deploy/pod-sessions.ts";
 import type { LastApply, ControllerObserver } from "./observer.ts";
+import type { ServerStates } from "../report/traffic/server-states.ts";
 import type { RunningActors } from "../actors/actor-registry.ts";
 
 interface ControllerStatusDeps {
   readonly actors: RunningActors;
   readonly faults: FaultRegistry;
   readonly sessions: PodSessions;
+  readonly serverStates: ServerStates;
   readonly observation: ControllerObserver;
   readonly planState: () => PlanState;
 }
@@ -19,6 +21,8 @@ export interface ControllerStatus {
   /** Only the leader knows the pods' plans. */
   readonly isLeader: boolean;
   readonly pods: readonly Pod[];
+  /** Whether the pod at this address no longer reports its requests and servers. */
+  readonly isSilent: (address: string) => boolean;
   readonly faults: readonly Fault[];
   readonly changes: readonly RecentChange[];
 }
@@ -39,6 +43,7 @@ export function readStatus(deps: ControllerStatusDeps): ControllerStatus {
   return {
     isLeader: actors.isLeader(),
     pods: describePods(sessions, planState(), observation.lastApplies),
+    isSilent: (address) => deps.serverStates.isSilent(address),
     faults: faults.list(),
     changes: observation.traces.recent.list(planState()),
   };

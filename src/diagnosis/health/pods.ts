@@ -20,12 +20,13 @@ const SORT_KEYS = {
   change: ({ last }) => last?.at,
 } satisfies Record<SortColumn<"pods">, (row: PodRow) => unknown>;
 
-function checkPod(object: string, { haproxy, applied }: Pod): Finding[] {
+function checkPod(object: string, { haproxy, applied }: Pod, isSilent: boolean): Finding[] {
   if (haproxy === "") return [error("HAProxyNotRunning", object, "HAProxy is not running.", READ_LOG)];
-  return applied === "" ? [warning("NotConfigured", object, "The pod has no configuration yet.", READ_LOG)] : [];
+  if (applied === "") return [warning("NotConfigured", object, "The pod has no configuration yet.", READ_LOG)];
+  return isSilent ? [error("NotResponding", object, "HAProxy or its agent does not respond.", READ_LOG)] : [];
 }
 
-export function assessPods({ pods, faults, isLeader }: ControllerStatus): PodRow[] {
+export function assessPods({ pods, faults, isLeader, isSilent }: ControllerStatus): PodRow[] {
   if (!isLeader) return [];
   const byObject = new Map(pods.map((pod) => [`Pod ${pod.name}`, pod]));
   const faultsOf = Map.groupBy(
@@ -34,7 +35,7 @@ export function assessPods({ pods, faults, isLeader }: ControllerStatus): PodRow
   );
   return [...new Set([...byObject.keys(), ...faultsOf.keys()])].sort().map((object) => {
     const pod = byObject.get(object);
-    const findings = faultsOf.get(object)?.map(describeFault) ?? checkPod(object, pod!);
+    const findings = faultsOf.get(object)?.map(describeFault) ?? checkPod(object, pod!, isSilent(pod!.address));
     const facts = pod && { haproxy: pod.haproxy, applied: pod.applied, last: pod.last };
     return { object, ...facts, health: healthOfFindings(findings), findings };
   });

@@ -2,7 +2,7 @@
 import type { ControllerStatus, DeployedRender } from "../../controller/index.ts";
 import { failure, type RouteReply, type ViewQuery } from "../../adapters/observe/index.ts";
 import { stepDescription, stepLabel } from "../route-table/maps/step-descriptions.ts";
-import { listServers, type ServerRow } from "../routes/servers.ts";
+import { addResponseTimes, listServers, type ServerRow } from "../routes/servers.ts";
 import type { RouteRows } from "../routes/table.ts";
 import { type CertificateRow, listCertificates } from "./certificates.ts";
 import type { Listing } from "./listing.ts";
@@ -53,8 +53,13 @@ function summarize(status: ControllerStatus, current: AssessedRender | undefined
   };
 }
 
-/** Failing servers come first, so that a long list is never cut off before them. */
 const rankOf = ({ state }: ServerRow): number => ["up", "unknown", "draining", "not ready"].indexOf(state);
+
+/** Failing servers come first. A list that is cut off continues with the slowest, and a complete one keeps its order. */
+function selectServers(servers: readonly ServerRow[]): ServerRow[] {
+  const timeOf = ({ averageMs = 0 }: ServerRow): number => (servers.length > MAX_SERVERS ? averageMs : 0);
+  return servers.toSorted((a, b) => rankOf(a) - rankOf(b) || timeOf(b) - timeOf(a)).slice(0, MAX_SERVERS);
+}
 
 /** The page has no authentication, so it gets the names of the checks without their settings. */
 function describeAccess(row: RouteRow, { assessment, table: { table } }: AssessedRender): object | undefined {
@@ -69,7 +74,7 @@ function describeAccess(row: RouteRow, { assessment, table: { table } }: Assesse
   };
 }
 
-function describeRoute(route: RouteRow, current: AssessedRender): object {
+async function describeRoute(route: RouteRow, current: AssessedRender): Promise<object> {
   const { render } = current;
   const { users } = current.assessment.routes;
   const stepsByLabel = Map.groupBy(route.steps, stepLabel);
@@ -77,13 +82,16 @@ function describeRoute(route: RouteRow, current: AssessedRender): object {
     name,
     descriptions: (stepsByLabel.get(name) ?? []).flatMap((step) => stepDescription(step) ?? []),
   }));
+  const names = route.backends.map(({ name }) => name);
+  const times = names.length === 0 ? undefined : await render.readResponseTimes?.(names);
+  const timesOf = Map.groupBy(times ?? [], ({ backend }) => backend);
   const backends = route.backends.map((backend) => ({
     ...backend,
     minutes: render.traffic?.minutes(backend.name),
     otherRoutes: (users.get(backend.name) ?? 1) - 1,
-    servers: listServers(render, backend.name, route.routeId)
-      .sort((a, b) => rankOf(a) - rankOf(b))
-      .slice(0, MAX_SERVERS),
+    servers: selectServers(
+      addResponseTimes(listServers(render, backend.name, route.routeId), timesOf.get(backend.name) ?? []),
+    ),
   }));
   const id = findCountedId(route, render);
   const minutes = id === undefined ? undefined : render.traffic?.minutes(id);
@@ -104,7 +112,7 @@ export async function readView(
   const { routes, certificates } = current.assessment;
   if (query.view === "route") {
     const route = routes.byId.get(query.id);
-    return route === undefined ? NO_ROUTE : reply({ route: describeRoute(route, current) });
+    return route === undefined ? NO_ROUTE : reply({ route: await describeRoute(route, current) });
   }
   if (query.view === "certificates") return reply(await certificates.page(query));
   const page = await routes.listing.page(query);

@@ -1,5 +1,6 @@
 /** The states of a backend's servers for the Routes view. */
-import { isFurtherAddress } from "../../common/address-servers.ts";
+import type { ServerTime } from "../../agent/api.ts";
+import { firstServerOf, isFurtherAddress } from "../../common/address-servers.ts";
 import type { FailingBackend } from "../../engine/config/index.ts";
 import type { DeployedRender } from "../../controller/index.ts";
 import type { ServerFailure } from "../explain/basis.ts";
@@ -17,6 +18,9 @@ export interface ServerRow {
   readonly name: string;
   readonly state: ServerFailure | "fails requests" | "up" | "draining" | "not ready" | "unknown";
   readonly detail?: string;
+  /** The time to the response headers, over all HAProxy pods. Absent if none has had a response. */
+  readonly averageMs?: number;
+  readonly longestMs?: number;
 }
 
 type Render = Pick<DeployedRender, "plan" | "failing" | "requestFindings" | "traffic">;
@@ -53,5 +57,18 @@ export function listServers(
     if (failure !== undefined) return { name, state: failure.state, detail: describe(failure, report!) };
     if (failed?.has(name) === true) return { name, state: "fails requests" };
     return { name, state: failing === undefined ? "unknown" : "up" };
+  });
+}
+
+/** `times` has an entry for each HAProxy pod and each address of the backend's servers. */
+export function addResponseTimes(servers: readonly ServerRow[], times: readonly ServerTime[]): ServerRow[] {
+  const byServer = Map.groupBy(times, ({ server }) => firstServerOf(server));
+  return servers.map((server) => {
+    const own = byServer.get(server.name);
+    if (own === undefined) return server;
+    const responses = own.reduce((total, each) => total + each.responses, 0);
+    const totalMs = own.reduce((total, each) => total + each.responses * each.average_ms, 0);
+    const longestMs = Math.max(...own.map((each) => each.longest_ms));
+    return { ...server, averageMs: Math.round(totalMs / responses), longestMs };
   });
 }

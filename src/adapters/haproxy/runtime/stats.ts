@@ -23,6 +23,9 @@ export interface ServerStats {
   readonly abandoned: number;
   /** Connection errors and retried attempts. */
   readonly connectionFailures: number;
+  /** The time to the response headers: the average of the last 1,024 requests, and the longest. */
+  readonly averageMs: number;
+  readonly longestMs: number;
 }
 
 const RESPONSES = ["1xx", "2xx", "3xx", "4xx", "5xx", "other"].map((status) => `hrsp_${status}`);
@@ -62,6 +65,8 @@ export async function readServerStats(session: RuntimeSession, backend?: string)
       errors: sum("econ", "eresp"),
       abandoned: sum("wretr", "wredis", "cli_abrt"),
       connectionFailures: sum("econ", "wretr", "wredis"),
+      averageMs: sum("rtime"),
+      longestMs: sum("rtime_max"),
     };
   });
 }

@@ -16,6 +16,7 @@ export function connectAgents(transport: AgentTransport): AgentConnect {
       takeRefreshRequests: (signal) => client.takeRefreshRequests(signal),
       failingServers: (signal) => client.failingServers(signal),
       outcomes: (cursor, signal) => client.outcomes(cursor, signal),
+      responseTimes: (backends, signal) => client.responseTimes(backends, signal),
       dropConnections: () => client.dropConnections(),
       close: () => client.close(),
     };

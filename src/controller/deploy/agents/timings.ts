@@ -50,6 +50,7 @@ export function withTimings(
       takeRefreshRequests: (signal) => port.takeRefreshRequests(signal),
       failingServers: (signal) => port.failingServers(signal),
       outcomes: (cursor, signal) => port.outcomes(cursor, signal),
+      responseTimes: (backends, signal) => port.responseTimes(backends, signal),
       dropConnections: () => port.dropConnections(),
       close: () => port.close(),
     };

@@ -60,6 +60,7 @@ export function followDeployedRender(deps: DeployedPlanDeps): () => DeployedRend
       failing: serverStates.failing,
       requestFindings: serverStates.requests.findings,
       traffic: serverStates.requests.traffic,
+      readResponseTimes: (backends) => serverStates.readResponseTimes(backends),
       loadPublished: deps.actors.isLeader() ? undefined : loadPublished,
       inputs: context,
       snapshot: context?.snapshot,

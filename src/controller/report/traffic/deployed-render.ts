@@ -1,4 +1,5 @@
 /** A plan, with what the controller knows about its objects and its traffic. */
+import type { ServerTime } from "../../../agent/api.ts";
 import type { BackendFinding, FailingBackend } from "../../../engine/config/index.ts";
 import type { Fault } from "../../../adapters/observe/index.ts";
 import type { RenderPlan } from "../../../engine/plan/types.ts";
@@ -21,6 +22,8 @@ export interface DeployedRender {
   readonly requestFindings?: ReadonlyMap<string, BackendFinding> | undefined;
   /** Undefined if that is unknown, as on a standby. */
   readonly traffic?: Traffic | undefined;
+  /** Asks the HAProxy pods how long these backends' servers take. Empty on a standby. Never rejects. */
+  readonly readResponseTimes?: (backends: readonly string[]) => Promise<readonly ServerTime[]>;
   /** On a standby: reads the failures from the status that the leader has published. Never rejects. */
   readonly loadPublished?: (() => Promise<Pick<DeployedRender, "failing" | "requestFindings">>) | undefined;
   /**

@@ -1,6 +1,7 @@
 /** Collects failing servers and request outcomes from the agents, for the status, Events and the live page. */
 import { isDeepStrictEqual } from "node:util";
-import type { FailingServer, OutcomeReport } from "../../../agent/api.ts";
+import type { FailingServer, OutcomeReport, ServerTime } from "../../../agent/api.ts";
+import { unlessAborted } from "../../../common/concurrency.ts";
 import type { FailingBackend } from "../../../engine/config/index.ts";
 import type { RenderPlan } from "../../../engine/plan/types.ts";
 import type { AgentConnect, AgentPort } from "../../agent-port.ts";
@@ -9,6 +10,8 @@ import { RequestOutcomes } from "./request-outcomes.ts";
 import type { FindObject } from "./route-outcomes.ts";
 
 const TIMEOUT_MS = 10_000;
+/** The web UI waits for these, so a pod that hangs must not hold it up. */
+const RESPONSE_TIMES_TIMEOUT_MS = 1_500;
 /** An agent cannot respond during a reload. Its last report counts until it has missed this many polls. */
 const MAX_MISSED_POLLS = 3;
 
@@ -19,6 +22,8 @@ interface Agent {
   cursor: string;
   /** The polls since the agent last reported outcomes. */
   missedOutcomes: number;
+  /** The time of the first request since the agent last reported anything. */
+  askedAt: number | undefined;
 }
 
 export class ServerStates {
@@ -66,6 +71,22 @@ export class ServerStates {
     return true;
   }
 
+  /** Whether the pod at this address has left the polls unanswered for a while, as when its HAProxy hangs. */
+  isSilent(address: string): boolean {
+    const askedAt = this.#agents.get(address)?.askedAt;
+    return askedAt !== undefined && this.#now() - askedAt >= TIMEOUT_MS;
+  }
+
+  /** Asks the agents now, and returns what each has measured. Those that do not answer are left out. */
+  async readResponseTimes(backends: readonly string[]): Promise<ServerTime[]> {
+    const signal = AbortSignal.timeout(RESPONSE_TIMES_TIMEOUT_MS);
+    const responsive = [...this.#agents].filter(([address]) => !this.isSilent(address));
+    const reports = await Promise.all(
+      responsive.map(([, { port }]) => unlessAborted(port.responseTimes(backends, signal), signal).catch(() => [])),
+    );
+    return reports.flat();
+  }
+
   /** Forgets the result and closes the connections. */
   reset(): Promise<void> {
     [this.failing, this.hasPolled] = [undefined, false];
@@ -74,17 +95,19 @@ export class ServerStates {
   }
 
   #agentAt(address: string): Agent {
-    const unknown = { report: undefined, missed: 0, cursor: "", missedOutcomes: MAX_MISSED_POLLS };
+    const unknown = { report: undefined, missed: 0, cursor: "", missedOutcomes: MAX_MISSED_POLLS, askedAt: undefined };
     const agent = this.#agents.get(address) ?? { port: this.#connect(address), ...unknown };
     this.#agents.set(address, agent);
     return agent;
   }
 
   async #readOutcomes(agent: Agent, signal: AbortSignal): Promise<OutcomeReport | undefined> {
+    agent.askedAt ??= this.#now();
     try {
       const limited = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
       const report = await agent.port.outcomes(agent.cursor, limited);
       [agent.cursor, agent.missedOutcomes] = [report.cursor, 0];
+      agent.askedAt = undefined;
       return report;
     } catch {
       // Deployments report an unreachable agent.
@@ -97,6 +120,7 @@ export class ServerStates {
     try {
       agent.report = await agent.port.failingServers(AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]));
       agent.missed = 0;
+      agent.askedAt = undefined;
     } catch {
       // Deployments report an unreachable agent.
       if (++agent.missed >= MAX_MISSED_POLLS) agent.report = undefined;

@@ -18,10 +18,10 @@ import {
 } from "./cells.js";
 import { suggestUrl } from "./explain-box.js";
 import { findingLine } from "./findings.js";
-import { responsesOf, trafficOf } from "./traffic.js";
+import { duration, responsesOf, trafficOf } from "./traffic.js";
 
 /**
- * @typedef {{ name: string, state: string, detail?: string }} Server
+ * @typedef {{ name: string, state: string, detail?: string, averageMs?: number, longestMs?: number }} Server
  * @typedef {Omit<import("./cells.js").Route, "backends"> & { steps: { name: string, descriptions: string[] }[],
  *   minutes?: import("./traffic.js").Minute[],
  *   backends: (import("./cells.js").Backend & import("./traffic.js").Source & { servers: Server[] })[] }} Route
@@ -70,10 +70,12 @@ function stepList({ steps }) {
 }
 
 /** @param {Server} server @param {import("./cells.js").Health} [ofRoute] */
-function serverLine({ name, state, detail }, ofRoute) {
+function serverLine({ name, state, detail, averageMs, longestMs = 0 }, ofRoute) {
   const health = state === "up" && ofRoute === "failing" ? "unknown" : (SERVER_HEALTH[state] ?? "failing");
   const label = state === "unknown" ? muted("ready") : status(health, state);
-  return make("li", {}, make("code", { text: name }), label, ...(detail ? [make("small", { text: detail })] : []));
+  const time = averageMs === undefined ? "" : `${duration(averageMs)} on average, slowest ${duration(longestMs)}`;
+  const notes = [detail, time].flatMap((text) => (text ? [make("small", { text })] : []));
+  return make("li", {}, make("code", { text: name }), label, ...notes);
 }
 
 /** @param {Route} route */

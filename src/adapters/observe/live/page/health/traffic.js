@@ -16,7 +16,7 @@ const TONES = { 3: "redirect", 4: "busy", 5: "bad" };
 const sum = (counts) => counts.reduce((a, b) => a + b, 0);
 
 /** @param {number} ms */
-const duration = (ms) => {
+export const duration = (ms) => {
   if (ms < 1) return "under 1\u00a0ms";
   return ms < 1_000 ? `${ms}\u00a0ms` : `${(ms / 1_000).toFixed(1)}\u00a0s`;
 };
