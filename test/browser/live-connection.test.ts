@@ -77,7 +77,8 @@ for (const [fault, title] of [
 ] as const) {
   test(`Health and Statecharts recover after requests that ${title}`, async () => {
     faultOf = (path) => (path.endsWith(".svg") ? fault : undefined);
-    const [health, statecharts] = [await open(""), await open("statecharts")];
+    const health = await open("");
+    const statecharts = await open("statecharts");
     await health.locator("#who", { hasText: "leader" }).waitFor();
     await showsStatus(statecharts, "live");
     faultOf = () => fault;
@@ -94,8 +95,9 @@ for (const [fault, title] of [
     await awaitNewChange([health, statecharts]);
     await showsStatus(statecharts, "live");
     await statecharts.locator("#chart svg").waitFor();
-    for (const page of [health, statecharts])
+    for (const page of [health, statecharts]) {
       assert.equal(await page.locator("#age:visible, #failure:visible").count(), 0);
+    }
   });
 }
 

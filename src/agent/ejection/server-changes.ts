@@ -12,6 +12,8 @@ const NO_TRAFFIC = {
   errors: 0,
   abandoned: 0,
   connectionFailures: 0,
+  averageMs: 0,
+  longestMs: 0,
 };
 
 const addressOf = ({ address = "", port }: Op): string => `${isIPv6(address) ? `[${address}]` : address}:${port}`;

@@ -141,8 +141,9 @@ browserTest("behind haptic live, the page is marked as old while tunnels hang, a
     }
     isHanging = false;
     // The browser may try each of its six open connections first.
-    for (const page of [health, statecharts])
+    for (const page of [health, statecharts]) {
       await page.locator("#age").waitFor({ state: "hidden", timeout: scaled(100_000) });
+    }
     assert.equal(await statecharts.locator("#connection").innerText(), "live");
     child.kill("SIGINT");
     await until("Ctrl-C ends it, although old tunnels still hang", () => child.exitCode === 0);

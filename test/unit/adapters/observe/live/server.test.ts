@@ -265,4 +265,19 @@ test(
   }),
 );
 
+test(
+  "an idle controller sends a frame every 3 seconds, so that the page keeps its connection",
+  withServer(async ({ feed, ticks }) => {
+    let frames = 0;
+    feed.attach({ write: () => frames++, backlog: () => 0 });
+    const countFrames = (count: number) => {
+      frames = 0;
+      for (let tick = 0; tick < count; tick++) ticks.next();
+      return frames;
+    };
+    countFrames(30);
+    assert.is(countFrames(90), 3);
+  }),
+);
+
 test.run();

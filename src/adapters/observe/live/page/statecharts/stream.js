@@ -59,11 +59,13 @@ function share(receive, signal) {
   let reconnect;
   tabs.addEventListener("message", ({ data }) => (data === JOINED ? reconnect?.() : receive(data)));
   signal.addEventListener("abort", () => tabs.close());
-  tabs.postMessage(JOINED);
+  // eslint-disable-next-line unicorn/require-post-message-target-origin -- a BroadcastChannel takes no origin
+  const tellOtherTabs = (/** @type {Frame | typeof JOINED} */ message) => tabs.postMessage(message);
+  tellOtherTabs(JOINED);
   const holdLock = async () => {
     if (signal.aborted) return;
     reconnect = keepOpen((frame) => {
-      tabs.postMessage(frame);
+      tellOtherTabs(frame);
       receive(frame);
     }, signal);
     await new Promise((resolve) => signal.addEventListener("abort", resolve));
