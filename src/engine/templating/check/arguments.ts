@@ -65,16 +65,8 @@ export abstract class Arguments extends Rendering {
     return x.args.map((arg, i): Code => {
       const to = i < fixed ? params[i]! : params.at(-1)!;
       if (!x.spread || i < fixed) return lower(arg, to, i);
-      return [
-        "...(",
-        this.convert(
-          this.received(this.borrowed(arg), i, passesOn),
-          { kind: "slice", element: to },
-          arg.at,
-          `argument to ${name}`,
-        ),
-        " ?? [])",
-      ];
+      const list = this.received(this.borrowed(arg), i, passesOn);
+      return ["...(", this.convert(list, { kind: "slice", element: to }, arg.at, `argument to ${name}`), " ?? [])"];
     });
   }
 

@@ -92,13 +92,8 @@ export abstract class NativeCalls extends Dig {
     if (!constants.every((constant) => typeof constant === "string")) return undefined;
     this.natives.add("join_tokens");
     const rest = constants.map((constant) => `, ${literal(constant)}`);
-    const code = this.renderedThrough(text, text.path, (output) => [
-      "F_join_tokens($, ",
-      this.inspected({ code: output, type: STRING }).code,
-      rest,
-      ")",
-    ]);
-    return { code, type: STRING };
+    const call = (code: Code): Code => ["F_join_tokens($, ", this.inspected({ code, type: STRING }).code, rest, ")"];
+    return { code: this.renderedThrough(text, text.path, call), type: STRING };
   }
 
   /** Calls a conversion function only if its argument has another type than its result. */

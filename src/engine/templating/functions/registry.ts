@@ -1,5 +1,5 @@
 /** The registry of all template functions, for the checker and for emitted code. */
-import { parseType, type FunctionType } from "../check/types.ts";
+import { parseType, type FunctionType, type Type } from "../check/types.ts";
 import { TemplateFault } from "../runtime/faults.ts";
 import { FunctionValue } from "../runtime/host.ts";
 import type { Runtime } from "../runtime/runtime.ts";
@@ -79,10 +79,8 @@ export const natives = {
         if (args.length < fixed || (!type.variadic && args.length > fixed)) {
           throw new TemplateFault(`${name} takes ${fixed} arguments, not ${args.length}`);
         }
-        const checked = args.map((arg, i) => {
-          const given = fn.passesOn?.includes(i) === true ? arg : runtime.inspect(arg);
-          return runtime.checkType(given, type.params[Math.min(i, type.params.length - 1)]!);
-        });
+        const typeAt = (i: number): Type => type.params[Math.min(i, type.params.length - 1)]!;
+        const checked = args.map((arg, i) => runtime.checkType(runtime.inspect(arg), typeAt(i)));
         return (fn.run as (runtime: Runtime, ...args: unknown[]) => unknown)(runtime, ...checked);
       }, false);
   },
