@@ -10,7 +10,7 @@ import {
 } from "../../engine/config/index.ts";
 import { type RenderContext, type RenderProgram, traceOrigins } from "../../engine/render/index.ts";
 import { sameJson } from "../../engine/stores/index.ts";
-import { type AdmissionMode, readAdmissionMode, warnOfAbsentSubjects } from "./admission-mode.ts";
+import { type AdmissionMode, readAdmissionMode, warnOfAbsentSubjects, warnOfIgnoredMode } from "./admission-mode.ts";
 import { buildCurrentConfig, type ExtraContext, mergeContext } from "./context.ts";
 import { DefinitionError } from "./definition-error.ts";
 import type { FixtureLoader } from "./fixtures.ts";
@@ -75,7 +75,11 @@ export class Scenario {
     const { snapshot, warnings } = environment.loadFixtures(this.#layers);
     const currentConfig = buildCurrentConfig(test) ?? buildCurrentConfig(global);
     this.#admission = readAdmissionMode(test.extraContext ?? {}, snapshot);
-    this.warnings = [...warnings, ...warnOfAbsentSubjects(this.#admission ?? {}, snapshot)];
+    this.warnings = [
+      ...warnings,
+      ...(this.#isIsolated ? [] : warnOfIgnoredMode(test.extraContext ?? {}, global.extraContext ?? {})),
+      ...warnOfAbsentSubjects(this.#admission ?? {}, snapshot),
+    ];
     this.#context = {
       snapshot,
       haproxyPods: snapshot.alias(PODS_ALIAS),

@@ -30,6 +30,10 @@ test("a test renders the admission of its subject, or else of every fixture", as
       single: prints("admission [] a=admission", admission, services("a")),
       store: prints("admission [b] a=reconcile b=admission", of({ store: "services" })),
       stores: prints("admission [b] a=reconcile b=admission", of({ stores: { services: true } })),
+      defaulted: prints("admission [b] a=reconcile b=admission", {
+        ...admission,
+        admissionSubject: { store: "services", name: "b" },
+      }),
       reconcile: prints(RECONCILED, { ...of({ store: "services" }), renderMode: "reconcile" }),
       inputs: {
         extraContext: admission,
@@ -37,7 +41,7 @@ test("a test renders the admission of its subject, or else of every fixture", as
       },
     },
   });
-  assert.equal([failures(result), result.passedTests], [{}, 6]);
+  assert.equal([failures(result), result.passedTests], [{}, 7]);
   assert.equal(
     result.tests.flatMap(({ warnings = [] }) => warnings),
     [],
@@ -55,6 +59,20 @@ test("the extraContext of a configuration, a library or _global never selects ad
     library("base", { templatingSettings: { extraContext: admission } }),
   );
   assert.equal([failures(result), result.passedTests], [{}, 1]);
+  assert.match(result.tests[0].warnings[0], "renderMode has no effect in _global");
+});
+
+test("a misspelled renderMode, or a subject without one, gets a warning", async () => {
+  const result = await run({
+    ...spec,
+    validationTests: {
+      misspelled: prints(RECONCILED, { renderMode: "Admission" }),
+      subject: prints(RECONCILED, { admissionSubject: { store: "services", name: "b" } }),
+    },
+  });
+  assert.equal(failures(result), {});
+  assert.match(result.tests[0].warnings[0], 'renderMode "Admission" has no effect');
+  assert.match(result.tests[1].warnings[0], "admissionSubject has no effect by itself");
 });
 
 test("a subject with an unknown store fails the test, and one without a fixture gets a warning", async () => {
