@@ -298,6 +298,12 @@ const KEYWORD_KEYS = new Set(["name", "args"]);
 
 /** Formats a server keyword given as `{name, args}`. */
 function keywordText(item: unknown, what: string): string {
+  if (typeof item === "string") {
+    throw new TemplateFault(
+      `${what} is a list of strings`,
+      'join them into one string, or write each keyword as map[string]any{"name": "inter", "args": []string{"2s"}}',
+    );
+  }
   const keyword = plainObject(item, what);
   rejectUnknownKeys(keyword, KEYWORD_KEYS, what);
   const args = list(keyword["args"], `${what}: args`).map((arg) => scalar(arg, what));

@@ -188,9 +188,9 @@ export const valueFunctions: readonly TemplateFunction[] = [
   define({
     name: "tofloat",
     signature: "func(value any) float64",
-    doc: "Converts to a float. Nil yields 0. A non-numeric string is an error, which a second result captures.",
+    doc: "Converts to a float. Nil yields 0. A number too large for a float yields +Inf. A non-numeric string is an error, which a second result captures.",
     optionalError: true,
-    examples: [['{{ tofloat("2.50") }} {{ tofloat(nil) }}', "2.5 0"]],
+    examples: [['{{ tofloat("2.50") }} {{ tofloat(nil) }} {{ tofloat("1e999") }}', "2.5 0 +Inf"]],
     run: (_: Runtime, value: unknown) => {
       if (value === null) return 0;
       const number = numberIn(value);

@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { capabilitiesOf, compareVersions, lowestVersion } from "../../../../src/adapters/haproxy/index.ts";
@@ -36,6 +37,17 @@ test("traces and QUIC's initial rules are supported from HAProxy 3.1, and CA fil
   const names = ["traces", "quic_initial_rules", "ssl_ca_files", "ssl_crl_files", "acme_providers"];
   const supported = (version) => names.filter((name) => capabilitiesOf(version)[`supports_${name}`]);
   assert.equal(["3.0.9", "3.1.0", "3.2.0", "3.4.1"].map(supported), [[], names.slice(0, 2), names, names]);
+});
+
+test("the reference lists each capability under the first version that has it", () => {
+  const page = readFileSync(new URL("../../../../docs/reference/functions.md", import.meta.url), "utf8");
+  const rows = [...page.matchAll(/^- From HAProxy (\d\.\d+): (`supports_.*)$/gm)];
+  const documented = rows.flatMap(([, since, keys]) => keys.match(/supports_\w+/g).map((key) => [key, since]));
+  const versions = [...rows.map(([, since]) => since), "99.0"];
+  const actual = Object.keys(capabilitiesOf("99.0"))
+    .map((key) => [key, versions.find((version) => capabilitiesOf(version)[key])])
+    .filter(([, since]) => since !== undefined);
+  assert.equal(Object.fromEntries(documented), Object.fromEntries(actual));
 });
 
 test.run();

@@ -9,7 +9,7 @@ export const OUTPUTS: readonly Provided[] = [
     examples: [
       [
         '{{ pathResolver.GetPath("host.map", "map") }} {{ pathResolver.GetPath("example.com.pem", "cert") }}',
-        "maps/host.map ssl/example_com.pem\n",
+        "maps/host.map certs/example_com.pem\n",
       ],
     ],
   },
@@ -68,7 +68,7 @@ export const OUTPUTS: readonly Provided[] = [
   {
     name: "planRegistry.Backend",
     where: "both",
-    doc: "Declares a backend and returns a placeholder for its text. Keys: name, guid, mode, balance, hashType, profile, defaultServer, body, servers, comments, shape, shapeReason, upstream (the application behind the servers) and forwardsTo (the real backend, if this one leads into a second pass through HAProxy). Server keys: name, address, port (omit it for a Unix socket), template (the count of a server-template), weight, disabled, guid, comment and extra. body and comments are strings or lists of lines; defaultServer and extra are strings or lists of {name, args}. Unknown keys are errors.",
+    doc: "Declares a backend and returns a placeholder for its text. Print the placeholder: string functions do not see the text behind it. Keys: name, guid, mode, balance, hashType, profile, defaultServer, body, servers, comments, shape, shapeReason, upstream (the application behind the servers) and forwardsTo (the real backend, if this one leads into a second pass through HAProxy). Server keys: name, address, port (omit it for a Unix socket), template (the count of a server-template), weight, disabled, guid, comment and extra. body and comments are strings or lists of lines; defaultServer and extra are strings or lists of {name, args}. A name may have parentheses, as in `set-proxy-v2-tlv-fmt(0xE0)`. args is a list, whose items are joined with spaces and not quoted. Unknown keys are errors.",
     examples: [
       [
         '{{ planRegistry.Backend(map[string]any{"name": "web"}, "backend web\\n    mode http\\n    server a 192.0.2.1:80\\n") }}',

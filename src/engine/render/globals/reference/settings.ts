@@ -5,7 +5,15 @@ export const SETTINGS: readonly Provided[] = [
   {
     name: "capabilities",
     where: "both",
-    doc: "Feature flags of the oldest HAProxy version among the pods, or of the controller's own binary before pods are discovered. uses_aws_lc is true if the controller's HAProxy has that TLS library. Unknown keys are false.",
+    doc: [
+      "Feature flags of the oldest HAProxy version among the pods, or of the controller's own binary before pods are discovered. In a validation test, they describe the HAProxy that runs it. `uses_aws_lc` is true if the controller's HAProxy has that TLS library. Unknown keys and those of HAProxy Enterprise are false.",
+      "",
+      "- From HAProxy 3.0: `supports_general_storage`, `supports_http2`, `supports_map_storage`, `supports_quic` (if built with QUIC), `supports_runtime_maps`, `supports_runtime_servers`",
+      "- From HAProxy 3.1: `supports_quic_initial_rules`, `supports_traces`",
+      "- From HAProxy 3.2: `supports_acme_providers`, `supports_compression_min_size`, `supports_crt_list`, `supports_line_feeds_in_formats`, `supports_log_profiles`, `supports_ssl_ca_files`, `supports_ssl_crl_files`, `supports_table_increment`",
+      "- From HAProxy 3.3: `supports_automatic_sni`",
+      "- From HAProxy 3.4: `supports_captured_version`, `supports_dynamic_backends`, `supports_runtime_jwt_keys`",
+    ].join("\n"),
     examples: [["{{ capabilities.supports_crt_list }} {{ capabilities.supports_magic }}", "true false\n"]],
   },
   {

@@ -100,7 +100,7 @@ export const networkFunctions: readonly TemplateFunction[] = [
   define({
     name: "cidr_partition",
     signature: "func(networks any) map[string]any",
-    doc: "Splits overlapping networks into blocks that are either equal or disjoint, and returns the blocks of each input. One map lookup can then find all inputs that contain an address. Single addresses are accepted; anything else is an error, which a second result captures.",
+    doc: "Splits a list of overlapping networks into blocks that are either equal or disjoint, and returns the blocks of each input. One map lookup can then find all inputs that contain an address. An item may be a single address; anything else is an error, which a second result captures.",
     optionalError: true,
     examples: [
       [
@@ -109,7 +109,11 @@ export const networkFunctions: readonly TemplateFunction[] = [
       ],
     ],
     run: (runtime: Runtime, networks: unknown) => {
-      const texts = (Array.isArray(networks) ? networks : []).map((item) => scalarText(item, "cidr_partition"));
+      const items = networks ?? [];
+      if (!Array.isArray(items)) {
+        throw new TemplateFault("cidr_partition: the argument is not a list", "write []string{…} even for one network");
+      }
+      const texts = items.map((item) => scalarText(item, "cidr_partition"));
       const all = texts.map(parseNetwork);
       const out: Record<string, unknown> = {};
       texts.forEach((text, i) => setMember(out, text, partition(all[i]!, all, runtime).map(networkText)));

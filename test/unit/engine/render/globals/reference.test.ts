@@ -1,5 +1,6 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
+import { dataplaneOf } from "../../../../../src/engine/config/index.ts";
 import { GLOBALS, hostTypes } from "../../../../../src/engine/render/globals/declarations.ts";
 import { providedFamilies } from "../../../../../src/engine/render/index.ts";
 import { options, planOf, route, service, text, world, type World } from "../fixture.ts";
@@ -36,7 +37,7 @@ async function rendered(template: string, { component, inConfiguration }: Place)
       names: { incremental: { source: "routes", group: "names", effects: ["publishValue"] } },
     },
   };
-  const plan = await planOf(service(templates, { spec }), filled());
+  const plan = await planOf(service(templates, { spec, dataplane: dataplaneOf({}) }), filled());
   return text(plan, component || inConfiguration ? "haproxy.cfg" : "general/example");
 }
 

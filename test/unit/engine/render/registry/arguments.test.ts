@@ -251,4 +251,11 @@ test("the name of a server keyword may have an argument in parentheses, but that
   assert.throws(() => serverOf("s(1)", "check"), /has the name/);
 });
 
+test("server keywords in a list of strings are rejected with the forms that work", () => {
+  assert.throws(
+    () => backendRecord({ name: "b", defaultServer: ["check", "inter 2s"] }),
+    (error) => error.message.endsWith("defaultServer is a list of strings") && error.hint.includes('"args"'),
+  );
+});
+
 test.run();

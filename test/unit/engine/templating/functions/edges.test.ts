@@ -27,6 +27,7 @@ const cases: readonly (readonly [expression: string, output: string])[] = [
     'cidr_partition([]string{"2001:db8::/127", "2001:db8::1"}) | toJSON()',
     '{"2001:db8::/127":["2001:db8::/128","2001:db8::1/128"],"2001:db8::1":["2001:db8::1/128"]}',
   ],
+  ["cidr_partition(nil) | toJSON()", "{}"],
   ['cidr_partition([]string{"::ffff:10.0.0.1"}) | toJSON()', '{"::ffff:10.0.0.1":["::ffff:a00:1/128"]}'],
   [
     'cidr_partition([]string{"10.1.2.3/8", "11.0.0.0/8"}) | toJSON()',
@@ -88,6 +89,7 @@ const failures: readonly (readonly [expression: string, message: RegExp])[] = [
   ["abs(s)", /abs: string is not a number/],
   ["seq(100000000)", /too many/],
   ['tofloat("x")', /"x" is not a number/],
+  ['cidr_partition("10.0.0.0/8") | toJSON()', /is not a list/],
   ['cidr_partition([]string{"x"}) | toJSON()', /not an address/],
   ['cidr_partition([]string{"1.2.3.4/33"}) | toJSON()', /invalid prefix/],
   ['glob_match([]any{1}, "*") | join("")', /neither a string nor a map/],
