@@ -1,8 +1,8 @@
 /** `haptic render`: renders a whole configuration from files, without a cluster. */
-import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { MAIN_TEMPLATE, PODS_ALIAS } from "../engine/config/index.ts";
 import { UsageError } from "../common/errors.ts";
+import { replaceFile } from "../common/replace-file.ts";
 import { capabilitiesOf, loadsLua } from "../adapters/haproxy/index.ts";
 import { joinBlocks } from "../engine/plan/index.ts";
 import { findErrorOrigins, previewTemplate, type RenderContext, traceOrigins } from "../engine/render/index.ts";
@@ -72,7 +72,7 @@ function writeOutputs(files: readonly Output[], directory: string, isComplete: b
   for (const { path, blocks, secret } of files) {
     const target = join(directory, path);
     createOutputDirectory(dirname(target));
-    writeFileSync(target, joinBlocks(blocks), secret ? { mode: 0o600 } : {});
+    replaceFile(target, joinBlocks(blocks), secret ? 0o600 : undefined);
   }
   const paths = files.map(({ path }) => path);
   if (isComplete) warnAboutStaleFiles(directory, paths);

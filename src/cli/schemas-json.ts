@@ -1,6 +1,6 @@
 /** `haptic schemas json`: writes JSON Schemas for the YAML language server. */
-import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { replaceFile } from "../common/replace-file.ts";
 import { createOutputDirectory } from "./output/directory.ts";
 import { say } from "./output/print.ts";
 import { defineCommand } from "./program/command.ts";
@@ -14,7 +14,7 @@ export const command = defineCommand({
   run({ "output-dir": directory }) {
     const schemas = Object.entries(buildJsonSchemas());
     createOutputDirectory(directory);
-    for (const [name, schema] of schemas) writeFileSync(join(directory, name), `${JSON.stringify(schema, null, 2)}\n`);
+    for (const [name, schema] of schemas) replaceFile(join(directory, name), `${JSON.stringify(schema, null, 2)}\n`);
     say(`${schemas.map(([name]) => name).join(", ")} written to ${directory}`);
     return 0;
   },

@@ -1,6 +1,6 @@
 /** `haptic schemas pull`: saves a cluster's OpenAPI documents for `--schema-dir`. */
-import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { replaceFile } from "../common/replace-file.ts";
 import { candidateVersions } from "../engine/config/index.ts";
 import { withCluster } from "../toolkit/input/cluster.ts";
 import { load } from "../toolkit/input/loading.ts";
@@ -39,7 +39,7 @@ export const command = defineCommand({
           continue;
         }
         const name = `${version.replaceAll("/", "_")}.json`;
-        writeFileSync(join(directory, name), `${JSON.stringify(response.document)}\n`);
+        replaceFile(join(directory, name), `${JSON.stringify(response.document)}\n`);
         written.push(name);
       }
       say(`${written.length} files written to ${directory}`);

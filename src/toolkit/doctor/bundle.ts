@@ -2,10 +2,10 @@
  * The support bundle. It copies only the fields that are named here, because templates, settings, annotations,
  * arguments, environment variables and logs can all hold credentials.
  */
-import { writeFileSync } from "node:fs";
 import manifest from "../../../package.json" with { type: "json" };
 import { leaseNameOf } from "../../engine/config/index.ts";
 import { messageOf, UsageError } from "../../common/errors.ts";
+import { replaceFile } from "../../common/replace-file.ts";
 import type { KubeObject } from "../../engine/stores/index.ts";
 import type { Release } from "./release.ts";
 import type { Report } from "./report.ts";
@@ -69,7 +69,7 @@ export async function writeBundle(path: string, release: Release, report: Report
   }
   const zip = zipSync(files);
   try {
-    writeFileSync(path, zip, { mode: 0o600 });
+    replaceFile(path, zip, 0o600);
   } catch (error) {
     throw new UsageError(`--bundle: ${messageOf(error)}`, "Name a file in a folder that you can write to.");
   }
