@@ -9,6 +9,8 @@ const TEXT_ASSERTION_FIELDS = ["target", "pattern", "patterns", "expected", "jso
 const VARIABLE = /^(txn|sess|req|res)\.[\w.]+$/;
 const WORD = /^[\w.:/-]+$/;
 const TCP = /^tcp:\/\//i;
+/** More than HAProxy buffers, and less than a socket does, so that an early response is not lost to a failed write. */
+export const MAX_FILLER_BYTES = 64 * 1024;
 
 /** Each line of a value is a header of its own. Throws UsageError. */
 export const parseHeaders = (field: string, headers: TestRequest["headers"] = {}): (readonly [string, string])[] =>
@@ -17,6 +19,13 @@ export const parseHeaders = (field: string, headers: TestRequest["headers"] = {}
     // A colon in the name would start the value.
     return lines.map((line) => parseHeader(`${field}.${name}`, `${name.replace(":", " ")}: ${line}`));
   });
+
+/** Adds spaces up to the stated length, because HAProxy and the pod would wait for the missing bytes. */
+function fillBody(body: string | undefined, header: readonly (readonly [string, string])[]): string | undefined {
+  const length = Number(header.find(([name]) => name === "content-length")?.[1]);
+  const missing = Math.min(length, MAX_FILLER_BYTES) - Buffer.byteLength(body ?? "");
+  return missing > 0 ? (body ?? "") + " ".repeat(missing) : body;
+}
 
 /** Throws UsageError. */
 export function toProbe(request: TestRequest): Probe & { readonly port: number } {
@@ -33,7 +42,7 @@ export function toProbe(request: TestRequest): Probe & { readonly port: number }
       "Use a URL such as tcp://db:5432.",
     );
   }
-  return { ...parseRequest(url.replace(TCP, "http://"), { ...options, header }), body, isRaw };
+  return { ...parseRequest(url.replace(TCP, "http://"), { ...options, header }), body: fillBody(body, header), isRaw };
 }
 
 /** Throws UsageError. */

@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { TestVerdict } from "../../engine/config/index.ts";
 import type { RenderPlan } from "../../engine/plan/index.ts";
 import { BACKEND_HEADER, type Observation, STUB_HEADERS } from "../explain/index.ts";
-import { parseHeaders } from "./definition.ts";
+import { MAX_FILLER_BYTES, parseHeaders } from "./definition.ts";
 
 /** Marks the requests that the bundled Lua sends: `auth`, or `other` for an error page. */
 const KIND_HEADER = "haptic-test-subrequest";
@@ -98,6 +98,8 @@ export class StubPods {
       });
     }
     request.resume().on("end", () => response.end());
+    // The rest of such a body may never be sent.
+    if (Number(request.headers["content-length"]) > MAX_FILLER_BYTES) response.end();
   }
 
   #authorize(backend: readonly string[], host: string, response: ServerResponse): void {
