@@ -182,7 +182,7 @@ test("Save and Download keep the byte order mark and the end of each line", asyn
   await expectChange("# end", "# end\n#");
 });
 
-test("only Mark as deployed moves the deployed version", async () => {
+test("Mark as deployed moves the deployed version, and saving or reloading the page does not", async () => {
   const original = read("config.yaml");
   const page = await open("config.yaml");
   const reset = () => answer(page, "accept", () => page.click("#reset"));
@@ -196,10 +196,8 @@ test("only Mark as deployed moves the deployed version", async () => {
   await page.click("#deploy");
   await badge(page, "reload", "No change");
   write("config.yaml", original);
-  await reset();
-  await shows(page, "#editor", "extraContext.region");
-  await badge(page, "reload", "Reloads");
   await page.reload();
+  await shows(page, "#editor", "extraContext.region");
   await badge(page, "reload", "Reloads");
 });
 

@@ -21,6 +21,7 @@ export async function startPlayground(
   ]);
   return {
     url: /http:\S+/.exec(String(line))[0],
+    pid: child.pid,
     /** Resolves with the exit code. */
     stop: async () => {
       child.kill("SIGTERM");
@@ -29,23 +30,30 @@ export async function startPlayground(
   };
 }
 
-async function readStream(url, body) {
+/** Stops after `limit` lines, which aborts the server's work. */
+async function readStream(url, body, limit = Infinity) {
   const headers = { "content-type": "application/json" };
   const response = await fetch(url, { method: "POST", headers, body: JSON.stringify(body) });
-  return (await response.text())
+  let text = "";
+  for await (const chunk of response.body.pipeThrough(new TextDecoderStream())) {
+    text += chunk;
+    if (text.split("\n").length > limit) break;
+  }
+  return text
     .trim()
-    .split("\n")
+    .split("\n", Math.min(limit, text.length))
     .map((line) => JSON.parse(line));
 }
 
 /** The updates of one evaluation, by type. */
-export async function evaluateFiles(url, files, baseline = files) {
-  const updates = await readStream(`${url}evaluate`, { files, baseline });
+export async function evaluateFiles(url, files, baseline = files, limit = Infinity) {
+  const updates = await readStream(`${url}evaluate`, { files, baseline }, limit);
   return Object.fromEntries(updates.map((update) => [update.type, update]));
 }
 
-/** The last result of the Request panel's form. */
-export const sendForm = async (url, files, form) => (await readStream(`${url}request`, { files, form })).at(-1);
+/** The last result of the Request panel's form. With a `limit` of 1, it has no test. */
+export const sendForm = async (url, files, form, limit = Infinity) =>
+  (await readStream(`${url}request`, { files, form }, limit)).at(-1);
 
 export const fetchWorkspaces = async (url) => (await fetch(`${url}workspaces`)).json();
 

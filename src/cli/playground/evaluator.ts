@@ -21,8 +21,9 @@ import { openCompileCache } from "../../engine/templating/index.ts";
 import { listTests, mockSources, runSuite } from "../../adapters/validation/index.ts";
 import { diffText } from "../diff/report.ts";
 import { compile } from "../../toolkit/input/compile.ts";
-import { type ClusterModel, modelCluster, modelVersions } from "../../toolkit/input/model/cluster-model.ts";
+import type { ClusterModel } from "../../toolkit/input/model/cluster-model.ts";
 import type { Loaded } from "../../toolkit/input/loading.ts";
+import { AssumedCluster } from "./cluster.ts";
 import type { EvaluateRequest, TestReport, Update } from "./protocol.ts";
 import type { FormSubject } from "./offered-test.ts";
 import {
@@ -33,6 +34,7 @@ import {
   listFailures,
   listSources,
   locateRejection,
+  locateWarnings,
 } from "./updates.ts";
 import { describeSuite } from "../validate/run-tests.ts";
 
@@ -43,6 +45,7 @@ interface EvaluatorOptions {
 }
 
 const keyOf = (value: unknown): string => hash("sha256", JSON.stringify(value));
+const planKeyOf = (files: Files, { objects }: ClusterModel): string => keyOf([files, objects]);
 
 export class Evaluator {
   readonly #options: EvaluatorOptions;
@@ -50,6 +53,7 @@ export class Evaluator {
   readonly #spawner = createSpawner();
   readonly #checker: Checker | undefined;
   readonly #cache = openCompileCache({ readOnly: true });
+  readonly #cluster = new AssumedCluster();
   /** By the baseline and its assumed objects. The plan is undefined if they do not render. */
   readonly #baselinePlans = new LRUCache<string, { readonly plan: RenderPlan | undefined }>({ max: 4 });
   /** The last baseline that loaded, with the hash of its files. */
@@ -64,12 +68,15 @@ export class Evaluator {
 
   /** Yields an update after each step, and ends early if the files do not render. */
   async *evaluate(request: EvaluateRequest, signal: AbortSignal): AsyncGenerator<Update> {
-    const { files, withBundledTests } = request;
-    let baselineModel: ClusterModel | undefined;
+    const { files, baseline, withBundledTests } = request;
+    // oxlint-disable-next-line haptic/no-ambient-time -- the assumed certificates must be valid today
+    const now = Date.now();
+    let loaded: Loaded;
     let model: ClusterModel;
     let rendering: Rendering;
     try {
-      [baselineModel, model] = await this.#model(request);
+      loaded = this.#load(files);
+      model = await this.#cluster.model(loaded, now);
       rendering = await this.#render(model, signal);
     } catch (error) {
       return yield { type: "rendered", events: [], notes: [], problems: problemsOf(error, files) };
@@ -78,8 +85,12 @@ export class Evaluator {
     yield describeRendering(rendering, model, files);
     const plan = rendering.outcome.result?.plan;
     if (plan === undefined) return;
-    const baselinePlan = await this.#renderBaseline(plan, request, baselineModel, signal);
-    yield this.#compare(plan, baselinePlan);
+    const isDeployed = keyOf(files) === keyOf(baseline);
+    if (isDeployed) {
+      this.#baseline = { key: keyOf(files), loaded };
+      this.#baselinePlans.set(planKeyOf(files, model), { plan });
+    }
+    yield this.#compare(plan, isDeployed ? plan : await this.#renderBaseline(baseline, now, signal));
     const planFiles = [...plan.files.values()];
     const explained = await traceOrigins(planFiles, rendering.program, rendering.context, { signal });
     const shown = explained.filter(({ path }) => isShown(plan.files.get(path)!));
@@ -93,7 +104,7 @@ export class Evaluator {
     const { haproxy } = this.#options;
     if (haproxy === undefined) throw new UsageError("HAProxy is not installed");
     try {
-      const { loaded, stores, assumed } = await modelCluster(this.#load(files), { standIns: true, now });
+      const { loaded, stores, assumed } = await this.#cluster.model(this.#load(files), now);
       const program = await compile(loaded, { cache: this.#cache });
       const external = mockSources(loaded.merged);
       const subject = await renderForRequests(
@@ -101,7 +112,7 @@ export class Evaluator {
         signal,
       );
       const suite = { spec: loaded.spec, schemas: loaded.schemas, program, haproxy, evaluateRequests, signal };
-      return { ...subject, assumed, loaded, suite };
+      return { ...subject, assumed, loaded, suite, files };
     } catch (error) {
       if (error instanceof ConfigError) throw new UsageError(error.message);
       assertCausedByInput(error);
@@ -134,38 +145,26 @@ export class Evaluator {
   }
 
   #render({ loaded }: ClusterModel, signal: AbortSignal): Promise<Rendering> {
-    return renderLoaded(loaded, { cache: this.#cache, haproxyVersion: this.#version }, signal);
+    const haproxyFeatures = this.#options.haproxy?.features;
+    return renderLoaded(loaded, { cache: this.#cache, haproxyVersion: this.#version, haproxyFeatures }, signal);
   }
 
-  /** Models the cluster around the baseline and the current files. The first is undefined if the baseline does not load. */
-  async #model({ files, baseline }: EvaluateRequest): Promise<[ClusterModel | undefined, ClusterModel]> {
-    const loaded = this.#load(files);
-    const key = keyOf(baseline);
+  /** Undefined if the baseline does not load or render. */
+  async #renderBaseline(baseline: Files, now: number, signal: AbortSignal): Promise<RenderPlan | undefined> {
     try {
-      if (this.#baseline?.key !== key) {
-        this.#baseline = { key, loaded: key === keyOf(files) ? loaded : this.#load(baseline) };
+      const key = keyOf(baseline);
+      if (this.#baseline?.key !== key) this.#baseline = { key, loaded: this.#load(baseline) };
+      const model = await this.#cluster.model(this.#baseline.loaded, now);
+      const planKey = planKeyOf(baseline, model);
+      if (!this.#baselinePlans.has(planKey)) {
+        const rendering = await this.#render(model, signal).catch(assertCausedByInput);
+        this.#baselinePlans.set(planKey, { plan: rendering?.outcome.result?.plan });
       }
-      return await modelVersions(this.#baseline.loaded, loaded, { standIns: true });
+      return this.#baselinePlans.get(planKey)!.plan;
     } catch (error) {
       assertCausedByInput(error);
-      return [undefined, await modelCluster(loaded, { standIns: true })];
+      return undefined;
     }
-  }
-
-  /** Undefined if the baseline does not load or render. `plan` is that of the current files. */
-  async #renderBaseline(
-    plan: RenderPlan,
-    { files, baseline }: EvaluateRequest,
-    model: ClusterModel | undefined,
-    signal: AbortSignal,
-  ): Promise<RenderPlan | undefined> {
-    const key = keyOf([baseline, model?.loaded.resources.map(({ object }) => object)]);
-    if (keyOf(files) === keyOf(baseline)) this.#baselinePlans.set(key, { plan });
-    if (model !== undefined && !this.#baselinePlans.has(key)) {
-      const rendering = await this.#render(model, signal).catch(assertCausedByInput);
-      this.#baselinePlans.set(key, { plan: rendering?.outcome.result?.plan });
-    }
-    return this.#baselinePlans.get(key)?.plan;
   }
 
   #compare(plan: RenderPlan, before: RenderPlan | undefined): Update {
@@ -187,7 +186,7 @@ export class Evaluator {
     const verdict = await checker.check(plan.files.values(), signal);
     const { accepted } = verdict;
     const message = verdict.unmasked();
-    const problems = accepted ? [] : locateRejection(message, explained, files);
+    const problems = (accepted ? locateWarnings : locateRejection)(message, explained, files);
     return { type: "checked", accepted, version: this.#version, message, problems };
   }
 

@@ -1,15 +1,17 @@
 /** Writes the validation test that repeats a request. Trial runs of the test find the fixtures that it needs. */
 import { hash } from "node:crypto";
 import { type RequestSubject, runSuite, type SuiteOptions } from "../../adapters/validation/index.ts";
-import type { TestAssertion, ValidationTest } from "../../engine/config/index.ts";
+import { CONFIG_KIND, type TestAssertion, type ValidationTest } from "../../engine/config/index.ts";
 import { formatYaml } from "../../engine/manifest/index.ts";
 import { type KubeObject, originalOf } from "../../engine/stores/index.ts";
 import type { ClusterModel } from "../../toolkit/input/model/cluster-model.ts";
 import { SecretStandIns } from "../../toolkit/input/model/secret-stand-ins.ts";
 import { describeObject, listCertificates } from "../../toolkit/input/model/references.ts";
-import type { TestOffer } from "./protocol.ts";
+import type { SourceFile, TestOffer } from "./protocol.ts";
+import { findPlace, indent, TESTS_KEY } from "./test-placement.ts";
 
-export type FormSubject = RequestSubject & Pick<ClusterModel, "loaded" | "assumed"> & { readonly suite: SuiteOptions };
+export type FormSubject = RequestSubject &
+  Pick<ClusterModel, "loaded" | "assumed"> & { readonly suite: SuiteOptions; readonly files: readonly SourceFile[] };
 type Fixture = readonly [alias: string, object: KubeObject];
 
 /** Bisects `candidates` to the ones that `passes` needs besides `kept`. It must pass with all of both. */
@@ -30,11 +32,13 @@ async function replaceSecret([alias, object]: Fixture, standIns: SecretStandIns)
   return [alias, await standIns.create(source, true)];
 }
 
-/** Indents the test for its place in `spec`, and adds the key `validationTests` if there is none yet. */
-function formatTest(test: ValidationTest, { loaded }: FormSubject): string {
+/** Indents the test like the configuration's file, and adds the key `validationTests` if that has none yet. */
+function formatTest(test: ValidationTest, { loaded, files }: FormSubject): string {
   const name = `request-${hash("sha256", JSON.stringify(test)).slice(0, 6)}`;
-  const text = formatYaml({ spec: { validationTests: { [name]: test } } });
-  return text.replace(loaded.config.spec.validationTests === undefined ? /^.*\n/ : /^.*\n.*\n/, "");
+  const position = loaded.members.find(({ object }) => object.kind === CONFIG_KIND)!.position;
+  const lines = files.find((file) => file.name === position.file)?.text.split("\n") ?? [];
+  const { missingKeys = `  ${TESTS_KEY}:\n`, indentation = 4 } = findPlace(lines, position.line - 1) ?? {};
+  return missingKeys + indent(formatYaml({ [name]: test }), indentation);
 }
 
 export async function offerTest(subject: FormSubject, assertion: TestAssertion): Promise<TestOffer> {

@@ -6,6 +6,8 @@ export type { Completions, Highlight, Hover, Position, Problem, SourceFile } fro
 export interface WorkspaceFile extends SourceFile {
   /** Why the file cannot be edited. */
   readonly readOnlyReason?: string;
+  /** For a file that is not on disk, how to keep it. */
+  readonly missingNote?: string;
 }
 
 /** Unlike other source files, these keep their byte order marks and line ends. */
@@ -16,7 +18,10 @@ export interface Workspace {
   readonly initial: readonly SourceFile[];
   /** The names of the files that can be saved. */
   readonly writable: readonly string[];
+  /** The names of the subfolders, and of the files without Kubernetes objects. */
   readonly leftOut: readonly string[];
+  /** For each file that cannot be read, its name and the reason. */
+  readonly unreadable: readonly string[];
 }
 
 export interface LineSource extends Position {

@@ -104,7 +104,7 @@ async function saveFile(ownFiles: OwnFiles | undefined, request: IncomingMessage
   const { name, text, previous } = await readJson(request);
   const result = ownFiles?.save({ name: toText(name), text: toText(text), previous: toText(previous) });
   if (result === "changed") throw new HttpError(409, "The file has changed on disk, or is gone.");
-  if (result !== "saved") throw new HttpError(403, "The playground saves only the files that it was started with.");
+  if (result !== "saved") throw new HttpError(403, "The playground saves only the files that it has opened.");
 }
 
 function readLibraryFile(path: string): string {

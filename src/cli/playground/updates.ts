@@ -73,6 +73,14 @@ export function locateRejection(message: string, explained: ExplainedFile[], fil
   return problems.length > 0 ? problems : [{ severity: "error", message, text: message }];
 }
 
+/** Places each warning about an accepted configuration like an alert. */
+export function locateWarnings(message: string, explained: ExplainedFile[], files: Files): Problem[] {
+  const warnings = message.split(/^\[WARNING\] */m).filter((warning) => warning.trim() !== "");
+  return warnings
+    .map((warning) => locateRejection(`HAProxy warns: ${warning.trimEnd()}`, explained, files)[0]!)
+    .map((problem) => ({ ...problem, severity: "warning" }));
+}
+
 export function describeTest({ testName, passed, skipped, assertions, events = [] }: TestResult): TestReport {
   const failed = assertions.filter((assertion) => !assertion.passed);
   const result = passed ? "passed" : "failed";

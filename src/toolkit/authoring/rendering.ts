@@ -26,6 +26,8 @@ interface RenderOptions {
   readonly cache: CompileCache;
   /** Default: 3.4. */
   readonly haproxyVersion?: string;
+  /** The build features of that HAProxy, if they are known. */
+  readonly haproxyFeatures?: readonly string[] | undefined;
 }
 
 /** Throws InputError if the templates do not compile, or if a resource is invalid. */
@@ -38,7 +40,7 @@ export async function renderLoaded(loaded: Loaded, options: RenderOptions, signa
   const context: RenderContext = {
     snapshot,
     haproxyPods: snapshot.alias(PODS_ALIAS),
-    capabilities: capabilitiesOf(haproxyVersion),
+    capabilities: capabilitiesOf(haproxyVersion, options.haproxyFeatures),
     renderMode: "reconcile",
     external: mockSources(loaded.merged, [], (note) => allNotes.push(note)),
   };

@@ -1,7 +1,8 @@
 // runner: tier full
 // runner: needs haproxy
 // The playground's results: its requests, the tests that it offers, and the lines that it marks.
-import { execFileSync } from "node:child_process";
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { parseYaml } from "../../../src/engine/manifest/index.ts";
@@ -58,10 +59,11 @@ test("each example answers a request, and the offered test passes with only the 
   }
 });
 
-test("haptic explain assumes a ready pod for the minimal example too", () => {
+test("haptic explain assumes a ready pod for the minimal example too", async () => {
   const args = ["explain", "-f", "examples/minimal", "-o", "json", "http://shop.default.localhost:8080/"];
-  const output = execFileSync(process.execPath, ["bin/haptic.mjs", ...args], { cwd: root, encoding: "utf8" });
-  assert.is(JSON.parse(output).outcome, "forwarded");
+  // A blocking call would miss that the server has closed its idle connection, and fail the next request.
+  const { stdout } = await promisify(execFile)(process.execPath, ["bin/haptic.mjs", ...args], { cwd: root });
+  assert.is(JSON.parse(stdout).outcome, "forwarded");
 });
 
 test("a result that depends on a Secret's data names the fixture to add, and repeats no credential", async () => {
@@ -119,6 +121,28 @@ test("a header's letters are sent as UTF-8, and control characters are rejected"
     test: result.test.replace(/( +)status: 200/, "$&\n$1requestHeaders: {X-City: Köln東京}"),
   });
   assert.match((await send(files, { url, headers: "X-City: a\u0001b" })).summary, "control characters");
+});
+
+test("a request with Content-Length gets a status, whatever its length", async () => {
+  const files = annotate("haproxy-haptic.org/max-request-body-size: 10m");
+  for (const [length, status] of [
+    [0, 200],
+    [12, 200],
+    [65_536, 200],
+    [5_000_000, 200],
+    [9e9, 413],
+    ["ten", 400],
+  ]) {
+    const form = { method: "POST", url: "https://demo.localhost/", headers: `Content-Length: ${length}` };
+    const { summary } = await sendForm(playground.url, files, form, 1);
+    assert.match(summary, `${status} from`, `${length}: ${summary}`);
+  }
+});
+
+test("the offered test has the indentation of the configuration, and repeats no empty key", async () => {
+  const files = editFile(snippet, "config.yaml", /(?<=validationTests:\n)[^]*/, "");
+  const wide = editFile(files, "config.yaml", /^ +/gm, "$&$&");
+  await assertPasses(wide, await send(wide, { url: "http://demo.localhost/" }));
 });
 
 test("a request says whether the templates or HAProxy rejected the files", async () => {

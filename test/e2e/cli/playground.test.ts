@@ -132,7 +132,7 @@ test("the playground offers completions for functions, snippets, settings and re
   }
 });
 
-test("the playground saves only the files that it was started with, for its own page, and over no other edit", async () => {
+test("the playground saves only the files that it has opened, for its own page, and over no other edit", async () => {
   const read = (name) => readFileSync(`${folder.path}/${name}`, "utf8");
   const previous = workspaces[0].files[1].text;
   const text = `${previous}# é\r\n`;
@@ -150,7 +150,8 @@ test("the playground saves only the files that it was started with, for its own 
     [404, {}, {}, `/${"0".repeat(32)}/save`],
     [403, { name: "../private.yaml", previous: "a: b" }],
     [403, { name: `${folder.path}/private.yaml`, previous: "a: b" }],
-    [403, { name: "config.yaml" }],
+    [403, { name: "other.yaml" }],
+    [409, { name: "config.yaml" }],
     [400, { text: null }],
     [409, { previous: "older" }],
   ]) {
@@ -160,7 +161,10 @@ test("the playground saves only the files that it was started with, for its own 
 
   assert.equal([await save(), read("own/service.yaml")], [200, `${original}# é\r\n`]);
   const [reloaded, example] = await (await fetch(`${playground.url}workspaces`)).json();
-  assert.equal([reloaded.files[1].text, reloaded.writable, example.writable], [text, ["service.yaml"], []]);
+  assert.equal(
+    [reloaded.files[1].text, reloaded.writable, example.writable],
+    [text, ["config.yaml", "service.yaml"], []],
+  );
   folder.write({ "own/service.yaml": "# edited elsewhere" });
   assert.equal([await save({ previous: text }), read("own/service.yaml")], [409, "# edited elsewhere"]);
 });

@@ -10,13 +10,14 @@ import { defaultKeymap, history, historyKeymap, indentWithTab } from "@codemirro
 import { yaml } from "@codemirror/lang-yaml";
 import { indentService } from "@codemirror/language";
 import { type Diagnostic, lintGutter, setDiagnostics } from "@codemirror/lint";
-import { EditorState, type Text } from "@codemirror/state";
-import { EditorView, keymap } from "@codemirror/view";
+import { type ChangeDesc, EditorState, MapMode, type Text } from "@codemirror/state";
+import { EditorView, keymap, type ViewUpdate } from "@codemirror/view";
 import type { Completions, CursorRequest, Position, Problem, SourceFile, WorkspaceFile } from "../protocol.ts";
 import { common } from "./appearance.ts";
 import { fetchCompletions, fetchLibraryFile } from "./client.ts";
 import { createRow, element, shortName } from "./dom.ts";
 import { keepLineEnds, readExactText } from "./line-ends.ts";
+import { placePastedTests } from "./paste.ts";
 import { templateSupport } from "./template-support.ts";
 
 const lineOf = (doc: Text, number: number): ReturnType<Text["line"]> =>
@@ -55,6 +56,8 @@ export class Editor {
   #libraryFile = "";
   #unsaved: readonly string[] = [];
   #problems: readonly Problem[] = [];
+  /** For each file that was edited since the output was traced, its text at that time and the edits. */
+  readonly #sinceTrace = new Map<string, { readonly doc: Text; readonly changes: ChangeDesc }>();
 
   constructor(onChange: () => void, onSelect: () => void) {
     this.#onSelect = onSelect;
@@ -75,6 +78,7 @@ export class Editor {
   load(files: readonly WorkspaceFile[], selected = ""): void {
     this.#states = new Map(files.map((file) => [file.name, this.#createState(file.text, "readOnlyReason" in file)]));
     this.#problems = [];
+    this.#sinceTrace.clear();
     this.#current = "";
     this.#select(this.#states.has(selected) ? selected : files[0]!.name);
   }
@@ -86,6 +90,21 @@ export class Editor {
     const diagnostics = own.map((problem) => toDiagnostic(problem, state.doc));
     this.#view.dispatch(setDiagnostics(state, diagnostics));
     this.showTabs();
+  }
+
+  /** The output's sources now refer to the current text. */
+  markTraced(): void {
+    this.#sinceTrace.clear();
+  }
+
+  /** Where a line of the traced text is now. Undefined if it was deleted. */
+  findTracedLine({ file, line }: Position): number | undefined {
+    const edited = this.#sinceTrace.get(file);
+    if (edited === undefined) return line;
+    const { from, text } = lineOf(edited.doc, line);
+    const offset = edited.changes.mapPos(from + indentationOf(text), 1, MapMode.TrackDel);
+    this.#save();
+    return offset === null ? undefined : this.#states.get(file)!.doc.lineAt(offset).number;
   }
 
   async reveal({ file, line }: Position): Promise<void> {
@@ -129,6 +148,13 @@ export class Editor {
     tabs[focused]?.focus();
   }
 
+  #recordEdit({ startState, changes }: ViewUpdate): void {
+    const earlier = this.#sinceTrace.get(this.#current);
+    const doc = earlier?.doc ?? startState.doc;
+    this.#sinceTrace.set(this.#current, { doc, changes: earlier?.changes.composeDesc(changes) ?? changes });
+    this.#onChange();
+  }
+
   #describeCursor(offset: number): CursorRequest {
     const { state } = this.#view;
     return { files: this.files, before: state.sliceDoc(0, offset), after: state.sliceDoc(offset) };
@@ -145,10 +171,11 @@ export class Editor {
     const yamlWithTemplates = [yaml(), templateSupport((offset) => this.#describeCursor(offset))];
     const completion = autocompletion({ override: [(context) => this.#complete(context)] });
     const keys = keymap.of([{ key: "Tab", run: acceptCompletion }, indentWithTab, ...defaultKeymap, ...historyKeymap]);
-    const listener = EditorView.updateListener.of(({ docChanged }) => docChanged && this.#onChange());
+    const listener = EditorView.updateListener.of((update) => update.docChanged && this.#recordEdit(update));
     const extensions = [
       common,
       keepIndentation,
+      placePastedTests,
       keepLineEnds(text),
       yamlWithTemplates,
       history(),

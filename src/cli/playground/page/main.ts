@@ -27,7 +27,7 @@ const bundledTests = element("bundled-tests") as HTMLInputElement;
 const saveButton = element("save") as HTMLButtonElement;
 const editor = new Editor(scheduleEvaluation, showFileState);
 const reveal = (position: Position): void => void editor.reveal(position).catch(showFailure);
-const viewer = new Viewer(reveal);
+const viewer = new Viewer(reveal, (source) => editor.findTracedLine(source));
 const results = new Results(reveal);
 const requestPanel = new RequestPanel(() => editor.files);
 
@@ -42,7 +42,10 @@ const findEdit = (name = editor.currentFile.name): SaveRequest | undefined =>
 function show(update: Update): void {
   results.show(update);
   if (update.type === "rendered") viewer.update(update.outputs);
-  if (update.type === "traced") viewer.setSources(update.sources, new Set(editor.files.map(({ name }) => name)));
+  if (update.type === "traced") {
+    editor.markTraced();
+    viewer.setSources(update.sources, new Set(editor.files.map(({ name }) => name)));
+  }
   if ("problems" in update) editor.markProblems(results.problems);
 }
 
@@ -77,16 +80,21 @@ function recordEdits(): void {
 
 function showFileState(): void {
   const { name } = editor.currentFile;
-  const { files, writable, leftOut } = workspace;
-  const readOnlyReason = files.find((file) => file.name === name)?.readOnlyReason;
-  const note = leftOut.length === 0 ? "" : `Left out, as folders or without apiVersion and kind: ${leftOut.join(", ")}`;
+  const { files, writable, leftOut, unreadable } = workspace;
+  const { readOnlyReason, missingNote } = files.find((file) => file.name === name) ?? {};
+  const notes = [
+    readOnlyReason ?? missingNote ?? [],
+    leftOut.length === 0 ? [] : `Left out, as folders or without Kubernetes objects: ${leftOut.join(", ")}.`,
+    unreadable.map((reason) => `${reason}.`),
+  ];
+  const note = notes.flat().join(" ");
   recordEdits();
   editor.showTabs(draft.edits.map((edit) => edit.name));
-  Object.assign(element("notice"), { textContent: readOnlyReason ?? note, hidden: !(readOnlyReason ?? note) });
+  Object.assign(element("notice"), { textContent: note, hidden: note === "" });
   element("download").hidden = readOnlyReason !== undefined && !findEdit();
   saveButton.hidden = !writable.includes(name) || readOnlyReason !== undefined;
   saveButton.disabled = !findEdit() || picker.disabled;
-  saveButton.textContent = findEdit() ? "Save" : "Saved";
+  saveButton.textContent = findEdit() || missingNote ? "Save" : "Saved";
 }
 
 function scheduleEvaluation(): void {
@@ -151,7 +159,9 @@ element("deploy").addEventListener("click", () => {
   scheduleEvaluation();
 });
 element("reset").addEventListener("click", () => {
-  if (confirm("Discard your edits, and read these files again?")) void openWorkspace(draft.edits);
+  if (!confirm("Discard your edits and the deployed mark, and read these files again?")) return;
+  delete draft.deployed;
+  void openWorkspace(draft.edits);
 });
 saveButton.addEventListener("click", () => void save(findEdit()!));
 document.addEventListener("keydown", (event) => {

@@ -15,6 +15,13 @@ export class RequestPanel {
       event.preventDefault();
       void this.#send();
     });
+    // A browser leaves the last line feed out of a selection, so the test would run into the line below it.
+    document.addEventListener("copy", (event) => {
+      const test = this.#result.querySelector(".test")?.textContent;
+      if (!test || getSelection()?.toString().trim() !== test.trim()) return;
+      event.clipboardData?.setData("text/plain", test);
+      event.preventDefault();
+    });
   }
 
   /** Dims the result, which belongs to earlier files. */

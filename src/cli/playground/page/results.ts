@@ -63,12 +63,8 @@ export class Results {
           [createRow("Compared with the version marked as deployed:", "muted"), createRow(update.details)],
           "",
         );
-      case "checked": {
-        const { accepted, version, message } = update;
-        if (accepted === undefined) setBadge("haproxy", "HAProxy: not installed", "muted");
-        else setBadge("haproxy", `HAProxy ${version} ${accepted ? "accepts" : "rejects"}`, accepted ? "good" : "error");
-        return fillPanel("haproxy", message === "" ? [] : [createRow(message)], "haproxy -c has no messages.");
-      }
+      case "checked":
+        return this.#showCheck(update);
       case "tested":
         return this.#showTests(update);
       default:
@@ -108,6 +104,15 @@ export class Results {
     fillPanel("events", rows, "No Events.");
     document.querySelector("[role=tab][data-panel=events]")!.textContent =
       events.length === 0 ? "Events" : `Events (${events.length})`;
+  }
+
+  #showCheck({ accepted, version, message, problems }: Update & { type: "checked" }): void {
+    const warnings = count(problems.length, "warning");
+    if (accepted === undefined) setBadge("haproxy", "HAProxy: not installed", "muted");
+    else if (!accepted) setBadge("haproxy", `HAProxy ${version} rejects`, "error");
+    else if (problems.length > 0) setBadge("haproxy", `HAProxy ${version} accepts, with ${warnings}`, "warning");
+    else setBadge("haproxy", `HAProxy ${version} accepts`, "good");
+    fillPanel("haproxy", message === "" ? [] : [createRow(message)], "haproxy -c has no messages.");
   }
 
   #showTests({ tests }: Update & { type: "tested" }): void {

@@ -17,6 +17,7 @@ export class Viewer {
   readonly #view: EditorView;
   readonly #select = element("outputs") as HTMLSelectElement;
   readonly #reveal: (position: Position) => void;
+  readonly #findLine: (source: Position) => number | undefined;
   #outputs: readonly SourceFile[] = [];
   #sources: Readonly<Record<string, readonly (LineSource | null)[]>> | undefined;
   /** A line that was clicked before the server reported which template wrote each line. */
@@ -28,8 +29,10 @@ export class Viewer {
   /** True until the viewer has moved to the user's first line, or the user has moved it. */
   #isOpening = true;
 
-  constructor(reveal: (position: Position) => void) {
+  /** `findLine` follows a source line through the edits since the output was rendered. */
+  constructor(reveal: (position: Position) => void, findLine: (source: Position) => number | undefined) {
     this.#reveal = reveal;
+    this.#findLine = findLine;
     const follow = ({ state }: EditorView): boolean => {
       // Dragging selects text to copy.
       if (state.selection.main.empty) this.#follow(state.doc.lineAt(state.selection.main.head).number);
@@ -127,11 +130,15 @@ export class Viewer {
     this.#wanted = this.#sources === undefined ? line : undefined;
     if (this.#sources === undefined) return;
     const source = this.#sources[this.#select.value]?.[line - 1] ?? undefined;
-    element("origin").textContent =
-      source === undefined
-        ? "This line has no known source"
-        : `${source.label} (${shortName(source.file)}:${source.line})`;
-    if (source !== undefined) this.#reveal(source);
+    if (source === undefined) {
+      element("origin").textContent = "This line has no known source";
+      return;
+    }
+    const { file, label } = source;
+    const current = this.#findLine(source);
+    const position = current === undefined ? ", in a line that you have removed" : `:${current}`;
+    element("origin").textContent = `${label} (${shortName(file)}${position})`;
+    if (current !== undefined) this.#reveal({ file, line: current });
   }
 
   /** Replaces only what differs, and scrolls to it. */

@@ -122,7 +122,7 @@ async function modelAll(inputs: readonly Loaded[], options: ModelOptions): Promi
   const everything = [...versions.flatMap(({ objects }) => objects), ...shared];
   const services = new Set(everything.filter(isService).map(describeObject));
   const indexes = new Map([...services].sort().map((key, index) => [key, index]));
-  const indexOf = (service: KubeObject): number => indexes.get(describeObject(service))!;
+  const indexOf = options.indexOf ?? ((service: KubeObject): number => indexes.get(describeObject(service))!);
   return versions.map((version, index) => {
     const history = versions.slice(0, index + 1).flatMap(({ objects }) => objects);
     return modelVersion(version, history, provided[index] ?? [], { options, shared, everything, indexOf });

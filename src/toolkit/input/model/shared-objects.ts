@@ -17,6 +17,10 @@ export interface ModelOptions {
   readonly isIncomplete?: boolean | undefined;
   /** When the assumed certificates are valid, in milliseconds since 1970. Default: the current time. */
   readonly now?: number | undefined;
+  /** Keeps the assumed certificates for later models. */
+  readonly certificates?: Map<string, Promise<KubeObject>>;
+  /** A Service's number, which selects the address of its pod. Default: its position among the sorted Services. */
+  readonly indexOf?: (service: KubeObject) => number;
 }
 
 /** The Services that are probably deployed from elsewhere. `defined` has the keys of the first version's objects. */
@@ -68,7 +72,7 @@ export async function assumeShared(
   }
   const defined = new Set(versions[0]!.objects.map(describeObject));
   const missing = references.filter((each) => !defined.has(keyOf("Secret", each)));
-  const certificates = await createCertificates(missing, now);
+  const certificates = await createCertificates(missing, now, options.certificates);
   const services = assumeServices(versions, defined, options);
   const grants = options.guardInputs ? assumeGrants(given, services) : [];
   return [gateways, certificates, services, grants, createNamespaces(all)].flat();

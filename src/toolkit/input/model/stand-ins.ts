@@ -24,22 +24,28 @@ export function createServices(references: readonly BackendReference[]): KubeObj
   });
 }
 
-/** The certificates are valid at `now`. */
+/** The certificates are valid at `now`. Those in `known` are used again, and new ones are added to it. */
 export async function createCertificates(
   references: readonly CertificateReference[],
   now: Date,
+  known = new Map<string, Promise<KubeObject>>(),
 ): Promise<KubeObject[]> {
   if (references.length === 0) return [];
   // That module is large.
   const { createStandInIssuer } = await import("../../../adapters/pki/index.ts");
   const issue = await createStandInIssuer(STAND_IN_ISSUER, now);
+  const createSecret = async (metadata: KubeObject["metadata"], names: string[]): Promise<KubeObject> => {
+    const { certificate, key } = await issue(names.length > 0 ? names : ["default.invalid"]);
+    const data = { "tls.crt": btoa(certificate), "tls.key": btoa(key) };
+    return { apiVersion: "v1", kind: "Secret", metadata, type: "kubernetes.io/tls", data };
+  };
   return Promise.all(
-    groupByTarget(references).map(async ([metadata, same]) => {
+    groupByTarget(references).map(([metadata, same]) => {
       const hosts = new Set(same.flatMap((reference) => reference.hosts));
       const names = [...hosts].filter((host) => /^[-*.a-z\d]+$/.test(host));
-      const { certificate, key } = await issue(names.length > 0 ? names : ["default.invalid"]);
-      const data = { "tls.crt": btoa(certificate), "tls.key": btoa(key) };
-      return { apiVersion: "v1", kind: "Secret", metadata, type: "kubernetes.io/tls", data };
+      const key = JSON.stringify([metadata, names.toSorted()]);
+      if (!known.has(key)) known.set(key, createSecret(metadata, names));
+      return known.get(key)!;
     }),
   );
 }
