@@ -75,7 +75,9 @@ function isUnfinished(path: string): boolean {
 function scanFolder(folder: string): { readonly paths: string[] } & Pick<Workspace, "leftOut" | "unreadable"> {
   const listed = listFolder(folder);
   const readable = listed.filter((path) => findReadError(path) === undefined);
-  const manifests = new Set(readRepository([folder], false).documents.map(({ file }) => realpathSync(file)));
+  const { documents, problems } = readRepository([folder], false);
+  const read = new Set([...documents, ...problems].map(({ file }) => file));
+  const manifests = new Set(readable.filter((path) => read.has(path)).map((path) => realpathSync(path)));
   const paths = readable.filter(
     (path) => statSync(path).isFile() && (manifests.has(realpathSync(path)) || isUnfinished(path)),
   );
