@@ -16,7 +16,10 @@ export async function forwardToPod(transport: KubeTransport, pod: PodPort, socke
   const { namespace, name, port } = pod;
   const what = `forward port ${port} of pod ${namespace}/${name}`;
   const path = resourcePath({ apiVersion: "v1", resource: "pods", namespace }, name, "portforward");
-  const tunnel = await transport.webSocket({ method: "GET", path, query: { ports: port }, what }, PROTOCOL);
+  const { socket: tunnel, end } = await transport.webSocket(
+    { method: "GET", path, query: { ports: port }, what },
+    PROTOCOL,
+  );
   const opened = new Set<number>();
   let problem = "";
   tunnel.addEventListener("message", ({ data }) => {
@@ -31,8 +34,8 @@ export async function forwardToPod(transport: KubeTransport, pod: PodPort, socke
   });
   const closed = new Promise((done) => tunnel.addEventListener("close", done));
   socket.on("data", (chunk: Buffer) => tunnel.send(Buffer.concat([Buffer.of(DATA_CHANNEL), chunk])));
-  socket.once("close", () => tunnel.close());
-  if (socket.destroyed) tunnel.close();
+  socket.once("close", end);
+  if (socket.destroyed) end();
   await closed;
   socket.end();
   if (problem !== "") throw new KubeError("HAPTIC_E_KUBE_UNREACHABLE", `${what}: ${problem}`);

@@ -2,6 +2,7 @@
  * HTTP/1.1 transport to one API server, using undici. Watches have their own connections, so that writes never wait
  * behind a stream. Credentials are reloaded periodically and after a 401.
  */
+import type { Duplex } from "node:stream";
 import { promisify } from "node:util";
 import { gunzip } from "node:zlib";
 import { Subject } from "rxjs";
@@ -140,9 +141,14 @@ export class KubeTransport {
     }
   }
 
-  /** Resolves with an open WebSocket that receives ArrayBuffers. */
-  async webSocket(request: KubeRequest, protocol: string): Promise<WebSocket> {
-    const { watches: dispatcher, credentials } = await this.#current(false);
+  /**
+   * Resolves with an open WebSocket that receives ArrayBuffers. Its own `close` waits for the other side without a
+   * limit, and `end` does not.
+   */
+  async webSocket(request: KubeRequest, protocol: string): Promise<{ socket: WebSocket; end: () => void }> {
+    const { watches, credentials } = await this.#current(false);
+    let connection: Duplex | undefined;
+    const dispatcher = watches.compose(observeUpgrade((upgraded) => (connection = upgraded)));
     const url = new URL(this.#origin + this.#prefix + request.path);
     for (const [name, value] of Object.entries(request.query ?? {})) url.searchParams.set(name, String(value));
     const headers = Object.entries({ "user-agent": this.#options.userAgent, ...credentials.headers }).flatMap(
@@ -151,7 +157,11 @@ export class KubeTransport {
     const socket = new WebSocket(url, { protocols: [protocol], dispatcher, headers });
     socket.binaryType = "arraybuffer";
     await new Promise((done) => ["open", "close"].forEach((type) => socket.addEventListener(type, done)));
-    if (socket.readyState === WebSocket.OPEN) return socket;
+    const end = (): void => {
+      socket.close();
+      connection?.destroy();
+    };
+    if (socket.readyState === WebSocket.OPEN) return { socket, end };
     // A WebSocket hides the response. A plain request gets the same error, or else 400 for the missing upgrade.
     await this.json(request).catch((error: unknown) => {
       if (!(error instanceof KubeError && error.status === 400)) throw error;
@@ -302,6 +312,17 @@ export class KubeTransport {
     const proxy = this.#proxy;
     return proxy === undefined ? new Agent(options) : new ProxyAgent({ ...options, uri: proxy.href, requestTls: tls });
   }
+}
+
+function observeUpgrade(onUpgrade: (connection: Duplex) => void): Dispatcher.DispatcherComposeInterceptor {
+  return (dispatch) => (options, handler) =>
+    dispatch(options, {
+      ...handler,
+      onRequestUpgrade(controller, status, headers, connection) {
+        onUpgrade(connection);
+        handler.onRequestUpgrade?.call(this, controller, status, headers, connection);
+      },
+    });
 }
 
 const decompress = promisify(gunzip);
