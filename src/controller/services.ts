@@ -231,7 +231,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
         lease,
         publishing,
         planState,
-        lastApplies: () => observation.lastApplies,
+        lastApplies: () => observation.changes.lastApplies,
       }),
     },
     bus,
@@ -246,7 +246,6 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     pods = event.pods;
     capabilities = capabilitiesNow();
     sessions.follow(pods);
-    observation.follow(pods);
   });
   bus.subscribe("podList", ["RESOURCES.CHANGED", "WATCH.SYNCED", "ITERATION.ACCEPTED"], (event) => {
     if (event.type === "ITERATION.ACCEPTED" || event.alias === PODS_ALIAS) listPods();

@@ -9,7 +9,7 @@ import {
   EventHistory,
   LiveFeed,
   LiveServer,
-  RenderTraces,
+  ChangeLog,
   startDebugServer,
 } from "../../src/adapters/observe/index.ts";
 import { needing } from "../support/skip.ts";
@@ -35,7 +35,7 @@ test("at 1,000 events a second the live dashboard keeps drawing and counting, an
   const actor = createActor(busy);
   actor.start();
   const history = new EventHistory();
-  const traces = new RenderTraces({ now: () => performance.now(), wallClock: () => Date.now() });
+  const traces = new ChangeLog({ now: () => performance.now(), wallClock: () => Date.now() });
   const feed = new LiveFeed({
     history,
     traces,

@@ -5,7 +5,8 @@
 import assert from "node:assert/strict";
 import { createServer } from "node:http";
 import { test as base } from "uvu";
-import { EventHistory, LiveFeed, LiveServer, RenderTraces } from "../../src/adapters/observe/index.ts";
+import { EMPTY_PLAN_STATE } from "../../machines/controller/plans/state.ts";
+import { EventHistory, LiveFeed, LiveServer, ChangeLog } from "../../src/adapters/observe/index.ts";
 import { RequestOutcomes } from "../../src/controller/report/traffic/request-outcomes.ts";
 import { ingress, issue, Libraries, secret } from "../libraries/harness/index.ts";
 import { missingHaproxy } from "../support/parts.ts";
@@ -158,7 +159,7 @@ test("a pod's failed change is explained, and a standby lists no pods", async ()
 
 test("Statecharts follows a render to its end, and counts dropped events", async () => {
   const history = new EventHistory();
-  const traces = new RenderTraces({ now: () => 0, wallClock: () => began });
+  const traces = new ChangeLog({ now: () => 0, wallClock: () => began });
   const panels = { term: { leading: true }, gate: "open", serving: null, held: [], stores: [], pods: [], counters: {} };
   let tick;
   const feed = new LiveFeed({
@@ -174,11 +175,15 @@ test("Statecharts follows a render to its end, and counts dropped events", async
   await new Promise((resolve) => http.listen(0, "127.0.0.1", resolve));
   try {
     traces.renderStarted("c1", []);
-    traces.note({ type: "DEPLOYMENT.SCHEDULED", deployment: 1, planId: "p", seq: 1, verify: false }, "c1");
+    const render = { planId: "p", seq: 1 };
+    traces.renderEnded({ type: "PLAN.RENDERED", ...render }, { objects: new Map(), rejected: [], released: [] });
+    const follow = (pod) =>
+      traces.follow({ ...EMPTY_PLAN_STATE, renders: [render], released: render, pods: new Map([["a", pod]]) });
+    follow({});
     await page.goto(`http://127.0.0.1:${http.address().port}/live/statecharts`);
     await page.locator("#traces button").click();
     assert.equal(await text("#followedWhat"), "a change: deploying");
-    traces.note({ type: "DEPLOYMENT.COMPLETED", deployment: 1, planId: "p", total: 1, succeeded: 0 }, "c1");
+    follow({ error: {} });
     for (let n = 0; n < 100; n++) history.add(began, { type: "DRIFT.FIRED" }, "driftMonitor", `d${n}`);
     tick();
     await page.locator("#followedWhat", { hasText: "a change: not deployed" }).waitFor();

@@ -2,7 +2,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { edges } from "../../src/adapters/observe/live/page/statecharts/map-data.js";
 import { messageOf } from "../../src/adapters/observe/live/inspector.ts";
-import type { RenderTrace } from "../../src/adapters/observe/tracing/render-traces.ts";
+import type { Change } from "../../src/adapters/observe/index.ts";
 import { startWorld } from "./world.ts";
 import type { World } from "./world.ts";
 
@@ -32,7 +32,7 @@ function attach(world: World) {
 
 /** Waits for the feed, which polls ten times per second of real time. */
 const looked = (ms = 260): Promise<void> => new Promise((done) => setTimeout(done, ms));
-const tracesOf = (world: World): readonly RenderTrace[] => world.controller.observation.traces.list();
+const tracesOf = (world: World): readonly Change[] => world.controller.observation.changes.list();
 
 const begun = async (seed: number): Promise<World> => {
   const world = await startWorld(seed, (empty) => {
@@ -124,7 +124,7 @@ test("the live debug page gets a full snapshot on connecting, then updates as a 
     changed.some(({ name, edges: taken }) => name === "coordinator" && taken.includes("coordinator.idle#0")),
     "edges are named as the drawing names them",
   );
-  const traces = ticks.flatMap((tick) => tick["lives"] as RenderTrace[]);
+  const traces = ticks.flatMap((tick) => tick["lives"] as Change[]);
   assert.is(traces.at(0)?.state, "in force");
   const panels = ticks.map((tick) => tick["panels"]).find((one) => one !== undefined) as {
     pods: { applied: string; last: { mode: string } }[];

@@ -7,7 +7,7 @@ import { Counter, Gauge, Histogram, Registry } from "@prometheus-io/client";
 import type { BusEvent } from "../../../machines/controller/events.ts";
 import { DeploymentOutcome } from "./deployment-outcome.ts";
 import { addProcessMetrics } from "./process-metrics.ts";
-import type { ApplyNote, RenderTrace } from "./tracing/render-traces.ts";
+import type { Apply, Change } from "./tracing/change-record.ts";
 import { createScrapedMetrics } from "../../common/scraped-metrics.ts";
 
 const VALIDATOR_LABELS = {
@@ -325,7 +325,7 @@ export class ControllerMetrics {
     this.#counters.renders.inc({ cache_state: cacheState });
   }
 
-  applied({ pod, mode, ok }: ApplyNote): void {
+  applied({ pod, mode, ok }: Apply): void {
     const name = this.#podNames.get(pod) ?? pod;
     if (!ok) return this.#counters.appliesRejected.inc({ pod: name });
     this.#counters.applies.inc({ pod: name, mode });
@@ -341,15 +341,15 @@ export class ControllerMetrics {
     this.#counters.checkSeconds.observe(tookMs / 1_000);
   }
 
-  /** Records the durations of a finished render trace. */
-  ended(trace: RenderTrace): void {
+  /** Records the durations of a reconciliation. */
+  ended(change: Change): void {
     const counters = this.#counters;
     counters.reconciliations.inc();
-    counters.queueSeconds.observe(trace.renderBeganMs / 1_000);
-    if (trace.completedMs === undefined) return;
-    counters.reconciliationSeconds.observe(trace.completedMs / 1_000);
-    if (trace.scheduledMs !== undefined) {
-      counters.deploymentSeconds.observe((trace.completedMs - trace.scheduledMs) / 1_000);
+    counters.queueSeconds.observe(change.renderBeganMs / 1_000);
+    if (change.completedMs === undefined) return;
+    counters.reconciliationSeconds.observe(change.completedMs / 1_000);
+    if (change.scheduledMs !== undefined) {
+      counters.deploymentSeconds.observe((change.completedMs - change.scheduledMs) / 1_000);
     }
   }
 

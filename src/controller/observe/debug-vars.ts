@@ -48,7 +48,7 @@ export function debugVariables(deps: DebugVarsDeps): Readonly<Record<string, () 
     term,
     lease,
   } = deps;
-  const { history, traces } = deps.observation;
+  const { history, changes: log } = deps.observation;
   const startedAt = ports.wallClock();
   return {
     counters: () => ({
@@ -79,9 +79,9 @@ export function debugVariables(deps: DebugVarsDeps): Readonly<Record<string, () 
       return plan === undefined ? null : summarize(plan);
     },
     templates: () => iterations.serving?.profile() ?? null,
-    renders: () => traces.list(),
+    renders: () => log.list(),
     pipeline: () => {
-      const [newest] = traces.list();
+      const [newest] = log.list();
       if (newest === undefined) return null;
       const { id, at, state, reasons, changes, renderBeganMs, renderedMs, judgedMs, passed, completedMs, pods } =
         newest;

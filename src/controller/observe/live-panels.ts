@@ -3,14 +3,13 @@
  */
 import { gateOf } from "../../../machines/controller/plans/queries.ts";
 import type { PlanState } from "../../../machines/controller/plans/state.ts";
-import type { FaultRegistry, MetricSources } from "../../adapters/observe/index.ts";
+import type { FaultRegistry, LastApply, MetricSources } from "../../adapters/observe/index.ts";
 import { verdictOf } from "../faults/condition.ts";
 import type { LeaseLock } from "../leader/election.ts";
 import type { IterationManager } from "../config/iteration-manager.ts";
-import { objectId } from "../../engine/stores/index.ts";
-import type { Rejection } from "../isolation/attribution.ts";
 import { describePods } from "./controller-status.ts";
-import type { ControllerObserverDeps, LastApply } from "./observer.ts";
+import type { ControllerObserverDeps } from "./observer.ts";
+import { captureInputs } from "./rendered-objects.ts";
 import type { Publisher } from "../../adapters/publish/index.ts";
 import type { PodSessions } from "../deploy/pod-sessions.ts";
 import type { FaultReporter } from "../faults/fault-reporter.ts";
@@ -30,17 +29,12 @@ export interface PanelSources {
   readonly lastApplies: () => ReadonlyMap<string, LastApply>;
 }
 
-interface Panels extends Pick<ControllerObserverDeps, "panels" | "planState" | "quarantined"> {
+interface Panels extends Pick<ControllerObserverDeps, "panels" | "planState" | "renderInputs"> {
   readonly metrics: Pick<
     MetricSources,
     "resources" | "rejectedInputs" | "faults" | "retained" | "validated" | "gatePinned" | "published"
   >;
 }
-
-const toOutcome = ({ input: { object }, reason }: Rejection): [string, string] => [
-  `${object.kind} ${objectId(object).replace(/^\//, "")}`,
-  reason === "HAProxyValidationFailed" ? "refused by HAProxy" : "failed",
-];
 
 export function livePanels({
   actors,
@@ -64,7 +58,7 @@ export function livePanels({
   };
   return {
     planState,
-    quarantined: () => new Map(iterations.serving?.inputs.quarantine.list().map(toOutcome)),
+    renderInputs: (hasFailed) => captureInputs(iterations.serving, hasFailed),
     panels: () => ({
       term: {
         leading: actors.isLeader(),

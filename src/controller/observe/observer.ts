@@ -1,5 +1,5 @@
 /**
- * Feeds bus events to the event history, correlation, render traces, metrics, logs and the live page.
+ * Feeds bus events to the event history, correlation, the change log, metrics, logs and the live page.
  *
  * Events on a change's path to the pods are only timestamped and queued. They are processed two event loop turns later,
  * so that telemetry never delays a deployment. Any other event, such as a fault or a loss of leadership, flushes the
@@ -7,17 +7,19 @@
  */
 import {
   ActorStates,
+  ChangeLog,
   Commentator,
   ControllerMetrics,
   Correlator,
   EventHistory,
   LiveFeed,
-  RenderTraces,
 } from "../../adapters/observe/index.ts";
-import type { ApplyNote, MetricSources, PastEvent, RenderMetrics } from "../../adapters/observe/index.ts";
+import type { MetricSources, PastEvent, RenderMetrics } from "../../adapters/observe/index.ts";
 import type { PlanState } from "../../../machines/controller/plans/state.ts";
 import type { Bus } from "../actors/bus.ts";
 import type { ControllerPorts, Log } from "../ports.ts";
+import type { ApplyRecord } from "../plans/apply-record.ts";
+import { RenderedObjects, type RenderInputs } from "./rendered-objects.ts";
 import type { RunningActors } from "../actors/actor-registry.ts";
 
 export interface ControllerObserverDeps {
@@ -29,16 +31,8 @@ export interface ControllerObserverDeps {
   /** Returns the data for the live page's panels. */
   readonly panels: () => object;
   readonly planState: () => PlanState;
-  /** Returns the outcome of each quarantined object. */
-  readonly quarantined: () => ReadonlyMap<string, string>;
-}
-
-export interface LastApply {
-  readonly mode: string;
-  readonly ok: boolean;
-  readonly tookMs: number;
-  /** Wall-clock milliseconds. */
-  readonly at: number;
+  /** Returns the inputs of the render that has just ended. */
+  readonly renderInputs: (hasFailed: boolean) => RenderInputs | undefined;
 }
 
 /** The events between a change and the start of its deployment to the pods. Their processing is deferred. */
@@ -61,37 +55,40 @@ interface Moment {
 
 export class ControllerObserver {
   readonly history = new EventHistory();
-  readonly traces: RenderTraces;
+  readonly changes: ChangeLog;
   readonly feed: LiveFeed;
   readonly metrics: ControllerMetrics;
-  /** By pod id. */
-  readonly lastApplies = new Map<string, LastApply>();
   readonly #correlator: Correlator;
   readonly #commentator: Commentator;
   readonly #log: Log;
-  readonly #quarantined: ControllerObserverDeps["quarantined"];
+  readonly #planState: () => PlanState;
+  readonly #objects = new RenderedObjects();
   readonly #moment: () => Moment;
   /** Deferred telemetry work, oldest first. */
   #seen: { readonly at: Moment; readonly takeChanges: () => void }[] = [];
   /** The time of the event that is being processed. */
   #at: Moment;
 
-  constructor({ ports, actors, metrics, about, panels, planState, quarantined }: ControllerObserverDeps, bus: Bus) {
+  constructor({ ports, actors, metrics, about, panels, planState, renderInputs }: ControllerObserverDeps, bus: Bus) {
     const { clock, wallClock, log, haproxyVersion, version = "" } = ports;
     this.#log = log;
-    this.#quarantined = quarantined;
+    this.#planState = planState;
     this.#moment = () => ({ now: clock.now(), wall: wallClock() });
     this.#at = this.#moment();
     this.#commentator = new Commentator(log);
     this.#correlator = new Correlator(Math.floor(wallClock()).toString(36).slice(-5));
-    const times = { now: () => this.#at.now, wallClock: () => this.#at.wall };
-    this.traces = new RenderTraces(times, (trace) => {
-      this.metrics.ended(trace);
-      this.#commentator.ended(trace);
+    this.changes = new ChangeLog({
+      now: () => this.#at.now,
+      wallClock: () => this.#at.wall,
+      onReconciled: (change, outcome) => {
+        this.metrics.ended(change);
+        this.#commentator.ended(change, outcome);
+      },
+      onEnforced: (change, pods) => this.#commentator.deployed(change, pods),
     });
     this.feed = new LiveFeed({
       history: this.history,
-      traces: this.traces,
+      traces: this.changes,
       wallClock,
       actorStates: new ActorStates(actors),
       about,
@@ -106,11 +103,15 @@ export class ControllerObserver {
       wallClock,
     });
     bus.observe("observation", (event, { source, cause }) => {
+      const isRendered = event.type === "PLAN.RENDERED" || event.type === "RENDER.FAILED";
+      const isWarmed = event.type === "GRAPH.WARMED" || event.type === "GRAPH.FAILED";
+      const inputs = isRendered || isWarmed ? renderInputs(!("planId" in event)) : undefined;
       const takeChanges = (): void => {
         const id = this.#correlator.note(event, cause);
         this.history.add(this.#at.wall, event, source, id);
-        this.traces.note(event, id);
-        this.traces.recent.follow(planState());
+        if (isRendered) this.changes.renderEnded(event, this.#objects.take(inputs, this.#at.now));
+        else if (isWarmed) this.#objects.takeAsStandby(inputs, this.#at.now);
+        else this.changes.note(event, id);
         this.metrics.note(event);
         this.#commentator.note(event, source, id);
       };
@@ -122,6 +123,8 @@ export class ControllerObserver {
   #atOnce(takeChanges: () => void): void {
     this.#look();
     this.#runAt(this.#moment(), takeChanges);
+    // The plan store receives the event after this observer, so the states of the changes follow later.
+    this.#later(() => {});
   }
 
   #runAt(at: Moment, takeChanges: () => void): void {
@@ -147,6 +150,7 @@ export class ControllerObserver {
     const seen = this.#seen;
     this.#seen = [];
     for (const { at, takeChanges } of seen) this.#runAt(at, takeChanges);
+    if (seen.length > 0) this.#runAt(this.#at, () => this.changes.follow(this.#planState()));
   }
 
   /**
@@ -161,39 +165,28 @@ export class ControllerObserver {
   }
 
   renderStarted(): void {
-    const quarantined = this.#quarantined();
     this.#later(() => {
       const { id, merged } = this.#correlator.renderStarted();
-      this.traces.renderStarted(id, merged, quarantined);
+      this.changes.renderStarted(id, merged);
     });
   }
 
   renderMeasured(figures: RenderMetrics): void {
     this.#later(() => {
-      this.traces.renderMeasured(figures);
+      this.changes.renderMeasured(figures);
       this.metrics.renderMeasured(figures.cacheState);
     });
   }
 
-  applied(note: ApplyNote): void {
+  applied(note: ApplyRecord): void {
     this.#atOnce(() => {
-      this.traces.applied(note);
+      this.changes.applied(note);
       this.metrics.applied(note);
-      // A request that changed nothing, such as one that only sets the rollback target, must not hide the last real
-      // update.
-      if (note.mode === "noop" && this.lastApplies.has(note.pod)) return;
-      this.lastApplies.set(note.pod, { mode: note.mode, ok: note.ok, tookMs: note.tookMs, at: this.#at.wall });
     });
   }
 
   reloadedItself(pod: string): void {
     this.metrics.reloadedItself(pod);
-  }
-
-  /** Drops the last apply of each pod that is gone. */
-  follow(pods: readonly { readonly id: string }[]): void {
-    const known = new Set(pods.map(({ id }) => id));
-    for (const id of this.lastApplies.keys()) if (!known.has(id)) this.lastApplies.delete(id);
   }
 
   checked(tookMs: number): void {

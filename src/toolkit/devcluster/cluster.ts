@@ -45,7 +45,6 @@ export function startDevCluster(
 ): DevCluster {
   const addLocations = (message: string): string => addSourceLocations(message, options.manifests);
   const reporter = new ConsoleReporter({
-    pods: options.pods,
     controllers: options.controllers,
     sink,
     now: () => performance.now(),
@@ -82,6 +81,7 @@ export function startDevCluster(
       error: reject,
     });
   });
+  actor.on("CLUSTER.LIVE", () => reporter.markLive());
   actor.on("CLUSTER.WAITING", ({ parts }) => reporter.say(describeLateParts(parts)));
   actor.on("CONTROLLER.ENDED", ({ controller, exitReason }) => reporter.controllerEnded(controller, exitReason));
   // Avoid an unhandled rejection if the caller awaits only `ended`.

@@ -19,7 +19,7 @@ import { controllerNames, DevController } from "./workloads/controller-processes
 import { acceptsConnections, forwardPorts, Relays } from "./host/port-forward.ts";
 import { debugPort, trafficPorts } from "./host/ports.ts";
 import { type ProcessSpec, ProcessSupervisor } from "./host/process-supervisor.ts";
-import { displayName, isPublished } from "./console/object-names.ts";
+import { displayName } from "./console/object-names.ts";
 import { WebhookRegistration } from "./workloads/webhook-registration.ts";
 import { createWorkingFolder } from "./host/working-folder.ts";
 import { startSharedCache } from "./workloads/shared-cache.ts";
@@ -69,8 +69,8 @@ export interface DevListener {
   output(source: string, line: string): void;
   /** The last lines that `output` received from a source. */
   tail(source: string): readonly string[];
-  /** The configuration or a watched object was written or deleted. `object` is `Kind namespace/name`. */
-  changed(object: string): void;
+  /** The configuration or a library was written or deleted. `object` is `Kind namespace/name`. */
+  configChanged(object: string): void;
 }
 
 const CONFIG_API = "haproxy-haptic.org/v1alpha1";
@@ -100,8 +100,7 @@ export class DevSession {
   readonly controllers: readonly DevController[];
   readonly pods: DevPod[] = [];
   /** Each object's generation, labels and annotations, by UID. */
-  readonly #revisions = new Map<string, string>();
-  #watchedLast: ReadonlySet<string> = new Set();
+  readonly #generations = new Map<string, number | undefined>();
 
   constructor(options: DevOptions, listener: DevListener) {
     this.options = options;
@@ -167,7 +166,7 @@ export class DevSession {
       log: (text) => this.#listener.say(text),
     });
     this.#api = api;
-    api.onChange((resource, object, deleted) => this.#reportChange(resource, object, deleted));
+    api.onChange((resource, object, deleted) => this.#reportConfigChange(resource, object, deleted));
     writeFileSync(this.kubeconfigPath, api.kubeconfig, { mode: 0o600 });
     this.#client = createKubeClient(directConnection({ server: api.url, origin: "haptic dev" }), {
       userAgent: "haptic-dev",
@@ -343,35 +342,12 @@ export class DevSession {
     this.#addresses?.release();
   }
 
-  /**
-   * Reports a change, except for status-only writes. Those are detected by generation, so kinds without one always
-   * report. Editing labels or annotations keeps the generation.
-   */
-  #reportChange(resource: string, object: ApiObject, deleted: boolean): void {
-    const { uid = "", generation, labels, annotations } = object.metadata;
-    const isConfig = resource.startsWith("haproxytemplate");
-    if (!isConfig && (isPublished(object) || !this.#watched().has(resource))) return;
-    const revision = JSON.stringify(isConfig ? generation : [generation, labels, annotations]);
-    if (!deleted && this.#revisions.get(uid) === revision) return;
-    if (deleted) this.#revisions.delete(uid);
-    else if (generation !== undefined) this.#revisions.set(uid, revision);
-    this.#listener.changed(`${displayName(object)}${deleted ? " (deleted)" : ""}`);
-  }
-
-  /**
-   * The plural names of the watched resources. If the configuration is deleted, the last set stays, as in the
-   * controller.
-   */
-  #watched(): ReadonlySet<string> {
-    const id = { apiVersion: CONFIG_API, kind: "HAProxyTemplateConfig" };
-    const config = this.#config && this.api.objects.get({ ...id, ...this.#config });
-    const { watchedResources } = (config?.["spec"] ?? {}) as {
-      watchedResources?: Record<string, { resources: string }>;
-    };
-    if (watchedResources !== undefined) {
-      this.#watchedLast = new Set(Object.values(watchedResources).map(({ resources }) => resources));
-    }
-    return this.#watchedLast;
+  /** A write of the status keeps the generation, and is not reported. */
+  #reportConfigChange(resource: string, object: ApiObject, deleted: boolean): void {
+    const { uid = "", generation } = object.metadata;
+    if (!resource.startsWith("haproxytemplate") || (!deleted && this.#generations.get(uid) === generation)) return;
+    this.#generations.set(uid, generation);
+    this.#listener.configChanged(`${displayName(object)}${deleted ? " (deleted)" : ""}`);
   }
 
   #chooseConfig(): ApiObject {

@@ -10,7 +10,7 @@ import type { Observable, Subscription } from "rxjs";
 import type { AnyActorRef, InspectionEvent } from "xstate";
 import type { ActorStates } from "./actor-states.ts";
 import type { EventHistory, Slot } from "../tracing/event-history.ts";
-import type { RenderTraces } from "../tracing/render-traces.ts";
+import { type ChangeLog, NEWEST_RENDERS } from "../tracing/change-log.ts";
 
 /** One attached page. */
 export interface Page {
@@ -21,7 +21,7 @@ export interface Page {
 
 export interface LiveSources {
   readonly history: EventHistory;
-  readonly traces: RenderTraces;
+  readonly traces: ChangeLog;
   /** Milliseconds since the Unix epoch. */
   readonly wallClock: () => number;
   readonly actorStates: ActorStates;
@@ -39,7 +39,6 @@ const TICKS_BETWEEN_HEARTBEATS = 30;
 /** Maximum number of individual events in a frame. Further events are sent only as counts by type. */
 const MAX_TICK_EVENTS = 40;
 const MAX_INITIAL_EVENTS = 150;
-const MAX_TICK_TRACES = 12;
 /** A page with more unsent bytes than this gets no frames until it has caught up. */
 const BACKLOG_LIMIT = 1 << 20;
 
@@ -184,7 +183,7 @@ export class LiveFeed {
       count: history.count,
       events: slots.map(toFeedEvent),
       actors: actorStates.all(),
-      lives: traces.list(),
+      lives: traces.list().slice(0, NEWEST_RENDERS),
       panels: panels(),
     });
   }
@@ -208,7 +207,7 @@ export class LiveFeed {
       const key = `${source} ${event.type}`;
       flows[key] = (flows[key] ?? 0) + 1;
     }
-    const changedTraces = traces.list(this.#sentRevision).slice(0, MAX_TICK_TRACES);
+    const changedTraces = traces.list(this.#sentRevision).slice(0, NEWEST_RENDERS);
     this.#sentRevision = traces.revision;
     const panels = this.#panelsIfNew();
     this.#silent += 1;

@@ -3,7 +3,7 @@
  * changes and one line for each render; `debug` logs every event.
  */
 import type { BusEvent } from "../../../../machines/controller/events.ts";
-import type { RenderTrace } from "../tracing/render-traces.ts";
+import { type Change, type ChangeState, isFailure } from "../tracing/change-record.ts";
 
 /** The part of pino's interface that is used. */
 export interface CommentLog {
@@ -16,6 +16,8 @@ const short = (planId: string): string => planId.slice(0, 12);
 const round = (milliseconds: number): number => Math.round(milliseconds * 10) / 10;
 const span = (from: number | undefined, to: number | undefined): number | undefined =>
   from === undefined || to === undefined ? undefined : round(to - from);
+
+const objectsOf = ({ objects, unnamed }: Change): object => ({ objects, more_objects: unnamed });
 
 export class Commentator {
   readonly #log: CommentLog;
@@ -130,31 +132,39 @@ export class Commentator {
   }
 
   /** Logs one line for a finished render: its triggers, the duration of each step, and its outcome on the pods. */
-  ended(trace: RenderTrace): void {
+  ended(change: Change, outcome: ChangeState): void {
     const fields = {
-      correlation_id: trace.id,
-      outcome: trace.state,
-      reasons: trace.reasons,
-      changes: trace.changes,
-      ...(trace.planId !== "" && { plan: short(trace.planId), seq: trace.seq }),
-      ...(trace.figures !== undefined && {
-        cache_state: trace.figures.cacheState,
-        components: trace.figures.components,
-        executed: trace.figures.executed,
+      correlation_id: change.id,
+      outcome,
+      reasons: change.reasons,
+      changes: change.changes,
+      ...objectsOf(change),
+      ...(change.planId !== "" && { plan: short(change.planId), seq: change.seq }),
+      ...(change.figures !== undefined && {
+        cache_state: change.figures.cacheState,
+        components: change.figures.components,
+        executed: change.figures.executed,
       }),
-      wait_ms: round(trace.renderBeganMs),
-      render_ms: span(trace.renderBeganMs, trace.renderedMs),
-      held_ms: span(trace.renderedMs, trace.releasedMs),
-      queue_ms: span(trace.releasedMs, trace.scheduledMs),
-      deploy_ms: span(trace.scheduledMs, trace.completedMs),
-      total_ms: trace.completedMs === undefined ? undefined : round(trace.completedMs),
-      pods: trace.pods.length,
-      modes: [...new Set(trace.pods.map((pod) => pod.mode))],
+      wait_ms: round(change.renderBeganMs),
+      render_ms: span(change.renderBeganMs, change.renderedMs),
+      held_ms: span(change.renderedMs, change.releasedMs),
+      queue_ms: span(change.releasedMs, change.scheduledMs),
+      deploy_ms: span(change.scheduledMs, change.completedMs),
+      total_ms: change.completedMs === undefined ? undefined : round(change.completedMs),
+      pods: change.pods.length,
+      modes: [...new Set(change.pods.map((pod) => pod.mode))],
     };
-    if (trace.state === "failed" || trace.state === "refused by HAProxy") {
+    if (isFailure(outcome)) {
       this.#log.warn({ event: "reconcile.completed", ...fields }, "Reconciliation");
     } else {
       this.#log.info({ event: "reconcile.completed", ...fields }, "Reconciliation");
     }
+  }
+
+  /** Logs a change that every ready pod serves, so also after its pending reload. */
+  deployed(change: Change, pods: number): void {
+    const { id, reasons, modes, isBatch, enforcedMs = 0 } = change;
+    const fields = { correlation_id: id, reasons, ...objectsOf(change), pods, modes, batch: isBatch };
+    this.#log.info({ event: "change.deployed", ...fields, total_ms: round(enforcedMs) }, "Deployed");
   }
 }

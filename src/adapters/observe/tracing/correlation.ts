@@ -24,6 +24,13 @@ export class BoundedMap<K, V = string> extends Map<K, V> {
     if (this.size >= this.#limit) this.delete(this.keys().next().value!);
     return super.set(key, value);
   }
+
+  /** Removes an entry and returns its value. */
+  take(key: K): V | undefined {
+    const value = this.get(key);
+    this.delete(key);
+    return value;
+  }
 }
 
 export class Correlator {

@@ -1,10 +1,9 @@
 /**
  * The console output of `haptic dev`: startup steps, each deployed change with its latency, and the controller's
- * problems (faults) as they are raised and resolved. Its inputs are the controller's JSON log and the API's object
- * changes.
+ * problems (faults) as they are raised and resolved. Its inputs are the controller's JSON log and the edits of the
+ * configuration.
  */
 import { AccessLines } from "./access-lines.ts";
-import { RolloutTracker, type Applied, type CompletedRollout } from "./rollout-tracker.ts";
 import type { DevListener } from "../session.ts";
 
 /** Receives each output line, as text and as fields for JSON output. */
@@ -13,7 +12,6 @@ export interface OutputSink {
 }
 
 export interface ConsoleReporterOptions {
-  readonly pods: number;
   readonly controllers: number;
   readonly sink: OutputSink;
   /** A monotonic clock in milliseconds. */
@@ -48,8 +46,6 @@ interface LogLine {
   readonly msg?: string;
   readonly event?: string;
   readonly pod?: string;
-  readonly plan?: string;
-  readonly mode?: string;
   readonly relay?: string;
   readonly epoch?: number;
   readonly object?: string;
@@ -57,6 +53,13 @@ interface LogLine {
   readonly reason?: string;
   readonly message?: string;
   readonly reasons?: readonly string[];
+  readonly correlation_id?: string;
+  readonly objects?: readonly string[];
+  readonly more_objects?: number;
+  readonly modes?: readonly string[];
+  readonly batch?: boolean;
+  readonly pods?: number;
+  readonly total_ms?: number;
 }
 
 function parse(line: string): LogLine | undefined {
@@ -72,11 +75,14 @@ export class ConsoleReporter implements DevListener {
   /** The reasons for HAProxy's reloads that the controllers have logged. Callers may clear the set. */
   readonly reloadReasons = new Set<string>();
   readonly #options: ConsoleReporterOptions;
-  readonly #tracker: RolloutTracker;
   readonly #accessLines = new AccessLines();
   readonly #tails = new Map<string, string[]>();
   #muted = false;
-  #serves = false;
+  #isLive = false;
+  /** The correlation ids of the changes that the "live traffic" message stands for. */
+  readonly #startupChanges = new Set<string | undefined>();
+  /** The time of each edit that awaits its outcome. The controller's record starts only after its tests. */
+  readonly #configEdits = new Map<string, number>();
   /** The controllers that currently report each fault or warning. */
   readonly #faults = new Map<string, Set<string>>();
   /** The faults that were printed and are not yet resolved, by object and reason. */
@@ -84,7 +90,6 @@ export class ConsoleReporter implements DevListener {
 
   constructor(options: ConsoleReporterOptions) {
     this.#options = options;
-    this.#tracker = new RolloutTracker(options.pods);
   }
 
   say(line: string): void {
@@ -95,10 +100,13 @@ export class ConsoleReporter implements DevListener {
     this.#options.sink.line(`warning: ${object}: ${message}`, { type: "warning", object, field: "", message });
   }
 
-  changed(object: string): void {
-    const now = this.#options.now();
-    if (isConfiguration(object)) this.#tracker.configurationChanged(object, now);
-    else this.#tracker.changed(object, now);
+  configChanged(object: string): void {
+    if (this.#isLive && !this.#configEdits.has(object)) this.#configEdits.set(object, this.#options.now());
+  }
+
+  /** Starts to report changes. */
+  markLive(): void {
+    this.#isLive = true;
   }
 
   output(source: string, line: string): void {
@@ -162,28 +170,36 @@ export class ConsoleReporter implements DevListener {
     this.#options.onConfigChecked?.([...this.#activeFaults].some(isConfiguration));
   }
 
-  #reportRollout(rollout: CompletedRollout | undefined): void {
-    if (rollout === undefined) return;
-    // Skip the first rollout, which the "live traffic" message already reports.
-    if (this.#serves) this.#options.sink.line(formatRollout(rollout), { type: "inForce", ...rollout });
-    this.#serves = true;
-  }
-
-  #trackApply(applied: Applied): void {
-    // A pod may load the initial plan during its check. Its apply then does nothing, but still ends the first rollout.
-    const mode = !this.#serves && applied.mode === "noop" ? "reload" : applied.mode;
-    this.#reportRollout(this.#tracker.applied({ ...applied, mode }, this.#options.now()));
+  /** Prints a change when the pods serve it, and also before that if it waits for a reload. */
+  #reportChange(entry: LogLine): void {
+    const { sink, now } = this.#options;
+    const { correlation_id: id, more_objects: more = 0, modes = [], pods = 0 } = entry;
+    if (!this.#isLive) this.#startupChanges.add(id);
+    if (this.#startupChanges.has(id)) return;
+    const edits = entry.reasons?.includes("configuration") === true ? [...this.#configEdits] : [];
+    const objects = [...edits.map(([object]) => object), ...(entry.objects ?? [])];
+    if (objects.length === 0) return;
+    const subject = objects.join(", ") + (more > 0 ? ` and ${more} more` : "");
+    const tookMs = Math.max(entry.total_ms ?? 0, ...edits.map(([, at]) => now() - at));
+    if (entry.event === "change.deployed") {
+      for (const [object] of edits) this.#configEdits.delete(object);
+      const mode = modes.includes("reload") ? "reload" : (modes[0] ?? "noop");
+      const where = `on ${pods} ${pods === 1 ? "pod" : "pods"} after ${tookMs.toFixed(tookMs < 10 ? 1 : 0)} ms`;
+      const reload = entry.batch === true ? "with a reload for this or another change in its batch" : "with a reload";
+      const text = `${subject}: deployed ${where}, ${mode === "reload" ? reload : "no reload"}`;
+      sink.line(text, { type: "inForce", objects, tookMs, mode, pods });
+    } else if (modes.includes("scheduled")) {
+      sink.line(`${subject}: deploying, reload pending`, { type: "deploying", objects });
+    }
   }
 
   #handleControllerLog(source: string, entry: LogLine): void {
-    const { sink, now, controllers } = this.#options;
-    const { event, msg, object = "", field = "", message = "", pod = "", plan = "", mode = "" } = entry;
+    const { sink, controllers } = this.#options;
+    const { event, msg, object = "", field = "", message = "", pod = "" } = entry;
     if (event?.startsWith("pod.") === true) for (const each of entry.reasons ?? []) this.reloadReasons.add(each);
     if (event === "pod.applied" || event === "pod.apply_rejected") this.#options.onPodConfigured?.(pod.split("@")[0]!);
-    if (event === "pod.applied") {
-      this.#trackApply({ pod, plan, mode });
-    } else if (event === "config.accepted") {
-      this.#reportRollout(this.#tracker.configurationAccepted(plan, now()));
+    if (event === "reconcile.completed" || event === "change.deployed") {
+      this.#reportChange(entry);
     } else if (event === "leader.elected" && controllers > 1) {
       sink.line(`${source} leads, epoch ${entry.epoch}`, { type: "leads", controller: source, epoch: entry.epoch });
     } else if (event === "fault.raised") {
@@ -201,7 +217,7 @@ export class ConsoleReporter implements DevListener {
   }
 
   #reportFault(source: string, { object = "", reason = "", message = "" }: LogLine): void {
-    if (isConfiguration(object)) this.#tracker.configurationRejected();
+    if (isConfiguration(object)) this.#configEdits.clear();
     const fault = `${object} ${reason}`;
     if (!this.#shouldReport(source, `${fault} ${message}`, true)) return;
     const isRepetition = this.#activeFaults.has(fault) && REPEATED.test(message);
@@ -232,17 +248,3 @@ export class ConsoleReporter implements DevListener {
  * Whether the object is a configuration or library, whose changes take effect only after the controller accepts them.
  */
 const isConfiguration = (object: string): boolean => /^HAProxyTemplate(Config|Library) /.test(object);
-
-function summarizeObjects([first = "", second, ...more]: readonly string[]): string {
-  if (more.length > 0) return `${first}, ${second} and ${more.length} more`;
-  return second === undefined ? first : `${first} and ${second}`;
-}
-
-/** Formats a rollout: `EndpointSlice default/web-dev: deployed on 2 pods after 8 ms, no reload`. */
-export function formatRollout({ objects, pods, tookMs, mode }: CompletedRollout): string {
-  const what = summarizeObjects(objects);
-  const where = `on ${pods} ${pods === 1 ? "pod" : "pods"} after ${tookMs < 10 ? tookMs.toFixed(1) : Math.round(tookMs)} ms`;
-  return mode === "scheduled"
-    ? `${what}: deployed ${where}, except for anything that needs the pending reload`
-    : `${what}: deployed ${where}, ${mode === "reload" ? "with a reload" : "no reload"}`;
-}

@@ -36,7 +36,7 @@ function rig() {
       about: () => ({}),
       panels: () => ({}),
       planState: () => EMPTY_PLAN_STATE,
-      quarantined: () => new Map(),
+      renderInputs: () => undefined,
     },
     bus,
   );
@@ -71,7 +71,7 @@ test("telemetry events are recorded asynchronously, with their original timestam
       [1_000_000, "RESOURCES.CHANGED"],
     ],
   );
-  const [trace] = observation.traces.list();
+  const [trace] = observation.changes.list();
   assert.equal([trace?.at, trace?.renderBeganMs, trace?.renderedMs], [1_000_000, 3, 8]);
   assert.equal(
     trace?.changes,

@@ -10,7 +10,7 @@ import {
   connectInspector,
   EventHistory,
   LiveFeed,
-  RenderTraces,
+  ChangeLog,
 } from "../../../../../src/adapters/observe/index.ts";
 import { reserveRelay } from "../../../../support/inspector-relay.ts";
 import { until } from "../../../../support/poll.ts";
@@ -26,7 +26,7 @@ const lamp = createMachine({
 const createFeed = (actors, ticks) =>
   new LiveFeed({
     history: new EventHistory(),
-    traces: new RenderTraces({ now: () => 0, wallClock: () => 0 }),
+    traces: new ChangeLog({ now: () => 0, wallClock: () => 0 }),
     wallClock: Date.now,
     actorStates: new ActorStates({ list: () => actors }),
     about: () => ({}),

@@ -1,25 +1,13 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { RenderTraces } from "../../../../../src/adapters/observe/index.ts";
 import { cause } from "../../../../../src/adapters/observe/live/page/statecharts/traces.js";
 import { describeStates } from "../../../../../src/adapters/observe/live/page/statecharts/state-labels.js";
 
-function causeOf(...changes) {
-  const traces = new RenderTraces({ now: () => 0, wallClock: () => 0 });
-  const ids = changes.map((_, index) => `c${index}`);
-  for (const [index, change] of changes.entries()) traces.note({ type: "RESOURCES.CHANGED", ...change }, ids[index]);
-  traces.renderStarted(ids[0], ids.slice(1));
-  return cause(traces.list()[0]);
-}
-
-test("the dashboard shows the cause of a render as the first three changed objects and a count of the rest", () => {
-  const hello = { alias: "ingresses", count: 1, objects: ["Ingress default/hello"] };
-  assert.is(causeOf(hello), "Ingress default/hello");
-  assert.is(
-    causeOf(hello, { alias: "services", count: 9, objects: ["Service a/a", "Service a/b", "Service a/c"] }),
-    "Ingress default/hello, Service a/a, Service a/b and 7 more changes",
-  );
-  assert.is(causeOf({ alias: "services", count: 2, objects: [] }), "services ×2");
+test("the dashboard names a render after its objects, or else after the resources that triggered it", () => {
+  const causeOf = (objects, unnamed = 0) => cause({ reasons: [], changes: { services: 2 }, objects, unnamed });
+  assert.is(causeOf(["Ingress default/hello"]), "Ingress default/hello");
+  assert.is(causeOf(["Service a/a", "Service a/b"], 7), "Service a/a, Service a/b and 7 more");
+  assert.is(causeOf([]), "services ×2");
 });
 
 test("the dashboard shows the controller's internal states as short labels such as 'serving' or 'leader'", () => {

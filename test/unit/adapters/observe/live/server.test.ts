@@ -12,7 +12,7 @@ import {
   EventHistory,
   LiveFeed,
   LiveServer,
-  RenderTraces,
+  ChangeLog,
   startDebugServer,
 } from "../../../../../src/adapters/observe/index.ts";
 
@@ -44,7 +44,7 @@ async function start() {
   const history = new EventHistory();
   const feed = new LiveFeed({
     history,
-    traces: new RenderTraces({ now: () => 0, wallClock: () => 0 }),
+    traces: new ChangeLog({ now: () => 0, wallClock: () => 0 }),
     wallClock: Date.now,
     actorStates: new ActorStates({ list: () => actors }),
     about: () => ({ identity: "test" }),

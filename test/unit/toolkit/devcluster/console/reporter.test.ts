@@ -10,7 +10,6 @@ function site(options = {}): {
 } {
   const told: string[] = [];
   const reporter = new ConsoleReporter({
-    pods: 1,
     controllers: 1,
     sink: { line: (text) => told.push(text) },
     now: () => 0,
@@ -22,30 +21,41 @@ function site(options = {}): {
 
 const fault = { event: "fault.raised", object: "Pod default/p", reason: "ApplyFailed" };
 
-test("haptic dev prints a 'deployed' line for an Ingress changed after startup, but not for the initial rollout", () => {
+const deployed = { event: "change.deployed", pods: 1, total_ms: 8, modes: ["runtime"] };
+
+test("haptic dev prints the changes after its start, with the controller's objects and outcome", () => {
   const { reporter, told, logs } = site();
-  reporter.changed("Ingress default/one");
-  logs({ event: "pod.applied", pod: "p", plan: "1", mode: "reload" });
-  assert.equal(told, []);
-  reporter.changed("Ingress default/two");
-  logs({ event: "pod.applied", pod: "p", plan: "2", mode: "runtime" });
-  assert.equal(told, ["Ingress default/two: deployed on 1 pod after 0.0 ms, no reload"]);
+  const initial = { correlation_id: "1", objects: ["Ingress default/one"] };
+  logs({ ...initial, event: "reconcile.completed" });
+  reporter.markLive();
+  logs({ ...deployed, ...initial });
+  logs({ ...deployed, objects: [], reasons: ["pods_changed"] });
+  logs({ ...deployed, correlation_id: "2", objects: ["Ingress default/two"] });
+  const batch = { correlation_id: "3", objects: ["Secret a/tls", "Ingress a/a"], more_objects: 2 };
+  logs({ ...batch, event: "reconcile.completed", modes: ["scheduled"] });
+  logs({ ...deployed, ...batch, pods: 2, total_ms: 4_000.4, modes: ["reload"], batch: true });
+  assert.equal(told, [
+    "Ingress default/two: deployed on 1 pod after 8.0 ms, no reload",
+    "Secret a/tls, Ingress a/a and 2 more: deploying, reload pending",
+    "Secret a/tls, Ingress a/a and 2 more: deployed on 2 pods after 4000 ms, with a reload for this or another change in its batch",
+  ]);
 });
 
-test("haptic dev prints the first change also if pods loaded the initial plan during its check", () => {
-  for (const initialModes of [
-    ["noop", "noop"],
-    ["reload", "noop"],
-  ]) {
-    const { reporter, told, logs } = site({ pods: 2 });
-    const apply = (plan, modes) =>
-      modes.forEach((mode, pod) => logs({ event: "pod.applied", pod: `p${pod}`, plan, mode }));
-    reporter.changed("Ingress default/one");
-    apply("1", initialModes);
-    reporter.changed("Ingress default/two");
-    apply("2", ["runtime", "runtime"]);
-    assert.equal(told, ["Ingress default/two: deployed on 2 pods after 0.0 ms, no reload"]);
-  }
+test("haptic dev names an edited library and counts its tests, but forgets an edit that was rejected", () => {
+  let now = 0;
+  const { reporter, told, logs } = site({ now: () => now });
+  reporter.markLive();
+  reporter.configChanged("HAProxyTemplateConfig a/main");
+  logs({ event: "fault.raised", object: "HAProxyTemplateConfig a/main", reason: "ConfigInvalid" });
+  now = 1_000;
+  reporter.configChanged("HAProxyTemplateLibrary a/base");
+  now = 3_000;
+  logs({ ...deployed, objects: ["Service a/a"] });
+  logs({ ...deployed, objects: [], reasons: ["configuration"], modes: ["reload"] });
+  assert.equal(told.slice(1), [
+    "Service a/a: deployed on 1 pod after 8.0 ms, no reload",
+    "HAProxyTemplateLibrary a/base: deployed on 1 pod after 2000 ms, with a reload",
+  ]);
 });
 
 test("haptic dev records the reason for an HAProxy reload, whether the controller or the HAProxy pod started the reload", () => {

@@ -1,13 +1,10 @@
 /** The Health view's list of recent changes. */
 import { byId, make, redraw, setText } from "../dom.js";
 import { modeLabel } from "../statecharts/state-labels.js";
-import { cause, stateLabel, tone } from "../statecharts/traces.js";
+import { BATCH_NOTE, cause, stateLabel, tone } from "../statecharts/traces.js";
 import { chip, muted } from "./cells.js";
 
-/**
- * @typedef {Pick<import("../statecharts/traces.js").RenderTrace, "at" | "state" | "reasons" | "changes" | "objects">
- *   & { modes: string[], unnamed: number, isBatch: boolean }} Change
- */
+/** @typedef {Omit<import("../statecharts/traces.js").RenderTrace, "pods">} Change */
 
 const SHOWN = 8;
 
@@ -23,11 +20,8 @@ function timeOf(at) {
 
 /** @param {Change} change */
 function item(change) {
-  // A newer deployment includes this change, so "superseded" would mislead.
-  const label = change.state === "replaced by a newer one" ? "joined a later change" : stateLabel(change);
-  const modes = change.modes.map(modeLabel).filter((mode) => mode !== "unchanged");
-  const note = [...modes, ...(change.isBatch ? ["due to this or another change in its batch"] : [])].join(", ");
-  const outcome = make("span", { class: "outcome" }, muted(note), " ", chip(label, tone(change)));
+  const note = [...change.modes.map(modeLabel), ...(change.isBatch ? [BATCH_NOTE] : [])].join(", ");
+  const outcome = make("span", { class: "outcome" }, muted(note), " ", chip(stateLabel(change), tone(change)));
   return make("li", {}, timeOf(change.at), make("span", { text: cause(change) }), outcome);
 }
 

@@ -33,7 +33,7 @@ const map = new ComponentMap(byId("map"), (machine) => {
 
 /** @type {BusEvent[]} */
 let events = [];
-/** Newest first. @type {Map<string, RenderTrace>} */
+/** Newest first. @type {Map<number, RenderTrace>} */
 let traces = new Map();
 /** @type {Map<string, string>} */
 const podNames = new Map();
@@ -66,7 +66,7 @@ function takeFull(full) {
     `${about["identity"]} · ${about["namespace"]}/${about["config"]} · HAProxy ${about["haproxy"]}`;
   byId("who").title = byId("who").textContent;
   events = full.events;
-  traces = new Map(full.lives.map((trace) => [trace.id, trace]));
+  traces = new Map(full.lives.map((trace) => [trace.key, trace]));
   count = full.count;
   lastCount = count;
   takePanels(full.panels);
@@ -81,9 +81,9 @@ function takeTick(tick) {
   events.push(...tick.events);
   if (events.length > EVENTS_KEPT) events.splice(0, events.length - EVENTS_KEPT);
   if (tick.lives.length > 0) {
-    const merged = new Map(tick.lives.map((trace) => [trace.id, trace]));
-    for (const [id, trace] of traces) if (!merged.has(id) && !isEmptyDriftCheck(trace)) merged.set(id, trace);
-    traces = new Map([...merged].toSorted(([, a], [, b]) => b.at - a.at || b.seq - a.seq).slice(0, MAX_TRACES));
+    const merged = new Map(tick.lives.map((trace) => [trace.key, trace]));
+    for (const [key, trace] of traces) if (!merged.has(key) && !isEmptyDriftCheck(trace)) merged.set(key, trace);
+    traces = new Map([...merged].toSorted(([, a], [, b]) => b.at - a.at || a.key - b.key).slice(0, MAX_TRACES));
   }
   if (tick.panels !== undefined) takePanels(tick.panels);
   charts.update(tick.actors, tick.gone);
@@ -112,7 +112,7 @@ function draw(tick) {
 let pending = { events: false, traces: false };
 
 function drawTraces() {
-  const current = traces.get(followed);
+  const current = [...traces.values()].find(({ id }) => id === followed);
   setText("followedWhat", current === undefined ? "" : `${cause(current)}: ${stateLabel(current)}`);
   byId("noTraces").hidden = traces.size > 0;
   redraw(byId("traces"), [[...traces.values()], [...podNames], followed], () =>

@@ -4,9 +4,10 @@ import { modeClass, modeLabel } from "./state-labels.js";
 
 /**
  * @typedef {{ pod: string, mode: string, ok: boolean, tookMs?: number, atMs: number, reasons: string[] }} PodOutcome
- * @typedef {{ id: string, at: number, state: string, reasons: string[], changes: Record<string, number>, objects: string[], merged: number,
+ * @typedef {{ key: number, id: string, at: number, state: string, reasons: string[], changes: Record<string, number>, merged: number,
+ *   objects: string[], unnamed: number, isRollback: boolean, modes: string[], isBatch: boolean, enforcedMs?: number,
  *   renderBeganMs: number, renderedMs?: number, releasedMs?: number, judgedMs?: number, passed?: boolean, scheduledMs?: number,
- *   completedMs?: number, seq: number, planId: string, deployment: number,
+ *   completedMs?: number, seq: number, planId: string, deployment?: number,
  *   figures?: { cacheState: string, components: number, executed: number }, pods: PodOutcome[] }} RenderTrace
  */
 
@@ -27,30 +28,28 @@ const WORDS = /** @type {Record<string, string>} */ ({
  */
 const STATE_LABELS = /** @type {Record<string, string>} */ ({
   "waiting for HAProxy's verdict": "validating",
-  "waiting for its turn": "queued",
   "in force": "deployed",
   "in force on some pods": "partly deployed",
   "nothing to deploy": "unchanged",
-  "replaced by a newer one": "superseded",
+  "replaced by a newer one": "joined a later change",
   "refused by HAProxy": "rejected by HAProxy",
 });
 
-/** @param {{ state: string, pods?: PodOutcome[] }} trace */
-export const stateLabel = ({ state, pods }) =>
-  state === "in force on some pods" && pods?.every(({ ok }) => !ok) ? "not deployed" : (STATE_LABELS[state] ?? state);
+export const BATCH_NOTE = "due to this or another change in its batch";
+
+/** @param {{ state: string }} trace */
+export const stateLabel = ({ state }) => STATE_LABELS[state] ?? state;
 
 /**
- * Describes the triggers of a render, such as `Ingress default/hello and 2 more changes, drift check`. After a watch
- * has listed its resource again, only the resource is known, not the objects that changed.
- * @param {Pick<RenderTrace, "changes" | "objects" | "reasons"> & { unnamed?: number }} trace
+ * Names what a render took up, such as `drift check, Ingress default/hello`. If it found no new revision, only the
+ * resources that triggered it are known.
+ * @param {Pick<RenderTrace, "changes" | "objects" | "unnamed" | "isRollback" | "reasons">} trace
  */
 export function cause(trace) {
-  const counts = Object.entries(trace.changes);
-  const more = trace.unnamed ?? counts.reduce((sum, [, count]) => sum + count, 0) - trace.objects.length;
-  const changes =
-    trace.objects.length === 0 && more > 0
-      ? counts.map(([alias, count]) => (count === 1 ? alias : `${alias} ×${count}`))
-      : [trace.objects.join(", ") + (more > 0 ? ` and ${more} more ${more === 1 ? "change" : "changes"}` : "")];
+  const { objects, unnamed, isRollback } = trace;
+  let changes = Object.entries(trace.changes).map(([alias, count]) => (count === 1 ? alias : `${alias} ×${count}`));
+  if (objects.length > 0) changes = [objects.join(", ") + (unnamed > 0 ? ` and ${unnamed} more` : "")];
+  else if (isRollback) changes = ["rollback of a rejected edit"];
   const reasons = trace.reasons.map((reason) => WORDS[reason] ?? reason);
   const all = [...reasons, ...changes].filter((text) => text !== "");
   return all.length === 0 ? "a change" : all.join(", ");
@@ -62,23 +61,23 @@ export const isEmptyDriftCheck = ({ reasons, state, pods }) =>
   (state === "in force" || state === "nothing to deploy") &&
   pods.every(({ mode }) => modeLabel(mode) === "unchanged");
 
-/** @param {{ state: string, pods?: PodOutcome[] }} trace */
-export const tone = ({ state, pods = [] }) => {
+/** @param {{ state: string }} trace */
+export const tone = ({ state }) => {
   if (state === "in force" || state === "nothing to deploy") return "good";
-  if (["failed", "refused by HAProxy", "not deployed"].includes(state) || pods.some((pod) => !pod.ok)) return "bad";
+  if (["failed", "refused by HAProxy", "not deployed"].includes(state)) return "bad";
   return state === "replaced by a newer one" ? "quiet" : "busy";
 };
 
 /** @param {RenderTrace} trace */
 function segments(trace) {
-  const { renderBeganMs, renderedMs, releasedMs, scheduledMs, completedMs } = trace;
+  const { renderBeganMs, renderedMs, releasedMs, scheduledMs, completedMs, enforcedMs } = trace;
   /** @type {[string, number, number | undefined][]} */
   const spans = [
     ["wait", 0, renderBeganMs],
     ["render", renderBeganMs, renderedMs],
     ["hold", renderedMs ?? 0, releasedMs],
     ["queue", releasedMs ?? 0, scheduledMs],
-    ["deploy", scheduledMs ?? 0, completedMs],
+    ["deploy", scheduledMs ?? releasedMs ?? 0, enforcedMs ?? completedMs],
   ];
   return spans.flatMap(([name, from, to]) => (to === undefined || to < from ? [] : [{ name, took: to - from }]));
 }
@@ -95,13 +94,13 @@ export function row(trace, nameOf, onFollow) {
   bar.setAttribute("role", "img");
   bar.setAttribute("aria-label", parts.map(({ name, took }) => `${name} ${ms(took)}`).join(", "));
   const head = button(
-    { id: `trace-${trace.id}`, class: "head", title: "Follow this change through the page" },
+    { id: `trace-${trace.key}`, class: "head", title: "Follow this change through the page" },
     () => onFollow(trace.id),
     make("span", { class: `state chip ${tone(trace)}`, text: stateLabel(trace) }),
     make("span", { class: "cause", text: cause(trace) }),
     make("span", {
       class: "total",
-      text: ms(trace.completedMs ?? (trace.state === "nothing to deploy" ? trace.releasedMs : undefined)),
+      text: ms(trace.enforcedMs ?? (trace.state === "nothing to deploy" ? trace.releasedMs : undefined)),
     }),
   );
   const details = [
@@ -114,6 +113,7 @@ export function row(trace, nameOf, onFollow) {
       ? ""
       : `${trace.passed === true ? "validated" : "rejected"} after ${ms(trace.judgedMs)}`,
     trace.merged === 0 ? "" : `${trace.merged + 1} triggers`,
+    trace.isBatch ? BATCH_NOTE : "",
   ].filter((text) => text !== "");
   const pods = trace.pods.map((pod) =>
     make(

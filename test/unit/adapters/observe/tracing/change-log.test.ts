@@ -2,20 +2,21 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import type { BusEvent } from "../../../../../machines/controller/events.ts";
 import { EMPTY_PLAN_STATE } from "../../../../../machines/controller/plans/state.ts";
-import { Commentator, RenderTraces } from "../../../../../src/adapters/observe/index.ts";
-import type { RenderTrace } from "../../../../../src/adapters/observe/tracing/render-traces.ts";
+import { ChangeLog, Commentator } from "../../../../../src/adapters/observe/index.ts";
 
-function begin(limit?: number) {
+function begin() {
   let now = 1_000;
-  const ended: RenderTrace[] = [];
-  const traces = new RenderTraces(
-    { now: () => now, wallClock: () => 50_000 + now },
-    (trace) => ended.push(trace),
-    limit,
-  );
-  const at = (time: number, id: string, event: BusEvent): void => {
+  const ended = [];
+  const traces = new ChangeLog({
+    now: () => now,
+    wallClock: () => 50_000 + now,
+    onReconciled: (change, outcome) => ended.push({ ...change, outcome }),
+  });
+  const at = (time: number, id: string, event: BusEvent, names: string[] = []): void => {
     now = time;
-    traces.note(event, id);
+    const taken = { objects: new Map(names.map((name) => [name, id])), rejected: [], released: [] };
+    if (event.type === "PLAN.RENDERED" || event.type === "RENDER.FAILED") traces.renderEnded(event, taken);
+    else traces.note(event, id);
   };
   /** Records a render from its trigger until its plan is released for deployment. */
   const render = (time: number, id: string, planId: string, seq: number): void => {
@@ -57,14 +58,17 @@ test("a reconciliation trace records render, validation and deployment times, an
   schedule(1_006, "c1", "p1", 1);
   traces.applied({ pod: "a", planId: "p1", mode: "runtime", ok: true, reasons: [], tookMs: 5 });
   at(1_012, "c1", { type: "POD.APPLIED", pod: "a", planId: "p1", mode: "runtime" });
-  at(1_013, "c1", { type: "POD.APPLIED", pod: "b", planId: "p1", mode: "" });
+  at(1_013, "c1", { type: "POD.APPLIED", pod: "b", planId: "p1", mode: "noop" });
   complete(1_013, "c1", "p1", 1);
   at(1_200, "c1", { type: "PLAN.PASSED", planId: "p1" });
-  const { pods, ...told } = trace("c1")!;
+  const { pods, key: _key, state: _state, ...told } = trace("c1")!;
   assert.equal(told, {
     id: "c1",
     at: 51_000,
-    state: "in force",
+    isBatch: false,
+    isRollback: false,
+    modes: ["runtime"],
+    unnamed: 0,
     reasons: ["resource_change"],
     changes: { services: 2 },
     objects: [],
@@ -85,11 +89,11 @@ test("a reconciliation trace records render, validation and deployment times, an
     pods.map(({ pod, mode, tookMs, atMs }) => ({ pod, mode, tookMs, atMs })),
     [
       { pod: "a", mode: "runtime", tookMs: 5, atMs: 12 },
-      { pod: "b", mode: "unchanged", tookMs: undefined, atMs: 13 },
+      { pod: "b", mode: "noop", tookMs: undefined, atMs: 13 },
     ],
   );
   assert.equal(
-    ended.map(({ id, state }) => `${id} ${state}`),
+    ended.map(({ id, outcome }) => `${id} ${outcome}`),
     ["c1 in force"],
   );
 });
@@ -108,7 +112,7 @@ test("each reconciliation trace ends with exactly one outcome, such as deployed,
   render(1_060, "c5", "p5", 5);
   at(1_070, "c5", { type: "PLAN.REJECTED", planId: "p5", iteration: 1, message: "no" });
   assert.equal(
-    ended.map(({ id, state }) => `${id} ${state}`),
+    ended.map(({ id, outcome }) => `${id} ${outcome}`),
     [
       "c1 in force on some pods",
       "c2 replaced by a newer one",
@@ -119,41 +123,15 @@ test("each reconciliation trace ends with exactly one outcome, such as deployed,
   );
 });
 
-test("a reconciliation trace is marked as deployed when the last HAProxy pod is updated, even after the rollout timed out", () => {
-  const { ended, at, render, schedule, trace } = begin();
-  const timedOut = {
-    type: "DEPLOYMENT.COMPLETED",
-    planId: "p1",
-    total: 2,
-    succeeded: 0,
-    failed: 0,
-    pending: 2,
-  } as const;
-  render(1_000, "c1", "p1", 1);
-  schedule(1_005, "c1", "p1", 1);
-  at(2_005, "c1", { ...timedOut, deployment: 1 });
-  at(2_100, "c1", { type: "POD.APPLIED", pod: "a", planId: "p1", mode: "reload" });
-  assert.is(trace("c1")!.state, "in force on some pods");
-  render(2_200, "c2", "p1", 2);
-  schedule(2_205, "c2", "p1", 2);
-  at(2_210, "c2", { type: "POD.APPLIED", pod: "a", planId: "p1", mode: "" });
-  at(2_300, "c2", { type: "POD.APPLIED", pod: "b", planId: "p1", mode: "reload" });
-  const { state, completedMs, pods } = trace("c1")!;
-  assert.equal(
-    [state, completedMs, pods.map(({ mode }) => mode), ended.length],
-    ["in force", 1_300, ["reload", "reload"], 1],
-  );
-});
-
-test("only the newest reconciliation traces are kept, and polling returns those changed since the last poll", () => {
-  const { traces, at, render } = begin(3);
-  for (let number = 1; number <= 5; number += 1) render(1_000 + number * 10, `c${number}`, `p${number}`, number);
+test("polling returns the records that have changed since the last poll", () => {
+  const { traces, at, render } = begin();
+  for (let number = 1; number <= 3; number += 1) render(1_000 + number * 10, `c${number}`, `p${number}`, number);
   const ids = (after?: number): string[] => traces.list(after).map(({ id }) => id);
-  assert.equal(ids(), ["c5", "c4", "c3"]);
+  assert.equal(ids(), ["c3", "c2", "c1"]);
   const seen = traces.revision;
   assert.equal(ids(seen), []);
-  at(1_100, "c4", { type: "PLAN.PASSED", planId: "p4" });
-  assert.equal(ids(seen), ["c4"]);
+  at(1_100, "c2", { type: "PLAN.PASSED", planId: "p2" });
+  assert.equal(ids(seen), ["c2"]);
 });
 
 test("each reconciliation is logged as one line with its outcome and timings, but without HAProxy's error text", () => {
@@ -169,7 +147,7 @@ test("each reconciliation is logged as one line with its outcome and timings, bu
     (fields: object, message: string): void =>
       void lines.push([level, fields as Record<string, unknown>, message]);
   const commentator = new Commentator({ debug: keep("debug"), info: keep("info"), warn: keep("warn") });
-  for (const trace of ended) commentator.ended(trace);
+  for (const trace of ended) commentator.ended(trace, trace.outcome);
   assert.equal(
     lines.map(([level, { outcome, correlation_id: id }, message]) => [level, message, id, outcome]),
     [
@@ -197,19 +175,21 @@ function withChanges() {
     if (alias !== "") site.at(time, id, { type: "RESOURCES.CHANGED", watch: "w", alias, count: 1, revision: seq });
     site.at(time, id, { type: "RECONCILE.TRIGGERED", reason });
     site.traces.renderStarted(id, []);
-    if (planId === undefined) return site.at(time, id, { type: "RENDER.FAILED" } as BusEvent);
+    if (planId === undefined) return site.at(time, id, { type: "RENDER.FAILED" }, alias === "" ? [] : [alias]);
     site.at(time, id, { type: "PLAN.RENDERED", planId, seq, iteration: 1, reasons: [reason] });
     site.schedule(time, id, planId, seq);
     site.at(time, id, { type: "POD.APPLIED", pod: "a", planId, mode });
     site.complete(time, id, planId, seq);
+    const render = { planId, seq };
+    site.traces.follow({ ...EMPTY_PLAN_STATE, renders: [render], validated: render, enforced: render });
   };
-  return { ...site, run, listed: () => site.traces.recent.list(EMPTY_PLAN_STATE).map(({ id }) => id) };
+  return { ...site, run, listed: () => site.traces.listChanges().map(({ id }) => id) };
 }
 
 test("a change outlasts any number of empty drift checks, and a drift check that repairs a pod is a change", () => {
   const { run, listed, traces } = withChanges();
   run("edit", "ingresses", "p1");
-  run("unrelated", "services", "p1", "");
+  run("unrelated", "services", "p1", "noop");
   run("repair", "", "p1", "reload");
   for (let minute = 0; minute < 200; minute++) run(`check-${minute}`, "", "p1", "noop");
   assert.equal(listed(), ["repair", "edit"]);
@@ -223,7 +203,7 @@ test("busy endpoints do not push an edit of a route out of the recent changes", 
   const { run, listed } = withChanges();
   run("edit", "ingresses", "p");
   for (let n = 0; n < 200; n++) run(`pods-${n}`, "endpoints", `p${n}`);
-  assert.equal([listed().length, listed()[0], listed().at(-1)], [50, "pods-199", "edit"]);
+  assert.equal([listed().length, listed()[0], listed().at(-1)], [90, "pods-199", "edit"]);
 });
 
 test("a failed render is one change however often it is retried, and so is its repair", () => {
@@ -231,7 +211,7 @@ test("a failed render is one change however often it is retried, and so is its r
   run("first", "ingresses", "p1");
   run("break", "ingresses", undefined);
   run("retry", "", undefined);
-  run("undo", "ingresses", "p1", "");
+  run("undo", "ingresses", "p1", "noop");
   assert.equal(listed(), ["undo", "break", "first"]);
 });
 
