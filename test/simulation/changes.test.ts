@@ -84,7 +84,7 @@ test("finding the objects of a render reads no more of them in a larger store", 
     for (let n = 0; n < size; n++) store.upsert(thing(`n${n}`, "1"));
     const stores = createStoreSet([["t", store]]);
     const catalog = new InputCatalog(new Map([["t", "things"]]));
-    const found = new RenderedObjects();
+    const found = new RenderedObjects("");
     const take = (taken = stores.snapshot()) => found.take({ taken, observed: taken, catalog, quarantine: [] }, 0);
     take();
     store.upsert(thing("n7", "2"));

@@ -84,6 +84,8 @@ const maskRecord = (record: QuarantineRecord): QuarantineRecord =>
     ? { ...record, message: summarizeRejection(record.message).message }
     : record;
 
+export const quarantineSecretName = (configName: string): string => `${configName.slice(0, 240)}-quarantine`;
+
 export class QuarantineStore {
   readonly #ports: StorePorts;
   readonly #target: ResourceTarget;
@@ -94,7 +96,7 @@ export class QuarantineStore {
   constructor(ports: StorePorts) {
     this.#ports = ports;
     this.#target = { apiVersion: "v1", resource: "secrets", namespace: ports.namespace };
-    this.#name = `${ports.configName.slice(0, 240)}-quarantine`;
+    this.#name = quarantineSecretName(ports.configName);
   }
 
   /**

@@ -18,12 +18,16 @@ import type { MetricSources, PastEvent, RenderMetrics } from "../../adapters/obs
 import type { PlanState } from "../../../machines/controller/plans/state.ts";
 import type { Bus } from "../actors/bus.ts";
 import type { ControllerPorts, Log } from "../ports.ts";
+import { quarantineSecretName } from "../isolation/quarantine-store.ts";
 import type { ApplyRecord } from "../plans/apply-record.ts";
 import { RenderedObjects, type RenderInputs } from "./rendered-objects.ts";
 import type { RunningActors } from "../actors/actor-registry.ts";
 
 export interface ControllerObserverDeps {
-  readonly ports: Pick<ControllerPorts, "clock" | "wallClock" | "log" | "haproxyVersion" | "version">;
+  readonly ports: Pick<
+    ControllerPorts,
+    "clock" | "wallClock" | "log" | "haproxyVersion" | "version" | "namespace" | "configName"
+  >;
   readonly actors: RunningActors;
   readonly metrics: Omit<MetricSources, "bus" | "live" | "version" | "haproxyVersion" | "wallClock">;
   /** Describes this controller for the live page. */
@@ -62,7 +66,7 @@ export class ControllerObserver {
   readonly #commentator: Commentator;
   readonly #log: Log;
   readonly #planState: () => PlanState;
-  readonly #objects = new RenderedObjects();
+  readonly #objects: RenderedObjects;
   readonly #moment: () => Moment;
   /** Deferred telemetry work, oldest first. */
   #seen: { readonly at: Moment; readonly takeChanges: () => void }[] = [];
@@ -73,6 +77,7 @@ export class ControllerObserver {
     const { clock, wallClock, log, haproxyVersion, version = "" } = ports;
     this.#log = log;
     this.#planState = planState;
+    this.#objects = new RenderedObjects(`Secret ${ports.namespace}/${quarantineSecretName(ports.configName)}`);
     this.#moment = () => ({ now: clock.now(), wall: wallClock() });
     this.#at = this.#moment();
     this.#commentator = new Commentator(log);

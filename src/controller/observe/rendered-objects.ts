@@ -50,10 +50,16 @@ interface Quarantined {
 }
 
 export class RenderedObjects {
+  readonly #ignored: string;
   #previous: StoreSnapshot | undefined;
   #quarantined = new Map<string, Quarantined>();
   /** The objects that this replica has rendered as a standby, oldest first. */
   readonly #undeployed = new Map<string, { readonly revision: string; readonly at: number }>();
+
+  /** `ignored` names an object that the controller writes only for itself. */
+  constructor(ignored: string) {
+    this.#ignored = ignored;
+  }
 
   /** For a render of the leader. */
   take(inputs: RenderInputs | undefined, now: number): TakenObjects {
@@ -92,7 +98,8 @@ export class RenderedObjects {
     for (const alias of taken.aliases().filter((each) => previous.alias(each) !== undefined)) {
       for (const key of taken.alias(alias)!.changesSince(previous.alias(alias))) {
         const name = nameOf(findObject(taken, [key]) ?? findObject(previous, [key])!);
-        if (this.#quarantined.has(name) || revisionIn(taken, [key]) === revisionIn(previous, [key])) continue;
+        if (name === this.#ignored || this.#quarantined.has(name)) continue;
+        if (revisionIn(taken, [key]) === revisionIn(previous, [key])) continue;
         objects.set(name, revisionIn(taken, catalog.keysOf(key)));
       }
     }

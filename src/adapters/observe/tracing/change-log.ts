@@ -2,6 +2,7 @@
  * Keeps one record for each render, which the web UI, the log and `haptic dev` read. Bus events supply a record's timings
  * and pod results. Its state comes from the plan store, in `follow`.
  */
+import { LRUCache } from "lru-cache";
 import type { BusEvent, BusEventOf } from "../../../../machines/controller/events.ts";
 import { readyPods } from "../../../../machines/controller/plans/queries.ts";
 import type { PlanState } from "../../../../machines/controller/plans/state.ts";
@@ -17,7 +18,7 @@ import {
   statesIn,
   viewOf,
 } from "./change-record.ts";
-import { BoundedMap } from "./correlation.ts";
+import { KEPT } from "./correlation.ts";
 
 export interface RejectedObject {
   readonly name: string;
@@ -49,7 +50,7 @@ export interface ChangeLogDeps {
 }
 
 /** `at` is in wall-clock milliseconds. */
-export type LastApply = Apply & { readonly at: number };
+export type LastApply = Omit<Apply, "reasons"> & { readonly at: number };
 
 type Trigger = { readonly began: number; readonly at: number; reasons: string[]; changes: Record<string, number> };
 
@@ -57,6 +58,7 @@ type Trigger = { readonly began: number; readonly at: number; reasons: string[];
 export const NEWEST_RENDERS = 40;
 const OLDER_CHANGES = 50;
 const NAMED_OBJECTS = 200;
+const REPLACED = { phase: "repeated", state: "replaced by a newer one" } as const;
 
 const kindOf = ({ changes, reasons }: ChangeRecord): string => [...Object.keys(changes), ...reasons].sort().join();
 
@@ -71,12 +73,11 @@ export class ChangeLog {
   /** The last apply that changed a pod, by pod id. */
   readonly lastApplies = new Map<string, LastApply>();
   readonly #deps: ChangeLogDeps;
-  /** By correlation id. Some are never rendered, such as those on a standby replica. */
-  readonly #triggers = new BoundedMap<string, Trigger>();
+  /** Both by correlation id. Some triggers are never rendered, such as those on a standby replica. */
+  readonly #triggers = new LRUCache<string, Trigger>({ max: KEPT });
+  readonly #renders = new LRUCache<string, ChangeRecord>({ max: KEPT });
   /** By pod and plan, until the matching POD.APPLIED or POD.FAILED event arrives. */
-  readonly #applies = new BoundedMap<string, Apply>();
-  /** By correlation id. */
-  readonly #renders = new BoundedMap<string, ChangeRecord>(NEWEST_RENDERS + OLDER_CHANGES);
+  readonly #applies = new LRUCache<string, Apply>({ max: KEPT });
   /** Oldest first. */
   #records: ChangeRecord[] = [];
   #current: ChangeRecord | undefined;
@@ -109,14 +110,10 @@ export class ChangeLog {
 
   /** Starts the record of a render for the triggers of `id` and of the ids merged into it. */
   renderStarted(id: string, merged: readonly string[]): void {
-    if (this.#current?.phase === "rendering") {
-      this.#update(this.#current, {
-        phase: "repeated",
-        state: "replaced by a newer one",
-        outcome: "nothing to deploy",
-      });
-    }
-    const triggers = [id, ...merged].flatMap((each) => this.#triggers.take(each) ?? []);
+    // The last render was deferred or aborted.
+    if (this.#current?.phase === "rendering") this.#update(this.#current, { ...REPLACED, outcome: REPLACED.state });
+    const triggers = [id, ...merged].flatMap((each) => this.#triggers.get(each) ?? []);
+    for (const each of [id, ...merged]) this.#triggers.delete(each);
     const changes: Record<string, number> = {};
     for (const [alias, count] of triggers.flatMap((trigger) => Object.entries(trigger.changes))) {
       changes[alias] = (changes[alias] ?? 0) + count;
@@ -149,7 +146,7 @@ export class ChangeLog {
     this.#lastPlanId = record.planId;
     for (const retry of this.#records.filter(({ phase }) => phase === "quarantined")) {
       const isRepair = retry.objects.entries().some(([name, revision]) => objects.get(name) === revision);
-      if (isRepair) this.#update(retry, { phase: "repeated", state: "replaced by a newer one" });
+      if (isRepair) this.#update(retry, REPLACED);
     }
     for (const object of rejected) this.#reject(object, record);
   }
@@ -159,7 +156,7 @@ export class ChangeLog {
     // A request that changed nothing, such as one that only sets the rollback target, must not hide the last update.
     if (apply.mode === "noop" && this.lastApplies.has(apply.pod)) return;
     const { pod, planId, mode, ok, tookMs } = apply;
-    this.lastApplies.set(pod, { pod, planId, mode, ok, tookMs, reasons: [], at: this.#deps.wallClock() });
+    this.lastApplies.set(pod, { pod, planId, mode, ok, tookMs, at: this.#deps.wallClock() });
   }
 
   note(event: BusEvent, id: string): void {
@@ -222,9 +219,9 @@ export class ChangeLog {
       if (next === "in force" && record.state === next) continue;
       const isBatch = isFailure(next) ? areSeveralFailing : record.pods.values().some(({ isShared }) => isShared);
       if (next !== record.state || isBatch !== record.isBatch) this.#update(record, { state: next, isBatch });
-    }
-    for (const record of reached.filter((each) => each.state === "in force" && isChange(each))) {
-      this.#deps.onEnforced?.(viewOf(record), readyPods(state).length);
+      if (next !== "in force" || record.enforcedMs !== undefined) continue;
+      record.enforcedMs = this.#msOf(record);
+      if (isChange(record)) this.#deps.onEnforced?.(viewOf(record), readyPods(state).length);
     }
   }
 
@@ -264,7 +261,8 @@ export class ChangeLog {
   /** An apply also brings the earlier changes that the pod lacks, unless the fast lane has built its plan. */
   #notePodResult(event: BusEventOf<"POD.APPLIED" | "POD.FAILED">, own: ChangeRecord): void {
     const { pod, planId } = event;
-    const { reasons = [], tookMs } = this.#applies.take(`${pod} ${planId}`) ?? {};
+    const { reasons = [], tookMs } = this.#applies.get(`${pod} ${planId}`) ?? {};
+    this.#applies.delete(`${pod} ${planId}`);
     const ok = event.type === "POD.APPLIED";
     let mode: string = ok ? event.mode : "failed";
     const isFinal = ok && mode !== "noop" && planId === own.planId;
@@ -289,7 +287,7 @@ export class ChangeLog {
   #enforce(reached: readonly ChangeRecord[], index: number): void {
     const record = reached[index]!;
     const later = reached.slice(index + 1);
-    this.#update(record, { phase: "enforced", enforcedMs: this.#msOf(record) });
+    record.phase = "enforced";
     const hasFailed = record.planId === "" || record.passed === false;
     const failure = record.planId === "" ? "failed" : "refused by HAProxy";
     const isToBlame = hasFailed && countInputs(reached.slice(0, index + 1)) === 1;

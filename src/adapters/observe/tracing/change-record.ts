@@ -191,7 +191,7 @@ export function statesIn(state: PlanState): (record: ChangeRecord) => ChangeStat
 }
 
 /** An agent does not report the end of a pending reload, so only the plan store knows whether it has succeeded. */
-export function followReload<T extends Apply>(apply: T, state: PlanState): T {
+export function followReload<T extends Omit<Apply, "reasons">>(apply: T, state: PlanState): T {
   const pod = apply.mode === "scheduled" ? findPod(state, apply.pod) : undefined;
   if (pod === undefined) return apply;
   const seq = findRender(state, apply.planId)?.seq ?? Infinity;

@@ -5,43 +5,21 @@
  * else from the event that caused it. A render takes the id of the first trigger that was waiting when it started. A
  * plan is the output of one render: haproxy.cfg, its other files and a description of its backends.
  */
+import { LRUCache } from "lru-cache";
 import type { BusEvent } from "../../../../machines/controller/events.ts";
 
 /** How many recent plans, renders and deployments keep their correlation id. */
-const KEPT = 512;
-
-/** A map that forgets its oldest entries. */
-export class BoundedMap<K, V = string> extends Map<K, V> {
-  readonly #limit: number;
-
-  constructor(limit = KEPT) {
-    super();
-    this.#limit = limit;
-  }
-
-  override set(key: K, value: V): this {
-    this.delete(key);
-    if (this.size >= this.#limit) this.delete(this.keys().next().value!);
-    return super.set(key, value);
-  }
-
-  /** Removes an entry and returns its value. */
-  take(key: K): V | undefined {
-    const value = this.get(key);
-    this.delete(key);
-    return value;
-  }
-}
+export const KEPT = 512;
 
 export class Correlator {
   readonly #prefix: string;
   #count = 0;
   readonly #ids = new WeakMap<object, string>();
-  readonly #bySeq = new BoundedMap<number>();
-  readonly #byPlan = new BoundedMap<string>();
-  readonly #byDeployedPlan = new BoundedMap<string>();
-  readonly #byDeployment = new BoundedMap<number>();
-  readonly #merged = new BoundedMap<string>();
+  readonly #bySeq = new LRUCache<number, string>({ max: KEPT });
+  readonly #byPlan = new LRUCache<string, string>({ max: KEPT });
+  readonly #byDeployedPlan = new LRUCache<string, string>({ max: KEPT });
+  readonly #byDeployment = new LRUCache<number, string>({ max: KEPT });
+  readonly #merged = new LRUCache<string, string>({ max: KEPT });
   #config: string | undefined;
   /** The ids of the triggers that are waiting for the next render. */
   readonly #waiting = new Set<string>();

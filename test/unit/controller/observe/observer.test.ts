@@ -22,7 +22,7 @@ function rig() {
   });
   const observation = new ControllerObserver(
     {
-      ports: { clock, wallClock: () => 1_000_000 + clock.now(), log, haproxyVersion: "3.4.7" },
+      ports: { clock, wallClock: () => 1_000_000 + clock.now(), log, haproxyVersion: "3.4.7", configName: "main" },
       actors: { entries: () => [] } as unknown as ConstructorParameters<typeof ControllerObserver>[0]["actors"],
       metrics: {
         resources: () => ({}),

@@ -59,7 +59,7 @@ export function cause(trace) {
 export const isEmptyDriftCheck = ({ reasons, state, pods }) =>
   reasons.join() === "drift_prevention" &&
   (state === "in force" || state === "nothing to deploy") &&
-  pods.every(({ mode }) => modeLabel(mode) === "unchanged");
+  pods.every(({ mode }) => mode === "noop");
 
 /** @param {{ state: string }} trace */
 export const tone = ({ state }) => {
@@ -115,7 +115,9 @@ export function row(trace, nameOf, onFollow) {
     trace.merged === 0 ? "" : `${trace.merged + 1} triggers`,
     trace.isBatch ? BATCH_NOTE : "",
   ].filter((text) => text !== "");
-  const pods = trace.pods.map((pod) =>
+  // The deployment of an unchanged render may have delivered an earlier one, whose row has these results.
+  const results = trace.pods.filter(({ ok, mode }) => trace.state !== "nothing to deploy" || !ok || mode === "noop");
+  const pods = results.map((pod) =>
     make(
       "li",
       { class: modeClass(pod), title: pod.reasons.join("\n") },
@@ -124,7 +126,7 @@ export function row(trace, nameOf, onFollow) {
     ),
   );
   // Show each reload reason once, however many pods report it.
-  const why = [...new Set(trace.pods.flatMap(({ reasons }) => reasons))].map((text) => make("small", { text }));
+  const why = [...new Set(results.flatMap(({ reasons }) => reasons))].map((text) => make("small", { text }));
   return make(
     "li",
     { data: { id: trace.id, state: trace.state } },
