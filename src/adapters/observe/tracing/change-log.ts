@@ -324,7 +324,7 @@ export class ChangeLog {
 
   /** Gives an object an outcome of its own. */
   #separate(record: ChangeRecord, name: string, phase: "dropped" | "quarantined", state: ChangeState): void {
-    const own = { phase, state, isBatch: record.isBatch && !isFailure(state) };
+    const own = { phase, state, isBatch: record.isBatch && record.phase === "enforced" && !isFailure(state) };
     const isAlone = countInputs([record]) === 1 && !record.reasons.includes("became_leader");
     if (isAlone && !record.isRollback) return void this.#update(record, own);
     const objects = new Map([[name, record.objects.get(name)!]]);

@@ -156,11 +156,13 @@ export function isChange(record: ChangeRecord): boolean {
 }
 
 export function viewOf(record: ChangeRecord): Change {
-  const { phase: _phase, began: _began, outcome: _outcome, revision: _revision, objects, ...facts } = record;
+  const { phase, began: _began, outcome: _outcome, revision: _revision, objects, ...facts } = record;
   const names = objects.entries().map(([name, revision]) => (revision === "" ? `${name} (deleted)` : name));
   const shown = [...names.take(SHOWN_OBJECTS)];
-  // A pod that has taken a failed change has left it again, or is about to.
-  const pods = [...record.pods.values()].filter(({ ok }) => !ok || !isFailure(record.state));
+  // A pod that has taken a failed change leaves it again, and no reload will load a dropped one.
+  const isWithdrawn = (mode: string): boolean =>
+    isFailure(facts.state) || (phase === "dropped" && mode === "scheduled");
+  const pods = [...record.pods.values()].filter(({ ok, mode }) => !ok || !isWithdrawn(mode));
   const modes = [...new Set(pods.flatMap(({ ok, isFinal, mode }) => (ok && isFinal ? mode : [])))];
   return { ...facts, objects: shown, unnamed: record.unnamed + objects.size - shown.length, pods, modes };
 }

@@ -108,6 +108,16 @@ test("the valid edit that replaces a rejected one of the same object is deployed
   assert.equal(lines(), [`a: ${REFUSED}`, "a: in force runtime"]);
 });
 
+test("no reload stays pending for an edit that a rejected one has replaced", () => {
+  const { render, apply, serve, lines } = start();
+  render(["a"]);
+  apply("scheduled");
+  render(["a"]);
+  render([], { rejected: [{ name: "a", revision: "3", served: "1" }] });
+  serve();
+  assert.equal(lines(), [`a: ${REFUSED}`, "a: replaced by a newer one"]);
+});
+
 test("an edit of a quarantined object is rejected until the object is released", () => {
   const { render, apply, serve, lines } = start();
   render(["a"]);
