@@ -123,12 +123,10 @@ const awaitRender = (start, object, label: string) =>
 
 /** Compares the views with the edits that were written since `start`, with each other and with the workers. */
 async function compareViews(start, written) {
-  const [rows, lines, pods, workers] = [
-    await readRenders(start),
-    await readRecent(start),
-    await readPods(),
-    await readWorkers(),
-  ];
+  const rows = await readRenders(start);
+  const lines = await readRecent(start);
+  const pods = await readPods();
+  const workers = await readWorkers();
   const report = JSON.stringify({ rows, lines, pods, printed, workers: [start.workers, workers] }, undefined, 1);
   const check = (condition, claim: string) => assert.ok(condition, `${claim}: ${report}`);
   const objects = written.flatMap(({ site, companions }) => [site, ...companions]);
@@ -136,7 +134,8 @@ async function compareViews(start, written) {
 
   for (const object of objects) {
     const label = rejected.includes(object) ? REJECTED : "deployed";
-    const [line, row] = [lines.find(isAbout(object)), rows.find(isAbout(object))];
+    const line = lines.find(isAbout(object));
+    const row = rows.find(isAbout(object));
     // An object that no route uses yet changes nothing by itself.
     if (line === undefined && object.kind !== "Ingress" && row?.label === "unchanged") continue;
     check(line?.label === label && row?.label === label, `${nameOf(object)} is ${label}`);
@@ -151,22 +150,22 @@ async function compareViews(start, written) {
   }
   const named = lines.flatMap(({ cause }) => cause.split(", ")).filter((name) => name.includes("/"));
   check(new Set(named).isSubsetOf(new Set(objects.map(nameOf))), "only written objects are named");
-  const ends = ["deployed", REJECTED, "unchanged", "joined a later change"];
+  const ends = new Set(["deployed", REJECTED, "unchanged", "joined a later change"]);
   check(
-    [...rows, ...lines].every(({ label }) => ends.includes(label)),
+    [...rows, ...lines].every(({ label }) => ends.has(label)),
     "every change has ended",
   );
   check(![...rows.flatMap((row) => row.pods), ...pods].includes("reload pending"), "no reload is pending");
 
   const reloaded = workers.map((worker, index) => worker !== start.workers[index]);
-  const modes = rows.flatMap((row) => row.pods);
+  const isReloadShown = rows.some((row) => row.pods.includes("reloaded"));
   if (rejected.length === 0) {
     check(
-      reloaded.every((each) => each === modes.includes("reloaded")),
+      reloaded.every((each) => each === isReloadShown),
       "the workers agree",
     );
   } else {
-    check(!modes.includes("reloaded") || reloaded.includes(true), "a reported reload has happened");
+    check(!isReloadShown || reloaded.includes(true), "a reported reload has happened");
   }
   for (const [index, { last, applied }] of (await read("/live/api/pods")).rows.entries()) {
     check(last.at < start.at || pods[index] !== "reloaded" || reloaded[index], "Pods agrees with the worker");
@@ -302,7 +301,7 @@ test("after an invalid configuration is undone, the newest line is deployed", as
   const newest = async () => (await readRecent(start)).map(({ cause, label }) => `${cause}: ${label}`)[0];
   const awaitNewest = async (label: string) => {
     await eventually(`Statecharts says ${label}`, async () => {
-      const [row] = (await readRenders(start)).filter(({ cause }) => cause === "new configuration");
+      const row = (await readRenders(start)).find(({ cause }) => cause === "new configuration");
       return row?.label === label;
     });
     assert.equal(await newest(), `new configuration: ${label}`);
