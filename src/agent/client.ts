@@ -235,7 +235,7 @@ export function createAgentClient(options: AgentClientOptions): AgentClient {
     },
     async responseTimes(backends, signal) {
       const search = new URLSearchParams(backends.map((name): [string, string] => ["backend", name]));
-      const reply = await call("GET", `/v1/response-times?${search}`, undefined, "", signal);
+      const reply = await call("GET", `/v1/response-times?${search.toString()}`, undefined, "", signal);
       if (reply.status !== 200) throw statusError("response times", reply);
       return (reply.body as { servers: ServerTime[] }).servers;
     },

@@ -13,7 +13,7 @@ export { type ExplainQuery, failure, type RouteReply, type RouteSource } from ".
 export type { Health, SortColumn, TableQuery, ViewQuery } from "./live/view-query.ts";
 export { LiveServer } from "./live/server.ts";
 export { ChangeLog, type LastApply, type RejectedObject, type TakenObjects } from "./tracing/change-log.ts";
-export type { Apply, Change, RenderMetrics } from "./tracing/change-record.ts";
+export type { Change, RenderMetrics } from "./tracing/change-record.ts";
 export { isLogLevel, LOG_LEVELS, type LogLevel } from "./logging/log-level.ts";
 export { ControllerMetrics, type MetricSources } from "./metrics.ts";
 export { type MetricsServer, startMetricsServer } from "../../common/metrics-server.ts";

@@ -189,7 +189,7 @@ async function scrapeDuringUploads() {
     await untilEqual(() => held.size, 100);
     return (await proxy.request({ port: 8404, path: "/metrics" })).body;
   } finally {
-    await crowd.leave().finally(proxy.close);
+    await crowd.leave().finally(() => proxy.close());
   }
 }
 

@@ -63,7 +63,7 @@ test("a test that is pasted anywhere, also repeatedly, is added to the configura
       assert.equal(parseYaml(text), expected, text);
     }
   });
-  fc.assert(property, { seed: 14, numRuns: 1000 });
+  return fc.assert(property, { seed: 14, numRuns: 1000 });
 });
 
 test("a test goes above the test at the cursor", () => {

@@ -1,12 +1,14 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
+import { followReload } from "../../../../src/adapters/observe/tracing/change-record.ts";
 import { describePods } from "../../../../src/controller/observe/controller-status.ts";
 
 test("a pod's pending reload ends as reloaded or as failed, by the plan store", () => {
   const sessions = { view: () => [{ id: "1", name: "edge/a", applied: "new", running: "old" }] };
-  const applies = new Map([["1", { mode: "scheduled", ok: true }]]);
+  const apply = { pod: "1", planId: "new", mode: "scheduled", ok: true };
   const describe = (plans: object) => {
-    const [{ running, last }] = describePods(sessions, { pods: new Map([["edge/a", plans]]) }, applies);
+    const state = { renders: [], pods: new Map([["edge/a", { id: "1", applied: "new", ...plans }]]) };
+    const [{ running, last }] = describePods(sessions, state, new Map([["1", followReload(apply, state)]]));
     return [running, last.mode, last.ok];
   };
   assert.equal(describe({ serving: "old" }), ["old", "scheduled", true]);
