@@ -184,7 +184,7 @@ export interface PlanOrigins {
   /**
    * The Kubernetes objects whose change last altered or removed each part. A part is named by its key in
    * `RenderPlan.structure`, or as `file PATH`, `backend NAME` or `profile NAME`. Parts that are unchanged since their
-   * first render have no entry.
+   * first render have no entry. `new backend NAME` has the object, such as a route, that asked another for a backend.
    */
   readonly objects: ReadonlyMap<string, string>;
 }

@@ -1,10 +1,12 @@
 // runner: tier ci
-/** An upgrade that changes a setting and a snippet at once: each reload reason names only its own source. */
+/** Each reload reason names only its own source, also if an upgrade changes a setting and a snippet at once. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { AGENT_OPS_34 } from "../../../src/agent/capabilities.ts";
 import { diffPlans } from "../../../src/engine/plan/index.ts";
-import { withEdge } from "../routes/site.ts";
+import { pods } from "../../support/routes-server.ts";
+import { diff } from "../backends/changes.ts";
+import { site, withEdge } from "../routes/site.ts";
 
 const planOf = async (options = {}) => (await withEdge(options).render()).result.plan;
 const before = await planOf();
@@ -34,6 +36,24 @@ test("a snippet that changes the timeout's section is not named as the only sour
   const { change, field } = reasons.find((each) => each.change.includes("→ 61s"));
   assert.match(change, /^timeout client .*, option splice-auto is new$/);
   assert.match(field, /^[^,]+, [^,]*001-own[^,]*$/, field);
+});
+
+test("a new backend's reload names the route that asks for it, whether its Service arrives first or last", async () => {
+  const checked = (name, backend) => site(name, { "health-check-uri": `/${name}` }, undefined, backend)[0];
+  const live = withEdge().put(pods("web", 1));
+  let last = await live.render();
+  for (const [objects, expected] of [
+    [checked("a", "web"), ["Ingress default/a for Service default/web"]],
+    [checked("b", "web"), ["Ingress default/b for Service default/web"]],
+    [checked("c", "late"), []],
+    [pods("late", 1), ["Ingress default/c for Service default/late"]],
+  ]) {
+    const next = await live.put(objects).render();
+    const ofBackends = diff(last, next).reloads.filter(({ section }) => section.startsWith("backend "));
+    const named = ofBackends.map(({ object }) => object);
+    assert.equal(named, expected);
+    last = next;
+  }
 });
 
 test.run();

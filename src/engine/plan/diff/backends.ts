@@ -36,7 +36,9 @@ export function diffBackends(
   const guids = takenGuids(differences);
   for (const { key, before, after } of differences) {
     const origin = after?.origin ?? before?.origin;
-    const reasons = new BackendReasons(key, () => sources.of(`backend ${key}`, origin), builder);
+    const findObject = (): string =>
+      before === undefined ? sources.ofNewBackend(key, origin) : sources.of(`backend ${key}`, origin);
+    const reasons = new BackendReasons(key, findObject, builder);
     if (before === undefined) diffAddedBackend((after as PlanBackend).record, { next, baseline, reasons, guids });
     else if (after === undefined) diffRemovedBackend(before.record, reasons);
     else diffChangedBackend(before, after, { next, baseline, reasons, guids });

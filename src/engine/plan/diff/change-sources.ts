@@ -52,6 +52,13 @@ export class ChangeSources {
     return renderedFor === "" ? (recordedObject ?? configuration) : `${configuration} for ${renderedFor}`;
   }
 
+  /** A Service's snippet declares the backends that routes ask for, so the Service itself may not have changed. */
+  ofNewBackend(name: string, renderedFor = ""): string {
+    const requestedBy = this.#next.origins?.objects.get(`new backend ${name}`) ?? "";
+    const isRequested = requestedBy !== "" && requestedBy !== renderedFor && this.#changedConfiguration === "";
+    return isRequested ? `${requestedBy} for ${renderedFor}` : this.of(`backend ${name}`, renderedFor);
+  }
+
   /**
    * Finds the template location that writes a section or one of its lines. With `isRemoved`, the baseline's templates
    * are searched. `editedIn` names the object with that template, if the template changed.

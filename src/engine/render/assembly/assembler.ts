@@ -264,6 +264,8 @@ export class Assembly {
         const was = this.#trees.backends.get(name);
         if ((was && backendDigest(was)) !== (plan && backendDigest(plan))) this.#origins.note(`backend ${name}`);
       }
+      const requestedBy = before === undefined ? this.#graph.node(after!.owner)?.result.requestedBy : undefined;
+      if (requestedBy?.source !== undefined) this.#origins.note(`new backend ${name}`, sourceName(requestedBy));
       plans.set(name, plan === undefined || origin === "" ? plan : { ...plan, origin });
       this.#settings.turn(name, before?.value, after?.value);
       this.profiles.use(before?.value.plan.record.profile, after?.value.plan.record.profile);

@@ -80,10 +80,12 @@ function readOwnValue(run: Run, group: string, cell: string): readonly unknown[]
     run.reads.add(Dependency.winner + id.part.key);
     // An instance that failed keeps its earlier parts, whose values may be gone.
     const winner = publications.winner(id.part.key);
+    run.requestedBy = winner?.owner;
     return winner === undefined ? [] : [winner.value];
   }
   run.reads.add(Dependency.cell + key);
   const [first, ...others] = publications.byOwner(key);
+  run.requestedBy = first?.owner;
   run.parts = others.map((winner) => partId(id, winner));
   return first === undefined ? [] : [first.value];
 }

@@ -72,6 +72,7 @@ export class Run {
   inlined: Map<string, Returned> | undefined;
   /** Set by `shared.SelectEach`. */
   parts: readonly NodeId[] | undefined;
+  requestedBy: NodeId | undefined;
   readonly runFunction: RunFunction;
   #views: Views;
   #shared: SharedValues | undefined;
@@ -207,7 +208,8 @@ export class Run {
         );
       }
     }
-    return this.parts === undefined || this.parts.length === 0 ? result : { ...result, parts: this.parts };
+    const { parts = [], requestedBy } = this;
+    return requestedBy === undefined ? result : { ...result, requestedBy, ...(parts.length > 0 && { parts }) };
   }
 
   /** Implements `deriveResource`: later reads return `object` instead of the stored object of the same name. */

@@ -124,6 +124,8 @@ export interface RunResult {
   readonly returned?: Returned;
   /** The parts that run for the further values of `shared.SelectEach`. */
   readonly parts?: readonly NodeId[];
+  /** The node that published the value which `shared.SelectEach` returned. */
+  readonly requestedBy?: NodeId;
 }
 
 export const NONE: readonly never[] = [];
