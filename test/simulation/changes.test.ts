@@ -66,6 +66,26 @@ for (const template of ["typo", "fails", "poison"]) {
   });
 }
 
+test("a change that is on its way when the term ends is left to the next leader", async () => {
+  const world = await begin();
+  world.setObject("b", 1);
+  await world.advance(1_000);
+  for (const agent of world.agents.values()) agent.silent = Infinity;
+  world.setObject("c", 1);
+  await world.advance(1_000);
+  assert.equal(linesOf(world), ["c: not deployed", "b: in force file_only"]);
+  world.api.down = true;
+  await world.advance(40_000);
+  assert.equal(linesOf(world), ["c: left to the next leader", "b: in force file_only"]);
+  assert.is(world.controller.observation.changes.lastApplies.size, 0);
+
+  for (const agent of world.agents.values()) agent.silent = 0;
+  world.api.down = false;
+  await world.advance(40_000);
+  assert.equal(linesOf(world).slice(-2), ["c: in force file_only", "b: in force file_only"]);
+  await world.close();
+});
+
 test("finding the objects of a render reads no more of them in a larger store", () => {
   const countReads = (size: number): number => {
     let reads = 0;

@@ -171,10 +171,15 @@ export class ChangeLog {
         return;
       case "TERM.BEGAN":
         // Renders are numbered anew, and the first one has all earlier changes.
-        for (const record of this.#records) record.seq = 0;
+        for (const record of this.#records) {
+          record.seq = 0;
+          if (record.phase === "interrupted") record.phase = "open";
+        }
         this.#lastPlanId = undefined;
         this.#lastSeq = this.#validatedSeq = 0;
         return;
+      case "TERM.ENDED":
+        return this.#endTerm();
       case "PODS.CHANGED":
         for (const pod of this.lastApplies.keys()) {
           if (!event.pods.some((each) => each.id === pod)) this.lastApplies.delete(pod);
@@ -222,6 +227,17 @@ export class ChangeLog {
       if (next !== "in force" || record.enforcedMs !== undefined) continue;
       record.enforcedMs = this.#msOf(record);
       if (isChange(record)) this.#deps.onEnforced?.(viewOf(record), readyPods(state).length);
+    }
+  }
+
+  /** A standby does not learn what the pods do, so it must not keep showing the last that it saw. */
+  #endTerm(): void {
+    const state = "left to the next leader";
+    this.lastApplies.clear();
+    for (const record of this.#records) {
+      if (record.phase === "rendering") this.#update(record, { phase: "repeated", state, outcome: state });
+      if (record.phase !== "open" || isFailure(record.state)) continue;
+      this.#update(record, { phase: "interrupted", state, isBatch: false });
     }
   }
 

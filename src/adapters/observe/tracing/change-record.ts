@@ -24,7 +24,8 @@ export type ChangeState =
   | "in force on some pods"
   | "in force"
   | "nothing to deploy"
-  | "replaced by a newer one";
+  | "replaced by a newer one"
+  | "left to the next leader";
 
 type Phase =
   | "rendering"
@@ -32,6 +33,8 @@ type Phase =
   | "repeated"
   /** The change is on its way to the pods. */
   | "open"
+  /** The term ended while the change was open. It is open again if this replica leads again. */
+  | "interrupted"
   /** Every ready pod has served this render or a later one. */
   | "enforced"
   /** An edit of a quarantined object. If it turns out to be the repair, a later record takes it over. */
@@ -159,9 +162,9 @@ export function viewOf(record: ChangeRecord): Change {
   const { phase, began: _began, outcome: _outcome, revision: _revision, objects, ...facts } = record;
   const names = objects.entries().map(([name, revision]) => (revision === "" ? `${name} (deleted)` : name));
   const shown = [...names.take(SHOWN_OBJECTS)];
-  // A pod that has taken a failed change leaves it again, and no reload will load a dropped one.
+  // A pod that has taken a failed change leaves it again, and only an open change follows a pending reload.
   const isWithdrawn = (mode: string): boolean =>
-    isFailure(facts.state) || (phase === "dropped" && mode === "scheduled");
+    isFailure(facts.state) || ((phase === "dropped" || phase === "interrupted") && mode === "scheduled");
   const pods = [...record.pods.values()].filter(({ ok, mode }) => !ok || !isWithdrawn(mode));
   const modes = [...new Set(pods.flatMap(({ ok, isFinal, mode }) => (ok && isFinal ? mode : [])))];
   return { ...facts, objects: shown, unnamed: record.unnamed + objects.size - shown.length, pods, modes };

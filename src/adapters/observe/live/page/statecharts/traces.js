@@ -65,7 +65,7 @@ export const isEmptyDriftCheck = ({ reasons, state, pods }) =>
 export const tone = ({ state }) => {
   if (state === "in force" || state === "nothing to deploy") return "good";
   if (["failed", "refused by HAProxy", "not deployed"].includes(state)) return "bad";
-  return state === "replaced by a newer one" ? "quiet" : "busy";
+  return ["replaced by a newer one", "left to the next leader"].includes(state) ? "quiet" : "busy";
 };
 
 /** @param {RenderTrace} trace */
