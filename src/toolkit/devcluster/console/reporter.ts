@@ -81,7 +81,7 @@ export class ConsoleReporter implements DevListener {
   #isLive = false;
   /** The correlation ids of the changes that the "live traffic" message stands for. */
   readonly #startupChanges = new Set<string | undefined>();
-  /** The time of each edit that awaits its outcome. The controller's record starts only after its tests. */
+  /** The time of each object's last edit, until its outcome. The controller's record starts only after its tests. */
   readonly #configEdits = new Map<string, number>();
   /** The controllers that currently report each fault or warning. */
   readonly #faults = new Map<string, Set<string>>();
@@ -101,7 +101,7 @@ export class ConsoleReporter implements DevListener {
   }
 
   configChanged(object: string): void {
-    if (this.#isLive && !this.#configEdits.has(object)) this.#configEdits.set(object, this.#options.now());
+    if (this.#isLive) this.#configEdits.set(object, this.#options.now());
   }
 
   /** Starts to report changes. */

@@ -58,6 +58,18 @@ test("haptic dev names an edited library and counts its tests, but forgets an ed
   ]);
 });
 
+test("haptic dev times a configuration from its last edit, if that replaced one that was still being tested", () => {
+  let now = 0;
+  const { reporter, told, logs } = site({ now: () => now });
+  reporter.markLive();
+  reporter.configChanged("HAProxyTemplateConfig a/main");
+  now = 12_000;
+  reporter.configChanged("HAProxyTemplateConfig a/main");
+  now = 15_000;
+  logs({ ...deployed, objects: [], reasons: ["configuration"] });
+  assert.equal(told, ["HAProxyTemplateConfig a/main: deployed on 1 pod after 3000 ms, no reload"]);
+});
+
 test("haptic dev records the reason for an HAProxy reload, whether the controller or the HAProxy pod started the reload", () => {
   const { reporter, logs } = site();
   logs({ event: "pod.applied", pod: "p", plan: "1", mode: "scheduled", reasons: ["global changed"] });
