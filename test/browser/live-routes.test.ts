@@ -77,6 +77,8 @@ test("a search puts the route of a regular expression or a wildcard first", asyn
   for (const [search, first] of [
     ["http://shop.test/logo.png", "shop.test/[a-z]+\\.png"],
     ["new.apps.test", "*.apps.test/"],
+    ["new.apps.test.", "*.apps.test/"],
+    ["shop.test./logo.png", "shop.test/[a-z]+\\.png"],
   ]) {
     await visit(`routes?search=${search}`);
     assert.equal((await texts("#table td.host a"))[0], first);

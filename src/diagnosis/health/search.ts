@@ -11,9 +11,12 @@ export interface Address {
 /** Undefined unless the word has a scheme, or starts with a host that has a dot. */
 export function parseAddress(word: string): Address | undefined {
   const hasScheme = /^https?:\/\//i.test(word);
-  const [host, rest] = /^[\w-]+(?:\.[\w-]+)+([:/]|$)/.exec(word) ?? [];
+  const [host, rest] = /^[\w-]+(?:\.[\w-]+)+\.?([:/]|$)/.exec(word) ?? [];
   const url = hasScheme || host !== undefined ? URL.parse(hasScheme ? word : `http://${word}`) : null;
-  return url === null ? undefined : { url, hasScheme, isBareHost: rest === "" };
+  if (url === null) return undefined;
+  // HAProxy ignores the final dot of a host too.
+  url.hostname = url.hostname.replace(/\.$/, "");
+  return { url, hasScheme, isBareHost: rest === "" };
 }
 
 /** A load balancer or a tunnel may change the port, so an unknown one stands for all. */
