@@ -336,6 +336,7 @@ test("the dashboard names an Ingress with a missing Service, and shows the raw e
   await fault.waitFor({ timeout: scaled(10_000) });
   await page.evaluate("window.scrollTo(0, 0)");
   assert.is(await fault.locator("pre").innerText(), "");
+  assert.match(await fault.locator("time").innerText(), /^since .*\d\d:\d\d:\d\d$/);
   await fault.getByRole("button", { name: "Show message" }).click();
   await fault.locator("pre", { hasText: "nosuch" }).waitFor();
   const health = await browser.newPage();

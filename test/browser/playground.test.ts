@@ -99,6 +99,7 @@ test("the template playground marks a misspelled function name, and updates the 
   await shows("#viewer .cm-line", "X-Region EU-WEST");
   await badge("reload", "Reloads");
   await page.click("#reload-badge");
+  await shows("#reload", "Compared with the files at the playground's start");
   await shows("#reload", "frontend-filters-300-region");
   await badge("haproxy", "accepts");
   await badge("tests", "1 test failed");

@@ -427,6 +427,7 @@ test("the dashboard lists a template rendering failure above the problems of ind
   await open("", new Libraries().put(pods("web", 1), ingress("a", { "a.test/": "web" })), faults);
   assert.is(await text("#verdict"), "2 of 3 HAProxy pods are failing");
   assert.match(await text("#findings li:first-child"), /haptic\/main The templates fail to render.* Fix /);
+  assert.is(await text("#findings li:first-child .fix code"), "haptic validate");
   assert.not.match(JSON.stringify([await server.get("health"), await server.get("pods")]), SECRET);
   await press("#podsCard a.failing");
   assert.equal(await names(), ["haproxy-2", "haproxy-3"]);

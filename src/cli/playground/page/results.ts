@@ -3,6 +3,7 @@ import type { Position, Problem, Update } from "../protocol.ts";
 import { createRow, element } from "./dom.ts";
 
 const PANELS = ["problems", "haproxy", "tests", "request", "reload", "events"];
+const COMPARED_WITH = "Compared with the files at the playground's start, or at your last Mark as deployed:";
 const BADGES = ["render", "haproxy", "tests", "reload"];
 
 const VERDICTS: Readonly<Record<string, readonly [text: string, className: string]>> = {
@@ -58,11 +59,7 @@ export class Results {
         return this.#showRender(update);
       case "compared":
         setBadge("reload", ...(VERDICTS[update.verdict] ?? ["Reload: unknown", "muted"]));
-        return fillPanel(
-          "reload",
-          [createRow("Compared with the version marked as deployed:", "muted"), createRow(update.details)],
-          "",
-        );
+        return fillPanel("reload", [createRow(COMPARED_WITH, "muted"), createRow(update.details)], "");
       case "checked":
         return this.#showCheck(update);
       case "tested":

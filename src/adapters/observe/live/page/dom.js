@@ -104,6 +104,13 @@ export function ms(value) {
 /** @param {string} plan */
 export const short = (plan) => (plan === "" ? "none" : plan.slice(0, 8));
 
+/** In the browser's time zone, with the date unless it is today. @param {Date} date */
+export function dayAndTime(date) {
+  const isToday = date.toDateString() === new Date().toDateString();
+  const day = isToday ? "" : `${date.toLocaleDateString("en", { month: "short", day: "numeric" })}, `;
+  return day + date.toTimeString().slice(0, 8);
+}
+
 /** @param {number} at */
 export const clock = (at) =>
   new Date(at).toTimeString().slice(0, 8) +

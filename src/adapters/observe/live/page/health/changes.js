@@ -1,5 +1,5 @@
 /** The Health view's list of recent changes. */
-import { byId, make, redraw, setText } from "../dom.js";
+import { byId, dayAndTime, make, redraw, setText } from "../dom.js";
 import { modeLabel } from "../statecharts/state-labels.js";
 import { BATCH_NOTE, cause, stateLabel, tone } from "../statecharts/traces.js";
 import { chip, muted } from "./cells.js";
@@ -8,12 +8,10 @@ import { chip, muted } from "./cells.js";
 
 const SHOWN = 8;
 
-/** In the browser's time zone, with the date unless it is today. @param {number} at */
+/** @param {number} at */
 function timeOf(at) {
   const date = new Date(at);
-  const isToday = date.toDateString() === new Date().toDateString();
-  const day = isToday ? "" : `${date.toLocaleDateString("en", { month: "short", day: "numeric" })}, `;
-  const element = make("time", { text: day + date.toTimeString().slice(0, 8), title: date.toString() });
+  const element = make("time", { text: dayAndTime(date), title: date.toString() });
   element.dateTime = date.toISOString();
   return element;
 }

@@ -26,12 +26,16 @@ export function messageButton({ object, code }) {
   return [button({ class: "quiet", text: "Show message" }, () => void load()), output];
 }
 
+/** Sets the commands that a text has in backticks as code. @param {string} text */
+const withCode = (text) =>
+  text.split(/`([^`]+)`/).map((part, index) => (index % 2 === 0 ? part : make("code", { text: part })));
+
 /** @param {Finding} finding @param {(Node | string)[]} subject Stands before the cause. */
 export function causeAndFix(finding, subject = []) {
   const { cause, fix, code, hasMessage } = finding;
   return [
     make("p", { class: "cause", title: code }, ...subject, cause.replaceAll(TIMESTAMP, "$1 $2 UTC")),
-    ...(fix === "" ? [] : [make("p", { class: "fix" }, make("b", { text: "Fix " }), fix)]),
+    ...(fix === "" ? [] : [make("p", { class: "fix" }, make("b", { text: "Fix " }), ...withCode(fix))]),
     ...(hasMessage === true ? messageButton(finding) : []),
   ];
 }

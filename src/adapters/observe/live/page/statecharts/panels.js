@@ -1,7 +1,7 @@
 /**
  * Draws the panels that show current state: leadership, validation, unresolved problems, pods and watched resources.
  */
-import { byId, counted, flash, make, ms, redraw, setText, short } from "../dom.js";
+import { byId, counted, dayAndTime, flash, make, ms, redraw, setText, short } from "../dom.js";
 import { messageButton } from "../health/findings.js";
 import { modeClass, modeLabel } from "./state-labels.js";
 
@@ -62,11 +62,11 @@ function showHeld(held) {
       { class: "fault", data: { object, reason } },
       make("b", { text: reason }),
       make("span", { text: object }),
-      make("time", { text: `since ${new Date(since).toLocaleTimeString()}` }),
+      make("time", { text: `since ${dayAndTime(new Date(since))}` }),
       ...messageButton({ object, code: reason }),
     );
   const none = make("li", { class: "fine", text: "No faults." });
-  redraw(byId("held"), held, () => (held.length === 0 ? [none] : held.map(item)));
+  redraw(byId("held"), [new Date().toDateString(), held], () => (held.length === 0 ? [none] : held.map(item)));
 }
 
 /** @param {boolean} hasFailed @param {boolean} hasNewestPlan */
