@@ -228,6 +228,24 @@ test("a slow reload is deploying in every view, and then reloaded", async () => 
   assert.equal((await awaitAgreement(start, [edit]))[0].note, "reloaded");
 });
 
+test("a pod fails while its reload is overdue, and recovers when the reload ends", async () => {
+  const start = await begin();
+  const edit = await makeEdit("a", "reloading");
+  const master = system.pods[0]!.haproxy();
+  const readHealth = async () => (await read("/live/api/pods")).rows.map(({ health }) => health).join();
+  await eventually("the next reload is due", async () => Date.now() - start.at > 1_500);
+  master.kill("SIGSTOP");
+  try {
+    system.put(edit.site);
+    await eventually("the pod fails", async () => (await readHealth()) === "failing,healthy");
+    await awaitRender(start, edit.site, "partly deployed");
+  } finally {
+    master.kill("SIGCONT");
+  }
+  assert.equal((await awaitAgreement(start, [edit]))[0].note, "reloaded");
+  await eventually("the pod recovers", async () => (await readHealth()) === "healthy,healthy");
+});
+
 test("two reloads in one interval are pending in every view, and then reloaded", async () => {
   const start = await begin();
   const written = [await makeEdit("a", "reloading"), await makeEdit("b", "reloading")];

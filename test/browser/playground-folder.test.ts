@@ -128,6 +128,10 @@ test("Reset reads an added file and drops the deployed mark, and a chart or a br
   for (const key of ["Control+Home", "#", "Enter"]) await press(key);
   await save();
   assert.is(read("web.yaml"), `#\n${SERVICE}`);
+
+  folder.write({ "app.yaml": INGRESS });
+  await page.reload();
+  await select("app.yaml");
 });
 
 test("a deleted Service gets one answer in Problems and Request, before and after Mark as deployed", async () => {
