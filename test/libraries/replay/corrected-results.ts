@@ -6,4 +6,13 @@ export interface Correction {
   readonly note: string;
 }
 
-export const CORRECTED_RESULTS: readonly Correction[] = [];
+export const CORRECTED_RESULTS: readonly Correction[] = [
+  {
+    difference: /^(.*\brate limit[^(]*\((annotation|policy)\)|rate-limit\.md).*: headers\.retry-after was absent, is /,
+    note: "HAPTIC's own rate limits send `Retry-After`",
+  },
+  {
+    difference: /\bcompression \((annotation|policy)\).*: headers\.vary was absent, is "Accept-Encoding"$/,
+    note: "also gets `Vary: Accept-Encoding`",
+  },
+];
