@@ -5,7 +5,7 @@ import { loadCoverage } from "../../../tools/generate/annotation-coverage.ts";
 
 const read = (...files) => files.map((file) => readFileSync(new URL(file, import.meta.url), "utf8")).join("");
 const translation = read("oracle-config.ts");
-const compared = read("annotations.test.ts", "connections.test.ts");
+const compared = read("annotations.test.ts", "connections.test.ts", "rates.test.ts");
 const followed = read("controller-code.test.ts");
 /** The comparisons with NGINX use only this annotation's default, so oracle-config.ts need not translate it. */
 const NEEDS_NO_DIRECTIVE = new Set(["auth-secret-type"]);

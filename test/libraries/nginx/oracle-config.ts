@@ -119,7 +119,7 @@ function backendTls(cluster, namespace, a) {
 const zoneOf = ({ metadata }) => `${metadata.namespace}_${metadata.name}`.replaceAll("-", "_");
 
 /** The rate limits, each with the unit of its rate. */
-const ratesOf = (a) => ["s", "m"].filter((unit) => a[`limit-rp${unit}`]).map((unit) => [unit, a[`limit-rp${unit}`]]);
+const ratesOf = (a) => Object.entries({ s: a["limit-rps"], m: a["limit-rpm"] }).filter(([, rate]) => rate);
 
 /** An exempt client has an empty key, which NGINX does not count. */
 function limitZone(ingress) {

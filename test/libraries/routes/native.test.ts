@@ -154,7 +154,8 @@ const CASES = {
     ["body/", { method: "POST", body: "0123456789a", headers: chunked }, 413],
     ["body/", { method: "POST", headers: { "content-length": 2 ** 32 + 5 } }, 413, ACCESS],
     ["large/", { method: "POST", body: "0123456789a", headers: chunked }, "web /"],
-    ["body/", { h2: true, body: "0123456789a" }, 413],
+    // A GET that does not end with its headers may be an open stream, so Lua waits briefly for its body.
+    ["body/", { h2: true, body: "0123456789a" }, 413, "haptic_await_body"],
     ["body/", { h2: true, method: "POST", body: "0123456789a" }, 413],
   ],
   rewrites: [

@@ -175,8 +175,8 @@ templateSnippets:
       {{ render "route-checks-shared-limits" -}}
       {{ render "route-checks-tokens" -}}
       {{ render "route-checks-pods" -}}
-      {{ render "route-checks-limits" }}
-      {{ render "route-checks-clear-limit" -}}
+      {{ render "route-checks-limits" -}}
+      {{ render "route-checks-clear-limit" }}
           http-request return status 403
 
   frontends-502-route-mirror:
