@@ -14,6 +14,7 @@ import { bearer, issuer, JWKS_URL, policy, uses, withKeySet } from "../policies/
 import { clientOf, httpRoute, site, withEdge } from "./site.ts";
 
 const [v3, v4, v5] = await Promise.all([snippetsOf("0.3.0"), snippetsOf("0.4.0"), snippetsOf("0.5.0")]);
+const v8 = await snippetsOf("0.8.0");
 const JWT = "route-guard-auth-300-jwt";
 const HEADERS = "annotation-policy-600-request-headers";
 
@@ -141,7 +142,7 @@ test("a setting in extraContext counts once the user has set it", () => {
 test("a replacement that is empty, current, or reads a setting in another way gets no warning", () => {
   const computed = `{% for name in []string{"secret", "jwks-url", "providers"} | filter(each => s["jwt-" + each]) %}
     {{- render "route-jwt-check" inherit_context -}}{% end %}`;
-  for (const snippets of [{ [JWT]: "{# off #}" }, { [JWT]: computed }, v5(JWT, "{%%-", "{%%- // mine")]) {
+  for (const snippets of [{ [JWT]: "{# off #}" }, { [JWT]: computed }, v8(JWT, "{%%-", "{%%- // mine")]) {
     assert.equal(check(snippets), { closed: [], warnings: "" });
   }
 });

@@ -1,6 +1,11 @@
 # Each annotation-policy-* snippet prints steps of the route model, which run in this order. It sees the context `a`,
 # its settings `s`, and `route`, `rank` and `ingress`, which may also be a Gateway API route. Only an Ingress has a
 # `path`. The bundled ones also use `routeGuard` and `rulePolicies`, whose types are in guards.yaml.
+templatingSettings:
+  extraContext:
+    removedSnippets:
+      annotation-policy-400-authorize: {to: annotation-policy-400-authorization, protects: true}
+
 templateSnippets:
   # An option such as auth-realm suggests that the route is protected. A default is meant for the routes that are.
   # Inherits: a, rulePolicies, s
@@ -47,7 +52,7 @@ templateSnippets:
 
   # The annotation-auth-* snippets are the ways to authenticate that only annotations have.
   # Inherits: a, path, route, routeGuard, s
-  annotation-policy-400-authorize:
+  annotation-policy-400-authorization:
     template: |
       {%- import "util-annotation-challenges" for ServesOnlyChallenges -%}
       {%- import "util-route-authorization" for Authorize -%}

@@ -34,10 +34,6 @@ templateSnippets:
 
         var AuthenticationChecks = func(guard Guard) string {
           s := guard.Settings
-          // For annotation-auth-000-guards.
-          if replacedSnippets {
-            guard.Context["hasAuthenticationChecks"] = true
-          }
           return join_tokens(render_glob "route-guard-auth-*" inherit_context, StepsPattern, StepsAdvice)
         }
 

@@ -24,7 +24,7 @@ templateSnippets:
       {%- import "util-host-tls-cells" for SecretsOf, SelectHostTLS -%}
       {%- import "util-listed-certificates" for IsECDSA -%}
       {%- import "util-serve-certificate" for CertificateLine -%}
-      {%- import "util-shared-current-decision" for CurrentDecision -%}
+      {%- import "util-shared-decision" for DecideHost -%}
       {%- import "util-shared-record" for NamespaceOf -%}
       {%- import "util-shared-types" -%}
       {%- import "util-tls-exclusions" for HasOnlyRSA, WithExclusions -%}
@@ -47,7 +47,7 @@ templateSnippets:
         var listenerHosts = func(wildcard string, namespace string, source string) []string {
           hosts := []string{}
           for host in sort_strings(shared.SelectValues("routes", "rsa-listeners/" + wildcard)) {
-            d := CurrentDecision(host)
+            d := DecideHost(host)
             isServed := FirstRoute(host) and (d.IsStopped or hasPrefix(d.Record.Server, "Gateway/"))
             if isServed and NamespaceOf(d.Record.CertificateSource) != namespace and HasOnlyRSA(d.Certificates, host) {
               hosts = append(hosts, host)

@@ -8,8 +8,8 @@ templateSnippets:
       {%- import "util-names" for AgeRank -%}
       {%- import "util-publish" for MapEntry -%}
       {%- import "util-shared-certificates" for ListenerLines -%}
-      {%- import "util-shared-current-decision" for CurrentDecision -%}
-      {%- import "util-shared-ownership" for MayAnswerChallenge -%}
+      {%- import "util-shared-challenges" for MayAnswerChallenge -%}
+      {%- import "util-shared-decision" for DecideHost -%}
       {%%
         var PublishChallenges = func(object any, key string) {
           for _, challenge := range shared.SelectValues("routes", "shared-challenges/" + key) {
@@ -40,29 +40,10 @@ templateSnippets:
             return
           }
           MapEntry("shared-hosts.map", host, gateway, host + " 0")
-          d := CurrentDecision(host)
+          d := DecideHost(host)
           certificates := d.Certificates | map(ref => LoadCertificate(ref.namespace, ref.name))
           certificates = SelectCertificates(certificates | filter(each => each.Reason == ""), host)
           OfferCertificates(host, "0", ListenerLines(host, certificates, d.Record.CertificateSource))
-        }
-      %%}
-
-  util-shared-current-decision:
-    template: |
-      {%- import "util-shared-decision" for DecideHost, Decision -%}
-      {%- import "util-shared-ownership" for DecideOwnership, ListenerFor -%}
-      {%%
-        // A user's own DecideOwnership has the last word.
-        var CurrentDecision = func(host string) Decision {
-          d := DecideHost(host)
-          if replacedSnippets contains "util-shared-ownership" and not d.IsStopped and d.Gateway != "" {
-            if own := DecideOwnership(host); own.Server != d.Record.Server {
-              d = Decision{Gateway: d.Gateway, Obstacle: own.Obstacle, HasIngresses: own.IsHandedOver}
-              d.Record.Server, d.Displaced = own.Server, own.Displaced
-              d.Certificates = toSlice(ListenerFor(own.Server, "HTTPS", host).certificates)
-            }
-          }
-          return d
         }
       %%}
 
@@ -105,7 +86,7 @@ templateSnippets:
       {%- import "util-publish" for MapEntry -%}
       {%- import "util-shared-certificates" for NarrowedLines -%}
       {%- import "util-shared-claims" for IngressKey -%}
-      {%- import "util-shared-current-decision" for CurrentDecision -%}
+      {%- import "util-shared-decision" for DecideHost -%}
       {%- import "util-shared-hosts" for OfferCertificates, PublishChallenges -%}
       {%- import "util-shared-record" for HostRecord, WildcardOf, WriteRecord -%}
       {%- import "util-shared-types" -%}
@@ -114,7 +95,7 @@ templateSnippets:
         keepWildcardCertificate := func(host string, wildcard string) {
           route := FirstRoute(wildcard)
           // A detached route that has lost the wildcard has no claim in the next render, so it must not count now.
-          hasRoutes := route.gateway or route and CurrentDecision(wildcard).Certificates
+          hasRoutes := route.gateway or route and DecideHost(wildcard).Certificates
           if _, isTaken := shared.Select("routes", "certificates.list", wildcard); hasRoutes and not isTaken {
             winner, _ := shared.Select("routes", CertificateCell(), wildcard)
             lines := tostring(winner)
@@ -152,13 +133,13 @@ templateSnippets:
     template: &decide |
       {%- import "util-gateway" for ObjectKey -%}
       {%- import "util-shared-aliases" for PublishAliases -%}
-      {%- import "util-shared-current-decision" for CurrentDecision -%}
+      {%- import "util-shared-decision" for DecideHost -%}
       {%- import "util-shared-hosts" for PublishChallenges, PublishGatewayHost -%}
       {%- import "util-shared-record" for NeedsClaim, WriteHandOver, WriteListenerHosts, WriteRecord -%}
       {%- import "util-shared-types" -%}
       {%%-
         publish := func(host string) {
-          d := CurrentDecision(host)
+          d := DecideHost(host)
           isOnGateway := hasPrefix(d.Record.Server, "Gateway/")
           if isOnGateway or d.Record.Evicted or AttachedRoutes(host) {
             WriteRecord(host, d.Record, "0")
@@ -194,7 +175,7 @@ templateSnippets:
           if named contains host {
             continue
           }
-          if attached contains host or NeedsClaim(CurrentDecision(host).Record, item.metadata.namespace) {
+          if attached contains host or NeedsClaim(DecideHost(host).Record, item.metadata.namespace) {
             inherited = append(inherited, host)
           }
         }

@@ -3,6 +3,12 @@
 #   then the Ingress hands the host over              the route's Gateway serves it, and the route's namespace owns it
 # An incumbent is an Ingress that keeps the host until it hands it over. Age matters only for a host without an owner.
 # A decision must not change when it is repeated with its own record, because writing the record starts no render.
+templatingSettings:
+  extraContext:
+    removedSnippets:
+      util-shared-current-decision: {to: util-shared-decision, protects: true}
+      util-shared-ownership: {to: util-shared-decision, protects: true}
+
 templateSnippets:
   util-shared-decision:
     template: |
@@ -198,30 +204,12 @@ templateSnippets:
         }
       %%}
 
-  util-shared-ownership:
+  util-shared-challenges:
     template: |
       {%- import "util-gateway-hostnames" for CoveringHostnames -%}
       {%- import "util-shared-decision" for DecideHost -%}
-      {%- import "util-shared-listeners" for ListenersFor -%}
       {%- import "util-shared-types" -%}
       {%%
-        // A summary of a Decision. Namespaces has its Solvers.
-        type Ownership struct {
-          Server string
-          Namespaces, Displaced []any
-          Obstacle string
-          IsHandedOver bool
-        }
-
-        var ListenerFor = func(gateway string, mode string, host string) any {
-          return ListenersFor(gateway, mode, host)[0]
-        }
-
-        var DecideOwnership = func(host string) Ownership {
-          d := DecideHost(host)
-          return Ownership{d.Record.Server, d.Solvers, d.Displaced, d.Obstacle, len(d.Record.HandedOver) > 0}
-        }
-
         // Whether an Ingress of the namespace that lists the host in spec.tls is as old as the wildcard's routes.
         var hasOlderName = func(namespace string, host string, wildcard string) bool {
           since, isListed := shared.Select("routes", "shared-names", join_key(" ", namespace, host))
@@ -232,10 +220,10 @@ templateSnippets:
         // that of the nearest wildcard on a Gateway. Rules without a host own no name, so they do not count.
         var MayAnswerChallenge = func(namespace string, server string, host string) bool {
           for name in CoveringHostnames(host) | reject(each => each == "") {
-            ownership := DecideOwnership(name)
-            if ownership.Server == "" or (name != host and ownership.Server == "Ingress") {
+            d := DecideHost(name)
+            if d.Record.Server == "" or (name != host and d.Record.Server == "Ingress") {
               continue
-            } else if ownership.Server == server or ownership.Namespaces contains namespace {
+            } else if d.Record.Server == server or d.Solvers contains namespace {
               return true
             } else if name == host or server != "Ingress" or not hasOlderName(namespace, host, name) {
               return false

@@ -1,6 +1,6 @@
 # Each render writes shared-hand-overs.map, and only the next one reads it. Lists are separated by commas.
 #   HOST|owner           the fields of HostRecord, separated by semicolons
-#   HOST|                the Gateway of a host that still has Ingresses. 0.4.0 reads and writes only these lines
+#   HOST|                the Gateway of a host that still has Ingresses
 #   KIND/NAMESPACE/NAME  HOST| for each host that a route has from its listeners
 templateSnippets:
   util-shared-record:

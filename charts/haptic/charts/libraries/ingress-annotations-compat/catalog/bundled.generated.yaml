@@ -43,4 +43,3 @@ templatingSettings:
       - route-guard-request-100-deny-list
       - route-guard-request-110-client-lists
       - route-guard-request-500-checks
-      - route-guard-request-900-allow-list
