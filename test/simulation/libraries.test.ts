@@ -77,7 +77,7 @@ test("while HAProxyTemplateLibraries are upgraded one by one, HAProxy never gets
   await fc.assert(property, { seed: testSeed(7), numRuns: isFullTier ? 300 : 20 });
 });
 
-test("a replaced snippet is logged, and a removed one or a colliding ACL has an Event until it is corrected", async () => {
+test("a replaced snippet is logged, a colliding ACL has an Event until it is corrected, and a removed snippet is rejected", async () => {
   const world = makeWorld(1);
   world.addPod("one");
   const { apiVersion } = world.api.at("haproxytemplateconfigs", CONFIG);
@@ -105,16 +105,20 @@ test("a replaced snippet is logged, and a removed one or a colliding ACL has an 
     return items.flatMap(({ reason, message }) => (reason === wanted ? message : [])).join("\n");
   };
 
-  write({ rules: { template: "acl secure path /secure" }, former: { template: "# own" } });
+  write({ rules: { template: "acl secure path /secure" } });
   world.controller = createController(world.ports({}));
   const messages = await messagesOf("ConfigWarning");
-  assert.match(messages, /templateSnippets.former: .* successor rules/);
   assert.match(messages, /templateSnippets.rules.template: the bundled snippet http .* "secure"/);
   assert.is(world.lines.filter((line) => /"config.override".*"rules"/.test(line)).length, 1);
   assert.is(await messagesOf("Resolved"), "");
 
   write({});
   assert.match(await messagesOf("Resolved"), "ConfigWarning");
+
+  write({ former: { template: "# own" } });
+  await world.advance(5000);
+  const { status } = world.api.at("haproxytemplateconfigs", CONFIG);
+  assert.match(JSON.stringify(status), /templateSnippets.former: .* successor is rules/);
   await world.close();
 });
 

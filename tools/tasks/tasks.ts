@@ -87,7 +87,11 @@ export const CHECKS: readonly Task[] = [
     summary: "line width, unknown names, hooks and Lua",
     commands: ["node tools/lint/libraries.ts"],
   },
-  { name: "names", summary: "released and public names still exist", commands: ["node tools/release/names/run.ts"] },
+  {
+    name: "names",
+    summary: "released names still exist, and the last release's snippets keep their contracts",
+    commands: ["node tools/release/names/run.ts", "node tools/release/contracts/run.ts"],
+  },
   { name: "machines", summary: "the rules for state machines", commands: ["node tools/lint/machine-lint.ts"] },
   { name: "docs", summary: "links, commands and error codes", commands: ["node tools/lint/docs.ts"] },
 ];

@@ -7,6 +7,7 @@ import { checkDeclarations } from "./declarations.ts";
 import { checkInternalNames, checkOutdatedCopies } from "./interface/warnings.ts";
 import { checkOverrides } from "./overrides.ts";
 import { type ConfigProblem, objectName } from "./problems.ts";
+import { checkRemovedSnippets } from "./removed-snippets.ts";
 import { checkSettingReads } from "./setting-reads.ts";
 import { locateSharedRequires } from "./shared-requires.ts";
 import { checkSkippedDefaults } from "./skipped-defaults.ts";
@@ -32,6 +33,7 @@ export function assembleAndCheck(
   const all = [
     ...assembled.problems,
     ...locateSharedRequires(checkStructure(config, assembled), libraries),
+    ...checkRemovedSnippets(assembled),
     ...checkOverrides(config, libraries),
     ...checkSettingReads(assembled, bundled),
     ...checkAnnotationReads(assembled, bundled),

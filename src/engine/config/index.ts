@@ -32,7 +32,6 @@ export type * from "./types.ts";
 export { compileFileGlob } from "./file-glob.ts";
 export { watchedNamespaces, type WatchSpec, qualifiedResource, watchSpecs } from "./watches.ts";
 export { assembleAndCheck } from "./check.ts";
-export { readRemovedSnippets } from "./removed-snippets.ts";
 export { readRenamedSettings, settingAt, withAliases } from "./renamed-settings.ts";
 export { DECLARATIONS, findSettingRule, withRenamedSettings } from "./setting-rules.ts";
 export { type Json, type JsonMap, mergeAll } from "./merge.ts";

@@ -7,7 +7,7 @@ import { sameJson } from "../stores/index.ts";
 import { hasIsolatedTests } from "./assemble.ts";
 import { deepMerge, type JsonMap } from "./merge.ts";
 import { type ConfigProblem, fieldPath, objectName } from "./problems.ts";
-import { readRemovedSnippets, type RemovedSnippet } from "./removed-snippets.ts";
+import { findRemoval, readRemovals } from "./removed-snippets.ts";
 import { readRenamedSettings, settingAt } from "./renamed-settings.ts";
 import { checkSettings, type Finding } from "./setting-checks.ts";
 import type { HAProxyTemplateConfig, HAProxyTemplateLibrary } from "./types.ts";
@@ -77,26 +77,6 @@ function checkUnusedSnippets(names: readonly string[], text: string): Finding[] 
   });
 }
 
-/** Warns about a replacement of a removed snippet, or rejects it if the user's change to a guard would be lost. */
-function checkRemovedSnippets(
-  { spec }: Member,
-  removed: ReadonlyMap<string, RemovedSnippet>,
-  ownText: string,
-): KindedFinding[] {
-  return Object.keys(spec.templateSnippets ?? {}).flatMap((name): KindedFinding | [] => {
-    const entry = removed.get(name);
-    // A snippet that the user's own templates render still has its effect.
-    if (entry === undefined || ownText.includes(`render "${name}"`)) return [];
-    const field = fieldPath("spec", "templateSnippets", name);
-    const fix = `move your change to its successor ${entry.to}`;
-    if (!entry.protects) {
-      return { field, message: `the libraries no longer have this snippet, so it replaces nothing; ${fix}` };
-    }
-    const problem = "the libraries no longer have this snippet, so your change to its access check would be lost";
-    return { kind: "structure", field, message: `${problem}; ${fix}, and delete this snippet` };
-  });
-}
-
 export function checkOverrides(
   config: HAProxyTemplateConfig,
   available: readonly HAProxyTemplateLibrary[],
@@ -110,7 +90,7 @@ export function checkOverrides(
   const bundledDefaults = mergeSettings(libraries.filter(hasIsolatedTests));
   const own = [config, ...libraries.filter((library) => !hasIsolatedTests(library))];
   const ownText = own.map(templateText).join("\n");
-  const removed = readRemovedSnippets(defaults);
+  const removals = readRemovals(defaults);
   const checkEach = (members: readonly Member[], check: (member: Member) => KindedFinding[]): ConfigProblem[] =>
     members.flatMap((member) =>
       check(member).map((finding) => ({ kind: "ignored" as const, object: objectName(member), ...finding })),
@@ -122,9 +102,8 @@ export function checkOverrides(
     const context = { defaults: each === config ? defaults : bundledDefaults, bundledDefaults, ownText };
     return checkSettings(settingsOf(each), context);
   });
-  const replacements = checkEach(own, (each) => checkRemovedSnippets(each, removed, ownText));
-  const snippets = Object.keys(config.spec.templateSnippets ?? {}).filter((name) => !removed.has(name));
+  const snippets = Object.keys(config.spec.templateSnippets ?? {}).filter((name) => !findRemoval(removals, name));
   const allText = [config, ...libraries].map(templateText).join("\n");
   const unused = checkEach([config], () => checkUnusedSnippets(snippets, allText));
-  return [...renamed, ...settings, ...replacements, ...unused];
+  return [...renamed, ...settings, ...unused];
 }

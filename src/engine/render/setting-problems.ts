@@ -1,27 +1,23 @@
 /**
- * Improves template errors: points errors about a setting to the user's value, and adds hints for functions and
- * snippets that the template libraries have replaced.
+ * Improves template errors: points errors about a setting to the user's value, and adds hints for functions that
+ * the template libraries have replaced.
  */
 import { isRecord } from "../../common/json.ts";
 import { expandSettingPaths, type SettingsLocation } from "../../common/setting-paths.ts";
-import { type JsonMap, readRemovedSnippets, settingAt } from "../config/index.ts";
+import { type JsonMap, settingAt } from "../config/index.ts";
 import { sameJson } from "../stores/index.ts";
 import type { TemplateProblem } from "../templating/index.ts";
 import type { CompileOptions } from "./compile/spec.ts";
 
-/** Names the replacement in a compile error on a line with a replaced function or a removed snippet. */
+/** Names the replacement in a compile error on a line with a replaced function. */
 export function withReplacementHint(problem: TemplateProblem, { spec }: CompileOptions): TemplateProblem {
   const settings = spec.templatingSettings?.extraContext as JsonMap | undefined;
   const functions = settings?.["replacedFunctions"];
   const advice = new Map<string, unknown>(Object.entries(isRecord(functions) ? functions : {}));
-  for (const [name, { to }] of readRemovedSnippets(settings)) advice.set(`"${name}"`, `its successor is ${to}`);
-  // Quoted names of snippets, and identifiers.
-  const words = new Set(problem.sourceLine?.match(/"[\w.-]+"|\w+/g));
+  const words = new Set(problem.sourceLine?.match(/\w+/g));
   const names = [...words].filter((word) => advice.has(word));
   if (names.length === 0) return problem;
-  const hint = names
-    .map((name) => `the libraries have no ${name.replaceAll('"', "")}: ${String(advice.get(name))}`)
-    .join("; ");
+  const hint = names.map((name) => `the libraries have no ${name}: ${String(advice.get(name))}`).join("; ");
   return { ...problem, hint, text: `${problem.text.replace(/\n {2}hint: .*$/, "")}\n  hint: ${hint}` };
 }
 

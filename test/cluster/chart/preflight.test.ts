@@ -41,17 +41,17 @@ test("`haptic preflight` accepts Helm values that set a custom HTTP port, contro
   );
 });
 
-test("preflight exits 1 if a configuration replaces or renders a removed guard, and names its successor", () => {
+test("preflight exits 1 if a configuration replaces or renders a removed snippet, and names its successor", () => {
   const withSnippet = (name, template) => ({ controller: { config: { templateSnippets: { [name]: { template } } } } });
   expectPreflight(
     withSnippet("annotation-rate-limits", "{# own limits #}"),
     1,
-    /templateSnippets.annotation-rate-limits: .* successor route-guard-limit-500-rates/,
+    /templateSnippets.annotation-rate-limits: .* successor is route-guard-limit-500-rates/,
   );
   expectPreflight(
     withSnippet("annotation-policy-300-rate-limits", '{{ render "annotation-rate-limits" inherit_context }}'),
     1,
-    /have no annotation-rate-limits: its successor is route-guard-limit-500-rates/,
+    /the snippet annotation-rate-limits, whose successor is route-guard-limit-500-rates/,
   );
 });
 

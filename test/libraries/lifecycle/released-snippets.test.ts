@@ -3,11 +3,19 @@
 /**
  * A user's copy of any one snippet of the last release works with today's other snippets: routes are served, and the
  * embedded tests of all libraries pass. `HAPTIC_SNIPPETS=REGEX` selects tests by their title.
+ * `HAPTIC_SINCE=COMMIT` selects the copies of the snippets that were edited since then, and of their direct users.
  */
+import { execFileSync } from "node:child_process";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { runTests } from "../../../src/cli/validate/run-tests.ts";
-import { readCatalog, readRemovedSnippets } from "../../../src/engine/config/index.ts";
+import { readCatalog } from "../../../src/engine/config/index.ts";
+import { LIBRARIES_FOLDER } from "../../../src/engine/config/library-files.ts";
+import { Libraries, readEachLibrary } from "../../../tools/release/contracts/libraries.ts";
+import { isCopyAccepted } from "../../../tools/release/contracts/removals.ts";
 import { readLibraries } from "../../../tools/release/names/collect.ts";
 import { ROOT } from "../../e2e/harness/configuration.ts";
 import { releaseSource } from "../../parts/release-source.ts";
@@ -22,17 +30,12 @@ import { traefikCrds } from "../traefik/objects.ts";
 
 /** The embedded tests take ten seconds, so they get several unrelated copies at once. */
 const BATCH_SIZE = 4;
-/** Their copies would keep a security fault, so they must not load. */
-const REJECTED = new Set([
-  "frontend-client-address",
-  "util-route-limits",
-  "util-unread-guards",
-  "util-check-unread-guards",
-]);
 
 const test = needing(base, testHaproxy("3.4") ? undefined : "HAProxy 3.4 is not installed");
 const wanted = new RegExp(process.env["HAPTIC_SNIPPETS"] ?? "");
-const today = readLibraries(ROOT);
+const since = process.env["HAPTIC_SINCE"];
+const today = new Libraries(readEachLibrary(ROOT));
+const release = new Libraries(readEachLibrary(await releaseSource(LAST_RELEASE)));
 const libraries = [
   "client-lists",
   "haproxytech",
@@ -81,13 +84,27 @@ async function findFaults(copies: [string, string][]): Promise<string[]> {
   }
 }
 
+function readSnippetsAt(commit: string) {
+  const folder = mkdtempSync(join(tmpdir(), "haptic-libraries-"));
+  try {
+    execFileSync("git", ["-C", ROOT, "archive", `--output=${folder}/libraries.tar`, commit, LIBRARIES_FOLDER]);
+    execFileSync("tar", ["-xf", "libraries.tar"], { cwd: folder });
+    return readLibraries(folder).templateSnippets;
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+}
+
+const earlier = since === undefined ? undefined : readSnippetsAt(since);
+const isEdited = (name: string) => earlier?.[name]?.template !== today.templates.get(name);
+const isAffected = (name: string) =>
+  [name, ...release.referencesOf(name).flatMap((each) => today.resolve(each))].some(isEdited);
+
 const add = (title: string, run: () => Promise<void>) => wanted.test(title) && test(title, run);
-const removed = readRemovedSnippets(today.templatingSettings.extraContext);
-const { haproxyConfig, templateSnippets } = readLibraries(await releaseSource(LAST_RELEASE));
-const copies = Object.entries(templateSnippets)
-  .map(([name, { template }]) => [name, template])
-  .filter(([name]) => name in today.templateSnippets && !removed.has(name) && !REJECTED.has(name))
-  .filter(([name, template]) => template !== today.templateSnippets[name].template);
+const { haproxyConfig } = release.spec;
+const copies = [...release.templates]
+  .filter(([name]) => release.snippets.has(name) && isCopyAccepted(name, release, today))
+  .filter(([name, template]) => template !== today.templates.get(name) && isAffected(name));
 
 add(`routes work with the haproxyConfig of ${LAST_RELEASE}`, () => assertServes({ haproxyConfig }));
 for (const [name, template] of copies) {

@@ -15,11 +15,9 @@ const root = resolve(import.meta.dirname, "../../..");
 const libraries = JSON.stringify(readLibraries(root));
 
 /** The problems after replacing these texts in all libraries. */
-function checkWith(replacements: Record<string, string>, removedSnippets = {}): string {
+function checkWith(replacements: Record<string, string>): string {
   const text = Object.entries(replacements).reduce((all, [from, to]) => all.replaceAll(from, to), libraries);
-  const spec = JSON.parse(text);
-  Object.assign((spec.templatingSettings.extraContext.removedSnippets ??= {}), removedSnippets);
-  return checkReleasedNames(root, spec).join("\n");
+  return checkReleasedNames(root, JSON.parse(text)).join("\n");
 }
 
 test("renaming a public snippet or export, an extension point, a setting or an annotation fails the check", () => {
@@ -53,14 +51,6 @@ test("a released name that the manual does not show may go", () => {
   };
   for (const text of Object.keys(renamed)) assert.ok(libraries.includes(text), text);
   assert.equal(checkWith(renamed), "");
-});
-
-test("a successor does not excuse a public snippet, and must exist", () => {
-  const renamed = { "util-refuse": "util-reject" };
-  const problems = checkWith(renamed, { ...renamed, older: "nothing", guard: { to: "absent", protects: true } });
-  assert.match(problems, /snippet util-refuse was released/);
-  assert.match(problems, /removedSnippets.older names nothing/);
-  assert.match(problems, /removedSnippets.guard names absent/);
 });
 
 test("renaming a new snippet or export passes the check, unless it is declared public", () => {

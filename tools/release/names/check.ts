@@ -1,6 +1,5 @@
 /** Compares today's names with the released and the public ones. */
-import { matchesGlob } from "node:path";
-import { type HAProxyTemplateConfigSpec, type JsonMap, readRemovedSnippets } from "../../../src/engine/config/index.ts";
+import type { HAProxyTemplateConfigSpec } from "../../../src/engine/config/index.ts";
 import { collectNames, readLibraries } from "./collect.ts";
 import { INTERNAL, readReleased } from "./list.ts";
 import { listPublicNames, withoutArity } from "./public.ts";
@@ -23,9 +22,6 @@ export function checkReleasedNames(root: string, libraries: HAProxyTemplateConfi
   const missing = [...released]
     .filter(([name]) => !name.startsWith(INTERNAL) && !exists(name, current))
     .map(([name, version]) => `${name} was released in ${version} and is gone. Restore it`);
-  const wrongSuccessors = [...readRemovedSnippets(libraries.templatingSettings?.extraContext as JsonMap)]
-    .filter(([, { to }]) => !current.values().some((name) => matchesGlob(name, `snippet ${to}`)))
-    .map(([name, { to }]) => `removedSnippets.${name} names ${to}, which is no snippet`);
   const unprefixed = [...current]
     .filter((name) => name.startsWith("acl ") && !name.startsWith(`acl ${ACL_PREFIX}`))
     .filter((name) => !released.has(INTERNAL + name))
@@ -34,5 +30,5 @@ export function checkReleasedNames(root: string, libraries: HAProxyTemplateConfi
   const undefinedPublic = listPublicNames(libraries)
     .filter((name) => !defined.has(name))
     .map((name) => `${name} is declared in a public.yaml and is gone. Restore it`);
-  return [...missing, ...undefinedPublic, ...wrongSuccessors, ...unprefixed];
+  return [...missing, ...undefinedPublic, ...unprefixed];
 }

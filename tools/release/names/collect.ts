@@ -38,10 +38,10 @@ function readFiles(root: string, pattern: string): { path: string; text: string 
     .map((path) => ({ path, text: readFileSync(join(root, path), "utf8") }));
 }
 
-/** All bundled libraries, merged. */
-export function readLibraries(root: string): HAProxyTemplateConfigSpec {
+/** One bundled library, or all of them merged. */
+export function readLibraries(root: string, library = "*"): HAProxyTemplateConfigSpec {
   return mergeAll(
-    readFiles(root, "charts/haptic/{,charts/}libraries/*/**/*.{yaml,lua}").map(({ path, text }) =>
+    readFiles(root, `charts/haptic/{,charts/}libraries/${library}/**/*.{yaml,lua}`).map(({ path, text }) =>
       path.endsWith(".lua")
         ? { templateSnippets: { [basename(path)]: { template: text } } }
         : (parseYaml(text)[0] as object),

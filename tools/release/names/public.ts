@@ -26,6 +26,12 @@ export function listPublicNames(libraries: HAProxyTemplateConfigSpec): string[] 
 
 export const withoutArity = (name: string): string => name.replace(/^(export .*)\/.*/, "$1");
 
+/** The text of each page for users. */
+export const readManual = (root: string): string[] =>
+  globSync("docs/{concepts,guides,recipes,reference}/*.md", { cwd: root }).map((page) =>
+    readFileSync(join(root, page), "utf8"),
+  );
+
 /** The names that a release promises to keep. `root` has its manual, which must show an extension point. */
 export function omitInternal(
   root: string,
@@ -33,9 +39,7 @@ export function omitInternal(
   libraries: HAProxyTemplateConfigSpec,
 ): Set<string> {
   const declared = new Set(listPublicNames(libraries));
-  const manual = globSync("docs/{concepts,guides,recipes,reference}/*.md", { cwd: root })
-    .map((page) => readFileSync(join(root, page), "utf8"))
-    .join("\n");
+  const manual = readManual(root).join("\n");
 
   function isPromised(name: string): boolean {
     const [kind, pattern] = name.split(" ");

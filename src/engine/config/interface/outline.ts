@@ -39,6 +39,13 @@ export class Outline {
     this.imports = this.nodes.filter((node) => node.kind === "import");
   }
 
+  /** Every snippet and pattern that the template renders, calls, imports or extends, even if it uses no export. */
+  get references(): Link[] {
+    const runs = this.linksOf(this.nodes).filter(({ member }) => member === undefined);
+    const loads = this.nodes.filter((node) => node.kind === "import" || node.kind === "extends");
+    return [...loads.map(({ path, at }) => ({ snippet: path, offset: at })), ...runs];
+  }
+
   /** The code of an export, with the declarations of this template that it uses. */
   nodesOf(member: string): SyntaxNode[] {
     const found: SyntaxNode[] = [];

@@ -32,39 +32,6 @@ function assertOneWarning(snippets: Record<string, string>, expected: RegExp): v
 
 const SECURE = "acl secure path_beg /secure\n";
 
-test("a replacement of a removed snippet gets one warning with the successor", () => {
-  assertOneWarning({ "annotation-traffic.lua": "x" }, /replaces nothing.*successor route-backends.lua/);
-  assertOneWarning({ "annotation-backend-zzz-passthrough": "x" }, /successor passthrough-check-300-backend/);
-});
-
-test("a replacement of a removed snippet that held a guard is an error with the successor", () => {
-  const successors = {
-    "annotation-auth-100-basic": "route-guard-auth-100-basic",
-    "annotation-auth-200-api-key": "route-guard-auth-200-api-key",
-    "annotation-auth-300-jwt": "route-guard-auth-300-jwt",
-    "annotation-policy-580-common-name": "annotation-policy-211-common-name",
-    "annotation-rate-limits": "route-guard-limit-500-rates",
-    "backend-profile": "backend-profile-*",
-    "ingress-route-zzz-passthrough": "ingress-finish-500-passthrough",
-    "route-guard-request-900-allow-list": "util-route-authorization",
-    "route-policy-guards": "util-route-policy-guards",
-    routing: "frontend-filters-*",
-  };
-  const snippets = Object.fromEntries(Object.keys(successors).map((name) => [name, "x"]));
-  const expected = Object.entries(successors).map(([name, to]) => [`spec.templateSnippets.${name}`, to]);
-  for (const { problems } of [check(snippets), check({}, snippets)]) {
-    assert.deepEqual(
-      problems.map(({ field, message }) => [field, /would be lost; .* successor (\S+),/.exec(message)?.[1]]),
-      expected,
-    );
-  }
-});
-
-test("a snippet with a removed name is the user's own if their template renders it", () => {
-  const { problems, warnings } = check({ routing: "x", "frontend-filters-500-own": '{{ render "routing" }}' });
-  assert.deepEqual([problems, warnings], [[], []]);
-});
-
 /** The same with a bundled library that has gained these snippets since the last release. */
 function warningsWithNewSnippets(snippets: Record<string, string>): string[] {
   const { config, libraries } = withBundledLibraries([], { ...EMPTY_CONFIG, spec: specOf(snippets) });

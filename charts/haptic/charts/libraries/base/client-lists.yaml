@@ -10,7 +10,7 @@ templateSnippets:
   features-020-require-client-lists:
     template: |
       {%%-
-        if extraContext.clientLists and templateSnippets not contains "util-client-lists" {
+        if extraContext.clientLists and templateSnippets not contains "util-client-list-definitions" {
           const value = "controller.templateLibraries.clientLists.enabled"
           const fix = "Set the Helm value " + value + ", or without Helm values, pass --library client-lists."
           fail("extraContext.clientLists needs the library client-lists. " + fix)

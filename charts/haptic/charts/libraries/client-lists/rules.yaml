@@ -3,7 +3,7 @@
 templateSnippets:
   global-settings-440-client-lists:
     template: |
-      {%- import "util-client-lists" for ClientLists -%}
+      {%- import "util-client-list-definitions" for ClientLists -%}
       {%- import "util-lua" for LoadLua -%}
       {%- import "util-optional-maps" for MapPath -%}
       {%%-
@@ -27,7 +27,7 @@ templateSnippets:
   # Inherits: name
   client-list-step-500-named:
     template: |
-      {%- import "util-client-lists" for ReadClientList -%}
+      {%- import "util-client-list-definitions" for ReadClientList -%}
       {%- import "util-route-filters" for Filter -%}
       {%%-
         if list := ReadClientList(name); not list.OnlyLogs {
@@ -39,7 +39,7 @@ templateSnippets:
 
   util-client-list-rules:
     template: |
-      {%- import "util-client-lists" for ClientLists -%}
+      {%- import "util-client-list-definitions" for ClientLists -%}
       {%%
         // Prints the rules that put the first list that rejects the client into txn.client_list. A request that passes
         // reaches no Lua.

@@ -80,7 +80,7 @@ templateSnippets:
         }
       -%%}
 
-  util-client-lists:
+  util-client-list-definitions:
     template: |
       {%%
         type ClientList struct {

@@ -5,7 +5,7 @@ maps:
   client-lists.map:
     ordered: false
     template: |
-      {%- import "util-client-lists" for ClientLists -%}
+      {%- import "util-client-list-definitions" for ClientLists -%}
       {%- import "util-client-list-addresses" for ReadAddresses -%}
       # A list that lacks addresses -> pending (no source has answered) or missing (one of its ConfigMaps)
       {%%
@@ -25,7 +25,7 @@ maps:
 templateSnippets:
   util-client-list-addresses:
     template: |
-      {%- import "util-client-lists" for ClientList -%}
+      {%- import "util-client-list-definitions" for ClientList -%}
       {%- import "util-client-list-settings" for ListSource, ListSources -%}
       {%- import "util-readable" for CurrentObject, LastKnownObject, ReadProblem -%}
       {%%

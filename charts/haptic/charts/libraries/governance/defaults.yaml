@@ -2,7 +2,7 @@
 templateSnippets:
   util-governance-defaults:
     template: |
-      {%- import "util-governance" for ExceededBound, IsMissing, IsNumber, RulesFor -%}
+      {%- import "util-governance-values" for ExceededBound, IsMissing, IsNumber, RulesFor -%}
       {%%
         // Returns the object with its defaults and clamped values. `set` returns a copy with one changed field, and
         // gets the text for an Event, or "".

@@ -2,7 +2,7 @@
 templateSnippets:
   util-governance-fields:
     template: |
-      {%- import "util-governance" for ExceededBound, IsMissing, IsNumber -%}
+      {%- import "util-governance-values" for ExceededBound, IsMissing, IsNumber -%}
       {%- import "util-governance-enforce" for Violation -%}
       {%- import "util-governance-rules" -%}
       {%%
@@ -95,7 +95,7 @@ templateSnippets:
           show toJSON(sources)
         %%}
     template: |
-      {%- import "util-governance" for RulesFor -%}
+      {%- import "util-governance-values" for RulesFor -%}
       {%- import "util-governance-enforce" for Enforce, Violation -%}
       {%- import "util-governance-fields" for FieldViolations -%}
       {%- Enforce(item, RulesFor(source, item) | flat_map(rule => FieldViolations(item, rule))) -%}

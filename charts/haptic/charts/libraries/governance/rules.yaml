@@ -38,7 +38,7 @@ templateSnippets:
         }
       %%}
 
-  util-governance:
+  util-governance-values:
     template: |
       {%- import "util-acme" for IsSolverIngress, IsSolverRoute -%}
       {%- import "util-governance-rules" -%}

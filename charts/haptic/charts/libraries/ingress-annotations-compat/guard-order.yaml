@@ -1,11 +1,6 @@
 # Each annotation-policy-* snippet prints steps of the route model, which run in this order. It sees the context `a`,
 # its settings `s`, and `route`, `rank` and `ingress`, which may also be a Gateway API route. Only an Ingress has a
 # `path`. The bundled ones also use `routeGuard` and `rulePolicies`, whose types are in guards.yaml.
-templatingSettings:
-  extraContext:
-    removedSnippets:
-      annotation-policy-400-authorize: {to: annotation-policy-400-authorization, protects: true}
-
 templateSnippets:
   # An option such as auth-realm suggests that the route is protected. A default is meant for the routes that are.
   # Inherits: a, rulePolicies, s

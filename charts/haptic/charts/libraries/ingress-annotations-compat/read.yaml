@@ -8,7 +8,7 @@ templateSnippets:
       {%- import "util-route-features" for FeatureOf, IsInherited -%}
       {%- import "util-route-layers" for ClusterLayer, Layer -%}
       {%- import "util-service-summaries" for ServiceForHooks -%}
-      {%- import "util-unread-guards" for NoteUnreadGuard -%}
+      {%- import "util-find-unread-guards" for NoteUnreadGuard -%}
       {%%
         // Returns the reference as NAMESPACE/NAME, and the option that it needs.
         var resolveReference = func(entry map[string]any, value string) (string, string) {

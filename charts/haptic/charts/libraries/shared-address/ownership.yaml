@@ -3,12 +3,6 @@
 #   then the Ingress hands the host over              the route's Gateway serves it, and the route's namespace owns it
 # An incumbent is an Ingress that keeps the host until it hands it over. Age matters only for a host without an owner.
 # A decision must not change when it is repeated with its own record, because writing the record starts no render.
-templatingSettings:
-  extraContext:
-    removedSnippets:
-      util-shared-current-decision: {to: util-shared-decision, protects: true}
-      util-shared-ownership: {to: util-shared-decision, protects: true}
-
 templateSnippets:
   util-shared-decision:
     template: |

@@ -3,51 +3,52 @@
 templatingSettings:
   extraContext:
     removedSnippets:
-      annotation-access.lua: {to: route-access.lua, protects: true}
+      annotation-access.lua: route-access.lua
       annotation-backend-zzz-passthrough: passthrough-check-300-backend
-      annotation-credentials.lua: {to: route-passwords.lua, protects: true}
+      annotation-credentials.lua: route-passwords.lua
       annotation-hosts-300-nginx-server-snippet: ingress-host-610-nginx-server-snippet
       annotation-policy-005-nginx-regex: annotation-path-100-nginx
       annotation-policy-010-path-type: annotation-path-500-path-type
       annotation-policy-155-nginx-snippet: annotation-policy-215-nginx-snippets
-      annotation-policy.lua: {to: route-policy.lua, protects: true}
-      annotation-subrequests.lua: {to: route-subrequests.lua, protects: true}
+      annotation-policy.lua: route-policy.lua
+      annotation-subrequests.lua: route-subrequests.lua
       annotation-traffic.lua: route-backends.lua
       annotation-variables.lua: route-variables.lua
-      backend-profile: {to: "backend-profile-*", protects: true}
       backends-200-annotations: backends-200-routes
-      body-hop-error-backend: {to: error-hop-backend-500-body-limit, protects: true}
-      body-hop-error-frontend: {to: error-hop-frontend-500-body-limit, protects: true}
-      body-hop-native-rules: {to: route-native-access, protects: true}
-      body-hop-proxies: {to: frontends-510-routes-body-limit, protects: true}
-      body-hop-switch: {to: frontend-switching-900-body-hop, protects: true}
-      body-hop-wait: {to: frontend-filters-900-body-hop, protects: true}
+      body-hop-error-backend: error-hop-backend-500-body-limit
+      body-hop-error-frontend: error-hop-frontend-500-body-limit
+      body-hop-native-rules: route-native-access
+      body-hop-proxies: frontends-510-routes-body-limit
+      body-hop-switch: frontend-switching-900-body-hop
+      body-hop-wait: frontend-filters-900-body-hop
       defaults-settings-800-annotations: defaults-settings-800-routes
       features-500-gateway-matches: features-000-route-lists
       features-501-gateway-http-matches: features-501-gateway-http-lists
       features-502-gateway-grpc-matches: features-502-gateway-grpc-lists
       forwarded-for-mode-500-annotations: forwarded-for-mode-500-routes
-      frontend-extra-010-nginx-client-address: {to: frontend-extra-010-nginx-client-header, protects: true}
+      frontend-extra-010-nginx-client-address: frontend-extra-010-nginx-client-header
       frontend-filters-200-annotations: frontend-filters-200-routes
       frontend-matchers-advanced-100-annotations: frontend-routing
       frontend-routing-owner-500-annotations: frontend-routing-owner-500-routes
       frontend-switching-000-annotations: frontend-switching-000-routes
       frontends-400-route-mirror: frontends-502-route-mirror
       frontends-500-annotation-subrequests: frontends-500-route-subrequests
-      frontends-510-nginx-body-limit: {to: frontends-510-routes-body-limit, protects: true}
+      frontends-510-nginx-body-limit: frontends-510-routes-body-limit
       gateway-route-400-policies: route-policy-rule-500-apply
       gateway-route-600-policy-error-pages: annotation-policy-560-default-backend
       global-settings-600-annotations: global-settings-600-routes
       log-fields-500-annotations: log-fields-500-routes
       map-hostaliasregex-500-annotations: annotation-hosts-100-aliases
-      route-filters.lua: {to: route-core.lua, protects: true}
-      route-policy-guards: {to: util-route-policy-guards, protects: true}
-      route-policy-rule: {to: route-policy-rule-500-apply, protects: true}
-      routing: {to: "frontend-filters-*", protects: true}
+      route-filters.lua: route-core.lua
+      route-policy-guards: util-route-policy-guards
+      route-policy-rule: route-policy-rule-500-apply
       uses-route-filters-annotations: global-settings-400-route-filters
       uses-route-filters-gateway: global-settings-400-route-filters
-      util-annotation-networks: {to: util-address-lists, protects: true}
-      util-forwarded-address: {to: util-forwarded-entries, protects: true}
+      util-annotation-networks: util-address-lists
+      util-forwarded-address: util-forwarded-entries
+      # Users may have chosen these plain names for snippets of their own. Controllers of 0.8.0 need `protects`.
+      backend-profile: {to: "backend-profile-*", protects: true}
+      routing: {to: "frontend-filters-*", protects: true}
 
     replacedFunctions:
       AwaitsRoutePolicies: use ConfirmRoutePolicies from util-gateway-waits

@@ -2,4 +2,5 @@
 templatingSettings:
   extraContext:
     removedSnippets:
-      util-client-list-sources: {to: util-client-list-addresses, protects: true}
+      util-client-list-sources: util-client-list-addresses
+      util-client-lists: util-client-list-definitions

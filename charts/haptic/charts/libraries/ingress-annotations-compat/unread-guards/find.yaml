@@ -77,7 +77,7 @@ templateSnippets:
         }
       %%}
 
-  util-unread-guards:
+  util-find-unread-guards:
     template: |
       {%- import "util-annotation-entries" for AnnotationEntry -%}
       {%- import "util-annotation-values" for ParseValue -%}

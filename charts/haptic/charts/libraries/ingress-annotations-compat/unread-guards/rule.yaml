@@ -2,11 +2,11 @@
 # route. Inherited allow lists count only if they admit nobody whom the unread one refuses. The object is still
 # admitted. `haptic preflight` and `haptic migrate-check` render this rule, and read its Events.
 templateSnippets:
-  util-check-unread-guards:
+  util-enforce-unread-guards:
     template: |
       {%- import "util-inherited-allow-lists" for AdmitsAllOf, InheritedAllowList -%}
       {%- import "util-route-filters" for ReadSteps, StepDefinition -%}
-      {%- import "util-unread-guards" for KindsOfSettings, UnreadGuard -%}
+      {%- import "util-find-unread-guards" for KindsOfSettings, UnreadGuard -%}
       {%%
         const allowList = "allowlist-source-range"
 
@@ -131,7 +131,7 @@ templateSnippets:
   # Inherits: ingress, options, path, route
   annotation-unread-guards:
     template: |
-      {%- import "util-check-unread-guards" for CheckUnreadGuards -%}
+      {%- import "util-enforce-unread-guards" for CheckUnreadGuards -%}
       {%- import "util-route-backends" for RespondStep, Response -%}
       {%%-
         guards := toSlice(options.annotations.unreadGuards)
@@ -150,7 +150,7 @@ templateSnippets:
     template: |
       {%- import "util-acme" for IsSolverRoute -%}
       {%- import "util-annotation-challenges" for ChallengeContext -%}
-      {%- import "util-check-unread-guards" for CheckUnreadGuards -%}
+      {%- import "util-enforce-unread-guards" for CheckUnreadGuards -%}
       {%- import "util-gateway-records" -%}
       {%%-
         context := a

@@ -59,7 +59,7 @@ templateSnippets:
   util-traefik-ingress-routes:
     template: |
       {%- import "ingress-reservations" for IsReserved -%}
-      {%- import "util-check-unread-guards" for CheckUnreadGuards -%}
+      {%- import "util-enforce-unread-guards" for CheckUnreadGuards -%}
       {%- import "util-names" for AgeRank -%}
       {%- import "util-read-annotations" for ReadLayers -%}
       {%- import "util-route" for Route -%}

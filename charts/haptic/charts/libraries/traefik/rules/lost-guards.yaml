@@ -4,7 +4,7 @@
 #   routes: traefik-guard-lengths/HOST   the lengths of their starts
 #   routes: traefik-wide-guards/HOST     the guarded rules for a wildcard, or for any host
 templateSnippets:
-  util-traefik-ranked-rules:
+  util-traefik-rule-ranks:
     template: |
       {%- import "util-claimed-guards" for IdentifyGuards -%}
       {%- import "util-route-backends" for RespondStep, Response -%}
@@ -44,7 +44,7 @@ templateSnippets:
       {%- import "util-acme" for IsChallengePath -%}
       {%- import "util-ingress-deleted-class" for NamedClass -%}
       {%- import "util-route-owner" for OwnerID -%}
-      {%- import "util-traefik-ranked-rules" for PublishRankedRule -%}
+      {%- import "util-traefik-rule-ranks" for PublishRankedRule -%}
       {%- import "util-traefik-rule-summary" for RuleSummary -%}
       {%%-
         isLiteral := route.Match == "prefix" or route.Match == "exact"
@@ -66,7 +66,7 @@ templateSnippets:
     template: |
       {%- import "util-route-owner" for OwnerID -%}
       {%- import "util-tls-wildcards" for WildcardOf -%}
-      {%- import "util-traefik-ranked-rules" for RankedRule -%}
+      {%- import "util-traefik-rule-ranks" for RankedRule -%}
       {%%
         // Another namespace's rules must not use up this object's work budget.
         const maxComparisons = 10000

@@ -51,7 +51,7 @@ templateSnippets:
       {%- import "util-traefik-matches" for PathPattern, RuleMatch -%}
       {%- import "util-traefik-outranked" for IsOutranked, PublishPrefix -%}
       {%- import "util-traefik-own-ports" for OwnPorts, PortFlags -%}
-      {%- import "util-traefik-ranked-rules" for PublishRankedRule -%}
+      {%- import "util-traefik-rule-ranks" for PublishRankedRule -%}
       {%- import "util-traefik-rule-summary" for RuleSummary -%}
       {%%
         // The largest number that JSON holds exactly.

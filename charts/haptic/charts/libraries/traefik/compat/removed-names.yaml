@@ -1,0 +1,5 @@
+# Snippets of earlier releases, with their successors. docs/reference/configuration.md has the format.
+templatingSettings:
+  extraContext:
+    removedSnippets:
+      util-traefik-ranked-rules: util-traefik-rule-ranks
