@@ -1,5 +1,5 @@
 /** Turns an admission request into the changes that the watched-object stores would get if it were allowed. */
-import type { WatchSpec } from "../../engine/config/index.ts";
+import { matchesLabels, type WatchSpec } from "../../engine/config/index.ts";
 import { objectId, sameJson } from "../../engine/stores/index.ts";
 import type { KubeObject, ObjectKey, OverlayEntry, StoreSnapshot } from "../../engine/stores/types.ts";
 import type { AdmissionRequest, Decision, PendingReview } from "./types.ts";
@@ -44,7 +44,7 @@ export function propose(
   const entries = watches.map(({ alias, labelSelector }) => ({
     alias,
     id,
-    object: matchesLabels(labelSelector, object) ? object : undefined,
+    object: matchesLabels(object, labelSelector) ? object : undefined,
   }));
   const heldBy = (stores: StoreSnapshot): ObjectKey[] =>
     watches.flatMap(({ alias }) => (stores.alias(alias)?.get(id) === undefined ? [] : { alias, id }));
@@ -66,13 +66,4 @@ function isHousekeeping(before: KubeObject, after: KubeObject): boolean {
     return { ...object, metadata: { labels, annotations } };
   };
   return typeof before.metadata["deletionTimestamp"] === "string" || sameJson(content(before), content(after));
-}
-
-/** Handles only `k=v[,k=v]`, the one form of label selector that a configuration may use. */
-function matchesLabels(selector: string, { metadata }: KubeObject): boolean {
-  if (selector === "") return true;
-  return selector.split(",").every((term) => {
-    const [key = "", value] = term.split(/==?/).map((part) => part.trim());
-    return metadata.labels?.[key] === value;
-  });
 }

@@ -1,5 +1,5 @@
 /** Rules for `spec.validators` that the CRD schema cannot express. */
-import { compileFileGlob } from "./file-glob.ts";
+import { globMatcher, hasReversedRange } from "../templating/index.ts";
 import type { HAProxyTemplateConfigSpec } from "./types.ts";
 
 export function checkValidators(
@@ -15,8 +15,10 @@ export function checkValidators(
         const report = (problem: string, hint: string): void =>
           reject(`${JSON.stringify(pattern)} ${problem}`, ["validators", index, field, position], hint);
         // A pattern that silently matches nothing would turn the validator off.
-        if (compileFileGlob(pattern) === undefined) {
+        if (globMatcher(pattern) === undefined) {
           report("is not a valid pattern", "close each [, and escape literal characters with \\");
+        } else if (hasReversedRange(pattern)) {
+          report("has a range that matches nothing", "write the lower character first, as in [a-z]");
         } else if (pattern.includes("**")) {
           report("uses **, which is not supported", "give one pattern per directory level");
         } else if (/^\.{0,2}\//.test(pattern)) {

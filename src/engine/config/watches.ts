@@ -1,6 +1,7 @@
 /** Derives the watches and store indexes from a configuration's spec. */
 import { DEBOUNCE_DEFAULT_MS } from "./defaults.ts";
 import { parseDuration } from "../../common/durations.ts";
+import type { KubeObject } from "../stores/types.ts";
 import type { HAProxyTemplateConfigSpec } from "./types.ts";
 
 /** One alias of `watchedResources`, with everything that decides its watch and its store. */
@@ -24,6 +25,15 @@ export interface WatchSpec {
 /** `plural.group`, which is also the name of a custom resource's CRD. */
 export const qualifiedResource = ({ apiVersion, resource }: WatchSpec["target"]): string =>
   [resource, ...apiVersion.split("/").slice(0, -1)].join(".");
+
+/** Whether the API server would send the object to a watch with this `labelSelector`. */
+export function matchesLabels({ metadata: { labels } }: KubeObject, selector: string): boolean {
+  if (selector === "") return true;
+  return selector.split(",").every((term) => {
+    const [key = "", value = ""] = term.split(/==?/).map((part) => part.trim());
+    return labels?.[key] === value;
+  });
+}
 
 /** Watches in the order of their aliases' names. */
 export function watchSpecs(spec: HAProxyTemplateConfigSpec): readonly WatchSpec[] {

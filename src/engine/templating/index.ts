@@ -27,7 +27,7 @@ export { durationOf } from "./runtime/durations.ts";
 export { bytesOfText, textOfBytes } from "./runtime/bytes.ts";
 export { textOf } from "./runtime/text.ts";
 export { KEYWORDS } from "./syntax/tokens.ts";
-export { globMatcher } from "./runtime/glob.ts";
+export { globMatcher, hasReversedRange } from "./runtime/glob.ts";
 export { typeName } from "./check/types.ts";
 export { families } from "./functions/registry.ts";
 export type { FunctionPageFamily } from "./functions/reference.ts";

@@ -3,6 +3,7 @@ import {
   type ConfigProblem,
   type HAProxyTemplateConfigSpec,
   type LoadedObject,
+  matchesLabels,
   objectName,
   PODS_ALIAS,
   type WatchSpec,
@@ -58,14 +59,6 @@ export function watchesKind({ target }: WatchSpec, object: KubeObject, api: Offl
   const known = api?.kindOf(object)?.plural;
   const plurals = known === undefined ? guessPlurals(object.kind) : [known];
   return plurals.includes(target.resource) && groupOf(object.apiVersion) === groupOf(target.apiVersion);
-}
-
-function matchesLabels({ metadata: { labels = {} } }: KubeObject, selector: string): boolean {
-  if (selector === "") return true;
-  return selector.split(",").every((part) => {
-    const [key = "", value = ""] = part.split(/==?/);
-    return Object.hasOwn(labels, key.trim()) && labels[key.trim()] === value.trim();
-  });
 }
 
 function withScope(object: KubeObject, watches: readonly WatchSpec[], options: FillOptions): KubeObject {

@@ -3,7 +3,8 @@
  */
 import { from, lastValueFrom, mergeMap, toArray } from "rxjs";
 import pLimit, { type LimitFunction } from "p-limit";
-import { compileFileGlob, type Validator } from "../../../engine/config/index.ts";
+import type { Validator } from "../../../engine/config/index.ts";
+import { globMatcher } from "../../../engine/templating/index.ts";
 import { messageOf, ValidatorError } from "../../../common/errors.ts";
 import type { PlanFile, RenderPlan } from "../../../engine/plan/types.ts";
 import type { CheckPlan } from "../../../engine/render/index.ts";
@@ -138,7 +139,7 @@ class Sidecar {
 }
 
 function matchAny(patterns: readonly string[]): (file: PlanFile) => boolean {
-  const globs = patterns.map((pattern) => compileFileGlob(pattern)!);
+  const globs = patterns.map((pattern) => globMatcher(pattern)!);
   return ({ path }) => globs.some((matches) => matches(path));
 }
 

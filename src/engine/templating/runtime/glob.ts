@@ -67,6 +67,12 @@ function matchesAtom(atom: Atom, point: number): boolean {
   return atom.negated ? !inside && point !== SLASH : inside;
 }
 
+/** Whether the pattern has a range such as `[z-a]`, which is well-formed but matches nothing. */
+export function hasReversedRange(pattern: string): boolean {
+  const ranges = (parsePattern(pattern) ?? []).flatMap((atom) => (atom.kind === "set" ? atom.ranges : []));
+  return ranges.some(([low, high]) => low > high);
+}
+
 /** A matcher for the pattern; undefined when the pattern is malformed. */
 export function globMatcher(pattern: string): ((name: string) => boolean) | undefined {
   const atoms = parsePattern(pattern);

@@ -6,7 +6,8 @@ import { join } from "node:path";
 import { setImmediate as turn } from "node:timers/promises";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { assembleAndCheck, compileFileGlob, EMPTY_CONFIG } from "../../../../src/engine/config/index.ts";
+import { assembleAndCheck, EMPTY_CONFIG } from "../../../../src/engine/config/index.ts";
+import { globMatcher } from "../../../../src/engine/templating/index.ts";
 import { ValidatorSet } from "../../../../src/adapters/validation/index.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "haptic-validator-"));
@@ -109,7 +110,7 @@ test("an oversized file is not sent to a validator sidecar, and a stopped sideca
   assert.equal(await validators.probe(), [`validator waf: connect ${socketPath}: ENOENT`]);
 });
 
-test("the file globs in spec.validators follow the rules of Go's filepath.Match", () => {
+test("the file globs in spec.validators are shell patterns, and a malformed one is an error", () => {
   for (const [pattern, match, other] of [
     ["*.c", ".c", "a/b.c"],
     ["a?b", "a😀b", "a/b"],
@@ -118,7 +119,7 @@ test("the file globs in spec.validators follow the rules of Go's filepath.Match"
     ["\\*.", "*.", "*a"],
     ["{a,b}", "{a,b}", "a"],
   ]) {
-    assert.equal([match, other].map(compileFileGlob(pattern)), [true, false], pattern);
+    assert.equal([match, other].map(globMatcher(pattern)), [true, false], pattern);
   }
   const files = ["[", "[]", "[^]", "[a-]", "[z-a]", "a\\", "**/a", "/etc/haproxy/a"];
   const { problems } = assembleAndCheck({ ...EMPTY_CONFIG, spec: { validators: [{ name: "a", socketPath, files }] } });
