@@ -8,12 +8,12 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
+import { acceptAnyMethod } from "../../common/any-method.ts";
 import { createServer } from "../../common/node-http.ts";
 import { ConfigError } from "../../common/errors.ts";
 import { claimScratch, haproxyEnvironment, parseCheckResult } from "../../adapters/haproxy/index.ts";
 import { joinBlocks, type RenderPlan } from "../../engine/plan/index.ts";
 import { Connection, type Probe, type Response } from "./connection.ts";
-import { CUSTOM_METHOD_RULES, restoreMethod } from "./custom-methods.ts";
 import { type Bind, isolateConfig, type IsolatedConfig, PROBE_FILE, STUB_HEADERS, STUB_SOCKET } from "./isolate.ts";
 import { type VARIABLES, withoutNativeRules } from "./isolate.ts";
 import { type Certificate, replaceKeys } from "./keys.ts";
@@ -80,13 +80,7 @@ const ADMIN_SOCKET = "admin.sock";
 function withPods(config: string): string {
   const rule = `http-request set-header ${BACKEND_HEADER} "%[be_name] %[cur_server_timeout] %[cur_tunnel_timeout] %[var(txn.route_flags)]"`;
   const admin = `global\n  stats socket unix@${ADMIN_SOCKET} level admin\n`;
-  return (
-    admin +
-    config.replaceAll(
-      new RegExp(`^(server \\S+ unix@)${STUB_SOCKET}`, "gm"),
-      `${rule}\n${CUSTOM_METHOD_RULES}\n$1${PODS_SOCKET}`,
-    )
-  );
+  return admin + config.replaceAll(new RegExp(`^(server \\S+ unix@)${STUB_SOCKET}`, "gm"), `${rule}\n$1${PODS_SOCKET}`);
 }
 
 const LOG_TIMEOUT_MS = 5_000;
@@ -167,11 +161,8 @@ export async function startSandbox(
     mkdirSync(dirname(join(directory, path)), { recursive: true });
     writeFileSync(join(directory, path), content, { mode: 0o600 });
   }
-  const pods =
-    instruments &&
-    createServer({ maxHeaderSize: 1 << 17 }, instruments.pods)
-      .prependListener("request", restoreMethod)
-      .listen(join(directory, PODS_SOCKET));
+  const pods = instruments && createServer({ maxHeaderSize: 1 << 17 }, instruments.pods);
+  if (pods !== undefined) acceptAnyMethod(pods.listen(join(directory, PODS_SOCKET)));
   const child = spawn(binary, ["-db", "-f", "haproxy.cfg"], {
     cwd: directory,
     stdio: ["ignore", "pipe", "pipe"],

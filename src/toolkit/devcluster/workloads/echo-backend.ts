@@ -5,7 +5,7 @@
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
-import { acceptAnyMethod } from "./any-method.ts";
+import { acceptAnyMethod } from "../../../common/any-method.ts";
 
 const MAX_DELAY_MS = 10_000;
 /** More than HAProxy's largest buffer, so that only its limit applies. */

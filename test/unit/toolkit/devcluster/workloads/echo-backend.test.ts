@@ -14,7 +14,7 @@ test.after(() => pod.stop());
 test("an echo pod serves custom methods on new and reused connections, with and without a body", async () => {
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });
   for (const size of [0, 1_000_000]) {
-    for (const method of ["LIST", "PUT", "VERSION-CONTROL", "POST"]) {
+    for (const method of ["LIST", "PUT", "VERSION-CONTROL", "SETUP", "POST"]) {
       const [response] = await once(request({ host, port, method, agent }).end(Buffer.alloc(size)), "response");
       assert.partialDeepStrictEqual(await json(response), { method, received: size });
     }

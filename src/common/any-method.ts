@@ -1,8 +1,11 @@
 /** Node's HTTP parser rejects methods that it does not know, such as LIST, although most servers accept them. */
-import { METHODS, type Server } from "node:http";
+import type { Server } from "node:http";
 import { Duplex, PassThrough } from "node:stream";
+import { METHODS } from "./node-http.ts";
 
 const METHOD = /^[-!#$%&'*+.^`|~\w]+(?= \S)/;
+/** The second is for methods that the parser knows only from RTSP, such as SETUP. */
+const METHOD_ERRORS = new Set(["HPE_INVALID_METHOD", "HPE_INVALID_CONSTANT"]);
 
 interface ParseError extends Error {
   readonly code?: string;
@@ -12,9 +15,9 @@ interface ParseError extends Error {
 /** Has the server parse such a request again as a POST, and restores the method before its listeners run. */
 export function acceptAnyMethod(server: Server): void {
   const methods = new WeakMap<Duplex, string>();
-  server.on("clientError", ({ code, rawPacket = Buffer.alloc(0) }: ParseError, socket: Duplex) => {
+  server.on("clientError", ({ code = "", rawPacket = Buffer.alloc(0) }: ParseError, socket: Duplex) => {
     const method = METHOD.exec(rawPacket.toString("latin1"))?.[0];
-    if (code !== "HPE_INVALID_METHOD" || method === undefined || METHODS.includes(method)) {
+    if (!METHOD_ERRORS.has(code) || method === undefined || METHODS.includes(method)) {
       // This listener replaces Node's own responses.
       const status = code === "HPE_HEADER_OVERFLOW" ? "431 Request Header Fields Too Large" : "400 Bad Request";
       if (socket.writable) socket.write(`HTTP/1.1 ${status}\r\nConnection: close\r\n\r\n`);
