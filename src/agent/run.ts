@@ -112,7 +112,7 @@ function hostInUrl(host: string): string {
 async function serveApi(services: AgentServices, deadline: Deadline | undefined) {
   const { options, log } = services;
   const { monotonic } = options;
-  const server = await createAgentServer({
+  const server = createAgentServer({
     identity: options,
     monotonic,
     ...(options.bodyTimes !== undefined && { bodyTimes: options.bodyTimes }),

@@ -1,6 +1,6 @@
 /**
- * `node:http` for modules that the controller loads. An import would evaluate every export, and so load Node's own copy
- * of undici, which takes over 2 MiB of the heap.
+ * `node:http` for the controller, the agent and the sidecars. An import would evaluate every export, and so load
+ * Node's own copy of undici, which costs 9 MiB.
  */
 export const { Agent, createServer, METHODS, request, validateHeaderName, validateHeaderValue } =
   process.getBuiltinModule("node:http");

@@ -1,10 +1,8 @@
-/**
- * A plain HTTP server that avoids importing `node:http`. That import evaluates every export and thereby loads Node's
- * `fetch`, which costs 9 MiB. Instead, plain sockets are handed to an HTTPS server, which speaks HTTP on any stream.
- */
+/** A plain HTTP server that ends its open connections when it is closed. */
+import { once } from "node:events";
 import type { RequestListener } from "node:http";
-import { createServer as createHttpServer } from "node:https";
-import { createServer, type AddressInfo, type ListenOptions, type Socket } from "node:net";
+import type { AddressInfo, ListenOptions } from "node:net";
+import { createServer } from "./node-http.ts";
 
 export interface PlainServer {
   /** Valid only for a TCP listener. */
@@ -24,21 +22,9 @@ export async function listenPlain(
   listener: RequestListener,
   { idleMs = 0 }: PlainServerOptions = {},
 ): Promise<PlainServer> {
-  const http = createHttpServer(listener);
-  http.timeout = idleMs;
-  const open = new Set<Socket>();
-  const server = createServer((socket) => {
-    open.add(socket);
-    socket.once("close", () => open.delete(socket));
-    http.emit("secureConnection", socket);
-  });
-  await new Promise<void>((resolve, reject) => {
-    server.once("error", reject);
-    server.listen(where, () => {
-      server.off("error", reject);
-      resolve();
-    });
-  });
+  const server = createServer(listener);
+  server.timeout = idleMs;
+  await once(server.listen(where), "listening");
   return {
     get port() {
       return (server.address() as AddressInfo).port;
@@ -46,7 +32,7 @@ export async function listenPlain(
     close: () =>
       new Promise((resolve) => {
         server.close(() => resolve());
-        for (const socket of open) socket.destroy();
+        server.closeAllConnections();
       }),
   };
 }

@@ -10,6 +10,7 @@ import { mkdirSync, rmSync, statSync } from "node:fs";
 import { connect, createServer as createGuard, type Server as Guard, type Socket } from "node:net";
 import { basename, dirname } from "node:path";
 import { AgentRequestError, AgentTreeError } from "../../common/errors.ts";
+import { request } from "../../common/node-http.ts";
 import { listenPlain, type PlainServer } from "../../common/plain-server.ts";
 import type { AgentResponse } from "../apply/context.ts";
 import { errorResponse } from "./server.ts";
@@ -126,9 +127,7 @@ async function isInService(path: string): Promise<boolean> {
  * Sends a request to a running agent; undefined if none listens.
  * @throws AgentTreeError on an error response.
  */
-export async function requestAgent(path: string, method: string, target: string): Promise<unknown> {
-  // Imported lazily to save memory (see plain-server.ts): an agent calls this only if the lock is taken.
-  const { request } = await import("node:http");
+export function requestAgent(path: string, method: string, target: string): Promise<unknown> {
   return new Promise((resolve, reject) => {
     const outgoing = request({ socketPath: path, method, path: target }, (response) => {
       let text = "";

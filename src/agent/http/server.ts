@@ -5,6 +5,7 @@
 import { createServer } from "node:https";
 import type { IncomingMessage, RequestListener, Server, ServerOptions as HttpOptions, ServerResponse } from "node:http";
 import { AgentRequestError, HapticError, messageOf } from "../../common/errors.ts";
+import { createServer as createPlainServer } from "../../common/node-http.ts";
 import { type FailingServer, LIMITS, type OutcomeReport, type ServerTime } from "../api.ts";
 import { type BodyTimeout, type BodyTimeouts, BODY_TIMES, watchBody } from "./body-timeout.ts";
 import { trustForClientAuth } from "../auth/trust-anchors.ts";
@@ -60,7 +61,7 @@ export class EarlyResponse extends Error {
   }
 }
 
-export async function createAgentServer({ identity, onUnusable, ...options }: ServerOptions): Promise<Server> {
+export function createAgentServer({ identity, onUnusable, ...options }: ServerOptions): Server {
   const { bodyTimes = BODY_TIMES } = options;
   const createListener = (gate: Gate): RequestListener => {
     const service: Service = { ...options, bodyTimes, gate };
@@ -74,11 +75,7 @@ export async function createAgentServer({ identity, onUnusable, ...options }: Se
     requestTimeout: Math.max(10_000, 2 * bodyTimes.totalMs),
     connectionsCheckingInterval: 10_000,
   };
-  if (identity.basic !== undefined) {
-    // Imported lazily to save memory; see plain-server.ts.
-    const plain = await import("node:http");
-    return plain.createServer(common, createListener(basicGate(identity.basic)));
-  }
+  if (identity.basic !== undefined) return createPlainServer(common, createListener(basicGate(identity.basic)));
   const directory = new CredentialDirectory(identity.tlsDir, onUnusable);
   const secure = (): object => ({
     ...directory.current,

@@ -54,7 +54,7 @@ test("the Kubernetes client trusts an intermediate CA, directly and through a pr
 
 test("an HAProxy pod's agent that trusts an intermediate CA answers 401 to a client certificate issued by the root CA", async () => {
   const handlers = { state: async () => ({ status: 200, body: {} }) };
-  const server = await createAgentServer({
+  const server = createAgentServer({
     identity: { tlsDir: directory, tlsClientName: "peer" },
     handlers,
     monotonic: () => 0,
