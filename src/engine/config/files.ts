@@ -26,11 +26,18 @@ export interface LoadedObject {
   locate(field: string): SourcePosition;
 }
 
+interface Kustomization {
+  readonly file: string;
+  readonly note: string;
+}
+
 export interface LoadedFiles {
   readonly objects: readonly LoadedObject[];
   readonly problems: readonly ConfigProblem[];
   /** Documents that were skipped, with the reason. */
   readonly notes: readonly string[];
+  /** The kustomizations among those, each with its entry in `notes`. */
+  readonly kustomizations?: readonly Kustomization[];
 }
 
 const TEXT_KEYS: ReadonlySet<unknown> = new Set(["template", "bindingsTemplate", "pattern", "replace", "source"]);
@@ -137,6 +144,7 @@ export function toObjects({ documents, problems: fileProblems }: Documents): Loa
   const objects: LoadedObject[] = [];
   const problems = [...fileProblems];
   const notes: string[] = [];
+  const kustomizations: Kustomization[] = [];
   for (const document of documents) {
     const { file } = document;
     for (const [value, prefix] of flatten(document.value, "")) {
@@ -150,7 +158,9 @@ export function toObjects({ documents, problems: fileProblems }: Documents): Loa
       }
       const { line } = document.locate(prefix);
       if (value["kind"] === "Kustomization" || /(^|\/)kustomization\.ya?ml$/.test(file)) {
-        notes.push(`${file}:${line}: kustomizations are not evaluated`);
+        const note = `${file}:${line}: kustomizations are not evaluated`;
+        notes.push(note);
+        kustomizations.push({ file, note });
       } else if (metadata["name"] === undefined && metadata["generateName"] !== undefined) {
         notes.push(`${file}:${line}: the object has generateName but no name`);
       } else {
@@ -162,7 +172,7 @@ export function toObjects({ documents, problems: fileProblems }: Documents): Loa
       }
     }
   }
-  return { objects, problems: problems.map(toConfigProblem), notes };
+  return { objects, problems: problems.map(toConfigProblem), notes, kustomizations };
 }
 
 /** Reads files, directories and `-` (standard input). */

@@ -3,8 +3,6 @@ import type { LoadedFiles, LoadedObject } from "../../engine/config/index.ts";
 import { withObject } from "./loading.ts";
 import { nameSome } from "./model/notes.ts";
 
-const KUSTOMIZATION_NOTE = /^(.+):\d+: kustomizations are not evaluated$/;
-
 const isUnquoted = (value: unknown): boolean => typeof value === "boolean" || typeof value === "number";
 
 /** The API server rejects an annotation such as `ssl-redirect: false`, but Kustomize quotes it first. */
@@ -19,12 +17,14 @@ function quoteAnnotations(loaded: LoadedObject): LoadedObject {
 
 /** If the files have kustomizations, this quotes annotations and names the kustomizations in one note. */
 export function asKustomized(files: LoadedFiles): LoadedFiles {
-  const paths = files.notes.flatMap((note) => KUSTOMIZATION_NOTE.exec(note)?.[1] ?? []);
-  if (paths.length === 0) return files;
+  const { kustomizations = [] } = files;
+  if (kustomizations.length === 0) return files;
+  const paths = kustomizations.map(({ file }) => file);
+  const replaced = new Set(kustomizations.map(({ note }) => note));
   const note = "Kustomizations were not evaluated. For their patches, pass the output of kustomize build instead";
   return {
     ...files,
     objects: files.objects.map(quoteAnnotations),
-    notes: [...files.notes.filter((each) => !KUSTOMIZATION_NOTE.test(each)), `${note}: ${nameSome(paths)}`],
+    notes: [...files.notes.filter((each) => !replaced.has(each)), `${note}: ${nameSome(paths)}`],
   };
 }

@@ -126,7 +126,7 @@ test("the manifest reader returns every object of concatenated JSON and of lists
 });
 
 test("the manifest reader skips a Kustomization and an object named only by generateName, with a notice instead of an error", () => {
-  const { problems, notes } = parseObjects(
+  const { problems, notes, kustomizations } = parseObjects(
     "kind: Kustomization\n---\n{apiVersion: batch/v1, kind: Job, metadata: {generateName: a-}}",
     "f",
   );
@@ -134,6 +134,7 @@ test("the manifest reader skips a Kustomization and an object named only by gene
     [problems, notes],
     [[], ["f:1: kustomizations are not evaluated", "f:3: the object has generateName but no name"]],
   );
+  assert.equal(kustomizations, [{ file: "f", note: notes[0] }]);
 });
 
 test("a YAML field's line number is found despite aliases, dotted keys and CRLF line endings", () => {
