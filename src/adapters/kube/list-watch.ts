@@ -138,6 +138,7 @@ class ListWatchSession {
     const { fieldSelector: _, fieldSelectorOptional, ...rest } = this.#options;
     if (fieldSelectorOptional !== true || !(error instanceof KubeError) || error.status !== 400) return false;
     this.#options = rest;
+    this.#update({ fieldSelector: undefined });
     return true;
   }
 
@@ -225,7 +226,7 @@ class ListWatchSession {
       version = page.resourceVersion;
       if (this.stopped) return;
     }
-    this.#update({ phase: "connecting" });
+    this.#update({ phase: "connecting", fieldSelector: this.#options.fieldSelector });
     this.#emit({ type: "SYNCED", resourceVersion: version });
     this.#update({ version });
   }

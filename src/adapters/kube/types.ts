@@ -14,7 +14,7 @@ export interface ResourceTarget {
 
 export interface WatchOptions {
   readonly labelSelector?: string;
-  readonly fieldSelector?: string;
+  readonly fieldSelector?: string | undefined;
   /** Read these namespaces one by one, instead of the whole cluster. Ignored when the target has a namespace. */
   readonly namespaces?: readonly string[] | undefined;
   /** Objects per page; default 100. */
@@ -38,6 +38,8 @@ export interface StreamStatus {
   readonly phase: "connecting" | "open" | "failed" | "gone";
   /** Every change up to this resourceVersion has been emitted. Undefined if a list is needed. */
   readonly version: string | undefined;
+  /** The field selector with which the server has listed the stream. */
+  readonly fieldSelector?: string | undefined;
 }
 
 export interface ListOptions extends WatchOptions {

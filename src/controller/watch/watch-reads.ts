@@ -217,13 +217,11 @@ export class WatchReads {
     const target = { ...this.#deps.target, apiVersion: otherVersions[attempt - 1] ?? this.#deps.target.apiVersion };
     const where = options.namespaces === undefined ? { ...target, ...(namespace !== "" && { namespace }) } : target;
     const namespaces = options.namespaces && [namespace];
-    // The watch may have dropped a field selector that the server does not support.
-    const read = (selected: WatchOptions) => kube.list(where, { ...selected, ...LIST_OPTIONS, namespaces }, signal);
+    // The watch drops a field selector that the server does not support.
+    const fieldSelector = this.#isAbsent ? undefined : this.#streams.get(this.#streamOf(namespace))?.fieldSelector;
+    const listOptions = { ...options, ...LIST_OPTIONS, namespaces, fieldSelector };
     try {
-      const { items, resourceVersion } = await read(options).catch((error: unknown) => {
-        if (!(error instanceof KubeError) || error.status !== 400) throw error;
-        return read({ labelSelector: options.labelSelector ?? "" });
-      });
+      const { items, resourceVersion } = await kube.list(where, listOptions, signal);
       scope.lastList = { ids: new Set(items.map(objectId)), version: resourceVersion };
       const versions = items.map(({ metadata }) => metadata.resourceVersion);
       return { version: versions.reduce((a, b) => (isOlderVersion(a, b) ? b : a), versions[0]) };

@@ -299,6 +299,19 @@ test("a watch that exceeds the idle timeout is reopened without reporting an err
   await bench.close();
 });
 
+for (const isSupported of [true, false]) {
+  test(`a stream reports its optional field selector only if the server supports it: ${isSupported}`, async () => {
+    let status;
+    const options = { fieldSelector: "spec.size=1", fieldSelectorOptional: true, onStatus: (_, now) => (status = now) };
+    const bench = new Bench(await scriptedServer(), options);
+    if (!isSupported) (await bench.server.take(isList)).json(400, { kind: "Status", reason: "BadRequest", code: 400 });
+    (await bench.server.take(isList)).json(200, listOf("10", ["a"]));
+    await until("the list has ended", () => status.version === "10");
+    assert.is(status.fieldSelector, isSupported ? "spec.size=1" : undefined);
+    await bench.close();
+  });
+}
+
 test("a watch that is behind is reopened on request, without a list or an error", async () => {
   const reopens = new Subject<string>();
   const states = [];

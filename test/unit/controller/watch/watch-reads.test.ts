@@ -17,7 +17,7 @@ function start(answers: Record<string, string[] | number>, namespaces?: string[]
   const stored = [];
   const list = async (target, options) => {
     const namespace = target.namespace ?? options.namespaces?.join() ?? "everywhere";
-    seen.push(`list ${namespace}`);
+    seen.push(`list ${namespace}${options.fieldSelector ? ` ${options.fieldSelector}` : ""}`);
     const answer = answers[`${namespace} ${target.apiVersion}`] ?? answers[namespace] ?? [];
     if (answer instanceof Error) throw answer;
     if (typeof answer === "number") throw new KubeError("HAPTIC_E_KUBE_UNAVAILABLE", "failed", { status: answer });
@@ -109,6 +109,12 @@ test("a successor is outdated only by objects of the namespace that it cannot wa
   assert.equal(await findOutdated(watching("a", "a1", "b1"), released, ignore), []);
 });
 
+test("a list has the field selector that its stream uses", async () => {
+  const { reads, request } = start({}, ["a", "b"]);
+  reads.noteStatus("a", { phase: "open", version: "9", fieldSelector: "spec.size=1" });
+  assert.equal((await request("a", "b")).slice(0, 2), ["list a spec.size=1", "list b"]);
+});
+
 test("an absent kind holds an edit only if it has got objects, until its watch has delivered them", async () => {
   const { reads, request } = start({ gone: 404, denied: 403, busy: 429, installed: ["12"] });
   reads.setAbsent(true);
@@ -119,6 +125,12 @@ test("an absent kind holds an edit only if it has got objects, until its watch h
   assert.equal(await results(), []);
   reads.noteStatus("", { phase: "open", version: "12" });
   assert.equal(await results(), ["installed confirmed"]);
+});
+
+test("a list has the field selector that its stream uses", async () => {
+  const { reads, request } = start({}, ["a", "b"]);
+  reads.noteStatus("a", { phase: "open", version: "9", fieldSelector: "spec.size=1" });
+  assert.equal((await request("a", "b")).slice(0, 2), ["list a spec.size=1", "list b"]);
 });
 
 test("an absent kind holds an edit if it has got objects in any of its versions", async () => {
