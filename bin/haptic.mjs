@@ -5,12 +5,13 @@ import { spawn, spawnSync } from "child_process";
 import { existsSync } from "fs";
 import { createRequire } from "module";
 import os from "os";
-import { delimiter, dirname, join } from "path";
+import { dirname, join } from "path";
 import { fileURLToPath } from "url";
 import { nodeFlags, withJemalloc, withMallocSettings } from "./node-flags.mjs";
 
 const { homedir } = os;
 const NEEDED_MAJOR = 24;
+const INSTALL_ADVICE = `Install Node ${NEEDED_MAJOR} (for example \`nvm install ${NEEDED_MAJOR}\`), or set HAPTIC_NODE to its path.`;
 // For `haptic diff`, 1 means that it found a change.
 const FAILURE = process.argv[2] === "diff" ? 2 : 1;
 const home = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -32,25 +33,6 @@ function packagedNode() {
   }
 }
 
-/** The package's version is known, so it needs no probe. It only cannot run with another C library, as on Alpine. */
-function hasGlibc() {
-  return (
-    existsSync(process.arch === "arm64" ? "/lib/ld-linux-aarch64.so.1" : "/lib64/ld-linux-x86-64.so.2") &&
-    !existsSync("/etc/alpine-release")
-  );
-}
-
-function nodesOnPath() {
-  const found = [];
-  (process.env.PATH || "").split(delimiter).forEach(function (folder) {
-    ["node", "node" + NEEDED_MAJOR, "nodejs"].forEach(function (name) {
-      const binary = join(folder || ".", name);
-      if (existsSync(binary) && binary !== process.execPath) found.push(binary);
-    });
-  });
-  return found;
-}
-
 /** Chooses the Node binary to run with. Adds the candidates that it tries to `seen`, for the error message. */
 function chooseNode(seen) {
   const wished = process.env.HAPTIC_NODE;
@@ -62,14 +44,8 @@ function chooseNode(seen) {
   const own = parseInt(process.versions.node, 10);
   if (own >= NEEDED_MAJOR) return process.execPath;
   seen.push(process.execPath + " (Node " + own + ")");
-  const packaged = packagedNode();
-  if (packaged && hasGlibc()) return packaged;
-  seen.push("npm package node-linux-" + process.arch + " (" + (packaged ? "cannot be run" : "not installed") + ")");
-  return nodesOnPath().find(function (binary) {
-    const major = majorOf(binary);
-    seen.push(binary + " (" + (major ? "Node " + major : "cannot be run") + ")");
-    return major >= NEEDED_MAJOR;
-  });
+  seen.push("npm package node-linux-" + process.arch + " (not installed)");
+  return packagedNode();
 }
 
 function fail(lines) {
@@ -84,13 +60,7 @@ if (!node) {
   fail(
     ["haptic: needs Node " + NEEDED_MAJOR + " or newer, and found none. Looked at:"]
       .concat(seen.map((line) => "  " + line))
-      .concat(
-        "Install Node " +
-          NEEDED_MAJOR +
-          " (for example `nvm install " +
-          NEEDED_MAJOR +
-          "`), or set HAPTIC_NODE to its path.",
-      )
+      .concat(INSTALL_ADVICE)
       .concat(hasNodePackage ? ["Running `npm ci` in a checkout also installs it, as an optional dependency."] : []),
   );
 }
@@ -142,7 +112,8 @@ if (process.argv[2] === "dev") {
 }
 
 child.on("error", function (error) {
-  fail(["haptic: cannot start " + node + ": " + error.message]);
+  // The packaged Node needs glibc, which Alpine lacks.
+  fail(["haptic: cannot start " + node + ": " + error.message, INSTALL_ADVICE]);
 });
 child.on("exit", function (code, signal) {
   if (signal) {

@@ -82,8 +82,6 @@ export function printReport(report: Report): number {
         rendered.map((object) => ({ template, object: object.kind === "Secret" ? withoutData(object) : object })),
       ),
       events: result?.events ?? [],
-      // This field is deprecated and always empty.
-      notCarriedOut: [],
       ...(verdict !== undefined && {
         check: { accepted: verdict.accepted, message: verdict.unmasked(), ...(rejected && { origins: errorOrigins }) },
       }),

@@ -37,6 +37,13 @@ test("a launcher error exits with 2 for diff, where 1 means a change, and with 1
   assert.deepEqual([diff.status, validate.status], [2, 1]);
 });
 
+test("a packaged Node.js that cannot start, as without glibc, is named with the remedy", () => {
+  folder.write({ [`${packaged}/bin/node`]: "#!/no/such/loader\n" });
+  const { status, stderr } = launch("diff");
+  assert.equal(status, 2);
+  assert.match(stderr, /cannot start .*node-linux-.*\n.*set HAPTIC_NODE/);
+});
+
 test("only the controller preloads jemalloc, on x64, if the image has it and the user preloads nothing", () => {
   const library = join(folder.path, "libjemalloc.so.2");
   const preloaded = (command, arch, env = {}) => {
