@@ -2,6 +2,7 @@
 /** A new leader deploys endpoints and revocations while it still searches for another tenant's invalid objects. */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
+import { systemClock } from "../../../src/adapters/kube/index.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { awaitAnswers, readAnswers, whileAnswering } from "./answers.ts";
@@ -83,16 +84,26 @@ test("a new leader can return to the plan that it has read from the pods, while 
   }
 });
 
+/** Postpones the isolator's sweep, in which a standby would find the rejected edits itself on a slow machine. */
+const SWEEP_DELAY_MS = 15_000;
+const clockWithoutSweeps = {
+  ...systemClock,
+  setTimeout: (run, ms) => systemClock.setTimeout(run, ms === SWEEP_DELAY_MS ? 3_600_000 : ms),
+};
+
 // With many rejected edits, the new leader's own first render is nearer to the pods' plan than any of the standby's.
 for (const count of [1, 8]) {
   test(`endpoints change during a search after a failover, if only the leader had quarantined ${count} edits`, async () => {
-    const system = new System({ extraContext: { annotations: { allowSnippets: true } } });
+    const system = new System({
+      extraContext: { annotations: { allowSnippets: true } },
+      controller: { clock: clockWithoutSweeps },
+    });
     const names = Array.from({ length: count }, (_, index) => `edited-${index}`);
     try {
       const tenants = await Promise.all([...NOISY, "other"].map(tenant));
       const sites = names.flatMap((name) => [...workload(name), ingress(name, "site", ["/"])]);
       await system.start([...(await clusterObjects()), ...tenants.flat(), ...sites]);
-      // These writes bypass the webhook, so the standby does not reject them before its periodic check.
+      // These writes bypass the webhook, so the standby does not reject them.
       system.put(...names.map((name) => ingress(name, "site", ["/"], { "config-backend": "no-such-keyword" })));
       await eventually("the edits are quarantined", async () => (await system.quarantined()).length === count);
       for (const name of ["added", "later"]) {
@@ -105,7 +116,10 @@ for (const count of [1, 8]) {
         system.put(...weak);
         await eventually("the search has started", () => system.isSearching());
         await whileAnswering(system, { "edited-0.test/": "blue", "later.test/": "blue" }, async () => {
-          await system.stopReplica((await system.leader()).name);
+          const leader = await system.leader();
+          const standby = system.replicas.values().find((replica) => replica !== leader);
+          assert.equal(standby.handle.variables["inputRejections"](), []);
+          await system.stopReplica(leader.name);
           await eventually("the new leader searches", () => system.isSearching());
           system.put(endpoints("other", "green"));
           await awaitAnswers(system, { "other.test/": "green" });
