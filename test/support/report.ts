@@ -3,6 +3,8 @@
 export interface Skip {
   readonly name: string;
   readonly reason: string;
+  /** No machine could run it, so the skip is never a failure. */
+  readonly isExpected?: boolean;
 }
 
 /** A line of the bench's table; times are milliseconds unless the name says another unit. */

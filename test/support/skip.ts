@@ -4,7 +4,7 @@
  */
 import { spawnSync } from "node:child_process";
 import type { Test } from "uvu";
-import { skips } from "./report.ts";
+import { type Skip, skips } from "./report.ts";
 
 /**
  * Returns `test` if `missing` is undefined. Otherwise returns a replacement that skips each test with that reason.
@@ -12,10 +12,19 @@ import { skips } from "./report.ts";
  *     const test = needing(base, isRoot ? undefined : "needs root for a network namespace");
  */
 export function needing<T>(test: Test<T>, missing: string | undefined): Test<T> {
-  if (missing === undefined) return test;
+  return missing === undefined ? test : skipAll(test, { reason: missing });
+}
+
+/** Like `needing`, for tests of something that HAProxy has had only since the version `first`. */
+export function fromHaproxy<T>(test: Test<T>, first: string, version: string): Test<T> {
+  const isOlder = version.localeCompare(first, "en", { numeric: true }) < 0;
+  return isOlder ? skipAll(test, { reason: `applies only from HAProxy ${first}`, isExpected: true }) : test;
+}
+
+function skipAll<T>(test: Test<T>, skip: Omit<Skip, "name">): Test<T> {
   const ignore = (): void => undefined;
   const skipping = (name: string): void => {
-    skips.push({ name, reason: missing });
+    skips.push({ name, ...skip });
     test.skip(name);
   };
   return Object.assign(skipping, {

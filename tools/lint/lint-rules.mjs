@@ -130,11 +130,28 @@ const subscribeHandlesErrors = {
   },
 };
 
-/** A skipped test must state its reason, by using test/support/skip.ts. */
+/** These take a description and a function too, but call it until it returns something. */
+const POLLING_FUNCTIONS = new Set(["eventually", "until", "waitFor"]);
+
+/** Test files have many names for `test`, so this matches every call with a title and a function. */
+function isTestBody(node) {
+  const call = node?.parent;
+  if (call?.type !== "CallExpression" || call.callee.type !== "Identifier") return false;
+  const [title] = call.arguments;
+  const hasTitle = title.value?.includes?.(" ") || title.type === "TemplateLiteral";
+  return hasTitle && !POLLING_FUNCTIONS.has(call.callee.name);
+}
+
+const enclosingFunction = (node) => (!node || /Function/.test(node.type) ? node : enclosingFunction(node.parent));
+
+/** A test that cannot run must count as skipped and state its reason, by using test/support/skip.ts. */
 const noSkippedTests = {
   meta: {
     type: "problem",
-    messages: { skipped: "`{{name}}`: do not skip tests. Declare a missing dependency with needing()." },
+    messages: {
+      skipped: "`{{name}}`: do not skip tests. Declare a missing dependency with needing().",
+      returns: "This test can pass without an assertion. Skip it with needing() or fromHaproxy().",
+    },
   },
   create(context) {
     return {
@@ -145,6 +162,17 @@ const noSkippedTests = {
         if (/^(test|suite|it|describe)\.(only|skip|todo)$/.test(name)) {
           context.report({ node, messageId: "skipped", data: { name } });
         }
+      },
+      ReturnStatement(node) {
+        const body = enclosingFunction(node);
+        if (node.argument || !isTestBody(body)) return;
+        const before = context.sourceCode.text.slice(body.body.range[0], node.range[0]);
+        if (!before.includes("assert")) context.report({ node, messageId: "returns" });
+      },
+      IfStatement(node) {
+        const body = enclosingFunction(node);
+        const isWholeBody = isTestBody(body) && node.parent === body.body && body.body.body.length === 1;
+        if (isWholeBody && !node.alternate) context.report({ node, messageId: "returns" });
       },
     };
   },

@@ -23,10 +23,11 @@ if (HAPTIC_STEPS !== undefined) {
   for (const seed of scenarioSeeds()) {
     test(`random cluster changes (seed ${seed}) bypass no access rule and break no valid route`, async () => {
       const violation = await runScenario(generate(seed));
-      if (violation === undefined) return;
-      const { steps, message } = HAPTIC_SHRINK === "0" ? violation : await shrink(violation, runScenario);
-      const replay = `HAPTIC_STEPS='${steps.join(" ")}' npm test -- test/e2e/system/scenarios.test.ts`;
-      assert.unreachable(`seed ${seed}: ${message}\nReplay: ${replay}`);
+      if (violation !== undefined) {
+        const { steps, message } = HAPTIC_SHRINK === "0" ? violation : await shrink(violation, runScenario);
+        const replay = `HAPTIC_STEPS='${steps.join(" ")}' npm test -- test/e2e/system/scenarios.test.ts`;
+        assert.unreachable(`seed ${seed}: ${message}\nReplay: ${replay}`);
+      }
     });
   }
 }

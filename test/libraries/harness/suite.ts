@@ -45,7 +45,7 @@ export function assertNoWarnings(proxy: Proxy): void {
 export function trafficSuite(
   name: string,
   build: (version: HaproxyVersion) => Libraries,
-  define: (test: Test<Site>) => void,
+  define: (test: Test<Site>, version: HaproxyVersion) => void,
   environment: Record<string, string> = {},
   start: typeof serve = serve,
 ): void {
@@ -57,7 +57,7 @@ export function trafficSuite(
       Object.assign(site, { rendered, proxy: await start(rendered, environment) });
       assertNoWarnings(site.proxy);
     });
-    define(test);
+    define(test, version);
     test.after((site) => site.proxy?.close());
     test.run();
   }

@@ -19,7 +19,7 @@ import {
   startPod,
 } from "../../e2e/agent/harness.ts";
 import { type HaproxyVersion, missingHaproxy, testHaproxy } from "../../support/parts.ts";
-import { needing } from "../../support/skip.ts";
+import { fromHaproxy, needing } from "../../support/skip.ts";
 import { haproxyVersions } from "../../support/tier.ts";
 import { scaled } from "../../support/time-factor.ts";
 import { backendRef, gateway, listener, podPort, route, withGatewayClass } from "../gateway/objects.ts";
@@ -143,23 +143,30 @@ async function startLivePod(version: HaproxyVersion, { agent, ...options }: Opti
   };
 }
 
+type SuiteOptions = Options & { readonly missing?: string };
 type Define = (name: string, run: (pod: LivePod, version: HaproxyVersion) => Promise<void>) => void;
 
 const NEVER_DIVERGES = "the agent never logs that the running HAProxy differs from the deployed configuration";
 const assertNeverDiverged = (pod: LivePod | undefined): void =>
   assert.equal(pod?.log().match(/.*agent\.(worker_diverged|invariant_violated).*/g), null);
 
-/** Runs a group of tests in order against one pod, for each HAProxy version of the test tier. */
+/**
+ * Runs a group of tests in order against one pod, for each HAProxy version of the test tier.
+ * Older versions skip the tests of `testOn34`.
+ */
 export function podSuite(
   name: string,
-  { missing, ...options }: Options & { readonly missing?: string },
-  define: (test: Define) => void,
+  { missing, ...options }: SuiteOptions,
+  define: (test: Define, testOn34: Define) => void,
 ): void {
   for (const version of haproxyVersions) {
     const test = needing(suite(`${name} on HAProxy ${version}`), missing ?? missingHaproxy(version));
     let pod: LivePod | undefined;
-    define((title, run) =>
-      test(`${title} (${version})`, async () => run((pod ??= await startLivePod(version, options)), version)));
+    const withPod =
+      (add: typeof test): Define =>
+      (title, run) =>
+        add(`${title} (${version})`, async () => run((pod ??= await startLivePod(version, options)), version));
+    define(withPod(test), withPod(fromHaproxy(test, "3.4", version)));
     test(`${NEVER_DIVERGES} (${version})`, () => assertNeverDiverged(pod));
     test.after(() => pod?.close());
     test.run();
@@ -167,7 +174,11 @@ export function podSuite(
 }
 
 /** A `podSuite` for tests that mostly wait. Each runs on all versions at once, so it must not change shared state. */
-export const concurrentPodSuite: typeof podSuite = (name, { missing, ...options }, define) => {
+export function concurrentPodSuite(
+  name: string,
+  { missing, ...options }: SuiteOptions,
+  define: (test: Define) => void,
+): void {
   const test = needing(suite(name), missing ?? haproxyVersions.map(missingHaproxy).find(Boolean));
   const pods = new Map<HaproxyVersion, LivePod>();
   test(`${name}: the pods start`, async () => {
@@ -178,4 +189,4 @@ export const concurrentPodSuite: typeof podSuite = (name, { missing, ...options 
   test(NEVER_DIVERGES, () => onAllVersionsAtOnce(async (version) => assertNeverDiverged(pods.get(version))));
   test.after(() => Promise.all(pods.values().map((pod) => pod.close())));
   test.run();
-};
+}

@@ -35,7 +35,7 @@ const guarded = (algorithm = "ES256") => site("jwt", { "jwt-secret": "keys", "jw
 const answers = (pod, ...issuers) => Promise.all(issuers.map(({ headers }) => pod.outcome("jwt.test", { headers })));
 
 // Only the first deployment reloads, so whatever works afterwards has needed no reload.
-podSuite("settings without a reload", { agent: { reloadIntervalMs: 3_600_000 } }, (test) => {
+podSuite("settings without a reload", { agent: { reloadIntervalMs: 3_600_000 } }, (test, testOn34) => {
   const tenants = Array.from({ length: 18 }, (_, i) => `team${i}`);
   test("a route with JWT auth accepts a token signed with its configured key, and returns 401 for a token from an unknown key", async (pod) => {
     const others = tenants.map((name) => [workload({ ...web, name: `${name}/web` }), site(`${name}/app`, {})]);
@@ -61,8 +61,7 @@ podSuite("settings without a reload", { agent: { reloadIntervalMs: 3_600_000 } }
     assert.is(used.length, 15);
   });
 
-  test("changes to timeouts, retries and request buffering apply without a reload on HAProxy 3.4", async (pod, version) => {
-    if (version !== "3.4") return;
+  testOn34("changes to timeouts, retries and request buffering apply without a reload on HAProxy 3.4", async (pod) => {
     const attempts = async (host) => {
       const before = arrivals;
       await pod.get(host, { path: "/fail" });
@@ -85,8 +84,7 @@ podSuite("settings without a reload", { agent: { reloadIntervalMs: 3_600_000 } }
     assert.is(response.resume().statusCode, 200);
   });
 
-  test("changing timeouts.request of an HTTPRoute with retries needs no reload on HAProxy 3.4", async (pod, version) => {
-    if (version !== "3.4") return;
+  testOn34("changing timeouts.request of an HTTPRoute with retries needs no reload on HAProxy 3.4", async (pod) => {
     const get = (path) => pod.get("deadline.gateway.test", { path, headers: { "x-haptic-next": "internal_error" } });
     for (const [timeout, outcome] of [
       ["200ms", 504],
@@ -122,8 +120,7 @@ podSuite("settings without a reload", { agent: { reloadIntervalMs: 3_600_000 } }
     assert.is(await pod.outcome("waiting.gateway.test"), "web");
   });
 
-  test("on HAProxy 3.4, a JWT key rotation takes effect even while a reload is pending", async (pod, version) => {
-    if (version !== "3.4") return;
+  testOn34("on HAProxy 3.4, a JWT key rotation takes effect even while a reload is pending", async (pod) => {
     assert.is(await pod.deploy(site("compressed", { "compress-enable": true })), "scheduled");
     for (const [now, former] of [
       [first, second],

@@ -50,7 +50,7 @@ async function listedNames(pod) {
   return lines.filter((line) => line.includes("wildcard")).map((line) => line.match(/h\w+\.shop\.test/g));
 }
 
-podSuite("a shared certificate", { extraContext: { tlsGroups: "X25519:P-256" } }, (test) => {
+podSuite("a shared certificate", { extraContext: { tlsGroups: "X25519:P-256" } }, (test, testOn34) => {
   test("hosts with equal options share few TLS contexts, and other options stay apart", async (pod) => {
     await pod.deploy(
       workload(web),
@@ -81,8 +81,7 @@ podSuite("a shared certificate", { extraContext: { tlsGroups: "X25519:P-256" } }
   });
 
   // HAProxy gives the same result for a key that is missing and for a store that is locked.
-  test("a token waits for a key that is unavailable for a second", async (pod, version) => {
-    if (version !== "3.4") return;
+  testOn34("a token waits for a key that is unavailable for a second", async (pod) => {
     const key = /^\S+\.jwt\S*/m.exec(await pod.runtime("show ssl cert"))[0];
     await pod.runtime(`del ssl jwt ${key}`);
     const outcome = pod.outcome("api.test", bearer());

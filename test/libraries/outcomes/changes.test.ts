@@ -80,7 +80,7 @@ function addStatuses(minutes): object {
   return totals;
 }
 
-podSuite("routes whose responses change", {}, (test) => {
+podSuite("routes whose responses change", {}, (test, testOn34) => {
   let tools: Tools;
 
   test("a route shows its weights, and only a backend that gets requests can fail it", async (pod) => {
@@ -154,9 +154,8 @@ podSuite("routes whose responses change", {}, (test) => {
     assert.is(await tools.verdict("found.test"), "healthy");
   });
 
-  test("a long poll whose clients leave fails only once no poll completes", async (pod, version) => {
-    // Older versions do not notice that a waiting client has left.
-    if (version !== "3.4") return;
+  // Older versions do not notice that a waiting client has left.
+  testOn34("a long poll whose clients leave fails only once no poll completes", async (pod) => {
     for (const round of [1, 2]) {
       await pod.get("poll.test");
       await tools.poll(round * 5_000);

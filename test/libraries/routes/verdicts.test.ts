@@ -4,6 +4,7 @@ import { generateKeyPairSync } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as assert from "uvu/assert";
 import { until } from "../../support/poll.ts";
+import { fromHaproxy } from "../../support/skip.ts";
 import { native, opaque } from "../annotations/fixtures.ts";
 import { ingress, luaActions, startBackend, TRACE_LUA, trafficSuite, workload } from "../harness/index.ts";
 import { bearer, immutable, issuer } from "../policies/fixtures.ts";
@@ -75,7 +76,7 @@ async function change({ proxy, rendered }, map, ...changed) {
   return () => apply(after, before);
 }
 
-trafficSuite("cached verdicts", build, (test) => {
+trafficSuite("cached verdicts", build, (test, version) => {
   test("a verdict admits only its own header, to its own check", async ({ proxy }) => {
     const ann = basic("ann", "one");
     const shopper = token({});
@@ -134,8 +135,8 @@ trafficSuite("cached verdicts", build, (test) => {
     await restore();
   });
 
-  test("a password that passes a newer entry is not remembered for the older one", async ({ proxy, rendered }) => {
-    if (rendered.version === "3.0") return;
+  const from31 = fromHaproxy(test, "3.1", version);
+  from31("a password that passes a newer entry is not remembered for the older one", async ({ proxy, rendered }) => {
     const { headers } = basic("ann", "next");
     assert.is(await ask(proxy, "admin", { headers: { ...headers, "x-change": "0,%7bPLAIN%7dnext" } }), "web");
     const entry = rendered.map("annotation-credentials.map").find((line) => line.endsWith("two"));

@@ -49,11 +49,14 @@ for (const story of stories) {
       console.log(`\n  note: ${describeStory(story)}: ${figures}`);
     }
     const [broken] = violations;
-    if (broken === undefined) return;
-    const breaksIt = async (each) =>
-      (await findVerdict(each)).violations.some(({ promise }) => promise === broken.promise);
-    const shortest = await shrink(story, breaksIt);
-    assert.unreachable(`${broken.promise}: ${broken.text}. Shortest story: HAPTIC_STORY='${describeStory(shortest)}'`);
+    if (broken !== undefined) {
+      const breaksIt = async (each) =>
+        (await findVerdict(each)).violations.some(({ promise }) => promise === broken.promise);
+      const shortest = await shrink(story, breaksIt);
+      assert.unreachable(
+        `${broken.promise}: ${broken.text}. Shortest story: HAPTIC_STORY='${describeStory(shortest)}'`,
+      );
+    }
   });
 }
 

@@ -10,8 +10,10 @@ export const PRIVILEGES = ["needs root", "needs a network namespace"];
 /** Turns a skip into a failure if its reason matches `required` and mentions none of the `allowed` parts. */
 export function failMissingParts(result: JobResult, required: RegExp, allowed: readonly string[]): JobResult {
   const excuses = allowed.filter((name) => name !== "").map((name) => name.toLowerCase());
-  const { kept = [], failing = [] } = Object.groupBy(result.skips, ({ reason }) =>
-    !required.test(reason) || excuses.some((name) => reason.toLowerCase().includes(name)) ? "kept" : "failing",
+  const { kept = [], failing = [] } = Object.groupBy(result.skips, ({ reason, isExpected }) =>
+    isExpected || !required.test(reason) || excuses.some((name) => reason.toLowerCase().includes(name))
+      ? "kept"
+      : "failing",
   );
   const complaints = [...new Set(failing.map(({ reason }) => reason))].map(
     (reason) => `${reason}. Install the part, or name it with --allow-missing`,

@@ -151,6 +151,14 @@ const EXEMPTIONS = {
   "test/support/skip.ts": [...PRODUCT_RULES, "no-left-out-tests"],
 };
 
+test("a test that can end before its first assertion is reported", () => {
+  const bodies = ["if (a) return; assert.ok(b);", "if (a) assert.ok(b);", "assert.ok(a); if (a) return; assert.ok(b);"];
+  plant("test/planted.ts", bodies.map((body) => `test("a title", () => { ${body} });`).join("\n"));
+  const { diagnostics } = lint("node_modules/oxlint/bin/oxlint", "--format", "json");
+  const found = diagnostics.filter(({ filename, code }) => filename === "test/planted.ts" && code.includes("left-out"));
+  assert.deepEqual(found.map(({ labels }) => labels[0].span.line).sort(), [1, 2]);
+});
+
 test("each lint rule reports bad code in every folder that is not exempt from it", () => {
   for (const file of Object.keys(EXEMPTIONS)) plant(file, Object.values(BAD_CODE).join("\n"));
   const { diagnostics } = lint("node_modules/oxlint/bin/oxlint", "--format", "json");
