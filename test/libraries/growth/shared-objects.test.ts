@@ -294,7 +294,7 @@ test("users' hooks get the whole objects, and run again when those change", asyn
   const cases = [
     ["annotation-policy", "gateway default nil", "HTTPRoute team/host-0"],
     ["annotation-backend", "service", "Ingress default/headers-0"],
-    ["annotation-keys", "a.object", "Ingress default/classed-0"],
+    ["annotation-read-as", "keyContext.annotations.object", "Ingress default/classed-0"],
     ["service-options", "resolved.Service", "Ingress default/auth-0"],
   ];
   const snippets = Object.fromEntries(cases.map(([name, expression]) => hook(name, expression)));

@@ -11,7 +11,7 @@ import { basics, openIngress, SHOP, WILDCARD } from "./objects.ts";
 
 const copyOf = await snippetsOf("0.5.0");
 const COPIES = [
-  ["ingress-certificates", "ingress-conflicts", "annotation-input-210-tls-settings"],
+  ["ingress-certificates", "ingress-conflicts"],
   ["ingress-publish-wildcards", "annotation-default-certificate", "status-patches-500-ingress"],
   ["route-inputs-520-ingress-wildcards", "annotation-tls", "util-ingress-certificate-cell", "util-tls-wildcards"],
 ];

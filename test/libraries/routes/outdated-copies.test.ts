@@ -4,6 +4,8 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { checkStrict, runTests } from "../../../src/cli/validate/run-tests.ts";
 import { assembleAndCheck, EMPTY_CONFIG, withBundledLibraries } from "../../../src/engine/config/index.ts";
+import { readLibraries } from "../../../tools/release/names/collect.ts";
+import { ROOT } from "../../e2e/harness/configuration.ts";
 import { snippetsOf, toSnippets } from "../../support/released-snippets.ts";
 import { isFullTier } from "../../support/tier.ts";
 import { config, failures, loadText, toYaml } from "../../unit/adapters/validation/suite.ts";
@@ -80,10 +82,11 @@ trafficSuite("an old copy of the JWT snippet", build({ ...v3(JWT), ...v4(HEADERS
 });
 
 const [check5] = Object.values(v5("route-jwt-check"));
+const annotateRoute = readLibraries(ROOT).templateSnippets["util-annotate-route"].template;
 const olderCheck = {
   "route-jwt-check": check5.replaceAll(/^ *(ClaimValues|Cookie): .*\n/gm, ""),
   // It names jwt-secret and lacks jwt-providers, but only for a warning.
-  ...v3("annotation-route"),
+  "util-annotate-route": annotateRoute.replace(' or s["jwt-providers"]', ""),
 };
 
 trafficSuite("an older JWT check", build(olderCheck), (each) => {

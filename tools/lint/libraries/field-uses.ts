@@ -42,6 +42,8 @@ function usesOf({ text, line }: Template): FieldUse[] {
       for (const name of node.name.split(".").slice(1)) add("read", name, node.at);
     } else if (node.kind === "struct") {
       for (const { name, at } of node.fields) add("declare", name, at);
+    } else if (node.kind === "type") {
+      add("declare", node.name, node.at);
     } else if (node.kind === "var") {
       // An exported variable is a member of an import with an alias.
       for (const { name, at } of node.names) if (/^[A-Z]/.test(name)) add("declare", name, at);

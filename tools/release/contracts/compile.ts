@@ -12,6 +12,7 @@ import type { Code } from "../../../src/engine/templating/emit/code.ts";
 import { natives } from "../../../src/engine/templating/functions/registry.ts";
 import { parseTemplate, readSchemas } from "../../../src/engine/templating/index.ts";
 import type { RenderExpression } from "../../../src/engine/templating/syntax/tree.ts";
+import { findNameUses } from "../../lint/libraries/free-names.ts";
 import { lineAt } from "../../lint/libraries/sources.ts";
 
 export interface Variable {
@@ -74,6 +75,15 @@ function listVariables(innermost: Scope): Map<string, Variable> {
   return variables;
 }
 
+const freeNames = new Map<string, ReadonlySet<string>>();
+
+/** The compiler also looks up each name that a snippet declares, to copy a variable of the caller with that name. */
+function isInherited(name: string, text: string): boolean {
+  if (/^[A-Z]/.test(name)) return true;
+  if (!freeNames.has(text)) freeNames.set(text, findNameUses(text).free);
+  return freeNames.get(text)!.has(name);
+}
+
 const recordingChecker = ({ calls, needs }: Compiled) =>
   class extends Statements {
     protected override rendered(x: RenderExpression, target: string): readonly string[] | undefined {
@@ -85,9 +95,11 @@ const recordingChecker = ({ calls, needs }: Compiled) =>
 
     protected override *inline(snippet: string, x: RenderExpression): Steps<Code> {
       const outer = this.scope;
-      this.scope = new Boundary(outer, (variable) =>
-        needs.push({ snippet, variable, isDirect: this.source.name === snippet }),
-      );
+      this.scope = new Boundary(outer, (variable) => {
+        if (isInherited(variable, this.source.text)) {
+          needs.push({ snippet, variable, isDirect: this.source.name === snippet });
+        }
+      });
       try {
         return yield* super.inline(snippet, x);
       } finally {

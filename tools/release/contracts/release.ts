@@ -23,12 +23,16 @@ export class Release extends Libraries {
     this.frozen = new Set([...names, ...documented].filter((name) => this.has(name)));
   }
 
-  /** The variables of a pattern that its bundled snippets use, or that a page about it names. */
+  /** The variables of a pattern that its bundled snippets use, or that it always has and a page about it names. */
   variablesOf(pattern: string): Set<string> {
     const text = this.#findPages(pattern).join("\n");
     const used = new Set(this.resolve(pattern).flatMap((snippet) => [...this.variablesUsedBy(snippet)]));
     const passed = this.callsOf(pattern).flatMap(({ variables }) => [...variables.keys()]);
-    return new Set(passed.filter((name) => used.has(name) || (/^[a-z]/.test(name) && text.includes(`\`${name}\``))));
+    const isDocumented = (name: string): boolean =>
+      /^[a-z]/.test(name) &&
+      text.includes(`\`${name}\``) &&
+      this.callsOf(pattern).every(({ variables }) => variables.has(name));
+    return new Set(passed.filter((name) => used.has(name) || isDocumented(name)));
   }
 
   #findPages(pattern: string): string[] {

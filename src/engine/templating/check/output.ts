@@ -155,7 +155,9 @@ export abstract class Output extends Assignments {
       const copies = [...assignedNames(tree)].map((assigned) => {
         const symbol = this.scope.lookup(assigned);
         if (symbol?.kind !== "var" || symbol.imported === true) return "";
-        return this.bindValue(assigned, this.settled(this.variable(symbol, true), 0), 0);
+        // The snippet's imports come later, and decide whether it sees a record.
+        const value = { ...this.variable(symbol, true), type: symbol.type };
+        return this.bindValue(assigned, this.settled(value, 0), 0);
       });
       for (const copy of this.scope.names.values()) this.inheritedCopies.add(copy);
       return [`${end}: {\n`, this.covered, copies, yield* this.block(tree), "}\n"];

@@ -100,6 +100,14 @@ test("a snippet that inherits a record checks it only after importing its type",
   assert.equal(errors(caller, { hook }), ["hook:Site has no field own"]);
 });
 
+test("a snippet that writes to an inherited record checks it too, and only after importing its type", () => {
+  const caller = `${TYPED}{{ render "hook" inherit_context }}{{ site.port }}`;
+  const hook = "{% site.own = 2 %}{{ site.own }} ";
+  assert.equal(render(caller, { files: { ...files, hook: `{% site = merge(site, nil) %}${hook}` }, data }), "2 80");
+  const typed = '{% import "records" for Site %}{% site.own = 2 %}';
+  assert.equal(errors(caller, { hook: typed }), ["hook:Site has no field own"]);
+});
+
 test("record is still a name", () => {
   assert.equal(render("{% type record int %}{% type N record %}{% var n N = 1 %}{{ n }}"), "1");
   assert.equal(render("{% record := 2 %}{{ record }}"), "2");

@@ -2,6 +2,7 @@
 templateSnippets:
   util-gateway-records:
     template: |
+      {%- import objects "util-object-records" -%}
       {%%
         // The reason and message of a false condition. nil stands for no problem.
         type Fault record {
@@ -61,12 +62,8 @@ templateSnippets:
         // ---- Gateway API objects ----
         // Unlike resources.ALIAS.T, these fit several kinds and every version of the CRDs.
 
-        type ObjectMeta record {
-          name, namespace, uid string
-          generation int
-          labels, annotations map[string]any
-        }
-        type KubeObject record { kind string; metadata ObjectMeta }
+        type ObjectMeta objects.ObjectMeta
+        type KubeObject objects.KubeObject
         type ObjectRef record { group, kind, namespace, name string }
         type ParentRef record { group, kind, namespace, name, sectionName string; port int }
         type NamespacePolicy record { from string; selector any }
@@ -113,6 +110,23 @@ templateSnippets:
         }
         type HeaderModifier record { set, add []HeaderEntry; remove []string }
         type HeaderEntry record { name, value string }
+      %%}
+
+  # The variable `ruleBackend` of the gateway-rule-backend-* snippets, which change its `backend`. gateway-route-*
+  # snippets have chosen the `settings`. `hop` is "" for a backend of its own, and "deadline" for the relay that limits
+  # all attempts together. Checking subjectAltNames takes the relay "http" and the backend "tcp", which has the pods.
+  util-gateway-rule-backend:
+    template: |
+      {%- import "util-gateway-records" for RouteObject, RouteRule -%}
+      {%- import "util-route-records" for BackendSpec -%}
+      {%%
+        type RuleBackend record {
+          object RouteObject
+          rule RouteRule
+          serviceName, hop string
+          settings map[string]any
+          backend BackendSpec
+        }
       %%}
 
   util-gateway-cells:

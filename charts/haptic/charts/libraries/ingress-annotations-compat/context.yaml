@@ -1,14 +1,4 @@
-# The context `a` describes the annotations of one object:
-#   object    the Ingress, route or Service
-#   settings  parsed values by setting; snippets see them as `settings` and `s`
-#   sources   the annotation behind each setting: key, library, layer and the fields of its coverage entry
-#   closed    a security annotation cannot be enforced
-#   unresolved  the reason and message, if a missing or unusable object closed it
-#   limitScope  gives a custom route rate limits of its own
-#   reported  the settings that had a problem
-#   unreadGuards  the guards of dialects that are off; see unread-guards/find.yaml
-#   unreadCanary  the key of such a dialect's canary annotation
-#   skippedLogin  a context with the host's settings that skip-host-login has left out
+# Reports problems with an object's annotations, and reads what they refer to. ingress/records.yaml describes them.
 templateSnippets:
   util-annotations:
     template: |

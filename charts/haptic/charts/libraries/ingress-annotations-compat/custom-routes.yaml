@@ -8,11 +8,13 @@ templateSnippets:
       {%- import "util-annotation-entries" for DefaultEntry -%}
       {%- import "util-annotation-values" for ParseValue -%}
       {%- import "util-annotations" for Report -%}
+      {%- import "util-ingress-records" for IngressOptions -%}
       {%- import "util-names" for AgeRank, IsHostname -%}
       {%- import "util-permitted-backend" for UsePermittedService -%}
       {%- import "util-read-annotations" for ReadLayers -%}
       {%- import "util-route-layers" for HostLayer -%}
       {%- import "util-route-owner" for OwnerID -%}
+      {%- import "util-route-records" for RouteView -%}
       {%%
         type CustomRoute struct {
           Host, Path, Service, Port string
@@ -97,15 +99,15 @@ templateSnippets:
           rule := map[string]any{"host": custom.Host, "http": map[string]any{"paths": []any{path}}}
           var ingress any = merge(object, map[string]any{"spec": map[string]any{"rules": []any{rule}}})
           rank, suffix := AgeRank(object), sha256(join_key(" ", custom.Host, path.path, match))[:8]
-          route := map[string]any{
-            "id": OwnerID(object.kind, object) + "/" + suffix, "host": custom.Host, "path": path.path, "match": match,
-            "backend": "service_unavailable", "flags": []string{},
+          route := RouteView{
+            id: OwnerID(object.kind, object) + "/" + suffix, host: custom.Host, path: path.path, match: match,
+            backend: "service_unavailable", flags: []string{},
           }
           if extraContext.sslRedirect.enabled {
             route["flags"] = []string{"https-redirect"}
           }
           a := readSettings(ingress, custom, OwnerID(object.kind + "-" + suffix, object))
-          options := map[string]any{"annotations": a, "ownAnnotations": a, "hostHasTLS": true}
+          options := IngressOptions{annotations: a, ownAnnotations: a, hostHasTLS: true}
           if renderSubject.rejected {
             _ = render "ingress-claim-900-rejected-aliases" inherit_context
           } else {

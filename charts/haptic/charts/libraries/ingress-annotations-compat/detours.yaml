@@ -4,6 +4,7 @@ templateSnippets:
   util-detours:
     template: |
       {%- import "ingress-backend" for BackendOptions -%}
+      {%- import "util-backend-annotations" for ApplyBackendAnnotations, BackendTarget -%}
       {%- import "util-permitted-backend" for UsePermittedService -%}
       {%- import "util-service-summaries" for ServiceForHooks -%}
       {%%
@@ -33,7 +34,8 @@ templateSnippets:
             serverOpts = BackendOptions(ingress, options, path)
           } else {
             service := ServiceForHooks(namespace, svcName, reference)
-            _ = render "annotation-backend" inherit_context
+            target := BackendTarget{Service: service, Name: svcName, Port: port, PortName: portName}
+            ApplyBackendAnnotations(ingress, options, path, target, serverOpts)
           }
           if options.backendClosed {
             return "service_unavailable"

@@ -28,6 +28,7 @@ templateSnippets:
   # Inherits: attachment, object, options, route, rule
   gateway-route-500-annotations:
     template: |
+      {%- import "util-annotate-rule" for AnnotateRule -%}
       {%- import "util-gateway-records" -%}
       {%- import "util-route-policy-sections" for TargetsOf -%}
       {%%-
@@ -42,7 +43,7 @@ templateSnippets:
         hasPolicies := route.policyName or options.isTargeted or TargetsOf(parent, attachment.Listener.name) or
           parent != attachment.Gateway.key and TargetsOf(attachment.Gateway.key, "")
         if hasAnnotations or hasPolicies {
-          _ = render "annotation-gateway-route" inherit_context
+          AnnotateRule(attachment, rule, route, options, gateway, hasPolicies)
         }
       -%%}
 
@@ -121,62 +122,78 @@ templateSnippets:
         }
       %%}
 
-  # Gives the annotation-policy-* snippets the variables that they have for an Ingress.
-  # Inherits: attachment, gateway, hasPolicies, object, options, route, rule
-  annotation-gateway-route:
+  util-annotate-rule:
     template: |
       {%- import "util-acme" for IsSolverRoute -%}
       {%- import "util-annotation-challenges" for ChallengeContext -%}
+      {%- import "util-annotation-contexts" for RouteContext -%}
+      {%- import "util-annotation-records" for Annotations -%}
       {%- import "util-gateway-annotations" for ReadRouteAnnotations, WithPolicySettings -%}
+      {%- import "util-gateway-attach" for Attachment -%}
       {%- import "util-gateway-records" -%}
       {%- import "util-names" for AgeRank -%}
+      {%- import "util-policy-context" for PolicyContext -%}
       {%- import "util-route-draft" for ReadView, WriteRuleView -%}
       {%- import "util-route-features" for HasGuardThat, UserSettings -%}
       {%- import "util-route-filters" for StepsAdvice, StepsPattern -%}
       {%- import "util-route-guards" for Guard, RulePolicies -%}
-      {%%-
-        if isNil(options[attachment.Gateway.key]) {
-          options[attachment.Gateway.key] = ReadRouteAnnotations(object, gateway)
-        }
-        var a map[string]any = options[attachment.Gateway.key]
-        current, rulePolicies := ReadView(route), &RulePolicies{}
-        rulePolicies.Authenticates = current.FilterGuards != ""
-        rulePolicies.HasDeadline = regex_search(tostring(rule.timeouts.request), "[1-9]")
-        if current.IsChallenge {
-          a = ChallengeContext(a, IsSolverRoute(object))
-        }
-        if hasPolicies {
-          draft, annotations := &current, a.settings
-          _ = render_glob "route-policy-rule-*" inherit_context
-        }
-        if rulePolicies.Settings {
-          a = WithPolicySettings(a, rulePolicies.Settings, rulePolicies.Sources)
-        }
-        var s, settings map[string]any = a.settings, a.settings
-        if UserSettings(a) {
-          current.BackendSettings = merge(current.BackendSettings, map[string]any{"annotations": a})
-        }
-        current.Steps += rulePolicies.Guards + rulePolicies.ConsumerLimits
-        WriteRuleView(route, current)
-        route["inheritedPolicies"] = rulePolicies.Inherited
+      {%- import "util-route-records" for RouteView -%}
+      {%%
+        // Gives the annotation-policy-* snippets the variables that they have for an Ingress.
+        var AnnotateRule = func(
+          attachment Attachment, rule RouteRule, route RouteView, options map[string]any, gateway KubeObject,
+          hasPolicies bool,
+        ) {
+          object := attachment.Route
+          if isNil(options[attachment.Gateway.key]) {
+            options[attachment.Gateway.key] = ReadRouteAnnotations(object, gateway)
+          }
+          var a Annotations = options[attachment.Gateway.key]
+          current, rulePolicies := ReadView(route), &RulePolicies{}
+          rulePolicies.Authenticates = current.FilterGuards != ""
+          rulePolicies.HasDeadline = regex_search(tostring(rule.timeouts.request), "[1-9]")
+          if current.IsChallenge {
+            a = ChallengeContext(a, IsSolverRoute(object))
+          }
+          if hasPolicies {
+            policyContext := &PolicyContext{
+              Attachment: attachment, Rule: rule, Annotations: a, Options: options, View: route, Draft: &current,
+              Policies: rulePolicies,
+            }
+            _ = render_glob "rule-policies-*" inherit_context
+          }
+          if rulePolicies.Settings {
+            a = WithPolicySettings(a, rulePolicies.Settings, rulePolicies.Sources)
+          }
+          var s, settings map[string]any = a.settings, a.settings
+          if UserSettings(a) {
+            current.BackendSettings = merge(current.BackendSettings, map[string]any{"annotations": a})
+          }
+          current.Steps += rulePolicies.Guards + rulePolicies.ConsumerLimits
+          WriteRuleView(route, current)
+          route.inheritedPolicies = rulePolicies.Inherited
 
-        var ingress, path, canary any = object, nil, nil
-        rank, canaryKey := AgeRank(object), ""
-        routeGuard := Guard{Settings: s, Context: a, Namespace: object.metadata.namespace, Rank: rank}
-        routeGuard.HasConsumer = rulePolicies.HasConsumer or HasGuardThat(s, "identifiesConsumer")
-        if s or rulePolicies.WAFs {
-          route["policy"] = join_tokens(render_glob "annotation-policy-*" inherit_context, StepsPattern, StepsAdvice)
-          route["filterGuards"] = ""
+          var ingress, path, canary any = object, nil, nil
+          rank, canaryKey := AgeRank(object), ""
+          routeGuard := Guard{Settings: s, Context: a, Namespace: object.metadata.namespace, Rank: rank}
+          routeGuard.HasConsumer = rulePolicies.HasConsumer or HasGuardThat(s, "identifiesConsumer")
+          if s or rulePolicies.WAFs {
+            routeContext := RouteContext{
+              annotations: a, settings: s, ingress: object, options: options, route: route, rank: rank,
+            }
+            route.policy = join_tokens(render_glob "annotation-policy-*" inherit_context, StepsPattern, StepsAdvice)
+            route.filterGuards = ""
+          }
+          if route.policy contains "basic_auth," and route.policy contains "jwt," {
+            _ = render "route-authorization-conflict" inherit_context
+          }
+          route.closed = route.closed or a.closed
+          // Admission already has the annotation's warning.
+          if a.unresolved and not route.unresolved and renderSubject.mode != "admission" {
+            route.unresolved = a.unresolved
+          }
         }
-        if route.policy contains "basic_auth," and route.policy contains "jwt," {
-          _ = render "route-authorization-conflict" inherit_context
-        }
-        route["closed"] = route.closed or a.closed
-        // Admission already has the annotation's warning.
-        if a.unresolved and not route.unresolved and renderSubject.mode != "admission" {
-          route["unresolved"] = a.unresolved
-        }
-      -%%}
+      %%}
 
   # TLS and TCP routes can check only addresses. It comes last, so that it sees the steps of all hooks.
   # Inherits: object, route
@@ -199,39 +216,47 @@ templateSnippets:
 
   # Runs the annotation-backend-* snippets for a user's own annotations, with the variables that they have for an
   # Ingress. The bundled settings reach a backend through policies instead.
-  # Inherits: hop, object, rule, serverOpts, settings, svcName
-  gateway-backend-600-annotations:
+  # Inherits: ruleBackend
+  gateway-rule-backend-600-annotations:
     template: |
+      {%- import "util-gateway-rule-backend" for RuleBackend -%}
+      {%- import "util-rule-backend-hooks" for RunRuleBackendHooks -%}
       {%%-
-        if settings.annotations and (hop == "" or hop == "http") {
-          context := settings.annotations
-          _ = render "annotation-gateway-backend" inherit_context
+        if ruleBackend.settings.annotations and (ruleBackend.hop == "" or ruleBackend.hop == "http") {
+          RunRuleBackendHooks(ruleBackend)
         }
       -%%}
 
-  # Inherits: context, object, rule, serverOpts, svcName
-  annotation-gateway-backend:
+  util-rule-backend-hooks:
     template: |
+      {%- import "util-annotation-contexts" for AddLine, BackendContext -%}
+      {%- import "util-annotation-records" for Annotations -%}
+      {%- import "util-gateway-rule-backend" for RuleBackend -%}
       {%- import "util-route-features" for UserSettings -%}
       {%- import "util-service-summaries" for ServiceForHooks -%}
-      {%%-
-        s := UserSettings(context)
-        settings, sources, options := s, merge(context.sources, nil), map[string]any{}
-        a := map[string]any{"object": object, "settings": s, "sources": sources}
-        ref := append(toSlice(rule.backendRefs) | filter(each => each.name == svcName), nil)[0]
-        service := ServiceForHooks(fallback(ref.namespace, object.metadata.namespace), svcName, tostring(ref.port))
-        var ingress, path any = object, nil
-        port, portName, owner := toint(ref.port), "", serverOpts.owner
-        add := func(option string, text string) {
-          serverOpts[option] = append(toSlice(serverOpts[option]), text)
+      {%%
+        var RunRuleBackendHooks = func(ruleBackend RuleBackend) {
+          object, rule, hop := ruleBackend.object, ruleBackend.rule, ruleBackend.hop
+          context, svcName, serverOpts := ruleBackend.settings.annotations, ruleBackend.serviceName, ruleBackend.backend
+          s := UserSettings(context)
+          settings, sources, options := s, merge(context.sources, nil), map[string]any{}
+          a := Annotations{object: object, settings: s, sources: sources}
+          ref := append(toSlice(rule.backendRefs) | filter(each => each.name == svcName), nil)[0]
+          service := ServiceForHooks(fallback(ref.namespace, object.metadata.namespace), svcName, tostring(ref.port))
+          var ingress, path any = object, nil
+          port, portName, owner := toint(ref.port), "", serverOpts.owner
+          add := func(option string, text string) { AddLine(serverOpts, option, text) }
+          backendContext := BackendContext{
+            annotations: a, settings: s, ingress: ingress, serviceName: svcName, backend: serverOpts,
+          }
+          _ = render_glob "annotation-backend-*" inherit_context
+          // Only a policy's timeouts give the backend an owner.
+          serverOpts["owner"] = owner
+          if a.closed and serverOpts.mode == "tcp" {
+            add("body", "tcp-request content reject")
+          } else if a.closed {
+            add("body", "http-request set-var(txn.reason) str(invalid_backend)")
+            add("body", "http-request deny deny_status 503")
+          }
         }
-        _ = render_glob "annotation-backend-*" inherit_context
-        // Only a policy's timeouts give the backend an owner.
-        serverOpts["owner"] = owner
-        if a.closed and serverOpts.mode == "tcp" {
-          add("body", "tcp-request content reject")
-        } else if a.closed {
-          add("body", "http-request set-var(txn.reason) str(invalid_backend)")
-          add("body", "http-request deny deny_status 503")
-        }
-      -%%}
+      %%}

@@ -15,18 +15,23 @@ templateSnippets:
         shares := `(^|/)(canary|auth-tls-secret|ssl-cipher(s|-?suites)|tls-alpn|host-defaults?)$`
         for key in keys(item.metadata.annotations) {
           if regex_search(key, shares) {
-            _ = render "annotation-inputs"
+            _ = render "annotation-shared-inputs"
             return
           }
         }
       -%%}
 
-  annotation-inputs:
+  annotation-shared-inputs:
     template: |
+      {%- import "util-annotation-contexts" for IngressContext -%}
       {%- import "util-ingress-class" for IsOurs -%}
       {%- import "util-names" for AgeRank -%}
+      {%- import "util-publish-canary" for CheckCanaryWeight, PublishCanary -%}
+      {%- import "util-publish-client-ca" for PublishClientCA -%}
+      {%- import "util-publish-tls-settings" for PublishTLSSettings -%}
       {%- import "util-read-annotations" for ReadAnnotations -%}
       {%- import "util-route-layers" for Layer, PublishHostLayer -%}
+      {%- import "util-unread-canary" for ReportUnreadCanary -%}
       {%%-
         if not IsOurs(item) {
           return
@@ -46,7 +51,12 @@ templateSnippets:
           }
         }
         if not renderSubject.rejected {
-          _ = render_glob "annotation-input-*" inherit_context
+          context := IngressContext{annotations: a, settings: s, ingress: item, rank: rank}
+          ReportUnreadCanary(context)
+          PublishCanary(context)
+          CheckCanaryWeight(context)
+          PublishClientCA(context)
+          PublishTLSSettings(context)
         }
       -%%}
 
@@ -92,58 +102,72 @@ templateSnippets:
         }
       -%%}
 
-  # Inherits: ingress, options, path, serverOpts, svcName
+  # Inherits: ingress, options, path, port, portName, serverOpts, svcName
   backend-directives-500-annotations:
     template: |
+      {%- import "util-backend-annotations" for ApplyBackendAnnotations, BackendTarget -%}
       {%- import "util-service-summaries" for ServiceOfPath -%}
       {%%-
         service := ServiceOfPath(ingress, path)
         options["backendClosed"], options["serviceGuards"] = false, nil
         if options.annotations or dig(service, "metadata", "annotations") {
-          _ = render "annotation-backend" inherit_context
+          target := BackendTarget{Service: service, Name: svcName, Port: port, PortName: portName}
+          ApplyBackendAnnotations(ingress, options, path, target, serverOpts)
         }
       -%%}
 
   # Each annotation-backend-* snippet reads the settings `s` and changes the backend options `serverOpts`, directly or
   # with add(OPTION, LINE). The annotations of a Service override those of the Ingress.
-  # Inherits: ingress, options, path, serverOpts, service, svcName
-  annotation-backend:
+  util-backend-annotations:
     template: |
+      {%- import "util-annotation-contexts" for AddLine, BackendContext -%}
+      {%- import "util-annotation-records" for Annotations -%}
+      {%- import "util-ingress-records" for IngressObject, IngressOptions, IngressPath -%}
       {%- import "util-read-annotations" for ReadService -%}
-      {%%-
-        own := map[string]any{}
-        if path and dig(service, "metadata", "annotations") {
-          own = ReadService(ingress, svcName)
-        }
-        s := merge(options.annotations.settings, own.settings)
-        settings := s
-        sources := merge(options.annotations.sources, own.sources)
-        a := map[string]any{"object": ingress, "settings": s, "sources": sources}
-        add := func(option string, text string) {
-          serverOpts[option] = append(toSlice(serverOpts[option]), text)
-        }
-        if options.isDetour {
-          _ = render "annotation-detour-settings" inherit_context
-        }
-        if s {
-          _ = render_glob "annotation-backend-*" inherit_context
-        }
-        options["backendClosed"], options["serviceGuards"] = a.closed or own.closed, own.unreadGuards
-      -%%}
+      {%- import "util-route-records" for BackendSpec -%}
+      {%%
+        // The port of a Service that a path or a detour leads to.
+        type BackendTarget struct { Service resources.services.T; Name, PortName string; Port int }
 
-  # Each annotation-path-* snippet may change how the path matches.
-  # Inherits: ingress, options, path, route
+        var ApplyBackendAnnotations = func(
+          ingress IngressObject, options IngressOptions, path IngressPath, target BackendTarget, serverOpts BackendSpec,
+        ) {
+          service, svcName, port, portName := target.Service, target.Name, target.Port, target.PortName
+          own := map[string]any{}
+          if path and dig(service, "metadata", "annotations") {
+            own = ReadService(ingress, svcName)
+          }
+          s := merge(options.annotations.settings, own.settings)
+          settings := s
+          sources := merge(options.annotations.sources, own.sources)
+          a := Annotations{object: ingress, settings: s, sources: sources}
+          add := func(option string, text string) { AddLine(serverOpts, option, text) }
+          backendContext := BackendContext{
+            annotations: a, settings: s, ingress: ingress, path: path, serviceName: svcName, backend: serverOpts,
+          }
+          if options.isDetour {
+            _ = render "annotation-detour-settings" inherit_context
+          }
+          if s {
+            _ = render_glob "annotation-backend-*" inherit_context
+          }
+          options["backendClosed"], options["serviceGuards"] = a.closed or own.closed, own.unreadGuards
+        }
+      %%}
+
+  # Each annotation-match-* snippet sees `routeContext`, and may change how the path matches.
+  # Inherits: ingress, options, path, rank, route
   ingress-claim-500-annotations:
     template: |
+      {%- import "util-annotation-contexts" for NewRouteContext, RouteContext -%}
       {%%-
         if not options.annotations {
           return
         }
-        var a map[string]any = options.annotations
-        var s, settings map[string]any = a.settings, a.settings
-        route["skip"] = s.canary
+        route.skip = options.annotations.settings.canary
         if not route.skip {
-          _ = render_glob "annotation-path-*" inherit_context
+          routeContext := NewRouteContext(ingress, options, path, route, rank)
+          _ = render_glob "annotation-match-*" inherit_context
         }
       -%%}
 
@@ -160,6 +184,8 @@ templateSnippets:
   # Inherits: ingress, rank, route, s
   annotation-rejected-aliases:
     template: |
+      {%- import "util-annotation-contexts" for RouteContext -%}
+      {%- import "util-other-hosts" for PublishAliases -%}
       {%%-
         const maxPaths = 50000
         aliases := toStringSlice(s["host-alias"])
@@ -175,14 +201,15 @@ templateSnippets:
         } else {
           aliases = nil
         }
-        func(s map[string]any) {
-          _ = render "annotation-hosts-100-aliases" inherit_context
-        }(merge(s, map[string]any{"host-alias": aliases}))
+        settings := merge(s, map[string]any{"host-alias": aliases})
+        PublishAliases(RouteContext{settings: settings, ingress: ingress, route: route, rank: rank})
       -%%}
 
   # Inherits: ingress, options, path, rank, route
   ingress-route-500-annotations:
     template: |
+      {%- import "util-annotate-route" for AnnotateRoute -%}
+      {%- import "util-annotation-contexts" for NewRouteContext, RouteContext -%}
       {%%-
         canaryKey := join_key(" ", ingress.metadata.namespace, route.host, path.path)
         // A dialect may have found one in the Ingress itself.
@@ -200,52 +227,60 @@ templateSnippets:
         if not route.skip and (options.annotations or options.backendClosed or canary) {
           // The steps of earlier hooks stay, whatever the tenant's annotations are.
           earlierSteps := tostring(route.policy)
-          _ = render "annotation-route" inherit_context
+          routeContext := NewRouteContext(ingress, options, path, route, rank)
+          routeContext.canary, routeContext.canaryKey = canary, canaryKey
+          AnnotateRoute(routeContext)
           if earlierSteps != "" and not route.closed {
             route["policy"] = tostring(route.policy) + earlierSteps
           }
         }
       -%%}
 
-  # Inherits: canary, canaryKey, ingress, options, path, rank, route
-  annotation-route:
+  util-annotate-route:
     template: |
+      {%- import "util-annotation-contexts" for RouteContext -%}
       {%- import "util-route-backends" for RespondStep, Response -%}
       {%- import "util-route-features" for HasGuardThat -%}
       {%- import "util-route-filters" for StepsAdvice, StepsPattern -%}
       {%- import "util-route-guards" for Guard, RulePolicies -%}
       {%- import "util-route-paths" for ServiceStep -%}
-      {%%-
-        empty := map[string]any{"object": ingress, "settings": map[string]any{}}
-        var a map[string]any = fallback(options.annotations, empty)
-        var s, settings map[string]any = a.settings, a.settings
-        rulePolicies := &RulePolicies{}
-        routeGuard := Guard{Settings: s, Context: a, Namespace: ingress.metadata.namespace, Rank: rank}
-        routeGuard.HasConsumer = HasGuardThat(s, "identifiesConsumer")
-        route["closed"] = route.closed or options.backendClosed
-        route["policy"] = join_tokens(render_glob "annotation-policy-*" inherit_context, StepsPattern, StepsAdvice)
-        if s["auth-secret"] and (s["jwt-secret"] or s["jwt-jwks-url"] or s["jwt-providers"]) {
-          _ = render "route-authorization-conflict" inherit_context
+      {%%
+        // Replaces the route's steps with those that the annotation-policy-* snippets print.
+        var AnnotateRoute = func(routeContext RouteContext) {
+          // The variables that users' hooks expect.
+          a, s, settings := routeContext.annotations, routeContext.settings, routeContext.settings
+          ingress, options, path := routeContext.ingress, routeContext.options, routeContext.path
+          route, rank, canaryKey := routeContext.route, routeContext.rank, routeContext.canaryKey
+          canary := routeContext.canary
+
+          rulePolicies := &RulePolicies{}
+          routeGuard := Guard{Settings: s, Context: a, Namespace: ingress.metadata.namespace, Rank: rank}
+          routeGuard.HasConsumer = HasGuardThat(s, "identifiesConsumer")
+          route.closed = route.closed or options.backendClosed
+          route.policy = join_tokens(render_glob "annotation-policy-*" inherit_context, StepsPattern, StepsAdvice)
+          if s["auth-secret"] and (s["jwt-secret"] or s["jwt-jwks-url"] or s["jwt-providers"]) {
+            _ = render "route-authorization-conflict" inherit_context
+          }
+          if route.policy contains "service_" {
+            port := coalesce(dig(path, "backend", "service", "port", "name"), path.backend.service.port.number)
+            route.policy = ServiceStep(path.backend.service.name, tostring(port)) + route.policy
+          }
+          if a.closed or route.closed {
+            route.backend, route.closed = "service_unavailable", true
+            route.policy = RespondStep(Response{Status: 503})
+          }
+          route.annotationSteps = route.policy
         }
-        if route.policy contains "service_" {
-          port := coalesce(dig(path, "backend", "service", "port", "name"), path.backend.service.port.number)
-          route["policy"] = ServiceStep(path.backend.service.name, tostring(port)) + route.policy
-        }
-        if a.closed or route.closed {
-          route["backend"], route["closed"] = "service_unavailable", true
-          route["policy"] = RespondStep(Response{Status: 503})
-        }
-        route["annotationSteps"] = route.policy
-      -%%}
+      %%}
 
   # An alias copies the route, so it waits for the steps of all hooks.
-  # Inherits: ingress, options, rank, route
-  ingress-finish-900-hosts:
+  # Inherits: ingress, options, path, rank, route
+  ingress-finish-900-host-names:
     template: |
+      {%- import "util-annotation-contexts" for NewRouteContext -%}
+      {%- import "util-other-hosts" for PublishOtherHosts -%}
       {%%-
         if options.annotations and not route.skip {
-          var a map[string]any = options.annotations
-          var s, settings map[string]any = a.settings, a.settings
-          _ = render_glob "annotation-hosts-*" inherit_context
+          PublishOtherHosts(NewRouteContext(ingress, options, path, route, rank))
         }
       -%%}

@@ -2,7 +2,9 @@ templateSnippets:
   util-read-annotations:
     template: |
       {%- import "util-annotation-booleans" for StandardBoolean -%}
+      {%- import "util-annotation-contexts" for KeyContext -%}
       {%- import "util-annotation-entries" for AnnotationEntry, DefaultEntry -%}
+      {%- import "util-annotation-records" for Annotations, Origin -%}
       {%- import "util-annotation-values" for ParseValue -%}
       {%- import "util-annotations" for Derive, Invalid, Report -%}
       {%- import "util-route-features" for FeatureOf, IsInherited -%}
@@ -54,6 +56,7 @@ templateSnippets:
           }
           // An annotation-expand-* snippet replaces entry.text, or sets entry.problem.
           if entry.expands {
+            a, entry := Annotations(a), Origin(entry)
             _ = render_glob "annotation-expand-*" inherit_context
             if entry.problem {
               Report(a, entry, "InvalidAnnotationValue", entry.problem, false)
@@ -134,10 +137,10 @@ templateSnippets:
 
         // The object's own layer has no source.
         var readLayer = func(a map[string]any, layer Layer) {
-          // An annotation-keys-* snippet may have a key read as another, or as "" to ignore it.
           entries, readAs := []map[string]any{}, map[string]string{}
           if layer.Source == "" {
-            _ = render_glob "annotation-keys-*" inherit_context
+            keyContext := KeyContext{annotations: a, values: layer.Values, readAs: readAs}
+            _ = render_glob "annotation-read-as-*" inherit_context
           }
           for key, text := range layer.Values {
             var entry map[string]any
@@ -190,6 +193,7 @@ templateSnippets:
             readLayer(a, layer)
             // A layer's derived values also override the layers below it.
             if len(s) > written and not renderSubject.rejected {
+              a := Annotations(a)
               _ = render_glob "annotation-dialect-*" inherit_context
             }
           }
@@ -215,7 +219,7 @@ templateSnippets:
           return a
         }
 
-        // These return the context that context.yaml describes. This one reads only the object's own annotations.
+        // These return the record Annotations. This one reads only the object's own annotations.
         var ReadAnnotations = func(object any, isService bool) map[string]any {
           return readAll(map[string]any{"object": object, "isService": isService}, nil)
         }

@@ -1,18 +1,20 @@
 # A Service's annotations that match a dialect's serviceRoutes apply to the Ingress paths that lead to it.
 templateSnippets:
-  # Sets them aside in a.routeValues. Governance rules do not see Services, so with those they stay unsupported.
-  # Inherits: a, layer, readAs
-  annotation-keys-800-service-routes:
+  # Sets them aside in routeValues. Governance rules do not see Services, so with those they stay unsupported.
+  # Inherits: keyContext
+  annotation-read-as-800-service-routes:
     template: |
       {%- import "util-annotation-booleans" for StandardBoolean -%}
+      {%- import "util-annotation-contexts" for KeyContext -%}
       {%- import "util-annotation-entries" for AnnotationEntry -%}
       {%%-
-        if isNil(a.ingress) or extraContext.governance.rules {
+        annotations, readAs := keyContext.annotations, keyContext.readAs
+        if isNil(annotations.ingress) or extraContext.governance.rules {
           return
         }
         values := map[string]string{}
-        for key, text := range layer.Values {
-          entry := AnnotationEntry(key, layer.Values)
+        for key, text := range keyContext.values {
+          entry := AnnotationEntry(key, keyContext.values)
           names := join(toStringSlice(extraContext.annotationDialects[tostring(entry.library)].serviceRoutes), "|")
           isIgnored := readAs contains key and readAs[key] == "" or
             toSlice(extraContext.annotations.ignore) contains key
@@ -20,7 +22,7 @@ templateSnippets:
             values[key], readAs[key] = StandardBoolean(entry, strip(text)), ""
           }
         }
-        a["routeValues"] = values
+        annotations.routeValues = values
       -%%}
 
   # Inherits: host, ingress, options, overrides, path

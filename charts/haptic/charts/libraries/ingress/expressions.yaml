@@ -63,60 +63,64 @@ templateSnippets:
       effects: [publishValue, recordEvent]
       runsWhenRejected: true
     template: |
+      {%- import "util-ingress-lists" for BuildRouteLists -%}
       {%- import "util-route-owner" for HasListRequest, OwnerID -%}
       {%%-
         if owner := OwnerID("ingress", item); HasListRequest(owner) {
-          _ = render "ingress-lists" inherit_context
+          BuildRouteLists(item, owner)
         }
       -%%}
 
-  # Inherits: owner
-  ingress-lists:
+  util-ingress-lists:
     template: |
       {%- import "util-expression-ties" for BreakTies -%}
       {%- import "util-names" for AgeRank -%}
       {%- import "util-native-match" for ListStarts -%}
+      {%- import "util-object-records" for KubeObject -%}
       {%- import "util-route" for ReadRoute -%}
       {%- import "util-route-candidates" for ListCandidates -%}
       {%- import "util-route-userlist" for ListPasswords -%}
-      {%%-
-        // Whether an older route of another namespace has the prefix that the expression starts with.
-        yields := func(expression any) bool {
-          line, _ := shared.Select("routes", "path-prefix.map", expression.prefix)
-          route := ReadRoute(tostring(line))
-          if route.Kind == "" or route.Namespace == expression.namespace or route.Suffix == "default" {
-            return false
+      {%%
+        // Lists the expressions and passwords of an Ingress, or of an object that stands in for one.
+        var BuildRouteLists = func(object KubeObject, owner string) {
+          // Whether an older route of another namespace has the prefix that the expression starts with.
+          yields := func(expression any) bool {
+            line, _ := shared.Select("routes", "path-prefix.map", expression.prefix)
+            route := ReadRoute(tostring(line))
+            if route.Kind == "" or route.Namespace == expression.namespace or route.Suffix == "default" {
+              return false
+            }
+            other := resources.ingresses.GetSingle(route.Namespace, route.Name)
+            return route.Kind != "ingress" or isNil(other) or AgeRank(other) < tostring(expression.age)
           }
-          other := resources.ingresses.GetSingle(route.Namespace, route.Name)
-          return route.Kind != "ingress" or isNil(other) or AgeRank(other) < tostring(expression.age)
-        }
 
-        // One group for each namespace, oldest first. "+" marks an expression that wins a tie with a prefix.
-        encode := func(members []any) string {
-          members = BreakTies(members)
-          ListStarts(members)
-          namespaces, ids := []string{}, map[string]string{}
-          for member in members {
-            ids[member.details.namespace] += "," + member.id
-            if not yields(member.details) {
-              ids[member.details.namespace] += "+"
+          // One group for each namespace, oldest first. "+" marks an expression that wins a tie with a prefix.
+          encode := func(members []any) string {
+            members = BreakTies(members)
+            ListStarts(members)
+            namespaces, ids := []string{}, map[string]string{}
+            for member in members {
+              ids[member.details.namespace] += "," + member.id
+              if not yields(member.details) {
+                ids[member.details.namespace] += "+"
+              }
+            }
+            for member in members | sort_by([]string{"age"}) {
+              if namespaces not contains member.details.namespace {
+                namespaces = append(namespaces, member.details.namespace)
+              }
+            }
+            return namespaces | map(each => ids[each][1:]) | join("|")
+          }
+
+          ListCandidates(owner, encode)
+          ListPasswords(owner, object)
+          for _, expression := range shared.SelectValues("routes", "ingress-expressions/" + owner) {
+            if yields(expression) {
+              problem := "An older route of another namespace already serves " + toJSON(expression.prefix)
+              advice := " does not take its requests. Start the path with a longer literal text."
+              recordEvent(object, "RouteConflict", problem + ", so " + toJSON(expression.path) + advice)
             }
           }
-          for member in members | sort_by([]string{"age"}) {
-            if namespaces not contains member.details.namespace {
-              namespaces = append(namespaces, member.details.namespace)
-            }
-          }
-          return namespaces | map(each => ids[each][1:]) | join("|")
         }
-
-        ListCandidates(owner, encode)
-        ListPasswords(owner, item)
-        for _, expression := range shared.SelectValues("routes", "ingress-expressions/" + owner) {
-          if yields(expression) {
-            problem := "An older route of another namespace already serves " + toJSON(expression.prefix)
-            advice := " does not take its requests. Start the path with a longer literal text."
-            recordEvent(item, "RouteConflict", problem + ", so " + toJSON(expression.path) + advice)
-          }
-        }
-      -%%}
+      %%}

@@ -2,6 +2,7 @@ templateSnippets:
   ingress-publish-route:
     template: |
       {%- import "ingress-reservations" for IsReserved -%}
+      {%- import "util-announce-route" for AnnounceRoute, PublishedRoute -%}
       {%- import "util-names" for IsPath, NormalizePath -%}
       {%- import "util-publish" for MapEntry -%}
       {%- import "util-route" for EncodeSharedRoute, GuardedSpelling, Route -%}
@@ -43,11 +44,9 @@ templateSnippets:
           if hostKey != "" {
             MapEntry("host.map", hostKey, hostKey, rank)
           }
-          if steps := route.Steps; steps contains "sign_in," {
-            hosts := []string{route.Host}
-            _ = render "sign-in-publish-hosts" inherit_context
-          }
-          _ = render_glob "ingress-published-*" inherit_context
+          AnnounceRoute(&PublishedRoute{
+            Ingress: ingress, Route: &route, View: view, Path: path, Value: value, Rank: rank,
+          })
           cell, key := "path-prefix.map", hostKey + pathKey(route.Match, path)
           if route.Match == "exact" {
             cell = "path-exact.map"
@@ -67,5 +66,29 @@ templateSnippets:
             MapEntry(cell, key, value, rank)
           }
           return []any{map[string]any{"cell": cell, "key": key, "line": key + " " + value + "\n"}}
+        }
+      %%}
+
+  util-announce-route:
+    template: |
+      {%- import "util-ingress-records" for IngressObject -%}
+      {%- import "util-route-draft" for RouteDraft -%}
+      {%- import "util-route-records" for RouteView -%}
+      {%- import "util-sign-in-hosts" for PublishSignInHosts -%}
+      {%%
+        type PublishedRoute struct {
+          Ingress IngressObject
+          Route *RouteDraft
+          View RouteView
+          // The path as requests are looked up, the encoded route, and the rank of its map entries.
+          Path, Value, Rank string
+        }
+
+        // The ingress-announce-* snippets see `published`, and claim the route's requests and its host.
+        var AnnounceRoute = func(published *PublishedRoute) {
+          if route := published.Route; route.Steps contains "sign_in," {
+            PublishSignInHosts([]string{route.Host}, route.Steps, published.Rank)
+          }
+          _ = render_glob "ingress-announce-*" inherit_context
         }
       %%}

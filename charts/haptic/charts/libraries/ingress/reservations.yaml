@@ -8,22 +8,18 @@ templateSnippets:
       effects: [publishValue]
       runsWhenRejected: true
     template: |
-      {%- import "util-host-reservation" for ReserveHost -%}
       {%- import "util-ingress-class" for IsOurs -%}
       {%- import "util-names" for AgeRank -%}
+      {%- import "util-reserve-hosts" for HostClaim, ReserveHosts -%}
       {%%-
         var ingress any = item
         if IsOurs(ingress) {
           hosts := toSlice(ingress.spec.tls) | flat_map(entry => toSlice(entry.hosts))
-          claims, age := []map[string]any{}, AgeRank(ingress)
+          claims, age := []HostClaim{}, AgeRank(ingress)
           for host in append(hosts, map_extract(toSlice(ingress.spec.rules), "host")...) {
-            claim := map[string]any{"scope": "ingress", "host": tostring(host), "age": age, "isShared": true}
-            claims = append(claims, claim)
+            claims = append(claims, HostClaim{scope: "ingress", host: tostring(host), age: age, isShared: true})
           }
-          _ = render_glob "host-reservation-ages-*" inherit_context
-          for claim in claims {
-            ReserveHost(claim.scope, claim.host, ingress.metadata.namespace, claim.age)
-          }
+          ReserveHosts(ingress.metadata.namespace, claims)
         }
       -%%}
 

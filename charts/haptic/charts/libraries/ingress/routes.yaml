@@ -14,13 +14,14 @@ templateSnippets:
       {%- import "ingress-record-class" for RecordServedIngress -%}
       {%- import "util-ingress-class" for IsOurs -%}
       {%- import "util-ingress-class-summaries" for ClassNamed -%}
+      {%- import "util-ingress-records" for IngressOptions -%}
       {%- import "util-names" for AgeRank -%}
       {%%-
         ingress := item
         if IsOurs(ingress) {
           RecordServedIngress(ingress)
           rank := AgeRank(ingress)
-          options := map[string]any{}
+          options := IngressOptions{}
           if not renderSubject.rejected {
             _ = render_glob "ingress-options-*" inherit_context
           }
@@ -39,30 +40,31 @@ templateSnippets:
 
   ingress-backend:
     template: |
+      {%- import "util-ingress-records" for IngressObject, IngressOptions, IngressPath -%}
       {%- import "util-permitted-backend" for UsePermittedService -%}
+      {%- import "util-route-records" for BackendSpec -%}
       {%- import "util-service-backend" for ServiceBackend -%}
       {%- import "util-route-port" for RoutePort -%}
       {%%
         // The backend options for a path, after all backend-directives-* snippets.
-        var BackendOptions = func(ingress any, options map[string]any, path any) map[string]any {
+        var BackendOptions = func(ingress IngressObject, options IngressOptions, path IngressPath) BackendSpec {
           svcName := tostring(path.backend.service.name)
           port := toint(path.backend.service.port.number)
           portName := tostring(path.backend.service.port.name)
-          serverOpts := map[string]any{"flags": []any{}, "profile": []any{}, "body": []any{}}
-          serverOpts["settings"] = map[string]any{}
+          serverOpts := BackendSpec{flags: []any{}, profile: []any{}, body: []any{}, settings: map[string]any{}}
           if options.passthrough {
-            serverOpts["mode"] = "tcp"
+            serverOpts.mode = "tcp"
           }
           if directives := strip(render_glob "backend-directives-*" inherit_context); directives != "" {
-            serverOpts["body"] = append(toStringSlice(serverOpts.body), split(directives, "\n")...)
+            serverOpts.body = append(toStringSlice(serverOpts.body), split(directives, "\n")...)
           }
           // See kubernetes-backends/cluster-ip.yaml.
           mayFallBack := serverOpts.clusterIP and extraContext.serviceUpstreamFallback
           if mayFallBack and serverOpts.mode != "tcp" and not options.isDetour {
-            serverOpts["isCanary"] = options.isCanary
+            serverOpts.isCanary = options.isCanary
             hasNoFallback := dig(path, "isImplicit") and toSlice(ingress.spec.rules) | filter(rule => rule.http.paths)
             if reference := options.annotations.settings["default-backend"]; reference and not hasNoFallback {
-              serverOpts["fallbackService"] = sprint(options.annotations.object.metadata.namespace, "/", reference)
+              serverOpts.fallbackService = sprint(options.annotations.object.metadata.namespace, "/", reference)
             }
           }
           return serverOpts
@@ -80,7 +82,7 @@ templateSnippets:
 
         // The name of the backend for a path. A broken reference returns 503 instead of falling to another route.
         // It leaves the finished backend options in options.serverOpts.
-        var BackendFor = func(ingress any, options map[string]any, path any) string {
+        var BackendFor = func(ingress IngressObject, options IngressOptions, path IngressPath) string {
           if renderSubject.rejected {
             return "service_unavailable"
           }
@@ -89,7 +91,7 @@ templateSnippets:
             recordEvent(ingress, "InvalidBackend", "Only Service backends are supported. Other backends return 503.")
             return "service_unavailable"
           }
-          options["serverOpts"] = BackendOptions(ingress, options, path)
+          options.serverOpts = BackendOptions(ingress, options, path)
           reference := tostring(path.backend.service.port.name)
           if reference == "" {
             reference = tostring(toint(path.backend.service.port.number))
@@ -134,15 +136,17 @@ templateSnippets:
       {%- import "ingress-publish-route" for PublishRoute -%}
       {%- import "ingress-reservations" for IsReserved -%}
       {%- import "util-acme" for IsChallengePath -%}
+      {%- import "util-ingress-records" for IngressObject, IngressOptions, IngressPath -%}
       {%- import "util-names" for IsHostname -%}
+      {%- import "util-route-records" for RouteView -%}
       {%%
         // Publishes every path and the default backend, and returns their claims.
-        var PublishPaths = func(ingress any, options map[string]any, rank string) []any {
+        var PublishPaths = func(ingress IngressObject, options IngressOptions, rank string) []any {
           // One list for each path, because appending several items at once copies the whole list.
           claims := []any{}
-          add := func(host string, path any, match string, options map[string]any) []any {
+          add := func(host string, path IngressPath, match string, options IngressOptions) []any {
             // An ingress-path-options-* snippet fills `overrides` with options for this path alone.
-            overrides := map[string]any{}
+            overrides := IngressOptions{}
             _ = render_glob "ingress-path-options-*" inherit_context
             if overrides {
               options = merge(options, overrides)
@@ -151,24 +155,24 @@ templateSnippets:
             if match != "default" {
               suffix = sha256(join_key(" ", host, path.path, match))[:8]
             }
-            route := map[string]any{
-              "id": join_key("/", "ingress", ingress.metadata.namespace, ingress.metadata.name, suffix),
-              "host": host,
-              "path": tostring(path.path),
-              "match": match,
-              "backend": "default_backend",
-              "flags": []string{},
+            route := RouteView{
+              id: join_key("/", "ingress", ingress.metadata.namespace, ingress.metadata.name, suffix),
+              host: host,
+              path: tostring(path.path),
+              match: match,
+              backend: "default_backend",
+              flags: []string{},
             }
             if not path.isImplicit {
-              route["backend"] = BackendFor(ingress, options, path)
+              route.backend = BackendFor(ingress, options, path)
             }
             // A route with another backend than this one has been redirected by a hook.
-            route["serviceBackend"] = route.backend
+            route.serviceBackend = route.backend
             if not route.path {
-              route["path"] = "/"
+              route.path = "/"
             }
             if extraContext.sslRedirect.enabled and (options.hostHasTLS or HasTLS(ingress, host)) {
-              route["flags"] = []string{"https-redirect"}
+              route.flags = []string{"https-redirect"}
             }
             // These decide what the route matches, so they run for a rejected Ingress too.
             _ = render_glob "ingress-claim-*" inherit_context
@@ -187,7 +191,7 @@ templateSnippets:
 
           // An ACME challenge is an exact path, so it wins over the host's expressions. The ingress-challenge-*
           // snippets remove from a copy of the options what must not apply to it.
-          addChallenge := func(host string, path any, options map[string]any) []any {
+          addChallenge := func(host string, path IngressPath, options IngressOptions) []any {
             _ = render_glob "ingress-challenge-*" inherit_context
             return add(host, path, "exact", options)
           }

@@ -1,13 +1,13 @@
 # Connects Ingresses to base/route/claims.yaml.
 templateSnippets:
-  # Runs in PublishRoute.
-  # Inherits: ingress, path, rank, route, view
-  ingress-published-100-claims:
+  # Inherits: published
+  ingress-announce-100-claims:
     template: |
       {%- import "util-expressions" for LiteralStart -%}
       {%- import "util-publish-claim" for PublishClaim -%}
       {%- import "util-route-claim" for RequestClaim -%}
       {%%-
+        path, rank, route, view := published.Path, published.Rank, published.Route, published.View
         claim := RequestClaim{host: route.Host, path: path, precedence: rank, passesThrough: view.passthrough}
         claim.isClosed = route.Closed
         switch route.Match {
@@ -26,7 +26,7 @@ templateSnippets:
           if view.headerSteps {
             steps = replace(steps, tostring(view.headerSteps), "")
           }
-          PublishClaim(ingress, claim, steps, route.Flags, claim.precedence)
+          PublishClaim(published.Ingress, claim, steps, route.Flags, claim.precedence)
         }
       -%%}
 

@@ -19,59 +19,61 @@ templateSnippets:
   ingress-publish-wildcards:
     template: |
       {%- import "util-ingress-class" for IsOurs -%}
+      {%- import "util-publish-offers" for PublishOffers -%}
       {%%-
         if ingress := item; IsOurs(ingress) {
-          _ = render "ingress-publish-offers" inherit_context
+          PublishOffers(ingress)
         }
       -%%}
 
-  # Inherits: ingress
-  ingress-publish-offers:
+  util-publish-offers:
     template: |
       {%- import "util-covering-certificates" for CoveringCertificates -%}
       {%- import "util-host-tls" for CertificateOffer -%}
       {%- import "util-ingress-hosts" for HasTooManyTLSNames, HostsOf, IngressHosts -%}
       {%- import "util-listed-certificates" -%}
       {%- import "util-tls-wildcards" for WildcardOf -%}
-      {%%-
-        publish := func(cell string, host string, offer CertificateOffer, standing string) {
-          if not offer.secrets {
+      {%%
+        var PublishOffers = func(ingress resources.ingresses.T) {
+          publish := func(cell string, host string, offer CertificateOffer, standing string) {
+            if not offer.secrets {
+              return
+            }
+            shared.PublishRanked(cell, host, standing + offer.age, offer)
+            if offer.lacksECDSA and not hasPrefix(host, "*") {
+              shared.PublishRanked("rsa-hosts/" + WildcardOf(host), host, offer.age, offer.age + " " + host)
+            }
+          }
+          if renderSubject.rejected and HasTooManyTLSNames(ingress) {
             return
           }
-          shared.PublishRanked(cell, host, standing + offer.age, offer)
-          if offer.lacksECDSA and not hasPrefix(host, "*") {
-            shared.PublishRanked("rsa-hosts/" + WildcardOf(host), host, offer.age, offer.age + " " + host)
-          }
-        }
-        if renderSubject.rejected and HasTooManyTLSNames(ingress) {
-          return
-        }
-        hosts, complete := HostsOf(ingress), map[string]bool{}
-        all, byHost := ListedCertificates(ingress, false)
-        for host, listed := range byHost {
-          offer := OfferOf(ingress, "listed", host, listed)
-          switch {
-          case hasPrefix(host, "*"):
-            publish("wildcard-certificates", host, offer, "")
-            if hosts.HasRule[host] or not hosts.OfRules and (ingress.spec.rules or ingress.spec.defaultBackend) {
-              shared.PublishRanked("wildcard-servers", host, offer.age, offer.namespace)
+          hosts, complete := HostsOf(ingress), map[string]bool{}
+          all, byHost := ListedCertificates(ingress, false)
+          for host, listed := range byHost {
+            offer := OfferOf(ingress, "listed", host, listed)
+            switch {
+            case hasPrefix(host, "*"):
+              publish("wildcard-certificates", host, offer, "")
+              if hosts.HasRule[host] or not hosts.OfRules and (ingress.spec.rules or ingress.spec.defaultBackend) {
+                shared.PublishRanked("wildcard-servers", host, offer.age, offer.namespace)
+              }
+            case len(all) == 1 and offer.isValid and hosts.HasRule[host]:
+              publish("tls-usual", host, offer, "")
+              complete[host] = true
+            default:
+              publish("tls-offers", host, offer, "")
             }
-          case len(all) == 1 and offer.isValid and hosts.HasRule[host]:
-            publish("tls-usual", host, offer, "")
-            complete[host] = true
-          default:
-            publish("tls-offers", host, offer, "")
+          }
+          for host in hosts.OfRules | reject(each => complete[each]) {
+            covering := CoveringCertificates(ingress, host)
+            valid := covering | filter(each => IsValidFor(each, host))
+            publish("tls-valid", host, OfferOf(ingress, "valid", host, valid), "")
+            if not ListsHost(ingress, host) {
+              publish("tls-offers", host, OfferOf(ingress, "covering", host, covering), "~")
+            }
           }
         }
-        for host in hosts.OfRules | reject(each => complete[each]) {
-          covering := CoveringCertificates(ingress, host)
-          valid := covering | filter(each => IsValidFor(each, host))
-          publish("tls-valid", host, OfferOf(ingress, "valid", host, valid), "")
-          if not ListsHost(ingress, host) {
-            publish("tls-offers", host, OfferOf(ingress, "covering", host, covering), "~")
-          }
-        }
-      -%%}
+      %%}
 
   util-listed-certificates:
     template: |

@@ -5,14 +5,15 @@ templateSnippets:
     template: |
       {%- import "util-certificates" for Certificate -%}
       {%- import "util-host-tls" for CertificateOffer -%}
+      {%- import "util-ingress-records" for IngressOptions -%}
       {%%
         // An Ingress, with what the ingress-options-* snippets made of it.
-        type HookContext struct { Ingress resources.ingresses.T; Options map[string]any }
+        type HookContext struct { Ingress resources.ingresses.T; Options IngressOptions }
 
         // The context of the offer's Ingress, or `own` if that is quarantined.
         var ContextOf = func(offer CertificateOffer, own HookContext) HookContext {
           ingress := resources.ingresses.GetSingle(offer.namespace, offer.name)
-          options, rank := map[string]any{}, offer.age
+          options, rank := IngressOptions{}, offer.age
           if isNil(ingress) {
             return own
           } else if renderMode != "admission" {

@@ -135,6 +135,7 @@ templateSnippets:
       {%- import "util-http2-backends" for MarkHTTP2 -%}
       {%- import "util-names" for IsDuration -%}
       {%- import "util-own-ports" for MayBePrivatePort -%}
+      {%- import "util-publish-hop-values" for PublishHopValues -%}
       {%- import "util-services" for ResolveService -%}
       {%%-
         annotation := func(name string) string {
@@ -168,7 +169,7 @@ templateSnippets:
             _ = render_glob "service-backend-*" inherit_context
             if options.body or options.profile {
               _ = render "enforce-backend-guards" inherit_context
-              _ = render "publish-hop-values" inherit_context
+              PublishHopValues(options)
             }
             sliced := map[string]any{}
             if len(resources.endpointSlices.Fetch(namespace, name)) > 1 {

@@ -61,23 +61,26 @@ templateSnippets:
         }
       %%}
 
-  # Inherits: a, layer, readAs
-  annotation-keys-700-nginx:
+  # Inherits: keyContext
+  annotation-read-as-700-nginx:
     template: |
+      {%- import "util-annotation-contexts" for KeyContext -%}
       {%- import "util-annotation-entries" for AnnotationEntry -%}
       {%- import "util-annotations" for Report -%}
       {%- import "util-nginx-read-as" for ReadAs -%}
       {%- import "util-annotation-class" for ClassName -%}
       {%%-
-        if a.kind and a.kind != "ingress" or a.isService and isNil(a.ingress) {
+        annotations, readAs := keyContext.annotations, keyContext.readAs
+        isService := annotations.isService == true
+        if annotations.kind and annotations.kind != "ingress" or isService and isNil(annotations.ingress) {
           return
         }
-        class := ClassName(a.ingress | fallback(a.object))
-        for key in keys(layer.Values) {
-          readAs[key] = ReadAs(extraContext.nginxIngress, class, key, a.isService == true)
-          if readAs[key] == "" and not a.isService and AnnotationEntry(key, layer.Values).security {
+        class := ClassName(annotations.ingress | fallback(annotations.object))
+        for key in keys(keyContext.values) {
+          readAs[key] = ReadAs(extraContext.nginxIngress, class, key, isService)
+          if readAs[key] == "" and not isService and AnnotationEntry(key, keyContext.values).security {
             problem := "it protects nothing, as with ingress-nginx. Remove it, or run haptic migrate-check for advice"
-            Report(a, map[string]any{"key": key}, "AnnotationUnused", problem, true)
+            Report(annotations, map[string]any{"key": key}, "AnnotationUnused", problem, true)
           }
         }
       -%%}

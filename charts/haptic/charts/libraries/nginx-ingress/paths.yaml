@@ -32,27 +32,29 @@ templateSnippets:
       %%}
 
   # One rewrite-target or use-regex makes all paths of the host expressions that ignore case, except Exact ones.
-  # Inherits: options, path, route, s
-  annotation-path-100-nginx:
+  # Inherits: routeContext
+  annotation-match-100-nginx:
     template: |
+      {%- import "util-annotation-contexts" for RouteContext -%}
       {%- import "util-nginx-groups" for NumberGroups -%}
       {%%-
+        s, route, options := routeContext.settings, routeContext.route, routeContext.options
         if route.match != "prefix" or route.path == "/" or not (options.usesExpressions or s["use-regex"]) {
           return
         }
         isLiteral := indexAny(route.path, `()[]{}*+?|^$\`) < 0
         if not isLiteral {
           pattern, _ := NumberGroups(trimPrefix(route.path, "^"))
-          route["pattern"] = "(?i)" + pattern
+          route.pattern = "(?i)" + pattern
           return
         }
         // A path that needs normalizing stays a prefix, and so does one whose path-type is set.
         if not regex_search(route.path, `^(/\.?[-\w~@:=,][-.\w~@:=,]*)+/?$`) or s["path-type"] {
           return
         }
-        route["prefixClaim"], route["pattern"] = route.path, "(?i)" + sanitize_regex(route.path)
-        if path.pathType == "Prefix" and not s["use-regex"] and not s["rewrite-target"] {
-          route["pattern"] = trimSuffix(route.pattern, "/") + "(?:/|$)"
+        route.prefixClaim, route.pattern = route.path, "(?i)" + sanitize_regex(route.path)
+        if routeContext.path.pathType == "Prefix" and not s["use-regex"] and not s["rewrite-target"] {
+          route.pattern = trimSuffix(route.pattern, "/") + "(?:/|$)"
         }
       -%%}
 

@@ -27,7 +27,7 @@ templateSnippets:
         }
       -%%}
 
-  # Inherits: ingress, options, rank, route
+  # Inherits: ingress, options, path, rank, route
   ingress-finish-910-nginx-trailing-slash:
     template: |
       {%%-
@@ -41,10 +41,12 @@ templateSnippets:
         }
       -%%}
 
-  # Inherits: ingress, options, rank, route
+  # Inherits: ingress, options, path, rank, route
   nginx-trailing-slash-route:
     template: |
       {%- import "ingress-publish-route" for PublishRoute -%}
+      {%- import "util-annotation-contexts" for NewRouteContext -%}
+      {%- import "util-other-hosts" for PublishOtherHosts -%}
       {%- import "util-route-paths" for Redirect, RedirectStep -%}
       {%%-
         bare := trimSuffix(route.path, "/")
@@ -53,7 +55,7 @@ templateSnippets:
         }
         publish := func(route map[string]any, rank string) {
           _ = PublishRoute(ingress, route, rank)
-          _ = render "ingress-finish-900-hosts" inherit_context
+          PublishOtherHosts(NewRouteContext(ingress, options, path, route, rank))
         }
         // The guards stay behind the redirect, because an ambiguous path such as /docs;a must still pass them.
         redirect := RedirectStep(Redirect{Status: 301, Location: "$scheme://$host$uri/$is_args$args"})

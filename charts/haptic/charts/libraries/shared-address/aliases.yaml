@@ -1,13 +1,14 @@
 # An Ingress keeps the hosts of its host-alias-regex against younger wildcard routes without a guard.
 #   shared-aliases.map  .DOMAIN|NUMBER  NAMESPACE:CONDITION, numbered from 0 for each key of shared-wildcards.map
 templateSnippets:
-  # Inherits: ingress, route
-  ingress-published-520-shared-aliases:
+  # Inherits: published
+  ingress-announce-520-shared-aliases:
     template: |
       {%- import "util-stored-text" for StoreText -%}
       {%- import "util-route-candidates" for UnclaimedHostCondition -%}
       {%- import "util-shared-claims" for CreationTime, HandedOverHosts, IngressKey -%}
       {%%-
+        ingress, route := published.Ingress, published.Route
         if route.HostPattern {
           condition := StoreText(UnclaimedHostCondition(route.HostPattern), 7000)
           shared.Publish("shared-aliases", IngressKey(ingress) + " " + condition, map[string]any{

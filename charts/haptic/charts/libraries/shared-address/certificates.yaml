@@ -1,12 +1,12 @@
 # HAProxy would prefer the ECDSA certificate of a wildcard to the RSA certificate of an Ingress's or a listener's host.
 templateSnippets:
-  # Runs for each `route` that an Ingress has published.
-  # Inherits: route
-  ingress-published-530-shared-certificates:
+  # Inherits: published
+  ingress-announce-530-shared-certificates:
     template: |
       {%- import "util-shared-record" for WildcardOf -%}
       {%- import "util-tls-offers" for SelectOffer -%}
       {%%-
+        route := published.Route
         wildcard := WildcardOf(route.Host)
         for name in []string{route.Host, wildcard} | filter(each => route.Host != wildcard) {
           for cell in []string{"tls-valid", "tls-offers", "wildcard-certificates"} {

@@ -42,15 +42,15 @@ templateSnippets:
         }
       %%}
 
-  # Runs for each `route` that an Ingress has published.
-  # Inherits: ingress, route
-  ingress-published-500-shared-address:
+  # Inherits: published
+  ingress-announce-500-shared-address:
     template: |
       {%- import "ingress-certificates" for HasTLS -%}
       {%- import "util-acme" for IsChallengePath, IsSolverIngress -%}
       {%- import "util-shared-claims" -%}
       {%- import "util-shared-types" -%}
       {%%-
+        ingress, route := published.Ingress, published.Route
         key := IngressKey(ingress)
         if route.Match == "exact" and IsChallengePath(route.Path) {
           ClaimChallenge(key, "Ingress", route.Host, route.Path)

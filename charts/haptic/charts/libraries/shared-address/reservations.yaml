@@ -57,26 +57,26 @@ templateSnippets:
         }
       -%%}
 
-  # `value` is the encoded route. A permitted challenge sends its path to the
-  # Ingresses, where an older one of another namespace must not answer it.
-  # Inherits: ingress, rank, route, value
-  ingress-published-510-shared-challenges:
+  # A permitted challenge sends its path to the Ingresses, where an older one of another namespace must not answer it.
+  # Inherits: published
+  ingress-announce-510-shared-challenges:
     template: |
       {%- import "util-acme" for IsChallengePath -%}
       {%- import "util-publish" for MapEntry -%}
       {%- import "util-shared-record" for NamespaceOf, ReadRecord, ServesRoutesOf -%}
       {%%-
+        route := published.Route
         if route.Match == "exact" and IsChallengePath(route.Path) and regex_search(route.Host, `^\w`) {
-          record, namespace := ReadRecord(route.Host), ingress.metadata.namespace
+          record, namespace := ReadRecord(route.Host), published.Ingress.metadata.namespace
           name := join_key(" ", namespace, route.Host)
           since, isListed := shared.Select("route-inputs", "shared-names", name)
           if isListed {
             shared.Publish("shared-names", name, since)
           }
           if ServesRoutesOf(record, namespace) or NamespaceOf(record.CertificateSource) == namespace {
-            MapEntry("path-exact.map", route.Host + route.Path, value, "!" + rank)
+            MapEntry("path-exact.map", route.Host + route.Path, published.Value, "!" + published.Rank)
           } else if isListed and record.Server == "" {
-            MapEntry("path-exact.map", route.Host + route.Path, value, "!" + since + rank)
+            MapEntry("path-exact.map", route.Host + route.Path, published.Value, "!" + since + published.Rank)
           }
         }
       -%%}

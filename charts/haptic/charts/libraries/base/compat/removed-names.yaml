@@ -3,12 +3,13 @@
 templatingSettings:
   extraContext:
     removedSnippets:
+      "gateway-backend-*": "gateway-rule-backend-*"
       annotation-access.lua: route-access.lua
       annotation-backend-zzz-passthrough: passthrough-check-300-backend
       annotation-credentials.lua: route-passwords.lua
       annotation-hosts-300-nginx-server-snippet: ingress-host-610-nginx-server-snippet
-      annotation-policy-005-nginx-regex: annotation-path-100-nginx
-      annotation-policy-010-path-type: annotation-path-500-path-type
+      annotation-policy-005-nginx-regex: annotation-match-100-nginx
+      annotation-policy-010-path-type: annotation-match-500-path-type
       annotation-policy-155-nginx-snippet: annotation-policy-215-nginx-snippets
       annotation-policy.lua: route-policy.lua
       annotation-subrequests.lua: route-subrequests.lua
@@ -34,14 +35,16 @@ templatingSettings:
       frontends-400-route-mirror: frontends-502-route-mirror
       frontends-500-annotation-subrequests: frontends-500-route-subrequests
       frontends-510-nginx-body-limit: frontends-510-routes-body-limit
-      gateway-route-400-policies: route-policy-rule-500-apply
+      gateway-route-400-policies: rule-policies-500-apply
       gateway-route-600-policy-error-pages: annotation-policy-560-default-backend
       global-settings-600-annotations: global-settings-600-routes
       log-fields-500-annotations: log-fields-500-routes
-      map-hostaliasregex-500-annotations: annotation-hosts-100-aliases
+      map-hostaliasregex-500-annotations: util-other-hosts
+      publish-hop-values: util-publish-hop-values
       route-filters.lua: route-core.lua
       route-policy-guards: util-route-policy-guards
-      route-policy-rule: route-policy-rule-500-apply
+      route-policy-rule: rule-policies-500-apply
+      sign-in-publish-hosts: util-sign-in-hosts
       uses-route-filters-annotations: global-settings-400-route-filters
       uses-route-filters-gateway: global-settings-400-route-filters
       util-annotation-networks: util-address-lists

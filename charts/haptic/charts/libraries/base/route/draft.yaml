@@ -1,5 +1,5 @@
-# A route under construction. Hooks see it as the map `route`, whose keys are the fields' names in lower camel case,
-# except that Steps is `policy`.
+# A route under construction. Hooks see it as a RouteView, whose keys are the fields' names in lower camel case, except
+# that Steps is `policy`.
 templateSnippets:
   util-route-draft:
     template: |
@@ -23,7 +23,7 @@ templateSnippets:
           FirstSteps, FilterGuards, LastSteps string
           // Further exact paths, which the steps answer themselves.
           Documents []string
-          // For the gateway-backend-* snippets.
+          // For the gateway-rule-backend-* snippets.
           BackendSettings map[string]any
           // The HAProxyRoutePolicy that the rule names. The rule stays invalid until a hook has found it.
           PolicyName string

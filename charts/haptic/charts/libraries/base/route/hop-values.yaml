@@ -164,28 +164,30 @@ templateSnippets:
         }
       %%}
 
-  # Changes the `options` of an HTTP backend, and publishes the values that its rules need.
-  # Inherits: options
-  publish-hop-values:
+  util-publish-hop-values:
     template: |
       {%- import "util-connection-facts" for VariablesRead, WithConnectionFacts -%}
-      {%%-
-        if options.mode == "tcp" {
-          return
-        }
-        for list in []string{"profile", "body"} {
-          text := join(toStringSlice(options[list]), "\n")
-          replaced, facts := WithConnectionFacts(text)
-          if facts {
-            options[list] = split(replaced, "\n")
+      {%- import "util-route-records" for BackendSpec -%}
+      {%%
+        // Changes the options of an HTTP backend, and publishes the values that its rules need.
+        var PublishHopValues = func(options BackendSpec) {
+          if options.mode == "tcp" {
+            return
           }
-          for value in append(VariablesRead(text), facts...) {
-            shared.Publish("hop-values", value.Name, value.Name + " " + value.Source)
+          for list in []string{"profile", "body"} {
+            text := join(toStringSlice(options[list]), "\n")
+            replaced, facts := WithConnectionFacts(text)
+            if facts {
+              options[list] = split(replaced, "\n")
+            }
+            for value in append(VariablesRead(text), facts...) {
+              shared.Publish("hop-values", value.Name, value.Name + " " + value.Source)
+            }
           }
         }
-      -%%}
+      %%}
 
-  # Each hop-values-* snippet prints "NAME SOURCE" for each value that publish-hop-values has published in its group.
+  # Each hop-values-* snippet prints "NAME SOURCE" for each value that PublishHopValues has published in its group.
   util-hop-values:
     template: |
       {%- import "util-connection-facts" for HopValue, VariablesRead, WithConnectionFacts -%}

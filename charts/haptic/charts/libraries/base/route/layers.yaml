@@ -57,3 +57,19 @@ templateSnippets:
           return true
         }
       %%}
+
+  util-reserve-hosts:
+    template: |
+      {%- import "util-host-reservation" for ReserveHost -%}
+      {%%
+        // `isShared` says that the host is on the address of the Ingresses.
+        type HostClaim record { scope, host, age string; isShared bool }
+
+        // A host-reservation-ages-* snippet may lower the age of the `claims`.
+        var ReserveHosts = func(namespace string, claims []HostClaim) {
+          _ = render_glob "host-reservation-ages-*" inherit_context
+          for claim in claims {
+            ReserveHost(claim.scope, claim.host, namespace, claim.age)
+          }
+        }
+      %%}

@@ -107,23 +107,24 @@ templateSnippets:
         }
       %%}
 
-  # Tells sign-out which clients a host's routes use.
-  # Inherits: hosts, rank, steps
-  sign-in-publish-hosts:
+  util-sign-in-hosts:
     template: |
       {%- import "util-publish" for MapEntry -%}
-      {%%-
-        for step in regexp(`(?:^|!)sign_in,(\w+)`).FindAllSubmatch(steps, -1) {
-          for host in hosts {
-            key := "host/" + host
-            if host == "" {
-              key = "host/*"
+      {%%
+        // Tells sign-out which clients a host's routes use.
+        var PublishSignInHosts = func(hosts []string, steps string, rank string) {
+          for step in regexp(`(?:^|!)sign_in,(\w+)`).FindAllSubmatch(steps, -1) {
+            for host in hosts {
+              key := "host/" + host
+              if host == "" {
+                key = "host/*"
+              }
+              MapEntry("annotation-sign-in.map", key, step[1], rank + " " + step[1])
+              MapEntry("annotation-sign-in.map", key + "/" + step[1], "1", step[1])
             }
-            MapEntry("annotation-sign-in.map", key, step[1], rank + " " + step[1])
-            MapEntry("annotation-sign-in.map", key + "/" + step[1], "1", step[1])
           }
         }
-      -%%}
+      %%}
 
   global-settings-410-sign-in:
     template: |

@@ -8,9 +8,10 @@ templateSnippets:
   util-route-filters:
     template: |
       {%- import "util-declared-tables" for DeclaredTables -%}
+      {%- import "util-route-records" for StepEntry -%}
       {%%
         // The step's entry in step-catalog.yaml. An unknown step fails the render.
-        var StepDefinition = func(name string) any {
+        var StepDefinition = func(name string) StepEntry {
           definition := extraContext.routeSteps[name]
           if isNil(definition) {
             problem := "The route step " + toJSON(abbreviate(name, 60)) + " does not exist."
@@ -55,7 +56,7 @@ templateSnippets:
 
         // A lone "*" removes no header.
         var NamesIdentity = func(step Step) bool {
-          for i, field := range split(tostring(StepDefinition(step.Name).fields), " ") {
+          for i, field := range split(StepDefinition(step.Name).fields, " ") {
             if field == "identity" and i < len(step.Values) {
               return step.Values[i] != "" and step.Values[i] != queryEscape("*")
             }
@@ -113,7 +114,7 @@ templateSnippets:
         // Encodes one step from its fields in the catalog's order. A chain is the concatenation of its steps.
         // The neighboring files have typed constructors for the steps with several fields.
         var Filter = func(name string, fields ...any) string {
-          definition := tostring(StepDefinition(name).fields)
+          definition := StepDefinition(name).fields
           declared := split(definition, " ") | filter(field => field != "")
           if len(fields) > len(declared) and not hasSuffix(definition, ":rest") {
             fail(sprintf("The route step %s got %d fields. It has: %s.", name, len(fields), join(declared, " ")))

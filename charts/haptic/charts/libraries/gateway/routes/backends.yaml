@@ -62,8 +62,10 @@ templateSnippets:
       {%- import "util-gateway-postgresql" for PostgreSQLRules -%}
       {%- import "util-gateway-records" -%}
       {%- import "util-gateway-retries" for AttemptOptions, DeadlineOptions -%}
+      {%- import "util-gateway-rule-backend" for RuleBackend -%}
       {%- import "util-gateway-stale-policies" for AwaitsTLSPolicies -%}
       {%- import "util-permitted-backend" for ExternalNameProblem -%}
+      {%- import "util-publish-hop-values" for PublishHopValues -%}
       {%- import "util-route-filters" for Filter -%}
       {%- import "util-route-sessions" for WithSessions -%}
       {%- import "util-service-backend" for UseService -%}
@@ -154,18 +156,19 @@ templateSnippets:
           return tostring(longest) + "ms"
         }
 
-        // Each gateway-backend-* snippet sees the route's `object`, the Service's `svcName` and the `settings` that
-        // gateway-route-* snippets have chosen, and changes `serverOpts`. `hop` is "" for a backend of its
-        // own, and "deadline" for the relay that limits all attempts together. Checking subjectAltNames takes the
-        // relay "http" and the backend "tcp", which has the pods.
+        // Returns a copy of the options, as the gateway-rule-backend-* snippets have changed it.
         var withSettings = func(
-          object KubeObject, svcName string, rule RouteRule, hop string, options map[string]any,
+          object RouteObject, svcName string, rule RouteRule, hop string, options map[string]any,
         ) map[string]any {
-          settings, serverOpts := rule.backendSettings, merge(options, nil)
-          if settings {
-            _ = render_glob "gateway-backend-*" inherit_context
+          backend := merge(options, nil)
+          if rule.backendSettings {
+            ruleBackend := RuleBackend{
+              object: object, rule: rule, serviceName: svcName, hop: hop, settings: rule.backendSettings,
+              backend: backend,
+            }
+            _ = render_glob "gateway-rule-backend-*" inherit_context
           }
-          return serverOpts
+          return backend
         }
 
         // Requests the backends for a backendRef. Returns the one that gets the request, and the one behind any relay
@@ -240,8 +243,7 @@ templateSnippets:
               pods["settings"] = merge(pods.settings, map[string]any{"timeout tunnel": longestSilence(used.settings)})
             }
             _ = render "publish-guard-variables" inherit_context
-            options = used
-            _ = render "publish-hop-values" inherit_context
+            PublishHopValues(used)
             name = relay(use(pods), "tcp", http2, used)
           }
           if deadline := DeadlineOptions(rule); deadline {

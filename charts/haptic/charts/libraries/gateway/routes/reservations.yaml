@@ -14,26 +14,23 @@ templateSnippets:
       {%- import "util-gateway-hostnames" for IsWildcard -%}
       {%- import "util-gateway-records" -%}
       {%- import "util-gateway-reservations" for IsListenersSolver -%}
-      {%- import "util-host-reservation" for ReserveHost -%}
       {%- import "util-names" for AgeRank -%}
+      {%- import "util-reserve-hosts" for HostClaim, ReserveHosts -%}
       {%%-
         var route any = item
-        claims := []map[string]any{}
+        claims := []HostClaim{}
         for _, attachment := range Parents(route) | flat_map(parent => parent.Attachments) {
           for hostname in attachment.Hostnames {
             // A route without hostnames does not reserve everything below its listener's wildcard.
             if (route.spec.hostnames or not IsWildcard(hostname)) and not IsListenersSolver(attachment) {
-              claims = append(claims, map[string]any{
-                "scope": attachment.Listener.id, "host": hostname, "age": AgeRank(route),
-                "isShared": attachment.Gateway.isShared,
+              claims = append(claims, HostClaim{
+                scope: attachment.Listener.id, host: hostname, age: AgeRank(route),
+                isShared: attachment.Gateway.isShared,
               })
             }
           }
         }
-        _ = render_glob "host-reservation-ages-*" inherit_context
-        for claim in claims {
-          ReserveHost(claim.scope, claim.host, route.metadata.namespace, claim.age)
-        }
+        ReserveHosts(route.metadata.namespace, claims)
       -%%}
 
   route-inputs-561-gateway-grpc-reservations:

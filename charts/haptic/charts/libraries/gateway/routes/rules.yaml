@@ -17,6 +17,8 @@ templateSnippets:
       {%- import "util-gateway-validate" for PolicyReference, RuleError -%}
       {%- import "util-route" for EncodeSharedRoute, Route -%}
       {%- import "util-route-draft" for ReadView, RouteDraft, WriteRuleView -%}
+      {%- import "util-route-records" for RouteView -%}
+      {%- import "util-sign-in-hosts" for PublishSignInHosts -%}
       {%%
         const maxEncodedLength = 200000
 
@@ -40,7 +42,7 @@ templateSnippets:
           if guards := rule.filters | filter(each => isGuard(each)); guards and RuleError(rule) == "" {
             initial.FilterGuards = RuleAction(attachment, RouteRule{filters: guards}, "").Steps
           }
-          object, route := attachment.Route, map[string]any{}
+          object, route := attachment.Route, RouteView{}
           WriteRuleView(route, initial)
           _ = render_glob "gateway-route-*" inherit_context
           result := ReadView(route)
@@ -51,8 +53,7 @@ templateSnippets:
             options["closed"] = true
           }
           if steps := result.FirstSteps + result.Steps; steps contains "sign_in," {
-            hosts, rank := attachment.Hostnames, RouteRank(object)
-            _ = render "sign-in-publish-hosts" inherit_context
+            PublishSignInHosts(attachment.Hostnames, steps, RouteRank(object))
           }
           return result
         }

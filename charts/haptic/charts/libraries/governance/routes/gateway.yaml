@@ -39,16 +39,16 @@ templateSnippets:
   annotation-policy-995-governance:
     template: '{% route["judgedContext"] = a %}'
 
-  # Inherits: attachment, draft, object, options, route, rule
-  route-policy-rule-900-governance:
+  # Inherits: policyContext
+  rule-policies-900-governance:
     requires: [routePolicies]
     template: |
+      {%- import "util-find-policy-levels" for FindLevels -%}
       {%- import "util-governance-rules" -%}
-      {%- import "util-route-policy-levels" for LoadPolicies, PolicyLevels -%}
+      {%- import "util-route-policy-levels" for LoadPolicies -%}
       {%%-
-        levels, layers := &PolicyLevels{}, []any{}
-        _ = render "route-policy-find-levels" inherit_context
-        named := RouteRules(object) | map(each => each.setting)
+        levels, layers := FindLevels(policyContext), []any{}
+        named := RouteRules(policyContext.Attachment.Route) | map(each => each.setting)
         for policy in LoadPolicies(levels) {
           guards := merge(policy.guards, map[string]any{"origin": "HAProxyRoutePolicy " + policy.id})
           // A published policy has only true for a list of networks. A route depends on those that a rule needs.
@@ -68,7 +68,7 @@ templateSnippets:
           }
           layers = append(layers, guards)
         }
-        route["judgedPolicies"] = layers
+        policyContext.View["judgedPolicies"] = layers
       -%%}
 
   util-governance-filters:

@@ -23,13 +23,14 @@ templateSnippets:
       -%%}
 
   # Sees each route, whichever annotation has added its host.
-  # Inherits: ingress, route
-  ingress-published-900-governance:
+  # Inherits: published
+  ingress-announce-900-governance:
     template: |
       {%- import "util-acme" for IsChallengePath -%}
       {%- import "util-governance-hosts" for JudgeHostExpression, JudgeHosts, ReportMissingTLS -%}
       {%- import "util-listed-certificates" for ListsHost -%}
       {%%-
+        ingress, route := published.Ingress, published.Route
         if renderSubject.rejected or source != "ingresses" {
           return
         }

@@ -6,19 +6,24 @@
 # 4. Each other section, such as `cache`, comes from the most specific policy that has it (sections.yaml).
 requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
 templateSnippets:
-  # Writes the result to `draft` and `rulePolicies`. `annotations` has the settings from the rule's annotations.
-  # Inherits: a, annotations, attachment, draft, object, options, rule, rulePolicies
-  route-policy-rule-500-apply:
+  # Writes the result to the context's Draft and Policies.
+  # Inherits: policyContext
+  rule-policies-500-apply:
     template: |
+      {%- import "util-annotation-records" for Annotations -%}
+      {%- import "util-find-policy-levels" for FindLevels -%}
       {%- import "util-gateway" for ObjectKey, Problem -%}
       {%- import "util-gateway-backends" for IsStreamRoute -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-route-features" for HasGuardThat -%}
       {%- import "util-route-policy-conflicts" for FindHTTPConflict, RestrictToStream -%}
-      {%- import "util-route-policy-levels" for LoadPolicies, PolicyLevels, TargetsRoute -%}
+      {%- import "util-route-policy-levels" for LoadPolicies, TargetsRoute -%}
       {%- import "util-route-policy-targets" for ReportClosed -%}
       {%%-
-        levels := &PolicyLevels{}
-        _ = render "route-policy-find-levels" inherit_context
+        attachment, rule, options := policyContext.Attachment, policyContext.Rule, policyContext.Options
+        object, draft, rulePolicies := attachment.Route, policyContext.Draft, policyContext.Policies
+        a, annotations := policyContext.Annotations, policyContext.Annotations.settings
+        levels := FindLevels(policyContext)
         policies := LoadPolicies(levels)
 
         // One policy may limit the consumers that another policy or an annotation identifies.

@@ -39,65 +39,71 @@ templateSnippets:
         }
       %%}
 
-  # Fills `levels`. Closes `draft` if a guard targets a missing rule or listener, since this could be the renamed one.
-  # Inherits: attachment, draft, levels, object, options, rule
-  route-policy-find-levels:
+  util-find-policy-levels:
     template: |
       {%- import "util-gateway" for ObjectKey -%}
       {%- import "util-gateway-listener-index" for SelectListeners -%}
       {%- import "util-gateway-records" -%}
+      {%- import "util-policy-context" for PolicyContext -%}
+      {%- import "util-route-policy-levels" for PolicyLevels -%}
       {%- import "util-route-policy-targets" for MayProtect, TargetingPolicies -%}
-      {%%-
-        closeIfListenerIsMissing := func(set string) {
-          for _, target := range shared.SelectValues("route-inputs", "route-policies-of/" + set) {
-            if target.section == "" or target.hasMoved {
-              continue
-            }
-            parent, _ := SelectListeners(set, ParentRef{sectionName: target.section}, nil)
-            if (parent.listeners | map(each => each.name)) contains target.section {
-              continue
-            }
-            if policy, _ := shared.Select("route-inputs", "route-policies", target.id); MayProtect(policy) {
-              draft.Closed = true
-              const format = "HAProxyRoutePolicy %s protects the listener %q, which is missing."
-              const fix = " The ListenerSet returns 503 until a listener's name and the policy's sectionName agree."
-              recordEvent(object, "InvalidRoutePolicy", sprintf(format, target.id, target.section) + fix, "error")
+      {%%
+        // Closes the draft if a guard targets a missing rule or listener, since this could be the renamed one.
+        var FindLevels = func(context *PolicyContext) *PolicyLevels {
+          attachment, object, rule, draft := context.Attachment, context.Attachment.Route, context.Rule, context.Draft
+          levels := &PolicyLevels{}
+          closeIfListenerIsMissing := func(set string) {
+            for _, target := range shared.SelectValues("route-inputs", "route-policies-of/" + set) {
+              if target.section == "" or target.hasMoved {
+                continue
+              }
+              parent, _ := SelectListeners(set, ParentRef{sectionName: target.section}, nil)
+              if (parent.listeners | map(each => each.name)) contains target.section {
+                continue
+              }
+              if policy, _ := shared.Select("route-inputs", "route-policies", target.id); MayProtect(policy) {
+                draft.Closed = true
+                const format = "HAProxyRoutePolicy %s protects the listener %q, which is missing."
+                const fix = " The ListenerSet returns 503 until a listener's name and the policy's sectionName agree."
+                recordEvent(object, "InvalidRoutePolicy", sprintf(format, target.id, target.section) + fix, "error")
+              }
             }
           }
-        }
 
-        ofRoute, ofRule := TargetingPolicies(ObjectKey(object), tostring(rule.name))
-        levels.Rule = ofRule
-        if draft.PolicyName != "" {
-          id := object.metadata.namespace + "/" + draft.PolicyName
-          levels.Filter = []string{id}
-          if _, exists := shared.Select("route-inputs", "route-policies", id); not exists {
-            // The policy would open this rule. The lookup keeps it from being rendered ahead of other changes.
-            _ = resources.routePolicies.GetSingle(object.metadata.namespace, draft.PolicyName)
+          ofRoute, ofRule := TargetingPolicies(ObjectKey(object), tostring(rule.name))
+          levels.Rule = ofRule
+          if draft.PolicyName != "" {
+            id := object.metadata.namespace + "/" + draft.PolicyName
+            levels.Filter = []string{id}
+            if _, exists := shared.Select("route-inputs", "route-policies", id); not exists {
+              // The policy would open this rule. The lookup keeps it from being rendered ahead of other changes.
+              _ = resources.routePolicies.GetSingle(object.metadata.namespace, draft.PolicyName)
+            }
+            shared.Publish("route-policy-users/" + id, attachment.Gateway.key, attachment.Gateway.key)
           }
-          shared.Publish("route-policy-users/" + id, attachment.Gateway.key, attachment.Gateway.key)
-        }
-        // Policies that are not meant for this rule would keep a certificate authority from its challenge.
-        if draft.IsChallenge {
-          return
-        }
+          // Policies that are not meant for this rule would keep a certificate authority from its challenge.
+          if draft.IsChallenge {
+            return levels
+          }
 
-        ofParent, ofListener := TargetingPolicies(attachment.Listener.parent, attachment.Listener.name)
-        levels.Route = ofRoute
-        levels.Listener = ofListener
-        isInListenerSet := attachment.Listener.parent != attachment.Gateway.key
-        if isInListenerSet {
-          // sectionName refers to the target's own listeners, so a Gateway's does not select one of a ListenerSet.
-          ofGateway, _ := TargetingPolicies(attachment.Gateway.key, "")
-          levels.Gateway = ofGateway
-          levels.ListenerSet = ofParent
-        } else {
-          levels.Gateway = ofParent
-        }
+          ofParent, ofListener := TargetingPolicies(attachment.Listener.parent, attachment.Listener.name)
+          levels.Route = ofRoute
+          levels.Listener = ofListener
+          isInListenerSet := attachment.Listener.parent != attachment.Gateway.key
+          if isInListenerSet {
+            // sectionName refers to the target's own listeners, so a Gateway's does not select one of a ListenerSet.
+            ofGateway, _ := TargetingPolicies(attachment.Gateway.key, "")
+            levels.Gateway = ofGateway
+            levels.ListenerSet = ofParent
+          } else {
+            levels.Gateway = ofParent
+          }
 
-        if options.lacksGuardedRule {
-          draft.Closed = true
-        } else if isInListenerSet {
-          closeIfListenerIsMissing(attachment.Listener.parent)
+          if context.Options.lacksGuardedRule {
+            draft.Closed = true
+          } else if isInListenerSet {
+            closeIfListenerIsMissing(attachment.Listener.parent)
+          }
+          return levels
         }
-      -%%}
+      %%}

@@ -170,14 +170,17 @@ templateSnippets:
         }
       -%%}
 
-  # HAPTIC's own annotation beside the unread one gives the setting a source.
-  # Inherits: a
-  annotation-input-090-unread-canary:
+  util-unread-canary:
     template: |
-      {%%-
-        if a.unreadCanary and isNil(a.sources.canary) {
-          problem := a.unreadCanary + ": it needs the library nginx-ingress, which is off. The canary gets no requests."
-          advice := " Have the operator enable the library, or repeat all canary annotations with haproxy-haptic.org/."
-          recordEvent(item, "AnnotationLibraryDisabled", problem + advice, "error")
+      {%- import "util-annotation-contexts" for IngressContext -%}
+      {%%
+        // HAPTIC's own annotation beside the unread one gives the setting a source.
+        var ReportUnreadCanary = func(context IngressContext) {
+          annotations, ingress := context.annotations, context.ingress
+          if annotations.unreadCanary and isNil(annotations.sources.canary) {
+            const problem = ": it needs the library nginx-ingress, which is off. The canary gets no requests. " +
+              "Have the operator enable the library, or repeat all canary annotations with haproxy-haptic.org/."
+            recordEvent(ingress, "AnnotationLibraryDisabled", annotations.unreadCanary + problem, "error")
+          }
         }
-      -%%}
+      %%}

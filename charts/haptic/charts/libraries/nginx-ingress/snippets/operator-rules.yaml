@@ -20,6 +20,8 @@ templateSnippets:
   # Inherits: ingress, options, path, rank, route
   nginx-close-locations:
     template: |
+      {%- import "util-annotate-route" for AnnotateRoute -%}
+      {%- import "util-annotation-contexts" for NewRouteContext -%}
       {%- import "util-route-features" for UserSettings -%}
       {%- import "util-route-filters" for Filter, GuardsOfStream -%}
       {%%-
@@ -31,9 +33,7 @@ templateSnippets:
         }
         // Steps do not record their hook. Those that a route has without any bundled setting are the operator's.
         stepsOf := func(route map[string]any, options map[string]any) string {
-          var canary any
-          canaryKey := ""
-          _ = render "annotation-route" inherit_context
+          AnnotateRoute(NewRouteContext(ingress, options, path, route, rank))
           return route.policy
         }
         context := merge(options.annotations, map[string]any{"settings": UserSettings(options.annotations)})

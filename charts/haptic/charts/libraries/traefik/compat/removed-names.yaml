@@ -2,4 +2,5 @@
 templatingSettings:
   extraContext:
     removedSnippets:
+      util-traefik-publish: util-traefik-publish-rules
       util-traefik-ranked-rules: util-traefik-rule-ranks

@@ -94,13 +94,16 @@ templateSnippets:
         }
       -%%}
 
-  # Inherits: hop, serverOpts, settings
-  gateway-backend-700-traefik-compression:
+  # Inherits: ruleBackend
+  gateway-rule-backend-700-traefik-compression:
     template: |
+      {%- import "util-gateway-rule-backend" for RuleBackend -%}
       {%- import "util-traefik-compression" for Compress -%}
-      {%- if settings.compressed and (hop == "" or hop == "http") -%}
-      {%- Compress(serverOpts, settings.compressed) -%}
-      {%- end -%}
+      {%%-
+        if types := ruleBackend.settings.compressed; types and (ruleBackend.hop == "" or ruleBackend.hop == "http") {
+          Compress(ruleBackend.backend, types)
+        }
+      -%%}
 
   # The allow lists of entry points.
   # Inherits: addList, steps

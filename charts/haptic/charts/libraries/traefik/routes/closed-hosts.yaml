@@ -104,13 +104,14 @@ templateSnippets:
       %%}
 
   # A long list is not compared with the reservations, so it may close only its own namespace's wildcards.
-  # Inherits: ingress, route
-  ingress-published-620-traefik-wildcards:
+  # Inherits: published
+  ingress-announce-620-traefik-wildcards:
     template: |
       {%- import "util-publish" for MapEntry -%}
       {%%-
+        route := published.Route
         if extraContext.reserveHosts and hasPrefix(route.Host, "*") {
-          key := "wildcard/" + ingress.metadata.namespace + route.Host[1:]
+          key := "wildcard/" + published.Ingress.metadata.namespace + route.Host[1:]
           MapEntry("annotation-data.map", key, "1", key)
         }
       -%%}

@@ -12,7 +12,7 @@ templateSnippets:
       {%- import "util-traefik-entry-points" for PortsOf -%}
       {%- import "util-traefik-ingress-view" for IsSelected -%}
       {%- import "util-traefik-list-closed-hosts" for PublishClosedHosts -%}
-      {%- import "util-traefik-publish" for AnnounceMatch, PriorityOf, Router -%}
+      {%- import "util-traefik-publish-rules" for AnnounceMatch, PriorityOf, Router -%}
       {%- import "util-traefik-read" for ReadIngressRoute -%}
       {%- import "util-traefik-services" for IsDashboard -%}
       {%- import "util-traefik-tls-options" for OptionOfRoute, PublishTLSInputs -%}
@@ -59,6 +59,8 @@ templateSnippets:
   util-traefik-ingress-routes:
     template: |
       {%- import "ingress-reservations" for IsReserved -%}
+      {%- import "util-annotate-route" for AnnotateRoute -%}
+      {%- import "util-annotation-contexts" for NewRouteContext -%}
       {%- import "util-enforce-unread-guards" for CheckUnreadGuards -%}
       {%- import "util-names" for AgeRank -%}
       {%- import "util-read-annotations" for ReadLayers -%}
@@ -72,7 +74,7 @@ templateSnippets:
       {%- import "util-traefik-ingress-view" for PublishKind -%}
       {%- import "util-traefik-matches" for RuleMatch -%}
       {%- import "util-traefik-middlewares" for MiddlewareUse, UseMiddlewares -%}
-      {%- import "util-traefik-publish" for PriorityOf, PublishMatch, Router, TopPriority -%}
+      {%- import "util-traefik-publish-rules" for PriorityOf, PublishMatch, Router, TopPriority -%}
       {%- import "util-traefik-read" for IngressRoute, Rule -%}
       {%- import "util-traefik-services" for IsDashboard, RuleTarget, UseServices -%}
       {%- import "util-traefik-tls-flags" for TLSFlags -%}
@@ -112,9 +114,7 @@ templateSnippets:
           if a {
             options := map[string]any{"annotations": a, "ownAnnotations": a, "serverOpts": target.ServerOptions}
             var path any = map[string]any{"path": route.path, "backend": target.Reference}
-            var canary, canaryKey any
-            rank := AgeRank(ingress)
-            _ = render "annotation-route" inherit_context
+            AnnotateRoute(NewRouteContext(ingress, options, path, route, AgeRank(ingress)))
           }
           if not route.closed {
             route["policy"] = tostring(route.policy) + steps + target.Steps

@@ -202,7 +202,7 @@ templateSnippets:
       {%- import "util-traefik-entry-points" for PortsOf -%}
       {%- import "util-traefik-fields" for CloseRoute, ReportClosed -%}
       {%- import "util-traefik-matches" for PathExpression, RuleMatch -%}
-      {%- import "util-traefik-publish" for PublishMatch, Router, TopPriority -%}
+      {%- import "util-traefik-publish-rules" for PublishMatch, Router, TopPriority -%}
       {%%-
         text := tostring(route.path)
         if route.skip or route.passthrough or route.hostPattern or IsChallengePath(text) {

@@ -187,20 +187,18 @@ templateSnippets:
   # Inherits: view
   traefik-view-inputs:
     template: |
-      {%- import "util-host-reservation" for ReserveHost -%}
       {%- import "util-names" for AgeRank -%}
+      {%- import "util-publish-offers" for PublishOffers -%}
+      {%- import "util-reserve-hosts" for HostClaim, ReserveHosts -%}
       {%- import "util-traefik-tls-names" for PublishTLSNames -%}
       {%%-
         if extraContext.reserveHosts {
-          claim := map[string]any{"scope": "ingress", "age": AgeRank(view), "isShared": true}
-          var claims []map[string]any = toSlice(view.spec.rules) | map(rule => merge(claim, rule))
-          _ = render_glob "host-reservation-ages-*" inherit_context
-          for each in claims {
-            ReserveHost(each.scope, each.host, view.metadata.namespace, each.age)
-          }
+          claim := HostClaim{scope: "ingress", age: AgeRank(view), isShared: true}
+          claims := toSlice(view.spec.rules) | map(rule => merge(claim, rule))
+          ReserveHosts(view.metadata.namespace, claims)
         }
         if ingress := view; ingress.spec.tls {
           PublishTLSNames(ingress)
-          _ = render "ingress-publish-offers" inherit_context
+          PublishOffers(ingress)
         }
       -%%}

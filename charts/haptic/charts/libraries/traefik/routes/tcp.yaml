@@ -131,6 +131,9 @@ templateSnippets:
     template: |
       {%- import "ingress-backend" for BackendOptions -%}
       {%- import "ingress-reservations" for IsReserved -%}
+      {%- import "util-annotate-route" for AnnotateRoute -%}
+      {%- import "util-annotation-contexts" for NewRouteContext -%}
+      {%- import "util-announce-route" for AnnounceRoute, PublishedRoute -%}
       {%- import "util-host-tls-cells" for ProposePassthrough -%}
       {%- import "util-internal-socket" for InternalSocket -%}
       {%- import "util-names" for AgeRank, IsCIDR -%}
@@ -140,13 +143,14 @@ templateSnippets:
       {%- import "util-route-draft" for RouteDraft -%}
       {%- import "util-route-filters" for Filter -%}
       {%- import "util-route-owner" for OwnerID -%}
+      {%- import "util-route-records" for RouteView -%}
       {%- import "util-route-rules" for Rule -%}
       {%- import "util-permitted-backend" for UsePermittedService -%}
       {%- import "util-source-acl" for SourceACL -%}
       {%- import "util-traefik-fields" for CheckFields, ReportClosed -%}
       {%- import "util-traefik-lookup" for LookUp -%}
       {%- import "util-traefik-own-ports" for TCPPortsOf -%}
-      {%- import "util-traefik-publish" for AnnounceRoute, PriorityOf, TopPriority -%}
+      {%- import "util-traefik-publish-rules" for PriorityOf, TopPriority -%}
       {%- import "util-traefik-read-tcp" for StreamRoute, StreamRule -%}
       {%- import "util-traefik-services" for InNamespace, PathTo, ServiceNamespace -%}
       {%- import "util-traefik-tls-flags" for CheckStrictName -%}
@@ -199,9 +203,8 @@ templateSnippets:
         var enforcesGuards = func(read StreamRoute, options map[string]any, path any) bool {
           ingress, rank, inherited := read.View, AgeRank(read.View), options
           var a map[string]any = options.annotations
-          var canary, canaryKey any
-          route := map[string]any{"id": OwnerID(ingress.kind, ingress) + "/tls", "host": "", "path": "/"}
-          _ = render "annotation-route" inherit_context
+          route := RouteView{id: OwnerID(ingress.kind, ingress) + "/tls", host: "", path: "/"}
+          AnnotateRoute(NewRouteContext(ingress, options, path, route, rank))
           if route.closed or read.Option.IsClosed {
             return false
           }
@@ -298,7 +301,10 @@ templateSnippets:
               shared.Publish("traefik-decrypts", "any", true)
             }
             ProposePassthrough(view, host, rank, false)
-            AnnounceRoute(view, route, map[string]any{"isRule": true, "passthrough": true}, value, rank)
+            AnnounceRoute(&PublishedRoute{
+              Ingress: view, Route: &route, View: RouteView{isRule: true, passthrough: true}, Path: route.Path,
+              Value: value, Rank: rank,
+            })
           }
         }
       %%}

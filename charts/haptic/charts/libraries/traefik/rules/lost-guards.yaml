@@ -38,8 +38,8 @@ templateSnippets:
       %%}
 
   # Traefik may have served an Ingress without a class too.
-  # Inherits: ingress, rank, route, view
-  ingress-published-610-traefik-ranks:
+  # Inherits: published
+  ingress-announce-610-traefik-ranks:
     template: |
       {%- import "util-acme" for IsChallengePath -%}
       {%- import "util-ingress-deleted-class" for NamedClass -%}
@@ -47,6 +47,7 @@ templateSnippets:
       {%- import "util-traefik-rule-ranks" for PublishRankedRule -%}
       {%- import "util-traefik-rule-summary" for RuleSummary -%}
       {%%-
+        ingress, route, view := published.Ingress, published.Route, published.View
         isLiteral := route.Match == "prefix" or route.Match == "exact"
         if view.isRule or not isLiteral or route.Closed or NamedClass(ingress) != "" or IsChallengePath(route.Path) {
           return
@@ -59,7 +60,7 @@ templateSnippets:
         if route.Match == "exact" {
           match.start, match.priority = route.Path + "?", match.priority - len("Prefix")
         }
-        PublishRankedRule(OwnerID(ingress.kind, ingress), match, rank, route.Steps, false)
+        PublishRankedRule(OwnerID(ingress.kind, ingress), match, published.Rank, route.Steps, false)
       -%%}
 
   util-traefik-lost-guards:

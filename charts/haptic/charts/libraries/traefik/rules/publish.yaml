@@ -38,8 +38,9 @@ templateSnippets:
         }
       %%}
 
-  util-traefik-publish:
+  util-traefik-publish-rules:
     template: |
+      {%- import "util-announce-route" for AnnounceRoute, PublishedRoute -%}
       {%- import "util-expressions" for LiteralStart -%}
       {%- import "util-host-tls-cells" for ProposePassthrough -%}
       {%- import "util-publish" for MapEntry -%}
@@ -126,16 +127,6 @@ templateSnippets:
           }
         }
 
-        // Runs the hooks that claim the route's requests and its host.
-        var AnnounceRoute = func(ingress any, route RouteDraft, view map[string]any, value string, rank string) {
-          path, hostKey := route.Path, trimPrefix(route.Host, "*")
-          _ = render_glob "ingress-published-*" inherit_context
-          if steps := route.Steps; steps contains "sign_in," {
-            hosts := []string{route.Host}
-            _ = render "sign-in-publish-hosts" inherit_context
-          }
-        }
-
         var claimRequests = func(router Router, match RuleMatch, value string, rank string, isOutranked bool) {
           route, view := router.Route, map[string]any{"isRule": true, "isOutranked": isOutranked}
           draft := RouteDraft{ID: route.ID, Backend: route.Backend, Steps: route.Steps, Flags: route.Flags}
@@ -153,7 +144,9 @@ templateSnippets:
             shared.Publish("traefik-open-prefixes", match.Host + match.Path, true)
             shared.Publish("traefik-prefix-owners/" + match.Host, namespace, namespace)
           }
-          AnnounceRoute(router.Ingress, draft, view, value, rank)
+          AnnounceRoute(&PublishedRoute{
+            Ingress: router.Ingress, Route: &draft, View: view, Path: draft.Path, Value: value, Rank: rank,
+          })
         }
 
         // Keeps another namespace's younger passthrough from taking the host's TLS connections.

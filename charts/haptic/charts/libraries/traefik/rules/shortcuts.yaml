@@ -125,12 +125,12 @@ templateSnippets:
       %%}
 
   # Notes the hosts that have routes in the path maps too.
-  # Inherits: route, view
-  ingress-published-600-traefik:
+  # Inherits: published
+  ingress-announce-600-traefik:
     template: |
       {%%-
-        if not view.isRule and route.Host != "" {
-          shared.Publish("traefik-other-routes", route.Host, true)
+        if not published.View.isRule and published.Route.Host != "" {
+          shared.Publish("traefik-other-routes", published.Route.Host, true)
         }
       -%%}
 
@@ -144,12 +144,13 @@ templateSnippets:
       effects: [publishValue, recordEvent]
       runsWhenRejected: true
     template: |
+      {%- import "util-ingress-lists" for BuildRouteLists -%}
       {%- import "util-route-owner" for HasListRequest, OwnerID -%}
       {%- import "util-traefik-shortcuts" for ListShortcuts -%}
       {%%-
         if owner := OwnerID(item.kind, item); HasListRequest(owner) {
           if source != "ingresses" {
-            _ = render "ingress-lists" inherit_context
+            BuildRouteLists(item, owner)
           }
           ListShortcuts(owner)
         }

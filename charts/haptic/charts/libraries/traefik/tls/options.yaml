@@ -2,9 +2,12 @@
 templateSnippets:
   util-traefik-tls-options:
     template: |
+      {%- import "util-annotation-contexts" for IngressContext -%}
       {%- import "util-ca-bundle" for CAMembers -%}
       {%- import "util-ca-expiry" for CASource, SourceOfCAs, WarnOfCAs -%}
       {%- import "util-names" for AgeRank -%}
+      {%- import "util-publish-client-ca" for PublishClientCA -%}
+      {%- import "util-publish-tls-settings" for PublishTLSSettings -%}
       {%- import "util-read-annotations" for ReadAnnotations -%}
       {%- import "util-traefik-own-ports" for HasTLSPort -%}
       {%- import "util-traefik-fields" for CheckFields, ReportClosed, ReportIgnored -%}
@@ -203,8 +206,8 @@ templateSnippets:
             return
           }
           a := WithTLSOption(ReadAnnotations(item, false), item, option)
-          s, rank := a.settings, AgeRank(item)
-          _ = render "annotation-input-200-client-ca" inherit_context
-          _ = render "annotation-input-210-tls-settings" inherit_context
+          context := IngressContext{annotations: a, settings: a.settings, ingress: item, rank: AgeRank(item)}
+          PublishClientCA(context)
+          PublishTLSSettings(context)
         }
       %%}

@@ -85,6 +85,7 @@ templateSnippets:
       effects: [publishValue, recordEvent]
     template: |
       {%- import "util-certificates" for LoadCertificate -%}
+      {%- import "util-publish-offers" for PublishOffers -%}
       {%- import "util-traefik-fields" for ReportIgnored -%}
       {%- import "util-traefik-store" for IsOperatorsDefault, StoreView -%}
       {%- import "util-traefik-tls-names" for PublishTLSNames -%}
@@ -107,7 +108,7 @@ templateSnippets:
         }
         ingress := StoreView(object)
         PublishTLSNames(ingress)
-        _ = render "ingress-publish-offers" inherit_context
+        PublishOffers(ingress)
       -%%}
 
   routes-810-traefik-tls-store:

@@ -77,40 +77,43 @@ _policySchema:
   backend.affinity.keywords: {description: "Replaces HAProxy's cookie keywords indirect, nocache and httponly."}
 
 templateSnippets:
-  # Inherits: path, s, serverOpts
-  annotation-backend-500-affinity:
+  # Inherits: backendContext
+  annotation-backend-500-affinity-cookie:
     template: |
-      {%%-
-        if s.affinity and serverOpts.mode != "tcp" {
-          _ = render "annotation-affinity" inherit_context
-        }
-      -%%}
+      {%- import "util-affinity-options" for ApplyAffinity -%}
+      {%- ApplyAffinity(backendContext) -%}
 
-  # A separate snippet, so that other backends do not pay for its import.
-  # Inherits: path, s, serverOpts
-  annotation-affinity:
+  util-affinity-options:
     template: |
+      {%- import "util-annotation-contexts" for BackendContext -%}
       {%- import "util-route-sessions" for Affinity, WithAffinity -%}
-      {%%-
-        affinity := Affinity{
-          Cookie: s["session-cookie-name"],
-          Strategy: s | dig_string("insert", "session-cookie-strategy"),
-          ShowsPodName: not fallback(s["session-cookie-dynamic"], true),
-          Keywords: toStringSlice(s["session-cookie-keywords"] | fallback([]string{"indirect", "nocache", "httponly"})),
-          Path: s["session-cookie-path"],
-          Domain: s["session-cookie-domain"],
-          SameSite: s["session-cookie-samesite"],
-          MaxAge: toint(s["session-cookie-max-age"]),
-        }
-        for keyword in []string{"preserve", "secure"} {
-          if s["session-cookie-" + keyword] {
-            affinity.Keywords = append(affinity.Keywords, keyword)
+      {%%
+        var ApplyAffinity = func(context BackendContext) {
+          s, backend := context.settings, context.backend
+          if not s.affinity or backend.mode == "tcp" {
+            return
+          }
+          usualKeywords := []string{"indirect", "nocache", "httponly"}
+          affinity := Affinity{
+            Cookie: s["session-cookie-name"],
+            Strategy: s | dig_string("insert", "session-cookie-strategy"),
+            ShowsPodName: not fallback(s["session-cookie-dynamic"], true),
+            Keywords: toStringSlice(s["session-cookie-keywords"] | fallback(usualKeywords)),
+            Path: s["session-cookie-path"],
+            Domain: s["session-cookie-domain"],
+            SameSite: s["session-cookie-samesite"],
+            MaxAge: toint(s["session-cookie-max-age"]),
+          }
+          for keyword in []string{"preserve", "secure"} {
+            if s["session-cookie-" + keyword] {
+              affinity.Keywords = append(affinity.Keywords, keyword)
+            }
+          }
+          if affinity.Path == "" and regex_search(context.path.path, `^/[-.~\w/]+$`) {
+            affinity.Path = trimSuffix(context.path.path, "/")
+          }
+          for option, value := range WithAffinity(backend, affinity) {
+            backend[option] = value
           }
         }
-        if affinity.Path == "" and regex_search(tostring(path.path), `^/[-.~\w/]+$`) {
-          affinity.Path = trimSuffix(path.path, "/")
-        }
-        for option, value := range WithAffinity(serverOpts, affinity) {
-          serverOpts[option] = value
-        }
-      -%%}
+      %%}

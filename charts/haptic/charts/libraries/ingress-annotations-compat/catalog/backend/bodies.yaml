@@ -53,39 +53,48 @@ _policySchema:
   backend.bandwidth.download: {description: "Bytes per second for a response, such as 1m."}
 
 templateSnippets:
-  # Inherits: add, s, serverOpts
-  annotation-backend-600-bodies:
+  # Inherits: backendContext
+  annotation-backend-600-bodies-and-bandwidth:
     template: |
+      {%- import "util-body-options" for ApplyBodyOptions -%}
+      {%- ApplyBodyOptions(backendContext) -%}
+
+  util-body-options:
+    template: |
+      {%- import "util-annotation-contexts" for AddLine, BackendContext -%}
       {%- import "util-compression" for CompressionLines -%}
-      {%%-
-        if serverOpts.mode == "tcp" {
-          return
-        }
-        if s["request-buffering"] {
-          serverOpts["buffersRequests"] = true
-        }
-        addFilter := func(line string) { add("body", line + " # haptic:no-guard") }
-        if s["compress-enable"] {
-          types := "text/html text/plain text/css text/javascript application/javascript" +
-            " application/json application/ld+json application/manifest+json application/problem+json" +
-            " text/xml application/xml application/atom+xml application/rss+xml application/xhtml+xml image/svg+xml"
-          if s["compress-types"] {
-            types = join(s["compress-types"], " ")
+      {%%
+        var ApplyBodyOptions = func(context BackendContext) {
+          s, backend := context.settings, context.backend
+          if backend.mode == "tcp" {
+            return
           }
-          if s["upload-bandwidth-limit"] or s["download-bandwidth-limit"] {
-            addFilter("filter compression")
+          if s["request-buffering"] {
+            backend.buffersRequests = true
           }
-          for line in CompressionLines(dig_string(s, "gzip", "compress-algorithm"), types) {
-            add("body", line)
+          addFilter := func(line string) { AddLine(backend, "body", line + " # haptic:no-guard") }
+          if s["compress-enable"] {
+            types := "text/html text/plain text/css text/javascript application/javascript" +
+              " application/json application/ld+json application/manifest+json application/problem+json" +
+              " text/xml application/xml application/atom+xml application/rss+xml application/xhtml+xml image/svg+xml"
+            if s["compress-types"] {
+              types = join(s["compress-types"], " ")
+            }
+            if s["upload-bandwidth-limit"] or s["download-bandwidth-limit"] {
+              addFilter("filter compression")
+            }
+            for line in CompressionLines(dig_string(s, "gzip", "compress-algorithm"), types) {
+              AddLine(backend, "body", line)
+            }
+          }
+          if limit := toint(s["upload-bandwidth-limit"]); limit > 0 {
+            addFilter(sprintf("filter bwlim-in upload default-limit %d default-period 1s", min(limit, 1 << 30)))
+            addFilter("http-request set-bandwidth-limit upload")
+          }
+          if limit := toint(s["download-bandwidth-limit"]); limit > 0 {
+            addFilter(sprintf("filter bwlim-out download default-limit %d default-period 1s", min(limit, 1 << 30)))
+            const throttle = "http-response set-bandwidth-limit download unless { res.hdr_val(content-length) le %d }"
+            addFilter(sprintf(throttle, toint(s["download-bandwidth-threshold"])))
           }
         }
-        if limit := toint(s["upload-bandwidth-limit"]); limit > 0 {
-          addFilter(sprintf("filter bwlim-in upload default-limit %d default-period 1s", min(limit, 1 << 30)))
-          addFilter("http-request set-bandwidth-limit upload")
-        }
-        if limit := toint(s["download-bandwidth-limit"]); limit > 0 {
-          addFilter(sprintf("filter bwlim-out download default-limit %d default-period 1s", min(limit, 1 << 30)))
-          const throttle = "http-response set-bandwidth-limit download unless { res.hdr_val(content-length) le %d }"
-          addFilter(sprintf(throttle, toint(s["download-bandwidth-threshold"])))
-        }
-      -%%}
+      %%}

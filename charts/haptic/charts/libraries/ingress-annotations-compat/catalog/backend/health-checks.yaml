@@ -84,67 +84,69 @@ _policySchema:
   backend.agentCheck.address: {description: IPv4 address of the agent. The default is the pod's.}
 
 templateSnippets:
-  # Prints "true", with an Event, if the address in `setting` may not be checked.
-  # Inherits: ingress, s, setting, svcName
-  annotation-refuse-check:
+  # Inherits: backendContext
+  annotation-backend-400-health-check-options:
     template: |
-      {%- import "util-reach" for MayCheckAddress -%}
-      {%%-
-        address := tostring(s[setting])
-        isOperators := extraContext.routeDefaults[setting] == address
-        if not isOperators and not MayCheckAddress(ingress.metadata.namespace, svcName, address) {
-          const format = "%s: %s is no endpoint of the Service %s, so the check does not run. " +
-            "Remove it, or ask the operator to list it in extraContext.checkAddresses."
-          recordEvent(ingress, "CheckAddressNotAllowed", sprintf(format, setting, address, toJSON(svcName)))
-          show "true"
-        }
-      -%%}
+      {%- import "util-health-check-options" for ApplyHealthChecks -%}
+      {%- ApplyHealthChecks(backendContext) -%}
 
-  # Inherits: add, ingress, s, serverOpts, svcName
-  annotation-backend-400-health-checks:
+  util-health-check-options:
     template: |
+      {%- import "util-annotation-contexts" for AddLine, BackendContext -%}
       {%- import "util-escape" for Quote -%}
-      {%%-
-        enable := func(keyword string, prefix string, keywords map[string]string) {
-          add("flags", keyword)
-          for name, word := range keywords {
-            if s[prefix + name] {
-              add("flags", word + " " + s[prefix + name])
-            }
-          }
-        }
+      {%- import "util-reach" for MayCheckAddress -%}
+      {%%
         // The pods may not answer a check that is meant for another address, so a refused one does not run at all.
-        isRefused := func(setting string) bool {
-          if not s[setting] {
+        var isRefused = func(context BackendContext, setting string) bool {
+          address := tostring(context.settings[setting])
+          if address == "" or extraContext.routeDefaults[setting] == address {
             return false
           }
-          verdict := render "annotation-refuse-check" inherit_context
-          return verdict == "true"
+          if MayCheckAddress(context.ingress.metadata.namespace, context.serviceName, address) {
+            return false
+          }
+          const format = "%s: %s is no endpoint of the Service %s, so the check does not run. " +
+            "Remove it, or ask the operator to list it in extraContext.checkAddresses."
+          message := sprintf(format, setting, address, toJSON(context.serviceName))
+          recordEvent(context.ingress, "CheckAddressNotAllowed", message)
+          return true
         }
-        if s.check and not isRefused("health-check-addr") {
-          enable("check", "health-check-", map[string]string{
-            "addr": "addr", "port": "port", "interval": "inter", "rise": "rise", "fall": "fall",
-          })
-          if request := tostring(s["health-check-uri"]); request != "" {
-            words := split(regexp(`^/`).ReplaceAll(request, "GET /"), " ")
-            add("body", "option httpchk")
-            if s["backend-verify"] and serverOpts.mode != "tcp" {
-              // Without this rule, HAProxy 3.3 and newer send the check's Host as the SNI name and verify against it.
-              add("body", "http-check connect default")
+
+        var ApplyHealthChecks = func(context BackendContext) {
+          s, backend := context.settings, context.backend
+          enable := func(keyword string, prefix string, keywords map[string]string) {
+            AddLine(backend, "flags", keyword)
+            for name, word := range keywords {
+              if s[prefix + name] {
+                AddLine(backend, "flags", word + " " + s[prefix + name])
+              }
             }
-            const send = "http-check send meth %s uri %s ver HTTP/1.1 hdr Host %s"
-            add("body", sprintf(send, words[0], Quote(words[1]), Quote(svcName)))
-            if serverOpts.mode == "tcp" {
-              add("flags", "check-ssl verify none")
+          }
+          if s.check and not isRefused(context, "health-check-addr") {
+            enable("check", "health-check-", map[string]string{
+              "addr": "addr", "port": "port", "interval": "inter", "rise": "rise", "fall": "fall",
+            })
+            if request := tostring(s["health-check-uri"]); request != "" {
+              words := split(regexp(`^/`).ReplaceAll(request, "GET /"), " ")
+              AddLine(backend, "body", "option httpchk")
+              if s["backend-verify"] and backend.mode != "tcp" {
+                // Without this rule, HAProxy 3.3 and newer send the check's Host as the SNI name and verify against it.
+                AddLine(backend, "body", "http-check connect default")
+              }
+              const send = "http-check send meth %s uri %s ver HTTP/1.1 hdr Host %s"
+              AddLine(backend, "body", sprintf(send, words[0], Quote(words[1]), Quote(context.serviceName)))
+              if backend.mode == "tcp" {
+                AddLine(backend, "flags", "check-ssl verify none")
+              }
+            }
+          }
+          if s["agent-check-port"] and not isRefused(context, "agent-check-addr") {
+            enable("agent-check", "agent-check-", map[string]string{
+              "addr": "agent-addr", "port": "agent-port", "interval": "agent-inter",
+            })
+            if text := s["agent-check-send"]; text {
+              AddLine(backend, "flags", "agent-send " + regexp(`..`).ReplaceAll(hex(replace(text, `\n`, "\n")), `\x$0`))
             }
           }
         }
-        if s["agent-check-port"] and not isRefused("agent-check-addr") {
-          enable("agent-check", "agent-check-", map[string]string{
-            "addr": "agent-addr", "port": "agent-port", "interval": "agent-inter",
-          })
-          if text := s["agent-check-send"]; text {
-            add("flags", "agent-send " + regexp(`..`).ReplaceAll(hex(replace(text, `\n`, "\n")), `\x$0`))
-          }
-        }
-      -%%}
+      %%}

@@ -86,44 +86,53 @@ templateSnippets:
         }
       -%%}
 
-  # Inherits: add, s, serverOpts
-  annotation-backend-300-balancing:
+  # Inherits: backendContext
+  annotation-backend-300-balance-options:
     template: |
-      {%%-
-        balance := tostring(s["load-balance"])
-        if s["consistent-hash-by"] {
-          balance = "hash var(txn.hash_key)"
-        }
-        if regex_search(balance, `^(hash|source|ur|hdr)`) {
-          serverOpts["hashType"] = "consistent"
-          if serverOpts.mode == "tcp" {
-            balance = "source"
+      {%- import "util-balance-options" for ApplyBalancing -%}
+      {%- ApplyBalancing(backendContext) -%}
+
+  util-balance-options:
+    template: |
+      {%- import "util-annotation-contexts" for AddLine, BackendContext -%}
+      {%%
+        var ApplyBalancing = func(context BackendContext) {
+          s, backend := context.settings, context.backend
+          balance := tostring(s["load-balance"])
+          if s["consistent-hash-by"] {
+            balance = "hash var(txn.hash_key)"
+          }
+          if regex_search(balance, `^(hash|source|ur|hdr)`) {
+            backend.hashType = "consistent"
+            if backend.mode == "tcp" {
+              balance = "source"
+            }
+          }
+          if balance != "" {
+            backend.balance = balance
+          }
+          if s["maxconn-server"] {
+            backend.maxconn = s["maxconn-server"]
+          } else if s["pod-maxconn"] {
+            backend.maxconn = max(1, toint(s["pod-maxconn"]) / max(1, len(controller.haproxy_pods.List())))
+          }
+          if s["maxqueue-server"] {
+            AddLine(backend, "flags", "maxqueue " + s["maxqueue-server"])
+          }
+          if not isNil(s["initial-weight"]) {
+            AddLine(backend, "flags", "weight " + s["initial-weight"])
+          }
+          if s["slow-start"] {
+            AddLine(backend, "flags", "slowstart " + s["slow-start"])
+          }
+          if s["service-upstream"] {
+            backend.clusterIP = true
+          }
+          if s.fullconn {
+            AddLine(backend, "profile", "fullconn " + s.fullconn)
+          }
+          if s["proxy-protocol"] {
+            AddLine(backend, "flags", s["proxy-protocol"])
           }
         }
-        if balance != "" {
-          serverOpts["balance"] = balance
-        }
-        if s["maxconn-server"] {
-          serverOpts["maxconn"] = s["maxconn-server"]
-        } else if s["pod-maxconn"] {
-          serverOpts["maxconn"] = max(1, toint(s["pod-maxconn"]) / max(1, len(controller.haproxy_pods.List())))
-        }
-        if s["maxqueue-server"] {
-          add("flags", "maxqueue " + s["maxqueue-server"])
-        }
-        if not isNil(s["initial-weight"]) {
-          add("flags", "weight " + s["initial-weight"])
-        }
-        if s["slow-start"] {
-          add("flags", "slowstart " + s["slow-start"])
-        }
-        if s["service-upstream"] {
-          serverOpts["clusterIP"] = true
-        }
-        if s.fullconn {
-          add("profile", "fullconn " + s.fullconn)
-        }
-        if s["proxy-protocol"] {
-          add("flags", s["proxy-protocol"])
-        }
-      -%%}
+      %%}

@@ -96,7 +96,7 @@ _policySchema:
   backend.tls.versions: {description: "The lowest and highest version, such as TLSv1.2.", maxItems: 4}
 
 templateSnippets:
-  # Inherits: a, add, s, serverOpts
+  # Inherits: a, add, backendContext, s, serverOpts
   annotation-backend-050-protocol:
     template: |
       {%- import "util-annotation-references" for CAOptions -%}
@@ -104,6 +104,7 @@ templateSnippets:
       {%- import "util-annotations" for Unresolved -%}
       {%- import "util-certificates" for LoadCertificate -%}
       {%- import "util-serve-certificate" for RegisterCertificate -%}
+      {%- import "util-tls-parameters" for ApplyTLSParameters -%}
       {%%-
         protocol := tostring(s["backend-protocol"])
         if serverOpts.mode == "tcp" {
@@ -158,28 +159,31 @@ templateSnippets:
         default:
           add("flags", "sni str(" + name + ")")
         }
-        _ = render "annotation-tls-parameters" inherit_context
+        ApplyTLSParameters(backendContext)
         // A check has no client whose name it could repeat.
         if s.check and s["backend-verify-host"] and []string{"host", "sni"} contains tostring(s["backend-sni"]) {
           add("flags", "check-sni " + s["backend-verify-host"])
         }
       -%%}
 
-  # Inherits: add, s
-  annotation-tls-parameters:
+  util-tls-parameters:
     template: |
+      {%- import "util-annotation-contexts" for AddLine, BackendContext -%}
       {%- import "util-cipher-lists" for TranslateTLS13Ciphers -%}
-      {%%-
-        parameters := []string{}
-        for name in []string{"verify-host", "ciphers", "ciphersuites"} {
-          if value := s["backend-" + name]; value {
-            parameters = append(parameters, replace(name, "-", "") + " " + value)
+      {%%
+        var ApplyTLSParameters = func(context BackendContext) {
+          s, backend := context.settings, context.backend
+          parameters := []string{}
+          for name in []string{"verify-host", "ciphers", "ciphersuites"} {
+            if value := s["backend-" + name]; value {
+              parameters = append(parameters, replace(name, "-", "") + " " + value)
+            }
+          }
+          if versions := sort_strings(s["backend-ssl-protocols"]) | map(version => (version + ".0")[:7]); versions {
+            parameters = append(parameters, "ssl-min-ver " + versions[0] + " ssl-max-ver " + versions[len(versions)-1])
+          }
+          for parameter in TranslateTLS13Ciphers(parameters) {
+            AddLine(backend, "flags", parameter)
           }
         }
-        if versions := sort_strings(s["backend-ssl-protocols"]) | map(version => (version + ".0")[:7]); versions {
-          parameters = append(parameters, "ssl-min-ver " + versions[0] + " ssl-max-ver " + versions[len(versions)-1])
-        }
-        for parameter in TranslateTLS13Ciphers(parameters) {
-          add("flags", parameter)
-        }
-      -%%}
+      %%}

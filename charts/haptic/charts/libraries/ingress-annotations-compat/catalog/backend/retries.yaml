@@ -32,27 +32,36 @@ _policySchema:
   backend.retry.conditions: {description: "HAProxy's retry-on conditions, such as conn-failure or \"503\"."}
 
 templateSnippets:
-  # Inherits: add, s, serverOpts
-  annotation-backend-200-retries:
+  # Inherits: backendContext
+  annotation-backend-200-retries-and-aborts:
     template: |
-      {%%-
-        retry, conditions := merge(map[string]any{}, serverOpts.retry), toStringSlice(s["retry-on"])
-        if not isNil(s.retries) {
-          retry["attempts"] = toint(s.retries)
+      {%- import "util-retry-options" for ApplyRetries -%}
+      {%- ApplyRetries(backendContext) -%}
+
+  util-retry-options:
+    template: |
+      {%- import "util-annotation-contexts" for AddLine, BackendContext -%}
+      {%%
+        var ApplyRetries = func(context BackendContext) {
+          s, backend := context.settings, context.backend
+          retry, conditions := merge(map[string]any{}, backend.retry), toStringSlice(s["retry-on"])
+          if not isNil(s.retries) {
+            retry["attempts"] = toint(s.retries)
+          }
+          if conditions contains "none" or conditions and backend.mode != "tcp" {
+            retry["conditions"] = conditions
+          }
+          if methods := toStringSlice(s["retry-methods"]); methods and backend.mode != "tcp" {
+            // HAProxy repeats only a request that it had whole before the first attempt.
+            retry["methods"], backend.buffersRequests = methods, fallback(s["request-buffering"], true)
+          }
+          if retry {
+            backend.retry = retry
+          }
+          if s["abort-on-close"] {
+            AddLine(backend, "profile", "option abortonclose")
+          } else if not isNil(s["abort-on-close"]) {
+            AddLine(backend, "profile", "no option abortonclose")
+          }
         }
-        if conditions contains "none" or conditions and serverOpts.mode != "tcp" {
-          retry["conditions"] = conditions
-        }
-        if methods := toStringSlice(s["retry-methods"]); methods and serverOpts.mode != "tcp" {
-          // HAProxy repeats only a request that it had whole before the first attempt.
-          retry["methods"], serverOpts["buffersRequests"] = methods, fallback(s["request-buffering"], true)
-        }
-        if retry {
-          serverOpts["retry"] = retry
-        }
-        if s["abort-on-close"] {
-          add("profile", "option abortonclose")
-        } else if not isNil(s["abort-on-close"]) {
-          add("profile", "no option abortonclose")
-        }
-      -%%}
+      %%}

@@ -60,16 +60,25 @@ _policySchema:
   backend.timeouts: {description: The rule's own timeouts take precedence., minProperties: 1}
 
 templateSnippets:
-  # Inherits: ingress, s, serverOpts
-  annotation-backend-100-timeouts:
+  # Inherits: backendContext
+  annotation-backend-100-timeout-options:
     template: |
-      {%%-
-        for name in split("connect client server server-fin queue tunnel check http-request keep-alive", " ") {
-          if time := s["timeout-" + name]; time {
-            serverOpts.settings["timeout " + replace(name, "keep", "http-keep")] = tostring(time) + "ms"
+      {%- import "util-timeout-options" for ApplyTimeouts -%}
+      {%- ApplyTimeouts(backendContext) -%}
+
+  util-timeout-options:
+    template: |
+      {%- import "util-annotation-contexts" for BackendContext -%}
+      {%%
+        var ApplyTimeouts = func(context BackendContext) {
+          s, backend := context.settings, context.backend
+          for name in split("connect client server server-fin queue tunnel check http-request keep-alive", " ") {
+            if time := s["timeout-" + name]; time {
+              backend.settings["timeout " + replace(name, "keep", "http-keep")] = tostring(time) + "ms"
+            }
+          }
+          if backend.settings or s["standalone-backend"] {
+            backend.owner = context.ingress.metadata.name
           }
         }
-        if serverOpts.settings or s["standalone-backend"] {
-          serverOpts["owner"] = ingress.metadata.name
-        }
-      -%%}
+      %%}

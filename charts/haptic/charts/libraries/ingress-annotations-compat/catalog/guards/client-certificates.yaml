@@ -112,34 +112,37 @@ templateSnippets:
       {%- import "util-read-secret" for ReadSecret -%}
       {%- shared.Return(Revocations(props.secret, ReadSecret(props.secret)["ca.crl"])) -%}
 
-  # Inherits: a, item, rank, s
-  annotation-input-200-client-ca:
+  util-publish-client-ca:
     template: |
+      {%- import "util-annotation-contexts" for IngressContext -%}
       {%- import "util-annotation-references" for CAOptions, ReadCA -%}
       {%- import "util-client-cas" for RegisterClientCA -%}
       {%- import "util-tls-wildcards" for IsForWildcard -%}
-      {%%-
-        if s["auth-tls-secret"] and fallback(s["auth-tls-verify-client"], true) and not s.canary {
-          ca := CAOptions(a, "auth-tls-secret", "", RegisterClientCA)
-          if ca != "" {
-            shared.PublishRanked("client-ca-members", ca, ca, ReadCA(a, "auth-tls-secret", "").members)
-          }
-          if ca contains " crl-file " {
-            revocations := shared.Call("route-data-410-revocations", map[string]any{"secret": s["auth-tls-secret"]})
-            shared.PublishRanked("client-revocations", item.metadata.namespace + " " + ca, rank, revocations)
-          }
-          tlsHosts := toSlice(item.spec.tls) | flat_map(entry => toSlice(entry.hosts))
-          for _, host := range append(toSlice(item.spec.rules) | map(rule => rule.host), tlsHosts...) {
-            order := rank
-            if hasPrefix(tostring(host), "*") and not IsForWildcard(item, s, host) {
-              order = "~" + rank
-            }
+      {%%
+        var PublishClientCA = func(context IngressContext) {
+          s, annotations, ingress, rank := context.settings, context.annotations, context.ingress, context.rank
+          if s["auth-tls-secret"] and fallback(s["auth-tls-verify-client"], true) and not s.canary {
+            ca := CAOptions(annotations, "auth-tls-secret", "", RegisterClientCA)
             if ca != "" {
-              shared.PublishRanked("client-cas", item.metadata.namespace + " " + tostring(host), order, ca)
+              shared.PublishRanked("client-ca-members", ca, ca, ReadCA(annotations, "auth-tls-secret", "").members)
+            }
+            if ca contains " crl-file " {
+              revocations := shared.Call("route-data-410-revocations", map[string]any{"secret": s["auth-tls-secret"]})
+              shared.PublishRanked("client-revocations", ingress.metadata.namespace + " " + ca, rank, revocations)
+            }
+            tlsHosts := toSlice(ingress.spec.tls) | flat_map(entry => toSlice(entry.hosts))
+            for _, host := range append(toSlice(ingress.spec.rules) | map(rule => rule.host), tlsHosts...) {
+              order := rank
+              if hasPrefix(tostring(host), "*") and not IsForWildcard(ingress, s, host) {
+                order = "~" + rank
+              }
+              if ca != "" {
+                shared.PublishRanked("client-cas", ingress.metadata.namespace + " " + tostring(host), order, ca)
+              }
             }
           }
         }
-      -%%}
+      %%}
 
   # Inherits: certificates, ingress, options, rank, tls
   ingress-tls-500-annotations:

@@ -46,44 +46,46 @@ templatingSettings:
         defaultDoc: "`true`"
 
 templateSnippets:
-  # Inherits: a, s
-  annotation-input-110-canary-weight:
+  util-publish-canary:
     template: |
-      {%%-
-        weight, total := toint(s["canary-weight"]), toint(s["canary-weight-total"] | fallback(100))
-        if s.canary and weight > total {
-          problem := sprintf("%s: %d exceeds the total weight of %d", a.sources["canary-weight"].key, weight, total)
-          recordEvent(item, "CanaryWeightExceeded", problem + ", so the canary gets all requests. Lower it.")
+      {%- import "util-annotation-contexts" for IngressContext -%}
+      {%%
+        var PublishCanary = func(context IngressContext) {
+          s, annotations, ingress, rank := context.settings, context.annotations, context.ingress, context.rank
+          // Without a source, it is the canary of a library that is off.
+          if not s.canary or annotations.closed or isNil(annotations.sources.canary) {
+            return
+          }
+          claimed := []string{}
+          claim := func(host string, path any) {
+            key := join_key(" ", ingress.metadata.namespace, host, path.path)
+            claimed = append(claimed, key)
+            canary := map[string]any{"name": ingress.metadata.name, "age": rank, "path": path, "settings": s}
+            // A dialect sets this to keep a client on the side that a header or cookie has chosen.
+            canary["pins"] = annotations.pinsClients == true
+            shared.PublishRanked("canaries/" + key, ingress.metadata.name, rank, canary)
+          }
+          for _, rule := range ingress.spec.rules {
+            for _, path := range rule.http.paths {
+              claim(rule.host, path)
+            }
+          }
+          if not claimed and ingress.spec.defaultBackend {
+            claim("", map[string]any{"backend": ingress.spec.defaultBackend})
+          }
+          shared.Publish("canary-claims", ingress.metadata.namespace + "/" + ingress.metadata.name, claimed)
         }
-      -%%}
 
-  # Inherits: a, rank, s
-  annotation-input-100-canary:
-    template: |
-      {%%-
-        // Without a source, it is the canary of a library that is off.
-        if not s.canary or a.closed or isNil(a.sources.canary) {
-          return
-        }
-        claimed := []string{}
-        claim := func(host string, path any) {
-          key := join_key(" ", item.metadata.namespace, host, path.path)
-          claimed = append(claimed, key)
-          canary := map[string]any{"name": item.metadata.name, "age": rank, "path": path, "settings": s}
-          // A dialect sets this to keep a client on the side that a header or cookie has chosen.
-          canary["pins"] = a.pinsClients == true
-          shared.PublishRanked("canaries/" + key, item.metadata.name, rank, canary)
-        }
-        for _, rule := range item.spec.rules {
-          for _, path := range rule.http.paths {
-            claim(rule.host, path)
+        var CheckCanaryWeight = func(context IngressContext) {
+          s, annotations, ingress := context.settings, context.annotations, context.ingress
+          weight, total := toint(s["canary-weight"]), toint(s["canary-weight-total"] | fallback(100))
+          if s.canary and weight > total {
+            key := annotations.sources["canary-weight"].key
+            problem := sprintf("%s: %d exceeds the total weight of %d", key, weight, total)
+            recordEvent(ingress, "CanaryWeightExceeded", problem + ", so the canary gets all requests. Lower it.")
           }
         }
-        if not claimed and item.spec.defaultBackend {
-          claim("", map[string]any{"backend": item.spec.defaultBackend})
-        }
-        shared.Publish("canary-claims", item.metadata.namespace + "/" + item.metadata.name, claimed)
-      -%%}
+      %%}
 
   # The main Ingress requests the canary's backend. One without its settings, such as affinity, would stand in for that
   # while a reload is pending.

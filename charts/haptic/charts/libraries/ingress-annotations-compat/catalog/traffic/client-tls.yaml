@@ -58,37 +58,41 @@ _policySchema:
   hsts.maxAgeSeconds: {description: The default is extraContext.hsts.maxAge., minimum: 0}
 
 templateSnippets:
-  # Inherits: item, rank, s
-  annotation-input-210-tls-settings:
+  util-publish-tls-settings:
     template: |
+      {%- import "util-annotation-contexts" for IngressContext -%}
       {%- import "util-aws-lc" for HostCiphersProblem -%}
       {%- import "util-tls-wildcards" for HasTLSSettings, IsForWildcard, OwnHandshakeOptions -%}
-      {%%-
-        if not HasTLSSettings(s) {
-          return
-        }
-        if capabilities.uses_aws_lc and (s["ssl-ciphers"] or s["ssl-ciphersuites"]) and renderMode == "admission" {
-          fail(sprint("Ingress ", item.metadata.namespace, "/", item.metadata.name, ": ", HostCiphersProblem))
-        }
-        hosts := toSlice(item.spec.rules) | map(rule => tostring(rule.host))
-        shared.Publish("tls-settings", item.metadata.namespace + "/" + item.metadata.name, true)
-        for host in hosts {
-          shared.Publish("tls-settings", item.metadata.namespace + " " + host, true)
-          shared.PublishRanked("tls-settings-ages", host, rank, rank)
-          for name, value := range OwnHandshakeOptions(s) {
-            if value and not s.canary {
-              shared.PublishRanked("tls-options", join_key(" ", item.metadata.namespace, host, name), rank, value)
+      {%%
+        var PublishTLSSettings = func(context IngressContext) {
+          s, ingress, rank := context.settings, context.ingress, context.rank
+          if not HasTLSSettings(s) {
+            return
+          }
+          if capabilities.uses_aws_lc and (s["ssl-ciphers"] or s["ssl-ciphersuites"]) and renderMode == "admission" {
+            fail(sprint("Ingress ", ingress.metadata.namespace, "/", ingress.metadata.name, ": ", HostCiphersProblem))
+          }
+          hosts := toSlice(ingress.spec.rules) | map(rule => tostring(rule.host))
+          shared.Publish("tls-settings", ingress.metadata.namespace + "/" + ingress.metadata.name, true)
+          for host in hosts {
+            shared.Publish("tls-settings", ingress.metadata.namespace + " " + host, true)
+            shared.PublishRanked("tls-settings-ages", host, rank, rank)
+            for name, value := range OwnHandshakeOptions(s) {
+              if value and not s.canary {
+                shared.PublishRanked("tls-options", join_key(" ", ingress.metadata.namespace, host, name), rank, value)
+              }
+            }
+          }
+          listed := toSlice(ingress.spec.tls) | flat_map(entry => toStringSlice(entry.hosts))
+          wildcards := append(hosts, listed...) | filter(each => hasPrefix(each, "*"))
+          for host in wildcards | filter(each => IsForWildcard(ingress, s, each)) {
+            // An Ingress that serves nothing sets the defaults of the hosts below its wildcard.
+            if ingress.spec.rules or ingress.spec.defaultBackend {
+              shared.Publish("tls-settings", host, true)
+            }
+            if s["auth-tls-secret"] {
+              shared.Publish("wildcards-with-ca", ingress.metadata.namespace + " " + host, true)
             }
           }
         }
-        listed := toSlice(item.spec.tls) | flat_map(entry => toStringSlice(entry.hosts))
-        for host in append(hosts, listed...) | filter(each => hasPrefix(each, "*") and IsForWildcard(item, s, each)) {
-          // An Ingress that serves nothing sets the defaults of the hosts below its wildcard.
-          if item.spec.rules or item.spec.defaultBackend {
-            shared.Publish("tls-settings", host, true)
-          }
-          if s["auth-tls-secret"] {
-            shared.Publish("wildcards-with-ca", item.metadata.namespace + " " + host, true)
-          }
-        }
-      -%%}
+      %%}

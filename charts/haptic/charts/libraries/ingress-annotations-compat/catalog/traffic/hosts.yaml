@@ -27,20 +27,6 @@ templatingSettings:
         doc: Status of the redirect from another host name.
 
 templateSnippets:
-  # Inherits: ingress, rank, route, s
-  annotation-hosts-100-aliases:
-    template: |
-      {%- import "ingress-publish-route" for PublishRoute -%}
-      {%%-
-        for alias in toStringSlice(s["host-alias"]) {
-          _ = PublishRoute(ingress, merge(route, map[string]any{"host": alias}), "~" + rank)
-        }
-        // An expression competes with the rules that have no host.
-        if pattern := s["host-alias-regex"]; pattern {
-          _ = PublishRoute(ingress, merge(route, map[string]any{"host": "", "hostPattern": pattern}), rank)
-        }
-      -%%}
-
   util-annotation-hosts:
     template: |
       {%%
@@ -60,35 +46,56 @@ templateSnippets:
         }
       %%}
 
-  # Inherits: a, ingress, rank, route, s
-  annotation-hosts-200-redirects:
+  util-other-hosts:
     template: |
       {%- import "ingress-publish-route" for PublishRoute -%}
+      {%- import "util-annotation-contexts" for RouteContext -%}
       {%- import "util-annotation-hosts" for RedirectingHosts -%}
       {%- import "util-route-paths" for Redirect, RedirectStep, RootRedirectStep -%}
-      {%%-
-        catchAll := func(name string, steps string) {
-          id := join_key("/", toLower(ingress.kind), ingress.metadata.namespace, ingress.metadata.name, "default")
-          other := map[string]any{"id": id, "host": name, "path": "/", "match": "default", "policy": steps}
-          _ = PublishRoute(ingress, merge(other, map[string]any{"backend": "default_backend"}), "~" + rank)
-        }
-        for other in RedirectingHosts(s, route.host) {
-          // Two hosts of one Ingress would redirect to each other.
-          if not (toSlice(ingress.spec.rules) | filter(rule => rule.host == other)) {
-            location := "$scheme://" + route.host + "$host_port$request_uri"
-            catchAll(other, RedirectStep(Redirect{Status: s["redirect-from-code"] | fallback(308), Location: location}))
+      {%%
+        var PublishAliases = func(context RouteContext) {
+          s, ingress, route, rank := context.settings, context.ingress, context.route, context.rank
+          for alias in toStringSlice(s["host-alias"]) {
+            _ = PublishRoute(ingress, merge(route, map[string]any{"host": alias}), "~" + rank)
+          }
+          // An expression competes with the rules that have no host.
+          if pattern := s["host-alias-regex"]; pattern {
+            _ = PublishRoute(ingress, merge(route, map[string]any{"host": "", "hostPattern": pattern}), rank)
           }
         }
-        steps := ""
-        // The implicit root of ingress-nginx has this step already.
-        isCovered := a.sources["root-redirect"].library == "nginx-ingress" and route.host != ""
-        if s["root-redirect"] and (not isCovered or s["default-backend-redirect"]) {
-          steps += RootRedirectStep(s["root-redirect"])
+
+        var publishRedirects = func(context RouteContext) {
+          s, ingress, route, rank := context.settings, context.ingress, context.route, context.rank
+          catchAll := func(name string, steps string) {
+            id := join_key("/", toLower(ingress.kind), ingress.metadata.namespace, ingress.metadata.name, "default")
+            other := map[string]any{"id": id, "host": name, "path": "/", "match": "default", "policy": steps}
+            _ = PublishRoute(ingress, merge(other, map[string]any{"backend": "default_backend"}), "~" + rank)
+          }
+          for other in RedirectingHosts(s, route.host) {
+            // Two hosts of one Ingress would redirect to each other.
+            if not (toSlice(ingress.spec.rules) | filter(rule => rule.host == other)) {
+              location := "$scheme://" + route.host + "$host_port$request_uri"
+              status := s["redirect-from-code"] | fallback(308)
+              catchAll(other, RedirectStep(Redirect{Status: status, Location: location}))
+            }
+          }
+          steps := ""
+          // The implicit root of ingress-nginx has this step already.
+          isCovered := context.annotations.sources["root-redirect"].library == "nginx-ingress" and route.host != ""
+          if s["root-redirect"] and (not isCovered or s["default-backend-redirect"]) {
+            steps += RootRedirectStep(s["root-redirect"])
+          }
+          if location := s["default-backend-redirect"]; location {
+            steps += RedirectStep(Redirect{Status: s["default-backend-redirect-code"], Location: location})
+          }
+          if steps != "" {
+            catchAll(route.host, steps)
+          }
         }
-        if location := s["default-backend-redirect"]; location {
-          steps += RedirectStep(Redirect{Status: s["default-backend-redirect-code"], Location: location})
+
+        // Publishes the routes of the host's aliases, and those that only redirect.
+        var PublishOtherHosts = func(context RouteContext) {
+          PublishAliases(context)
+          publishRedirects(context)
         }
-        if steps != "" {
-          catchAll(route.host, steps)
-        }
-      -%%}
+      %%}

@@ -32,14 +32,10 @@ templateSnippets:
   # Inherits: a, s
   annotation-dialect-900-redirect-scheme:
     template: |
-      {%- import "util-annotations" for Derive -%}
+      {%- import "util-url-redirects" for DeriveHTTPSRedirect -%}
       {%%-
         if s["redirect-scheme"] == "https" {
-          Derive(a, "redirect-scheme", "https-redirect", true)
-          Derive(a, "redirect-scheme", "https-redirect-code", s["redirect-code"] | fallback("302"))
-          if s["redirect-port"] {
-            Derive(a, "redirect-scheme", "https-redirect-port", s["redirect-port"])
-          }
+          DeriveHTTPSRedirect(a)
         }
       -%%}
 
@@ -47,6 +43,7 @@ templateSnippets:
   # Inherits: route, rule
   gateway-route-450-prefixes:
     template: |
+      {%- import "util-route-records" for RouteView -%}
       {%%-
         prefixes := []string{"/"}
         for _, match := range rule.matches {
@@ -55,65 +52,87 @@ templateSnippets:
           }
           prefixes = append(prefixes, tostring(match.path.value))
         }
-        route["prefixes"] = prefixes
+        route.prefixes = prefixes
       -%%}
 
   # A client on plain HTTP goes straight to an HTTPS target, before a guard can ask it for credentials.
-  # Inherits: a, path, route, s
+  # Inherits: routeContext, s
   annotation-policy-090-redirect-plain-http:
     template: |
+      {%- import "util-url-redirects" for BuildURLRedirect, RedirectOptions -%}
       {%%-
         changesTarget := s["redirect-host"] or s["redirect-path"] or s["redirect-path-prefix"]
         if s["redirect-scheme"] == "https" and (changesTarget or s["redirect-query"] == "drop") {
-          isEarly := true
-          show render "annotation-url-redirect" inherit_context
+          show BuildURLRedirect(routeContext, RedirectOptions{OnlyPlainHTTP: true})
         }
       -%%}
 
-  # Inherits: a, path, route, s
+  # Inherits: routeContext, s
   annotation-policy-510-redirect:
     template: |
+      {%- import "util-url-redirects" for BuildURLRedirect, RedirectOptions -%}
       {%%-
         changesTarget := s["redirect-host"] or s["redirect-path"] or s["redirect-path-prefix"]
         if changesTarget or s["redirect-scheme"] == "http" or s["redirect-port"] and not s["redirect-scheme"] {
-          isEarly := false
-          show render "annotation-url-redirect" inherit_context
+          show BuildURLRedirect(routeContext, RedirectOptions{})
         }
       -%%}
 
-  # Inherits: a, isEarly, path, route, s
-  annotation-url-redirect:
+  util-url-redirects:
     template: |
-      {%- import "util-annotations" for Invalid -%}
+      {%- import "util-annotation-contexts" for RouteContext -%}
+      {%- import "util-annotation-records" for Annotations -%}
+      {%- import "util-annotations" for Derive, Invalid -%}
       {%- import "util-names" for NormalizePath -%}
       {%- import "util-route-redirects" for URLRedirect, URLRedirectStep -%}
-      {%%-
-        redirect := URLRedirect{
-          Status: toint(s["redirect-code"] | fallback(302)),
-          Scheme: tostring(s["redirect-scheme"]),
-          Host: tostring(s["redirect-host"]),
-          Port: tostring(s["redirect-port"]),
-          Path: tostring(s["redirect-path"]),
-          DropsQuery: s["redirect-query"] == "drop",
-          OnlyPlainHTTP: isEarly,
-        }
-        if isEarly and redirect.Host + redirect.Port == "" {
-          redirect.Port = tostring(extraContext.publicPorts.https)
-        }
-        if s["redirect-path-prefix"] {
-          prefixes := toStringSlice(route.prefixes)
-          if path and not route.pattern and route.match != "string-prefix" {
-            prefixes = []string{tostring(path.path)}
-          }
-          if redirect.Path != "" {
-            Invalid(a, "redirect-path-prefix", "it contradicts redirect-path. Remove one of the two")
-          } else if not prefixes {
-            problem := "it needs paths that match whole segments. Use permanent-redirect or temporary-redirect"
-            Invalid(a, "redirect-path-prefix", problem)
-          } else {
-            redirect.Path = tostring(s["redirect-path-prefix"])
-            redirect.Prefixes = prefixes | map(prefix => NormalizePath(prefix))
+      {%%
+        type RedirectOptions struct { OnlyPlainHTTP bool }
+
+        var DeriveHTTPSRedirect = func(annotations Annotations) {
+          s := annotations.settings
+          Derive(annotations, "redirect-scheme", "https-redirect", true)
+          Derive(annotations, "redirect-scheme", "https-redirect-code", s["redirect-code"] | fallback("302"))
+          if s["redirect-port"] {
+            Derive(annotations, "redirect-scheme", "https-redirect-port", s["redirect-port"])
           }
         }
-        show URLRedirectStep(redirect)
-      -%%}
+
+        // The prefixes that redirect-path-prefix replaces. If it cannot apply, it is reported and there are none.
+        var replacedPrefixes = func(context RouteContext) []string {
+          route, prefixes := context.route, context.route.prefixes
+          if context.path and not route.pattern and route.match != "string-prefix" {
+            prefixes = []string{context.path.path}
+          }
+          problem := "it needs paths that match whole segments. Use permanent-redirect or temporary-redirect"
+          if context.settings["redirect-path"] {
+            problem = "it contradicts redirect-path. Remove one of the two"
+          } else if prefixes {
+            return prefixes | map(prefix => NormalizePath(prefix))
+          }
+          Invalid(context.annotations, "redirect-path-prefix", problem)
+          return nil
+        }
+
+        // Returns the step that redirects to the request's URL, with the parts that the settings replace.
+        var BuildURLRedirect = func(context RouteContext, options RedirectOptions) string {
+          s := context.settings
+          redirect := URLRedirect{
+            Status: toint(s["redirect-code"] | fallback(302)),
+            Scheme: tostring(s["redirect-scheme"]),
+            Host: tostring(s["redirect-host"]),
+            Port: tostring(s["redirect-port"]),
+            Path: tostring(s["redirect-path"]),
+            DropsQuery: s["redirect-query"] == "drop",
+            OnlyPlainHTTP: options.OnlyPlainHTTP,
+          }
+          if options.OnlyPlainHTTP and redirect.Host == "" and redirect.Port == "" {
+            redirect.Port = tostring(extraContext.publicPorts.https)
+          }
+          if s["redirect-path-prefix"] {
+            if prefixes := replacedPrefixes(context); prefixes {
+              redirect.Path, redirect.Prefixes = tostring(s["redirect-path-prefix"]), prefixes
+            }
+          }
+          return URLRedirectStep(redirect)
+        }
+      %%}
