@@ -42,7 +42,7 @@ function usesOf({ text, line }: Template): FieldUse[] {
       for (const name of node.name.split(".").slice(1)) add("read", name, node.at);
     } else if (node.kind === "struct") {
       for (const { name, at } of node.fields) add("declare", name, at);
-    } else if (node.kind === "type") {
+    } else if (node.kind === "type" && "name" in node) {
       add("declare", node.name, node.at);
     } else if (node.kind === "var") {
       // An exported variable is a member of an import with an alias.
