@@ -6,6 +6,7 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { isMap, type Node, parse, parseDocument, type Scalar, type YAMLMap } from "yaml";
+import { toCompressibleJson } from "./compressible-json.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 const read = (path: string): string => readFileSync(join(root, path), "utf8");
@@ -43,17 +44,20 @@ are in [\`libraries.yaml\`](../../charts/haptic/charts/libraries/libraries.yaml)
 
 ${tables.join("\n")}`;
 
-const crds = readdirSync(join(root, "crds"));
-/** Helm stores these files in every release, so they are compact. Helm 3 prints no separator between them. */
-const chartCrd = (name: string): string =>
-  `---\n# Generated from crds/${name} by \`npm run generate helm\`.\n${JSON.stringify(parse(read(`crds/${name}`)))}\n`;
+const crds = readdirSync(join(root, "crds")).sort();
+const definitions = crds.map((name): unknown => parse(read(`crds/${name}`)));
+/** Helm stores these files in every release, in this order. Helm 3 prints no separator between them. */
+function chartCrd(name: string, index: number): string {
+  const header = `---\n# Generated from crds/${name} by \`npm run generate helm\`.\n`;
+  return `${toCompressibleJson(header, definitions[index], definitions[index + 1])}\n`;
+}
 const outputs = new Map([
   ["docs/reference/helm-values.md", page],
   [
     "charts/haptic/charts/assets/defaults.yaml",
     `# Generated from values.yaml by \`npm run generate helm\`.\n${JSON.stringify(values)}\n`,
   ],
-  ...crds.map((name) => [`charts/haptic/crds/${name}`, chartCrd(name)] as const),
+  ...crds.map((name, index) => [`charts/haptic/crds/${name}`, chartCrd(name, index)] as const),
 ]);
 for (const [path, text] of outputs) {
   if (!process.argv.includes("--check")) {
