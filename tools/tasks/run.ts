@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { availableParallelism } from "node:os";
 import { resolve } from "node:path";
 import { Argument, Command } from "commander";
-import { CHECKS, GENERATORS, SCREENSHOTS, STRESS_TESTS, type Task } from "./tasks.ts";
+import { CHECKS, GENERATORS, NAMED_GENERATORS, STRESS_TESTS, type Task } from "./tasks.ts";
 
 const cwd = resolve(import.meta.dirname, "../..");
 
@@ -61,8 +61,8 @@ const pick = (tasks: readonly Task[], names: readonly string[]): Task[] =>
 defineCommand("check", "[name...]", CHECKS).action((names: string[]) =>
   runChecks(names.length === 0 ? CHECKS : pick(CHECKS, names)),
 );
-defineCommand("generate", "[name...]", [...GENERATORS, SCREENSHOTS]).action((names: string[]) => {
-  for (const task of names.length === 0 ? GENERATORS : pick([...GENERATORS, SCREENSHOTS], names)) runTask(task);
+defineCommand("generate", "[name...]", [...GENERATORS, ...NAMED_GENERATORS]).action((names: string[]) => {
+  for (const task of names.length === 0 ? GENERATORS : pick([...GENERATORS, ...NAMED_GENERATORS], names)) runTask(task);
 });
 defineCommand("stress", "<name>", STRESS_TESTS)
   .argument("[flag...]")

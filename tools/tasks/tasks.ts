@@ -49,14 +49,24 @@ export const GENERATORS: readonly Task[] = [
   { name: "diagrams", summary: "diagrams of the state machines", commands: ["node tools/machines/diagrams.ts"] },
 ];
 
-/** Generated only when named, because it needs Chromium and an idle machine. */
-export const SCREENSHOTS: Task = {
+/** Needs Chromium and an idle machine. */
+const SCREENSHOTS: Task = {
   name: "screenshots",
   summary: "the pictures in docs/img; only when named",
   commands: [
     "HAPTIC_PICTURES=docs/img node test/run.ts test/browser/live-page.test.ts test/browser/recent-changes.test.ts test/browser/routes-view.test.ts test/browser/playground.test.ts",
   ],
 };
+
+/** Any edit of a library can change all of this order, and an outdated one only makes the Helm release larger. */
+const LIBRARY_ORDER: Task = {
+  name: "order",
+  summary: "the order of the libraries' files that keeps the Helm release small; only when named",
+  commands: ["node tools/generate/library-order.ts"],
+};
+
+/** These run only when named, and no check compares their files. */
+export const NAMED_GENERATORS: readonly Task[] = [SCREENSHOTS, LIBRARY_ORDER];
 
 /** The static checks, slowest first. */
 export const CHECKS: readonly Task[] = [

@@ -123,10 +123,32 @@ function selectLibraries(names: readonly string[], libraries: readonly ManifestE
 const withoutTemplateComments = (template: string): string =>
   template.replace(/^ *\/\/ .*$/gm, "").replace(/^( *)\{# [^#\n]* #\}$/gm, "$1{##}");
 
+type Catalog = Record<string, { doc?: string; defaultDoc?: string }>;
+
+type DescribedContext = {
+  annotationSettings?: Catalog;
+  routeFeatures?: Catalog;
+  routeSteps?: Catalog;
+  annotationDialects?: Record<string, { annotations?: Record<string, { status?: string; note?: string } | null> }>;
+};
+
 type DescribedSpec = {
   templateSnippets?: Record<string, { template?: string }>;
-  templatingSettings?: { extraContext?: { annotationSettings?: Record<string, { doc?: string }> } };
+  templatingSettings?: { extraContext?: DescribedContext };
 };
+
+/** Only the manual and the commands show these texts. The note of an unsupported annotation stays, for its Event. */
+function removeDescriptions(context: DescribedContext): void {
+  const catalogs = [context.annotationSettings, context.routeFeatures, context.routeSteps];
+  for (const entry of catalogs.flatMap((catalog) => Object.values(catalog ?? {}))) {
+    delete entry.doc;
+    delete entry.defaultDoc;
+  }
+  const dialects = Object.values(context.annotationDialects ?? {});
+  for (const annotation of dialects.flatMap(({ annotations }) => Object.values(annotations ?? {}))) {
+    if (annotation?.status === "different") delete annotation.note;
+  }
+}
 
 /** A library's spec as the chart installs it, without the text of its snippets' comments and its settings' descriptions. */
 export function withoutComments(spec: JsonMap): JsonMap {
@@ -134,8 +156,7 @@ export function withoutComments(spec: JsonMap): JsonMap {
   for (const snippet of Object.values(installed.templateSnippets ?? {})) {
     if (snippet.template !== undefined) snippet.template = withoutTemplateComments(snippet.template);
   }
-  const settings = installed.templatingSettings?.extraContext?.annotationSettings ?? {};
-  for (const setting of Object.values(settings)) delete setting.doc;
+  removeDescriptions(installed.templatingSettings?.extraContext ?? {});
   return installed;
 }
 

@@ -94,7 +94,7 @@ test.after(async () => {
 for (const [title, program] of HELMS) {
   test(`${title}: with all features, the release Secret is within its budget and within 8% of the chart's estimate`, () => {
     const size = measure(program, allButTraefik, 0.08);
-    assert.ok(size < BUDGET.withoutTraefik);
+    assert.ok(size < BUDGET.withoutTraefik, "The release is over its budget. Try `npm run generate order` first.");
     assert.ok(measure(program, all, 0.08) - size < BUDGET.traefik);
   });
 }

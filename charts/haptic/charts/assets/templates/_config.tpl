@@ -3,6 +3,8 @@ Every template starts with this. It computes .haptic once:
   objects    the HAProxyTemplateLibraries and the HAProxyTemplateConfig
   libraries  names of the enabled libraries
   bundled    by object name, how the preflight Job rebuilds a library from its image
+  snippets   by object name, a library's snippet names in the order of its manifest
+  fileOrder  the libraries' files, with similar ones together
   spec       the HAProxyTemplateConfig's spec
   context    the effective extraContext
   rules      ClusterRole rules that follow from the above
@@ -15,7 +17,7 @@ Every template starts with this. It computes .haptic once:
 */}}
 {{- define "haptic.init" -}}
 {{- if not .haptic -}}
-  {{- $_ := set . "haptic" (dict "objects" list "libraries" list "bundled" dict "spec" dict "context" dict "rules" list "webhook" list) -}}
+  {{- $_ := set . "haptic" (dict "objects" list "libraries" list "bundled" dict "snippets" dict "spec" dict "context" dict "rules" list "webhook" list) -}}
   {{- include "haptic.fillDefaults" . -}}
   {{- include "haptic.moveWebhookPort" . -}}
   {{- include "haptic.initTelemetry" . -}}

@@ -25,6 +25,7 @@
     {{- fail (printf "controller.templateLibraries.%s is not a bundled library. Use one of: %s." . (join ", " $known)) -}}
   {{- end -}}
 {{- end -}}
+{{- $_ := set .haptic "fileOrder" (.Subcharts.assets.Files.Get "library-order.generated.yaml" | fromYamlArray) -}}
 {{- range $enabled }}{{ include "haptic.addLibrary" (list $ . (dig .valuesKey "tests" true $switches)) }}{{ end -}}
 {{- end -}}
 
@@ -37,12 +38,14 @@
 {{- $files := $root.Subcharts.libraries.Files -}}
 {{- $checksums := "" -}}
 {{- $omitted := list -}}
+{{- $snippetsByFile := dict -}}
 {{- range $path, $_ := $files.Glob (printf "%s/**.{lua,yaml}" $library.name) -}}
   {{- $checksums = print $checksums ($files.Get $path | sha256sum) -}}
   {{- /* Comments would fill Helm's release Secret. Their lines stay, so that positions in errors match the files. */ -}}
   {{- if hasSuffix ".lua" $path -}}
     {{- $script := regexReplaceAll "(?m)^ *--( .*)?$" ($files.Get $path) "" -}}
     {{- $_ := mustMergeOverwrite $spec (dict "templateSnippets" (dict (base $path) (dict "template" $script))) -}}
+    {{- $_ := set $snippetsByFile $path (list (base $path)) -}}
   {{- else -}}
     {{- $fragment := $files.Get $path | fromYaml -}}
     {{- with $fragment.Error }}{{ fail (printf "%s: %s" $path .) }}{{ end -}}
@@ -53,7 +56,6 @@
         {{- $_ := set . "template" (regexReplaceAll "(?m)^( *)\\{# [^#\\n]* #\\}$" $text "${1}{##}") -}}
       {{- end -}}
     {{- end -}}
-    {{- range dig "templatingSettings" "extraContext" "annotationSettings" dict $fragment }}{{ $_ := unset . "doc" }}{{ end -}}
     {{- if $fragment.requires -}}
       {{- range $entry := concat (values (default dict $fragment.templateSnippets)) (values (default dict $fragment.validationTests)) -}}
         {{- if or $entry.requires (not (hasKey $entry "requires")) -}}
@@ -61,9 +63,11 @@
         {{- end -}}
       {{- end -}}
     {{- end -}}
+    {{- with $fragment.templateSnippets }}{{ $_ := set $snippetsByFile $path (keys . | sortAlpha) }}{{ end -}}
     {{- $_ := mustMergeOverwrite $spec (omit $fragment "requires") -}}
   {{- end -}}
 {{- end -}}
+{{- include "haptic.removeDescriptions" (dig "templatingSettings" "extraContext" dict $spec) -}}
 {{- $_ := mustMergeOverwrite $state.spec (pick $spec "watchedResources") -}}
 {{- $_ := set $state.spec "watchedResourcesIgnoreFields" (concat (default list $state.spec.watchedResourcesIgnoreFields) (default list $spec.watchedResourcesIgnoreFields)) -}}
 {{- $spec = omit $spec "watchedResources" "watchedResourcesIgnoreFields" -}}
@@ -83,7 +87,18 @@
 {{- $name := printf "%s-%s" (include "haptic.configName" $root) $library.name -}}
 {{- $_ := set $state.spec "libraryRefs" (append (default list $state.spec.libraryRefs) (dict "name" $name "revision" $spec.revision)) -}}
 {{- $_ := set $state.bundled $name $reference -}}
+{{- $_ := set $state.snippets $name (include "haptic.snippetOrder" (list $root $snippetsByFile) | fromJsonArray) -}}
 {{- $_ := set $state "libraries" (append $state.libraries $library.name) -}}
 {{- $_ := set $state "rules" (concat $state.rules (default list $library.rbac)) -}}
 {{- include "haptic.addObject" (list $root "HAProxyTemplateLibrary" $name $spec) -}}
+{{- end -}}
+
+{{/* Removes the texts of a library's extraContext that only the manual and the commands show. Those read the libraries' files. */}}
+{{- define "haptic.removeDescriptions" -}}
+{{- range pick . "annotationSettings" "routeFeatures" "routeSteps" -}}
+  {{- range . }}{{ $_ := unset (unset . "doc") "defaultDoc" }}{{ end -}}
+{{- end -}}
+{{- range .annotationDialects -}}
+  {{- range .annotations }}{{ if and . (eq (toString .status) "different") }}{{ $_ := unset . "note" }}{{ end }}{{ end -}}
+{{- end -}}
 {{- end -}}

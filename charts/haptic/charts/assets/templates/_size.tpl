@@ -22,12 +22,12 @@ compress, so the size is estimated. test/cluster/chart/size.test.ts compares the
 {{- /* The chart's templates, default values and schema, and the workloads of all features. */ -}}
 {{- $size := 42000 -}}
 {{- if .haptic.trial }}{{ $size = add $size 3000 }}{{ end -}}
-{{- range .Files }}{{ $size = addf $size (mulf (len .) 0.45) }}{{ end -}}
+{{- range .Files }}{{ $size = addf $size (mulf (len .) 0.33) }}{{ end -}}
 {{- $objects := .haptic.objects -}}
 {{- if include "haptic.storesCopies" . }}{{ $objects = concat $objects (include "haptic.preflightObjects" . | fromJsonArray) }}{{ end -}}
 {{- range $objects -}}
   {{- if eq .kind "HAProxyTemplateLibrary" -}}
-    {{- $size = addf $size (mulf (len (toRawJson .)) 0.337) -}}
+    {{- $size = addf $size (mulf (len (toRawJson .)) 0.322) -}}
   {{- else -}}
     {{- $size = addf $size (include "haptic.storedSize" .) -}}
   {{- end -}}

@@ -2,7 +2,11 @@
 {{- include "haptic.init" . }}
 {{- range .haptic.objects }}
 ---
+{{- if eq .kind "HAProxyTemplateLibrary" }}
+{{ include "haptic.libraryManifest" (list . (get $.haptic.snippets .metadata.name)) }}
+{{- else }}
 {{ toYaml . }}
+{{- end }}
 {{- /* Helm trims each document, which would cut the last line break of a trailing block scalar. */}}
 # end of {{ .metadata.name }}
 {{- end }}
