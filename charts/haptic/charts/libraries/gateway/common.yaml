@@ -89,6 +89,19 @@ templateSnippets:
         }
       %%}
 
+  # The parts of an ObjectKey, which is KIND/NAMESPACE/NAME.
+  util-gateway-keys:
+    template: |
+      {%%
+        var NamespaceOf = func(key string) string {
+          return split(key, "/")[1]
+        }
+
+        var NameOf = func(key string) string {
+          return split(key, "/")[2]
+        }
+      %%}
+
   route-data-040-namespace-selected:
     incremental: {mode: function}
     template: |

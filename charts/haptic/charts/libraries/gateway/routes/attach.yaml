@@ -1,3 +1,4 @@
+# Attaches a route to the listeners that its parentRefs select, that allow it, and that share a hostname with it.
 templateSnippets:
   util-gateway-attach:
     requires: [gatewayClasses, gateways, referenceGrants]
@@ -24,21 +25,23 @@ templateSnippets:
           Attachments []Attachment
         }
 
-        var commonHostnames = func(route RouteObject, listener string) []string {
+        // The narrower of each pair of hostnames that overlap.
+        var commonHostnames = func(route RouteObject, listenerHostname string) []string {
           if not route.spec.hostnames {
-            return []string{listener}
+            return []string{listenerHostname}
           }
           common := map[string]bool{}
           for _, hostname := range route.spec.hostnames {
-            if Covers(listener, hostname) and IsHostname(hostname) {
+            if Covers(listenerHostname, hostname) and IsHostname(hostname) {
               common[hostname] = true
-            } else if Covers(hostname, listener) {
-              common[listener] = true
+            } else if Covers(hostname, listenerHostname) {
+              common[listenerHostname] = true
             }
           }
           return keys(common)
         }
 
+        // Attaches the route to the listeners of `owner`, which is the Gateway or ListenerSet that `ref` names.
         var attach = func(route RouteObject, ref ParentRef, target Reference, owner ListenerOwner) Parent {
           parent := Parent{Ref: merge(ref, ParentRef{group: Group, kind: target.Kind})}
           selected, allowed, kinds := false, false, []string{}
@@ -77,7 +80,7 @@ templateSnippets:
           return parent
         }
 
-        // Parents that do not exist or belong to another controller are left out.
+        // The result for each parentRef. Parents that do not exist or belong to another controller are left out.
         var Parents = func(route RouteObject) []Parent {
           parents := []Parent{}
           for _, ref := range route.spec.parentRefs {

@@ -1,3 +1,4 @@
+# Makes a very large quarantined route answer 503 without exhausting the controller's memory.
 # A route has an entry for each combination of a match, a hostname and a listener, so a small object can need very many.
 # A rejected route with more than a served one can have gets only these entries. It publishes none of the claims from
 # which conflicts and takeovers are reported, because they take most of the memory.
@@ -24,6 +25,7 @@ templateSnippets:
           return count
         }
 
+        // Whether the route has too many entries to publish a claim for each.
         var IsLarge = func(route RouteObject, attachments []Attachment) bool {
           hostnames := 0
           for attachment in attachments {
@@ -46,6 +48,7 @@ templateSnippets:
           return attachments
         }
 
+        // Publishes a 503 for each match of the rule at `position`.
         var CloseMatches = func(route RouteObject, attachments []Attachment, position int, matches []*Match) {
           value := EncodeSharedRoute(Route{ID: RuleID(route, position), Backend: "service_unavailable"})
           for attachment in attachments {

@@ -12,7 +12,7 @@ templateSnippets:
       {%- import "util-names" for AgeRank -%}
       {%- import "util-route-filters" for ReadSteps -%}
       {%%
-        // The smallest wins. On a TLS listener, a TCPRoute gets the connections that no TLSRoute takes.
+        // The smallest rank wins. On a TLS listener, a TCPRoute gets the connections that no TLSRoute takes.
         var RouteRank = func(route KubeObject) string {
           if route.kind == "TCPRoute" {
             return "~" + AgeRank(route)
@@ -22,6 +22,7 @@ templateSnippets:
 
         // Claims the matches of a route's rule for each hostname, on all listeners that serve it.
         var ClaimMatches = func(route KubeObject, attachments []Attachment, position int, matches []*Match) {
+          // For each hostname and match, its key on each listener.
           claims := map[string][]string{}
           family := replace(route.kind, "TCPRoute", "TLSRoute")
           for _, match := range matches {
@@ -41,6 +42,45 @@ templateSnippets:
         }
       %%}
 
+  util-gateway-lost-matches:
+    template: |
+      {%- import "util-gateway" for ObjectKey -%}
+      {%- import "util-gateway-records" -%}
+      {%%
+        var winnerOf = func(claimKey string) string {
+          winner, _ := shared.Select("routes", "gateway-matches", claimKey)
+          return tostring(winner)
+        }
+
+        var reportConflict = func(route KubeObject, position int, winner string) {
+          // A dry run must not reveal the objects of other namespaces.
+          other := "another route"
+          if renderMode != "admission" or hasPrefix(winner, route.kind + "/" + route.metadata.namespace + "/") {
+            other = winner
+          }
+          message := "spec.rules[%v]: %s has the same host and match, and the oldest route wins. Remove one."
+          if not hasPrefix(winner, route.kind) {
+            message = "spec.rules[%v]: %s has the same host, and a TLSRoute wins over a TCPRoute. Remove one."
+          }
+          recordEvent(route, "RouteConflict", sprintf(message, position, other))
+        }
+
+        // Records an Event for each rule with a match that other routes serve. A redirect on the HTTP listener may
+        // leave a route only the HTTPS one, so a match must be lost on all listeners.
+        var ReportLostMatches = func(route KubeObject) {
+          own := ObjectKey(route)
+          for _, rule := range shared.SelectValues("routes", "gateway-claims/" + own) {
+            for _, claim := range rule.claims {
+              if winners := toStringSlice(claim) | map(key => winnerOf(key)); winners not contains own {
+                reportConflict(route, rule.position, winners[0])
+                break
+              }
+            }
+          }
+        }
+      %%}
+
+  # Reports the requests that a route loses: takeovers (base/route/takeovers.yaml), and equal matches.
   status-patches-520-gateway-http-conflicts:
     requires: [httpRoutes]
     incremental:
@@ -48,10 +88,10 @@ templateSnippets:
       group: takeovers
       consumes: [route-inputs, routes, shared-hosts]
       effects: [publishValue, recordEvent]
-    # A redirect on the HTTP listener may leave a route only the HTTPS one, so a match must be lost on all listeners.
     template: &report |
       {%- import "util-claim-losses" for PublishHandshake -%}
       {%- import "util-gateway-hidden-claims" for ReportListenersBelow -%}
+      {%- import "util-gateway-lost-matches" -%}
       {%- import "util-route-claim" for RequestClaim -%}
       {%- import "util-takeovers" for CheckClaims -%}
       {%%-
@@ -65,32 +105,7 @@ templateSnippets:
           }
           _ = render_glob "gateway-served-claim-*" inherit_context
         }
-
-        prefix := route.kind + "/" + route.metadata.namespace + "/"
-        own := prefix + route.metadata.name
-        winnerOf := func(key string) string {
-          winner, _ := shared.Select("routes", "gateway-matches", key)
-          return tostring(winner)
-        }
-        for _, rule := range shared.SelectValues("routes", "gateway-claims/" + own) {
-          for _, claim := range rule.claims {
-            winners := toStringSlice(claim) | map(key => winnerOf(key))
-            if winners contains own {
-              continue
-            }
-            // A dry run must not reveal the objects of other namespaces.
-            other := "another route"
-            if renderMode != "admission" or hasPrefix(winners[0], prefix) {
-              other = winners[0]
-            }
-            message := "spec.rules[%v]: %s has the same host and match, and the oldest route wins. Remove one."
-            if not hasPrefix(winners[0], route.kind) {
-              message = "spec.rules[%v]: %s has the same host, and a TLSRoute wins over a TCPRoute. Remove one."
-            }
-            recordEvent(route, "RouteConflict", sprintf(message, rule.position, other))
-            break
-          }
-        }
+        ReportLostMatches(route)
       -%%}
 
   status-patches-521-gateway-grpc-conflicts:

@@ -1,4 +1,4 @@
-# Translates a valid rule to a backend and steps of the route model.
+# Translates the filters and backendRefs of a valid rule to a backend and steps of the route model.
 templateSnippets:
   util-gateway-filters:
     requires: [gatewayClasses, gateways, referenceGrants]
@@ -6,15 +6,17 @@ templateSnippets:
       {%- import "util-gateway-attach" for Attachment -%}
       {%- import "util-gateway-backends" for ErrorBackend, GRPCStep, UseBackend, UseBackends -%}
       {%- import "util-gateway-records" -%}
+      {%- import "util-gateway-route-spec" -%}
       {%- import "util-route-access" for AuthorizeStep, ExternalAuth, ExternalAuthStep -%}
       {%- import "util-route-backends" for Choice, Mirror, MirrorStep, SplitStep -%}
       {%- import "util-route-headers" for CORS, CORSStep, Header, HeaderStep -%}
       {%- import "util-route-paths" for Redirect, RedirectStep, ReplacePrefixStep, SetPathStep -%}
       {%- import "util-route-sessions" for Session, SessionChoice, SessionStep -%}
       {%%
-        // CORS is apart, because a preflight request is answered before any guard.
+        // What a rule does with a request. CORS is apart, because a preflight request is answered before any guard.
         type Action struct { Backend, CORS, Steps string }
 
+        // `side` is "request" or "response". Only the first entry for a name counts.
         var headerSteps = func(side string, modifier HeaderModifier) string {
           steps := ""
           for _, name := range modifier.remove {
@@ -33,8 +35,9 @@ templateSnippets:
           return steps
         }
 
-        var pathStep = func(modifier any, prefix string) string {
-          switch tostring(modifier["type"]) {
+        // `prefix` is the path that the request has matched.
+        var pathStep = func(modifier PathModifier, prefix string) string {
+          switch modifier["type"] {
           case "ReplaceFullPath":
             return SetPathStep(modifier.replaceFullPath)
           case "ReplacePrefixMatch":
@@ -43,18 +46,19 @@ templateSnippets:
           return ""
         }
 
-        var corsStep = func(cors any) string {
+        var corsStep = func(cors CORSFilter) string {
           return CORSStep(CORS{
-            Origins: toStringSlice(cors.allowOrigins),
-            Methods: toStringSlice(cors.allowMethods),
-            Headers: toStringSlice(cors.allowHeaders),
-            ExposedHeaders: toStringSlice(cors.exposeHeaders),
-            Credentials: cors.allowCredentials == true,
+            Origins: cors.allowOrigins,
+            Methods: cors.allowMethods,
+            Headers: cors.allowHeaders,
+            ExposedHeaders: cors.exposeHeaders,
+            Credentials: cors.allowCredentials,
             MaxAge: toint(fallback(cors.maxAge, 5)),
           })
         }
 
-        var mirrorStep = func(attachment Attachment, mirror any) string {
+        // A mirror that does not resolve is left out.
+        var mirrorStep = func(attachment Attachment, mirror MirrorFilter) string {
           backend := UseBackend(attachment, nil, mirror.backendRef)
           if backend == ErrorBackend(attachment.Route) {
             return ""
@@ -64,8 +68,8 @@ templateSnippets:
           return MirrorStep(Mirror{Backend: backend, Numerator: numerator, Denominator: denominator})
         }
 
-        var grpcAuth = func(attachment Attachment, auth any) ExternalAuth {
-          ref, forwarded := auth.backendRef, toStringSlice(auth.grpc.allowedHeaders)
+        var grpcAuth = func(attachment Attachment, auth AuthFilter) ExternalAuth {
+          ref, forwarded := auth.backendRef, auth.grpc.allowedHeaders
           if not forwarded {
             forwarded = []string{"*"}
           }
@@ -77,19 +81,19 @@ templateSnippets:
           }
         }
 
-        var httpAuth = func(attachment Attachment, auth any) ExternalAuth {
-          identity := toStringSlice(auth.http.allowedResponseHeaders)
+        var httpAuth = func(attachment Attachment, auth AuthFilter) ExternalAuth {
+          identity := auth.http.allowedResponseHeaders
           if not identity {
             identity = []string{"*"}
           }
           // The path is a template. An empty variable after each $ keeps it from starting one.
-          prefix := replace(trimSuffix(tostring(auth.http.path), "/"), "$", "$${empty}")
+          prefix := replace(trimSuffix(auth.http.path, "/"), "$", "$${empty}")
           return ExternalAuth{
             Backend: UseBackend(attachment, nil, auth.backendRef),
             Method: "*",
             Authority: "$http_host",
             Path: prefix + "$request_uri",
-            Forwarded: append([]string{"authorization"}, toStringSlice(auth.http.allowedHeaders)...),
+            Forwarded: append([]string{"authorization"}, auth.http.allowedHeaders...),
             Identity: identity,
             Relayed: []string{"*"},
             Strict: true,
@@ -97,7 +101,7 @@ templateSnippets:
         }
 
         // The error backend of an unresolved Service answers 5xx, which denies the request.
-        var externalAuthSteps = func(attachment Attachment, auth any) string {
+        var externalAuthSteps = func(attachment Attachment, auth AuthFilter) string {
           read := httpAuth
           if auth.protocol == "GRPC" {
             read = grpcAuth
@@ -107,14 +111,22 @@ templateSnippets:
           return ExternalAuthStep(check) + AuthorizeStep("all")
         }
 
-        var redirectSteps = func(to any, prefix string) string {
+        var redirectSteps = func(to URLFilter, prefix string) string {
           status := toint(fallback(to.statusCode, 302))
           redirect := Redirect{Status: status, Scheme: to.scheme, Host: to.hostname, Port: tostring(to.port)}
           return pathStep(to.path, prefix) + RedirectStep(redirect)
         }
 
+        var rewriteSteps = func(to URLFilter, prefix string) string {
+          steps := pathStep(to.path, prefix)
+          if to.hostname {
+            steps += HeaderStep(Header{Operation: "set", Side: "request", Name: "host", Value: to.hostname})
+          }
+          return steps
+        }
+
         // Guards come first. A redirect ends the chain, so it comes last.
-        var translate = func(attachment Attachment, filters []RouteFilter, prefix string) Action {
+        var translateFilters = func(attachment Attachment, filters []RouteFilter, prefix string) Action {
           action, guards, last := Action{}, "", ""
           for _, each := range filters {
             switch each["type"] {
@@ -129,10 +141,7 @@ templateSnippets:
             case "RequestMirror":
               action.Steps += mirrorStep(attachment, each.requestMirror)
             case "URLRewrite":
-              action.Steps += pathStep(each.urlRewrite.path, prefix)
-              if host := each.urlRewrite.hostname; host {
-                action.Steps += HeaderStep(Header{Operation: "set", Side: "request", Name: "host", Value: host})
-              }
+              action.Steps += rewriteSteps(each.urlRewrite, prefix)
             case "RequestRedirect":
               last = redirectSteps(each.requestRedirect, prefix)
             }
@@ -141,18 +150,25 @@ templateSnippets:
           return action
         }
 
+        // The steps that only the requests for this backendRef run.
+        var backendSteps = func(attachment Attachment, rule RouteRule, ref BackendRef, prefix string) string {
+          action := translateFilters(attachment, ref.filters, prefix)
+          return action.CORS + action.Steps + GRPCStep(attachment, rule, ref)
+        }
+
         // A backendRef with weight 0 keeps its sessions. One Service may appear twice, with different filters.
         var sessionAction = func(attachment Attachment, rule RouteRule, prefix string) Action {
-          action, choices, seen := translate(attachment, rule.filters, prefix), []SessionChoice{}, map[string]int{}
+          action := translateFilters(attachment, rule.filters, prefix)
           action.Backend = ErrorBackend(attachment.Route)
+          choices, seen := []SessionChoice{}, map[string]int{}
           for _, ref := range rule.backendRefs {
-            own := translate(attachment, ref.filters, prefix)
-            own.Steps += GRPCStep(attachment, rule, ref)
-            backend, podBackend := UseBackends(attachment, rule, ref)
+            steps := backendSteps(attachment, rule, ref, prefix)
+            backend, sessionBackend := UseBackends(attachment, rule, ref)
             service := toJSON([]any{fallback(ref.namespace, attachment.Route.metadata.namespace), ref.name, ref.port})
             seen[service]++
-            weight, id := max(0, toint(fallback(ref.weight, 1))), sha256(service + seen[service])[:8]
-            choices = append(choices, SessionChoice{weight, id, backend, podBackend, own.CORS + own.Steps})
+            id := sha256(service + seen[service])[:8]
+            weight := max(0, toint(fallback(ref.weight, 1)))
+            choices = append(choices, SessionChoice{weight, id, backend, sessionBackend, steps})
             if weight > 0 and action.Backend == ErrorBackend(attachment.Route) {
               action.Backend = backend
             }
@@ -161,17 +177,16 @@ templateSnippets:
           return action
         }
 
-        // For the requests that matched `prefix`. An invalid backend keeps its share of them.
+        // The action for the requests that matched `prefix`. An invalid backend keeps its share of them.
         var RuleAction = func(attachment Attachment, rule RouteRule, prefix string) Action {
           if not isNil(rule.session) {
             return sessionAction(attachment, rule, prefix)
           }
-          action, choices := translate(attachment, rule.filters, prefix), []Choice{}
+          action, choices := translateFilters(attachment, rule.filters, prefix), []Choice{}
           for _, ref := range rule.backendRefs {
             if weight := toint(fallback(ref.weight, 1)); weight > 0 {
-              own := translate(attachment, ref.filters, prefix)
-              own.Steps += GRPCStep(attachment, rule, ref)
-              choices = append(choices, Choice{weight, UseBackend(attachment, rule, ref), own.CORS + own.Steps})
+              steps := backendSteps(attachment, rule, ref, prefix)
+              choices = append(choices, Choice{weight, UseBackend(attachment, rule, ref), steps})
             }
           }
           action.Backend = ErrorBackend(attachment.Route)

@@ -11,6 +11,7 @@ templateSnippets:
       {%- import "util-gateway-hostnames" for CoveringHostnames, IsWildcard -%}
       {%- import "util-gateway-records" -%}
       {%%
+        // Publishes the three cells for one Gateway or ListenerSet.
         var IndexListeners = func(owner ListenerOwner) {
           listeners, names := map[string][]Listener{}, map[string][]string{}
           for listener in owner.listeners {
@@ -29,6 +30,7 @@ templateSnippets:
           }
         }
 
+        // The names of the listeners that a route with this parentRef and these hostnames may attach to.
         var selectNames = func(key string, ref ParentRef, hostnames []string) []string {
           if ref.sectionName {
             return []string{ref.sectionName}
@@ -68,6 +70,7 @@ templateSnippets:
           return merge(outline, map[string]any{"listeners": listeners}), true
         }
 
+        // Whether this controller serves the Gateway or ListenerSet with this key.
         var IsOurParent = func(key string) bool {
           _, ours := shared.Select("gateway-parents", "outlines", key)
           if not ours {

@@ -1,3 +1,4 @@
+# Reads the matches of an HTTPRoute or GRPCRoute, and publishes their entries in the maps of ../haproxy/maps.yaml.
 requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
   util-gateway-matches:
@@ -8,17 +9,22 @@ templateSnippets:
       {%- import "util-gateway-hostname-precedence" for KeyHostname -%}
       {%- import "util-gateway-hostnames" for HostEntry, HostKey -%}
       {%- import "util-gateway-records" -%}
+      {%- import "util-gateway-route-spec" -%}
       {%- import "util-names" for AgeRank, IsPath, NormalizePath -%}
       {%- import "util-publish" for MapEntry -%}
       {%- import "util-route" for GuardedSpelling -%}
       {%- import "util-route-candidates" -%}
       {%- import "util-route-owner" for OwnerID -%}
       {%%
-        // Marker is "=" for an exact path, "~" for a regular expression and "" for a prefix. Conditions is what
-        // gateway-match.lua must check. Among the matches of one path, the smallest Precedence wins.
-        // Header and Value are set if an exact header is the only condition.
+        // Marker         "=" for an exact path, "~" for a regular expression and "" for a prefix
+        // Path           a prefix ends with a slash, and an HTTPRoute's regular expression has no path
+        // Conditions     what gateway-match.lua must check
+        // Precedence     among the matches of one path, the smallest wins
+        // Error          why the match is invalid, or ""
+        // Header, Value  set if an exact header is the only condition
         type Match struct { Marker, Path, Conditions, Precedence, Error, Header, Value string }
 
+        // Adds a condition on the `subject`, which is "path", "header" or "query".
         var require = func(match *Match, subject string, name string, comparison string, value string) {
           isPattern := comparison == "RegularExpression"
           match.Header, match.Value = "", ""
@@ -36,27 +42,28 @@ templateSnippets:
           }
         }
 
+        // Adds the next criterion of precedence, in which a higher count wins.
         var preferMore = func(match *Match, count int) {
           match.Precedence += tostring(9999 - count)
         }
 
         // Only the first entry for a name counts.
-        var requireAll = func(match *Match, subject string, entries any) {
+        var requireAll = func(match *Match, subject string, entries []ValueMatch) {
           seen := map[string]bool{}
           for _, entry := range entries {
-            name := tostring(entry.name)
+            name := entry.name
             if subject == "header" {
               name = toLower(name)
             }
             if not seen[name] {
               seen[name] = true
-              require(match, subject, name, fallback(entry["type"], "Exact"), tostring(entry.value))
+              require(match, subject, name, fallback(entry["type"], "Exact"), entry.value)
             }
           }
           preferMore(match, len(seen))
         }
 
-        var readHTTPMatch = func(match *Match, spec any) {
+        var readHTTPMatch = func(match *Match, spec RouteMatch) {
           comparison := tostring(fallback(spec.path["type"], "PathPrefix"))
           value := tostring(fallback(spec.path.value, "/"))
           switch comparison {
@@ -77,6 +84,7 @@ templateSnippets:
           }
         }
 
+        // The expression for one segment of a gRPC path. An empty pattern matches any.
         var segmentPattern = func(pattern string) string {
           if pattern == "" {
             return "/[^/]+"
@@ -85,10 +93,11 @@ templateSnippets:
         }
 
         // The path of a gRPC request is /SERVICE/METHOD.
-        var readGRPCMatch = func(match *Match, spec any) {
-          service, method := tostring(spec.method.service), tostring(spec.method.method)
+        var readGRPCMatch = func(match *Match, spec RouteMatch) {
+          var call GRPCMethod = spec.method
+          service, method := call.service, call.method
           match.Path = "/"
-          if spec.method["type"] == "RegularExpression" or service == "" and method != "" {
+          if call["type"] == "RegularExpression" or service == "" and method != "" {
             require(match, "path", "", "RegularExpression", segmentPattern(service) + segmentPattern(method))
           } else if service != "" {
             match.Path = "/" + trimPrefix(service, ".") + "/" + method
@@ -102,9 +111,9 @@ templateSnippets:
 
         // A rule without matches matches everything.
         var ReadMatches = func(route KubeObject, rule RouteRule) []*Match {
-          specs := toSlice(rule.matches)
+          var specs []RouteMatch = toSlice(rule.matches)
           if not specs {
-            specs = []any{nil}
+            specs = []RouteMatch{nil}
           }
           matches := []*Match{}
           for _, spec := range specs {
@@ -124,6 +133,7 @@ templateSnippets:
           return matches
         }
 
+        // gRPC calls prefer a GRPCRoute, and other requests an HTTPRoute with the same key.
         var publishPath = func(route KubeObject, key string, value string, rank string) {
           if route.kind == "GRPCRoute" {
             MapEntry("gateway-paths.map", "grpc|" + key, value, rank)
@@ -142,7 +152,8 @@ templateSnippets:
           }
         }
 
-        // `position` is that of the rule in its route, and `value` the encoded route.
+        // Publishes a match for each hostname. `position` is that of the rule in its route, and `value` the encoded
+        // route. A guarded path also takes its decoded spelling, unless another route has that.
         var PublishMatch = func(attachment Attachment, position int, match *Match, value string) {
           route := attachment.Route
           ranks := map[string]string{match.Path: AgeRank(route)}
@@ -159,7 +170,7 @@ templateSnippets:
                 publishPath(route, key, value, rank)
                 continue
               }
-              // No path has this scope, so the plain lookups miss.
+              // No path has this scope, so the plain lookups miss. Its smaller rank wins the host's entry.
               publishHost(hostname, attachment.Listener.id, "conditional", "1")
               PublishCandidate(Candidate{
                 Key: key,
@@ -174,45 +185,3 @@ templateSnippets:
           }
         }
       %%}
-
-  features-501-gateway-http-lists:
-    requires: [httpRoutes]
-    incremental:
-      source: httpRoutes
-      group: route-lists
-      consumes: [routes]
-      effects: [publishValue, recordEvent]
-      runsWhenRejected: true
-    template: &lists |
-      {%- import "util-route-owner" for HasListRequest, OwnerID -%}
-      {%%-
-        var route any = item
-        if owner := OwnerID(route.kind, route); HasListRequest(owner) {
-          _ = render "gateway-lists" inherit_context
-        }
-      -%%}
-
-  features-502-gateway-grpc-lists:
-    requires: [grpcRoutes]
-    incremental:
-      source: grpcRoutes
-      group: route-lists
-      consumes: [routes]
-      effects: [publishValue, recordEvent]
-      runsWhenRejected: true
-    template: *lists
-
-  # Inherits: owner, route
-  gateway-lists:
-    requires: []
-    template: |
-      {%- import "util-gateway-header-matches" for ListHeaders -%}
-      {%- import "util-route-candidates" for ListCandidates -%}
-      {%- import "util-route-userlist" for ListPasswords -%}
-      {%%-
-        ListCandidates(owner, func(members []any) string {
-          ListHeaders(members)
-          return join(map_extract(members, "id"), ",")
-        })
-        ListPasswords(owner, route)
-      -%%}

@@ -1,6 +1,7 @@
 # Implements extraContext.reserveHosts for routes. Each listener has its own reservations.
 requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
+  # Asks to reserve each hostname of a route for its namespace. The oldest route gets the reservation.
   route-inputs-560-gateway-http-reservations:
     requires: [httpRoutes]
     incremental:
@@ -17,7 +18,7 @@ templateSnippets:
       {%- import "util-names" for AgeRank -%}
       {%- import "util-reserve-hosts" for HostClaim, ReserveHosts -%}
       {%%-
-        var route any = item
+        var route RouteObject = item
         claims := []HostClaim{}
         for _, attachment := range Parents(route) | flat_map(parent => parent.Attachments) {
           for hostname in attachment.Hostnames {
@@ -58,12 +59,13 @@ templateSnippets:
       {%- import "util-acme" for IsSolverRoute -%}
       {%- import "util-gateway-attach" for Attachment -%}
       {%- import "util-gateway-hostnames" for CoveringHostnames, IsWildcard -%}
+      {%- import "util-gateway-keys" -%}
       {%- import "util-gateway-records" -%}
       {%- import "util-host-reservation" for IsReservedForOthers -%}
       {%%
         // cert-manager creates its route in the listener's namespace, whichever namespace uses the host.
         var IsListenersSolver = func(attachment Attachment) bool {
-          namespace := split(attachment.Listener.parent, "/")[1]
+          namespace := NamespaceOf(attachment.Listener.parent)
           return attachment.Route.metadata.namespace == namespace and IsSolverRoute(attachment.Route)
         }
 
@@ -76,30 +78,43 @@ templateSnippets:
           return namespace == attachment.Route.metadata.namespace
         }
 
+        // The reservations on the listener for a hostname and for the wildcards that cover it.
+        var listenerReservations = func(attachment Attachment, hostname string) []any {
+          reservations := []any{}
+          for covering in CoveringHostnames(hostname) {
+            key := attachment.Listener.id + " " + covering
+            reservation, _ := shared.Select("gateway-reservations", "host-reservations", key)
+            reservations = append(reservations, reservation)
+          }
+          if isListenerSetsSolver(attachment, hostname) {
+            return reservations[:1]
+          }
+          return reservations
+        }
+
+        // On the shared address, Ingresses reserve hosts too. A hook sets the `namespace` that has the host as `owner`.
+        var sharedReservations = func(attachment Attachment, hostname string) []any {
+          owner := map[string]any{}
+          _ = render_glob "gateway-host-owner-*" inherit_context
+          reservations := []any{owner.reservation}
+          for name in []string{hostname, regexp(`^[^.]+`).ReplaceAll(hostname, "*")} {
+            reservation, _ := shared.Select("route-inputs", "host-reservations", "ingress " + name)
+            if owner.namespace != attachment.Route.metadata.namespace or reservation.namespace == owner.namespace {
+              reservations = append(reservations, reservation)
+            }
+          }
+          return reservations
+        }
+
+        // The attachment without the hostnames that other namespaces have reserved. Each of those is reported.
         var WithoutReservedHosts = func(attachment Attachment) Attachment {
           if not extraContext.reserveHosts or IsListenersSolver(attachment) {
             return attachment
           }
           attachment.Hostnames = attachment.Hostnames | reject(func(hostname string) bool {
-            reservations := []any{}
-            for covering in CoveringHostnames(hostname) {
-              key := attachment.Listener.id + " " + covering
-              reservation, _ := shared.Select("gateway-reservations", "host-reservations", key)
-              reservations = append(reservations, reservation)
-            }
-            if isListenerSetsSolver(attachment, hostname) {
-              reservations = reservations[:1]
-            }
+            reservations := listenerReservations(attachment, hostname)
             if attachment.Gateway.isShared and hostname != "" {
-              owner := map[string]any{}
-              _ = render_glob "gateway-host-owner-*" inherit_context
-              reservations = append(reservations, owner.reservation)
-              for name in []string{hostname, regexp(`^[^.]+`).ReplaceAll(hostname, "*")} {
-                reservation, _ := shared.Select("route-inputs", "host-reservations", "ingress " + name)
-                if owner.namespace != attachment.Route.metadata.namespace or reservation.namespace == owner.namespace {
-                  reservations = append(reservations, reservation)
-                }
-              }
+              reservations = append(reservations, sharedReservations(attachment, hostname)...)
             }
             return IsReservedForOthers(attachment.Route, hostname, reservations)
           })

@@ -4,13 +4,17 @@ requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
   util-gateway-rivals:
     template: |
-      {%- import "util-gateway" for AllowsNamespace, Group, ReadReference, ReferenceKey -%}
+      {%- import "util-gateway" for AllowsNamespace -%}
       {%- import "util-gateway-attach" for Attachment -%}
       {%- import "util-gateway-backends" for IsStreamRoute -%}
       {%- import "util-gateway-hostname-precedence" for HostRank -%}
       {%- import "util-gateway-hostnames" for CoveringHostnames, Covers, IsWildcard -%}
+      {%- import "util-gateway-keys" -%}
       {%- import "util-gateway-matches" for Match, PublishMatch -%}
       {%- import "util-gateway-records" -%}
+      {%- import "util-gateway-revisions" for RefersTo -%}
+      {%- import "util-gateway-route-options" -%}
+      {%- import "util-gateway-route-spec" -%}
       {%- import "util-gateway-served-matches" for RankedMatches, RankOf, RuleMatch -%}
       {%- import "util-names" for AgeRank, NormalizePath -%}
       {%- import "util-route" for EncodeSharedRoute, Route -%}
@@ -18,7 +22,7 @@ templateSnippets:
         // Reading more matches could exhaust the route's work budget.
         const maxRivalMatches = 200
 
-        // The smallest Rank wins a request.
+        // One match of a rival. The smallest Rank wins a request.
         type Rival struct {
           Match *Match
           Hostname, Rank string
@@ -28,31 +32,26 @@ templateSnippets:
           return RankOf(match, 0) + AgeRank(route)
         }
 
+        // Whether the rival took the requests that it had in common with the route's `own` match.
         var WonAgainst = func(rival Rival, route RouteObject, own RuleMatch) bool {
           return rival.Rank < rankAmongRoutes(route, own.Match)
         }
 
         var isAttached = func(route RouteObject, listener Listener) bool {
-          for _, ref := range route.spec.parentRefs {
-            hasName := fallback(ref.sectionName, listener.name) == listener.name
-            hasPort := fallback(ref.port, listener.port) == listener.port
-            if hasName and hasPort and ReferenceKey(ReadReference(route, ref, Group, "Gateway")) == listener.parent {
-              owner := split(listener.parent, "/")[1]
-              return AllowsNamespace(listener.namespaces, "Same", owner, route.metadata.namespace)
-            }
-          }
-          return false
+          return RefersTo(route, listener) and
+            AllowsNamespace(listener.namespaces, "Same", NamespaceOf(listener.parent), route.metadata.namespace)
         }
 
         // A cheap test before a peer's matches are read, because hundreds of routes can share a hostname. An unchanged
         // peer still wins its longer paths by itself.
         var mayOverlap = func(peer RouteObject, paths []string, hasChanged bool) bool {
           for _, rule := range peer.spec.rules {
-            for spec in toSlice(rule.matches) {
+            var specs []RouteMatch = toSlice(rule.matches)
+            for spec in specs {
               if not spec.path.value or spec.path["type"] == "RegularExpression" {
                 return true
               }
-              other := NormalizePath(tostring(spec.path.value))
+              other := NormalizePath(spec.path.value)
               for path in paths {
                 if hasPrefix(path, other) or hasChanged and hasPrefix(other + "/", path) {
                   return true
@@ -66,12 +65,14 @@ templateSnippets:
           return false
         }
 
-        var peersWith = func(route RouteObject, field string, values []string) ([]any, []any) {
+        // The other routes of this kind that had one of the values in a field: the unchanged and the changed ones.
+        var peersWith = func(route RouteObject, field string, values []string) ([]RouteObject, []RouteObject) {
           alias := toLower(trimSuffix(route.kind, "Route")) + "Routes"
           unchanged, changed := servedPeers(alias, route.metadata.namespace, route.metadata.name, field, values)
           return unchanged, changed
         }
 
+        // The rivals that had the same hostname on the listener.
         var rivalsForHostname = func(attachment Attachment, hostname string, paths []string, keepsRank bool) []Rival {
           hostnames := []string{hostname}
           if hostname == attachment.Listener.hostname {
@@ -103,12 +104,12 @@ templateSnippets:
 
         // A narrower hostname wins whatever its paths are, so its route matters only once it has changed.
         var rivalsBelowWildcard = func(attachment Attachment, wildcard string, paths []string) []Rival {
-          parentName := split(attachment.Listener.parent, "/")[2]
+          parentName := NameOf(attachment.Listener.parent)
           _, changed := peersWith(attachment.Route, "spec.parentRefs[*].name", []string{parentName})
           rivals := []Rival{}
           peers := changed | filter(each => mayOverlap(each, paths, true) and isAttached(each, attachment.Listener))
           for peer in peers {
-            for hostname in toStringSlice(peer.spec.hostnames) {
+            for hostname in peer.spec.hostnames {
               if len(rivals) <= maxRivalMatches and hostname != wildcard and Covers(wildcard, hostname) {
                 for each in RankedMatches(peer) {
                   rivals = append(rivals, Rival{each.Match, hostname, ""})
@@ -134,7 +135,7 @@ templateSnippets:
 
         // The earlier matches of the other routes for a hostname. `options` keeps them for the route's further rules.
         var RivalMatches = func(
-          attachment Attachment, hostname string, own []RuleMatch, keepsRank bool, options map[string]any,
+          attachment Attachment, hostname string, own []RuleMatch, keepsRank bool, options RouteOptions,
         ) []Rival {
           if IsStreamRoute(attachment.Route) {
             return nil

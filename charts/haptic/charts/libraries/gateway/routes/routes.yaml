@@ -1,134 +1,114 @@
+# The entry point for HTTPRoutes, GRPCRoutes, TLSRoutes and TCPRoutes. Each route attaches to its listeners
+# (attach.yaml), publishes the map entries of its rules (publish-rule.yaml) and gets a status (../status/routes.yaml).
 requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
   util-gateway-routes:
     template: |
       {%- import "util-gateway" -%}
       {%- import "util-gateway-attach" -%}
-      {%- import "util-gateway-backends" for ErrorBackend -%}
-      {%- import "util-gateway-claims" for ClaimMatches -%}
-      {%- import "util-gateway-closed-form" for CloseMatches, IsLarge, WithinClosedLimit -%}
-      {%- import "util-gateway-conflicts" for IsValid -%}
-      {%- import "util-gateway-matches" for Match, ReadMatches -%}
-      {%- import "util-gateway-records" -%}
-      {%- import "util-gateway-rules" for DraftOf, PublishTranslated, RuleID, TranslateRule, WithSession -%}
-      {%- import "util-gateway-status-entries" for PatchStatusEntries -%}
-      {%- import "util-gateway-route-fields" for WarnOfRouteFields -%}
-      {%- import "util-gateway-unknown-fields" for AppliesToItem, ClosingMessage, ReportUnknownFields, UnknownFields -%}
-      {%- import "util-gateway-unserved" for WarnOfListener, WarnOfMissingParents -%}
       {%- import "util-gateway-auth-warnings" for WarnOfEmptyHeaderList -%}
-      {%- import "util-gateway-validate" -%}
-      {%- import "util-gateway-waits" for Wait, WaitOf -%}
+      {%- import "util-gateway-closed-form" for IsLarge, WithinClosedLimit -%}
+      {%- import "util-gateway-conflicts" for IsValid -%}
+      {%- import "util-gateway-publish-rule" for PublishRule -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-gateway-reservations" for WithoutReservedHosts -%}
-      {%- import "util-route" for Route -%}
-      {%- import "util-route-draft" for RouteDraft -%}
+      {%- import "util-gateway-route-fields" for WarnOfRouteFields -%}
+      {%- import "util-gateway-route-options" -%}
+      {%- import "util-gateway-route-spec" -%}
+      {%- import "util-gateway-route-status" -%}
+      {%- import "util-gateway-rules" for WithSession -%}
+      {%- import "util-gateway-unknown-fields" -%}
+      {%- import "util-gateway-unserved" for WarnOfListener, WarnOfMissingParents -%}
+      {%- import "util-gateway-validate" -%}
       {%%
-        const maxParents = 32
         const waiting = "An edit waits for policies. Served requests keep their earlier rule, and new ones may get 503"
-        const tooLarge = "its matches, filters and backends exceed 200 kB when encoded"
 
-        // Returns why the rule is invalid, or "", and whether it only lacks its policy. A rule with an invalid match
-        // is dropped. Any other answers with an error, so that its requests do not reach a less specific rule.
-        // `closure` describes an unknown field that may protect the rule, or is "".
-        var publishRule = func(
-          route RouteObject, attachments []Attachment, position int, rule RouteRule, closure string,
-          options map[string]any,
-        ) (string, bool) {
-          matches := ReadMatches(route, rule)
-          for _, match := range matches {
-            if match.Error != "" {
-              return match.Error, false
+        var warnOfParents = func(route RouteObject, parents []Parent) {
+          if len(parents) < len(route.spec.parentRefs) {
+            WarnOfMissingParents(route)
+          }
+          for _, parent := range parents {
+            if parent.Rejected {
+              problem := "Not attached to " + parent.Ref.kind + " " + parent.Ref.name + ". "
+              recordEvent(route, parent.Rejected.reason, problem + parent.Rejected.message)
             }
           }
-          if options.isLargeClosedForm {
-            CloseMatches(route, attachments, position, matches)
-            return "", false
-          }
-          ClaimMatches(route, attachments, position, matches)
-          invalid, missing := RuleError(rule), ""
-          if invalid == "" {
-            invalid = closure
-          }
-          id := RuleID(route, position)
-          for _, attachment := range attachments {
-            draft := RouteDraft{Closed: true}
-            if not renderSubject.rejected {
-              draft = DraftOf(attachment, id, rule, options)
-            }
-            if draft.Unresolved.reason == "PolicyNotFound" {
-              missing = draft.Invalid
-            } else if draft.Invalid {
-              invalid = draft.Invalid
-            }
-            if wait := WaitOf(attachment, rule, draft.IsChallenge); wait.State != "confirmed" {
-              options["awaitsPolicies"] = true
-              if invalid == "" and not draft.Closed and not draft.Invalid {
-                _ = render "gateway-waiting-rule" inherit_context
-                continue
-              }
-            }
-            for _, match := range matches {
-              translated, fits := Route{ID: id, Backend: ErrorBackend(route)}, true
-              if invalid == "" or draft.Closed or draft.Invalid {
-                translated, fits = TranslateRule(attachment, id, rule, draft, match)
-              }
-              if not fits {
-                invalid = tooLarge
-              }
-              PublishTranslated(attachment, position, match, draft, translated)
-            }
-          }
-          if invalid == "" and missing != "" {
-            return missing, true
-          }
-          return invalid, false
         }
 
-        var patchStatus = func(
-          route RouteObject, parents []Parent, rejected, unresolved Fault, errors, warnings []string,
-        ) {
-          controllerName := extraContext.gatewayClass.controllerName
-          entries := []any{}
-          for _, parent := range parents[:min(len(parents), maxParents)] {
-            problem := fallback(parent.Rejected, rejected)
-            conditions := []any{Condition(route, "Accepted", problem), Condition(route, "ResolvedRefs", unresolved)}
-            if warnings and not problem {
-              conditions[0] = TrueCondition(route, "Accepted", "Accepted", abbreviate(join(warnings, "; "), 1024))
+        // Publishes all rules on the `served` listeners, and returns their problems.
+        var publishRules = func(route RouteObject, served []Attachment, options RouteOptions) *RouteStatus {
+          unknown := UnknownFields(route)
+          ReportUnknownFields(route, unknown)
+          WarnOfRouteFields(route)
+
+          status := &RouteStatus{}
+          for position, rule := range RulesOf(route) {
+            field := "spec.rules[" + position + "]"
+            if not isNil(rule.sessionPersistence) {
+              rule = WithSession(route, position, merge(rule, nil))
             }
-            if errors and not problem and len(errors) < len(route.spec.rules) {
-              message := abbreviate("Dropped Rule " + join(errors, "; "), 1024)
-              conditions = append(conditions, TrueCondition(route, "PartiallyInvalid", "UnsupportedValue", message))
+            closure := ClosingMessage(unknown | filter(each => AppliesToItem(each, "rules", position)))
+            if message, lacksPolicy := PublishRule(route, served, position, rule, closure, options); message != "" {
+              status.Errors = append(status.Errors, field + ": " + message)
+              // Helm and Kustomize may apply a route before its policy.
+              if lacksPolicy {
+                recordEvent(route, "PolicyNotFound", field + ": " + message + ". The rule returns 503 until it does.")
+              } else {
+                status.Denials = append(status.Denials, field + ": " + message)
+              }
+            } else if warning := ForwardBodyWarning(rule); warning != "" {
+              status.Warnings = append(status.Warnings, field + ": " + warning)
+              recordEvent(route, "UnsupportedField", field + ": " + warning + ".")
             }
-            entry := map[string]any{"parentRef": parent.Ref, "controllerName": controllerName, "conditions": conditions}
-            entries = append(entries, entry)
+            WarnOfEmptyHeaderList(route, field, rule.filters)
+            if ignored := IgnoredFields(rule); ignored {
+              problem := field + " is served without these unsupported settings: "
+              recordEvent(route, "UnsupportedField", problem + join(ignored, ", "))
+            }
+            status.Unresolved = status.Unresolved | fallback(ReferenceProblem(route, rule)) |
+              fallback(options.unresolved)
           }
-          PatchStatusEntries(route, "parents", entries)
-          // Who gets a host of the shared address is decided later.
-          attachments := parents | flat_map(parent => parent.Attachments)
-          if attachments and not rejected and not (attachments | reject(each => each.Gateway.isShared)) {
-            shared.Publish("shared-route-status", ObjectKey(route), entries)
+          if options.awaitsPolicies {
+            status.Warnings = append(status.Warnings, waiting)
           }
+          return status
+        }
+
+        // For the admission webhook. An invalid rule is denied, and a reference that does not resolve is a warning.
+        var admit = func(route RouteObject, status *RouteStatus) {
+          if status.Denials {
+            fail(join(status.Denials, "; "))
+          } else if status.Unresolved and status.Unresolved.reason != "PolicyNotFound" {
+            recordEvent(route, status.Unresolved.reason, status.Unresolved.message)
+          }
+        }
+
+        // Why the route as a whole is not accepted, or nil.
+        var rejectionOf = func(route RouteObject, served []Attachment, errors []string, options RouteOptions) Fault {
+          if renderSubject.rejected {
+            return Problem("UnsupportedValue", "The route is quarantined and answers 503. See its Events.")
+          } else if options.closed {
+            return Problem("UnsupportedValue", "An access check cannot run, so it answers 503. See its Events.")
+          } else if served and not (served | filter(each => len(each.Hostnames) > 0)) {
+            return Problem("NotAllowedByListeners", "Its hostnames are reserved for another namespace")
+          } else if errors and len(errors) == len(RulesOf(route)) and not options.unresolved {
+            return Problem("UnsupportedValue", join(errors, "; "))
+          }
+          return nil
         }
 
         var runPublishedHooks = func(route RouteObject, attachments []Attachment, isFaulty bool) {
           _ = render_glob "gateway-published-*" inherit_context
         }
 
+        // Publishes a route's map entries, and writes its status and Events.
         var PublishRoute = func(route RouteObject) {
           parents := Parents(route)
-          if len(parents) < len(route.spec.parentRefs) {
-            WarnOfMissingParents(route)
-          }
-          attachments := []Attachment{}
-          for _, parent := range parents {
-            attachments = append(attachments, parent.Attachments...)
-            if parent.Rejected {
-              problem := "Not attached to " + parent.Ref.kind + " " + parent.Ref.name + ". "
-              recordEvent(route, parent.Rejected.reason, problem + parent.Rejected.message)
-            }
-          }
-          options := map[string]any{}
+          warnOfParents(route, parents)
+          attachments := parents | flat_map(parent => parent.Attachments)
+          options := RouteOptions{}
           if targets := shared.SelectValues("route-inputs", "route-policies-of/" + ObjectKey(route)); targets {
-            options["isTargeted"] = true
+            options.isTargeted = true
             _ = render_glob "gateway-targeted-route-*" inherit_context
           }
           if not parents {
@@ -140,66 +120,24 @@ templateSnippets:
           }
           served := attachments | filter(each => IsValid(each.Listener)) | map(each => WithoutReservedHosts(each))
           if renderSubject.rejected and IsLarge(route, served) {
-            options["isLargeClosedForm"], served = true, WithinClosedLimit(route, served)
+            options.isLargeClosedForm = true
+            served = WithinClosedLimit(route, served)
           }
 
-          unknown := UnknownFields(route)
-          ReportUnknownFields(route, unknown)
-          WarnOfRouteFields(route)
-
-          var rules []RouteRule = fallback(route.spec.rules, []any{nil})
-          errors, warnings, denials := []string{}, []string{}, []string{}
-          var rejected, unresolved Fault
-          for position, rule := range rules {
-            field := "spec.rules[" + position + "]"
-            if not isNil(rule.sessionPersistence) {
-              rule = WithSession(route, position, merge(rule, nil))
-            }
-            closure := ClosingMessage(unknown | filter(each => AppliesToItem(each, "rules", position)))
-            if message, awaitsPolicy := publishRule(route, served, position, rule, closure, options); message != "" {
-              errors = append(errors, field + ": " + message)
-              // Helm and Kustomize may apply a route before its policy.
-              if awaitsPolicy {
-                recordEvent(route, "PolicyNotFound", field + ": " + message + ". The rule returns 503 until it does.")
-              } else {
-                denials = append(denials, field + ": " + message)
-              }
-            } else if warning := ForwardBodyWarning(rule); warning != "" {
-              warnings = append(warnings, field + ": " + warning)
-              recordEvent(route, "UnsupportedField", field + ": " + warning + ".")
-            }
-            WarnOfEmptyHeaderList(route, field, rule.filters)
-            if ignored := IgnoredFields(rule); ignored {
-              problem := field + " is served without these unsupported settings: "
-              recordEvent(route, "UnsupportedField", problem + join(ignored, ", "))
-            }
-            unresolved = unresolved | fallback(ReferenceProblem(route, rule)) | fallback(options.unresolved)
+          status := publishRules(route, served, options)
+          if renderSubject.mode == "admission" {
+            admit(route, status)
           }
-
-          if options.awaitsPolicies {
-            warnings = append(warnings, waiting)
-          }
-          if renderSubject.mode == "admission" and denials {
-            fail(join(denials, "; "))
-          } else if renderSubject.mode == "admission" and unresolved and unresolved.reason != "PolicyNotFound" {
-            recordEvent(route, unresolved.reason, unresolved.message)
-          }
-          if renderSubject.rejected {
-            rejected = Problem("UnsupportedValue", "The route is quarantined and answers 503. See its Events.")
-          } else if options.closed {
-            rejected = Problem("UnsupportedValue", "An access check cannot run, so it answers 503. See its Events.")
-          } else if served and not (served | filter(each => len(each.Hostnames) > 0)) {
-            rejected = Problem("NotAllowedByListeners", "Its hostnames are reserved for another namespace")
-          } else if errors and len(errors) == len(rules) and not options.unresolved {
-            rejected = Problem("UnsupportedValue", join(errors, "; "))
-          } else {
+          status.Rejected = rejectionOf(route, served, status.Errors, options)
+          if not status.Rejected {
+            // Each listener counts these for its attachedRoutes.
             for _, attachment := range attachments {
               shared.Publish("gateway-attached/" + attachment.Listener.id, ObjectKey(route), true)
             }
           }
           unattached := parents | filter(parent => not isNil(parent.Rejected))
-          runPublishedHooks(route, attachments, rejected or unresolved or errors or unattached)
-          patchStatus(route, parents, rejected, unresolved, errors, warnings)
+          runPublishedHooks(route, attachments, status.Rejected or status.Unresolved or status.Errors or unattached)
+          PatchRouteStatus(route, parents, status)
         }
       %%}
 

@@ -14,6 +14,8 @@ templateSnippets:
       {%- import "util-gateway-matches" for Match, PublishMatch -%}
       {%- import "util-gateway-records" -%}
       {%- import "util-gateway-request-claims" for ClaimRequests -%}
+      {%- import "util-gateway-route-options" -%}
+      {%- import "util-gateway-rule-session" for AddSession -%}
       {%- import "util-gateway-validate" for PolicyReference, RuleError -%}
       {%- import "util-route" for EncodeSharedRoute, Route -%}
       {%- import "util-route-draft" for ReadView, RouteDraft, WriteRuleView -%}
@@ -26,13 +28,14 @@ templateSnippets:
           return routeFilter["type"] == "ExternalAuth"
         }
 
+        // Names a rule in access logs and metrics, such as httproute/shop/web/0.
         var RuleID = func(route RouteObject, position int) string {
           return toLower(ObjectKey(route)) + "/" + position
         }
 
-        // Each gateway-route-* snippet sees the route's `object`, its `attachment`, the `rule` and the scratch map
-        // `options`, and changes `route`, which base/route/draft.yaml describes.
-        var DraftOf = func(attachment Attachment, id string, rule RouteRule, options map[string]any) RouteDraft {
+        // The rule's guards and settings, without its backends. Each gateway-route-* snippet sees the route's `object`,
+        // its `attachment`, the `rule` and the `options`, and changes `route`, which base/route/draft.yaml describes.
+        var DraftOf = func(attachment Attachment, id string, rule RouteRule, options RouteOptions) RouteDraft {
           name, invalid := PolicyReference(rule)
           initial := RouteDraft{ID: id, PolicyName: name, Invalid: invalid, IsChallenge: IsChallengeRule(rule)}
           if name != "" {
@@ -48,9 +51,9 @@ templateSnippets:
           result := ReadView(route)
           // A missing dependency leaves the route accepted, or DNS controllers would delete its records.
           if result.Unresolved {
-            options["unresolved"] = result.Unresolved
+            options.unresolved = result.Unresolved
           } else if result.Closed {
-            options["closed"] = true
+            options.closed = true
           }
           if steps := result.FirstSteps + result.Steps; steps contains "sign_in," {
             PublishSignInHosts(attachment.Hostnames, steps, RouteRank(object))
@@ -58,12 +61,13 @@ templateSnippets:
           return result
         }
 
-        var WithSession = func(route RouteObject, position int, rule map[string]any) RouteRule {
-          _ = render "gateway-rule-session" inherit_context
+        // Changes and returns `rule`, which must be a copy.
+        var WithSession = func(route RouteObject, position int, rule RouteRule) RouteRule {
+          AddSession(route, position, rule)
           return rule
         }
 
-        // For the requests of `match`. The second result is false if the rule is too large.
+        // The backend and all steps for the requests of `match`. The second result is false if the rule is too large.
         var TranslateRule = func(
           attachment Attachment, id string, rule RouteRule, draft RouteDraft, match *Match,
         ) (Route, bool) {
@@ -85,6 +89,7 @@ templateSnippets:
           return Route{id, action.Backend, draft.Flags, steps}, true
         }
 
+        // Publishes the map entries that send the requests of `match` to the translated rule.
         var PublishTranslated = func(
           attachment Attachment, position int, match *Match, draft RouteDraft, translated Route,
         ) {
@@ -97,6 +102,7 @@ templateSnippets:
             return
           }
           PublishMatch(attachment, position, match, EncodeSharedRoute(translated))
+          // The rule's steps answer these paths themselves.
           for path in draft.Documents {
             translated.Backend = "service_unavailable"
             PublishMatch(attachment, position, &Match{Marker: "=", Path: path}, EncodeSharedRoute(translated))

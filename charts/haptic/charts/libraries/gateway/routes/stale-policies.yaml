@@ -1,33 +1,17 @@
 # A policy attaches itself to its targets, so a new target may have one that its watch has not delivered yet. A change
 # that serves something new therefore waits until a read has confirmed the policies. See waiting-rules.yaml.
+# A cause is the key of an object whose change serves something new. revisions.yaml finds the changes.
 requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
-  util-gateway-aliases:
-    template: |
-      {%%
-        var AliasOf = func(kind string) string {
-          switch kind {
-          case "Gateway":
-            return "gateways"
-          case "ListenerSet":
-            return "listenerSets"
-          case "Namespace":
-            return "namespaces"
-          case "Service":
-            return "services"
-          }
-          return toLower(replace(kind, "Route", "")) + "Routes"
-        }
-      %%}
-
   util-gateway-waits:
     template: |
       {%- import "util-gateway" -%}
       {%- import "util-gateway-aliases" for AliasOf -%}
       {%- import "util-gateway-attach" for Attachment -%}
       {%- import "util-gateway-hostnames" for Covers -%}
+      {%- import "util-gateway-keys" -%}
       {%- import "util-gateway-records" -%}
-      {%- import "util-label-selectors" for Selects -%}
+      {%- import "util-gateway-revisions" -%}
       {%- import "util-route-port" for RoutePort -%}
       {%%
         // State is "confirmed", "pending" or "failed". Earlier is the revision that the listener served, or nil.
@@ -36,14 +20,7 @@ templateSnippets:
           Earlier RouteObject
         }
 
-        // Whether the object with this key has changed since it was last served, and what it was then.
-        var earlierOf = func(key string) (any, bool) {
-          parts := split(key, "/")
-          earlier, changed := servedRevision(AliasOf(parts[0]), parts[1], parts[2])
-          return earlier, changed
-        }
-
-        var worst = func(states ...string) string {
+        var worstState = func(states ...string) string {
           return append([]string{"failed", "pending"} | filter(each => states contains each), "confirmed")[0]
         }
 
@@ -52,29 +29,10 @@ templateSnippets:
           state := "confirmed"
           for key in causes {
             parts := split(key, "/")
-            state = worst(state, confirmPolicies(watch, namespace, AliasOf(parts[0]), parts[1], parts[2], trustsWatch))
+            answer := confirmPolicies(watch, namespace, AliasOf(parts[0]), parts[1], parts[2], trustsWatch)
+            state = worstState(state, answer)
           }
           return state
-        }
-
-        var allowedNamespace = func(policy any, defaultFrom string, own string, other string) bool {
-          earlier, changed := earlierOf("Namespace//" + other)
-          if changed and policy.from == "Selector" {
-            return Selects(policy.selector, earlier.metadata.labels)
-          }
-          return AllowsNamespace(policy, defaultFrom, own, other)
-        }
-
-        // Policies select a rule by its name. A rule without one is recognized by any of its matches.
-        var hadRule = func(route RouteObject, rule RouteRule) bool {
-          matches := toSlice(rule.matches) | map(each => toJSON(each))
-          for other in toSlice(fallback(route.spec.rules, []any{nil})) | filter(each => each.name == rule.name) {
-            common := toSlice(other.matches) | filter(each => matches contains toJSON(each))
-            if rule.name or common or not matches and not other.matches {
-              return true
-            }
-          }
-          return false
         }
 
         // Whether a route has requests for a hostname, which is "" for all.
@@ -83,35 +41,11 @@ templateSnippets:
           return not own or own | filter(each => Covers(hostname, each) or Covers(each, hostname))
         }
 
-        var hadParent = func(route RouteObject, listener Listener) bool {
-          for _, ref := range route.spec.parentRefs {
-            isParent := ReferenceKey(ReadReference(route, ref, Group, "Gateway")) == listener.parent
-            hasName := fallback(ref.sectionName, listener.name) == listener.name
-            if isParent and hasName and fallback(ref.port, listener.port) == listener.port {
-              return true
-            }
-          }
-          return false
-        }
-
-        // Whether the Gateway had its class, and allowed the listener's ListenerSet.
-        var hadGateway = func(attachment Attachment) bool {
-          gateway, changed := earlierOf(attachment.Gateway.key)
-          if not changed {
-            return true
-          }
-          if isNil(gateway) or not IsOurs(gateway) {
-            return false
-          }
-          policy, parent := gateway.spec.allowedListeners.namespaces, split(attachment.Listener.parent, "/")
-          return parent[0] == "Gateway" or allowedNamespace(policy, "None", gateway.metadata.namespace, parent[1])
-        }
-
         // Whether the listener existed on this Gateway, and accepted the route.
         var hadListener = func(attachment Attachment) bool {
           route, listener := attachment.Route, attachment.Listener
           policy := listener.namespaces
-          if owner, changed := earlierOf(listener.parent); changed {
+          if owner, changed := EarlierRevision(listener.parent); changed {
             specs := toSlice(owner.spec.listeners) | filter(each => each.name == listener.name)
             ref := owner.spec.parentRef
             hasMoved := ref and ReferenceKey(ReadReference(owner, ref, Group, "Gateway")) != attachment.Gateway.key
@@ -127,26 +61,27 @@ templateSnippets:
             }
             policy = specs[0].allowedRoutes.namespaces
           }
-          return allowedNamespace(policy, "Same", split(listener.parent, "/")[1], route.metadata.namespace)
+          return AllowedNamespace(policy, "Same", NamespaceOf(listener.parent), route.metadata.namespace)
         }
 
         // The keys of the objects whose changes may have attached the route to the listener.
         var AttachmentCauses = func(attachment Attachment) []string {
           causes, listener := []string{}, attachment.Listener
-          earlier, changed := earlierOf(ObjectKey(attachment.Route))
-          wasAttached := earlier and hadParent(earlier, listener) and HasHostname(earlier, listener.hostname)
+          earlier, changed := EarlierRevision(ObjectKey(attachment.Route))
+          wasAttached := earlier and RefersTo(earlier, listener) and HasHostname(earlier, listener.hostname)
           if changed and not wasAttached {
             causes = append(causes, ObjectKey(attachment.Route))
           }
-          if not hadGateway(attachment) or not hadListener(attachment) {
+          if not HadGateway(attachment) or not hadListener(attachment) {
             causes = append(causes, attachment.Gateway.key, listener.parent)
             causes = append(causes, "Namespace//" + attachment.Route.metadata.namespace)
-            causes = append(causes, "Namespace//" + split(listener.parent, "/")[1])
+            causes = append(causes, "Namespace//" + NamespaceOf(listener.parent))
           }
           return unique(causes)
         }
 
-        var report = func(route RouteObject, state string, kind string) string {
+        // Records an Event if the policies of this kind cannot be read. Returns the state.
+        var reportFailure = func(route RouteObject, state string, kind string) string {
           if state == "failed" {
             const format = "The controller cannot read %s objects. Until it can, served requests keep their earlier "
             recordEvent(route, "PolicyWatchStale", sprintf(format, kind) + "rule, and new ones answer 503.")
@@ -154,75 +89,58 @@ templateSnippets:
           return state
         }
 
+        // The state of the HAProxyRoutePolicies in the namespaces of the route, its Gateway and its listener.
         var ConfirmRoutePolicies = func(attachment Attachment, causes []string) string {
           state := "confirmed"
           for key in []string{ObjectKey(attachment.Route), attachment.Gateway.key, attachment.Listener.parent} {
-            state = worst(state, confirm("routePolicies", split(key, "/")[1], causes, false))
+            state = worstState(state, confirm("routePolicies", NamespaceOf(key), causes, false))
           }
-          return report(attachment.Route, state, "HAProxyRoutePolicy")
+          return reportFailure(attachment.Route, state, "HAProxyRoutePolicy")
         }
 
+        // The route's key if the rule is new.
         var RuleCauses = func(attachment Attachment, rule RouteRule) []string {
-          if earlier, changed := earlierOf(ObjectKey(attachment.Route)); changed and not hadRule(earlier, rule) {
+          if earlier, changed := EarlierRevision(ObjectKey(attachment.Route)); changed and not HadRule(earlier, rule) {
             return []string{ObjectKey(attachment.Route)}
           }
           return nil
         }
 
-        var backendRefsOf = func(rule RouteRule) []any {
-          refs := append([]any{}, toSlice(rule.backendRefs)...)
-          for each in append([]any{rule}, refs...) | flat_map(holder => toSlice(holder.filters)) {
-            refs = append(refs, coalesce(each.requestMirror.backendRef, each.externalAuth.backendRef))
-          }
-          return refs | filter(each => each.port)
-        }
-
-        // The filters of a Gateway's or ListenerSet's listeners count as its rules.
-        var hadBackend = func(route any, target Reference, port any) bool {
-          ofListeners := toSlice(route.spec.listeners) | map(each => RouteRule{filters: each.filters.requests})
-          for rule in toSlice(fallback(route.spec.rules, ofListeners)) {
-            for ref in backendRefsOf(rule) | filter(each => each.port == port) {
-              if ReferenceKey(ReadReference(route, ref, "", "Service")) == ReferenceKey(target) {
-                return true
-              }
-            }
-          }
-          return false
-        }
-
         // The route's key if its reference to the Service is new.
         var BackendCauses = func(attachment Attachment, target Reference, port any) []string {
-          key := ObjectKey(attachment.Route)
-          if earlier, changed := earlierOf(key); changed and not hadBackend(earlier, target, port) {
+          if key := ObjectKey(attachment.Route); IsNewBackend(key, target, port) {
             return []string{key}
           }
           return nil
         }
 
-        // While reads are throttled, an open watch is enough for all but a new route.
+        // The state of the BackendTLSPolicies in the Service's namespace. While reads are throttled, an open watch is
+        // enough for all but a new route.
         var ConfirmTLSPolicies = func(attachment Attachment, target Reference, causes []string) string {
           if attachment.Listener.mode == "Passthrough" {
             return "confirmed"
           }
-          earlier, changed := earlierOf(ObjectKey(attachment.Route))
-          state := confirm("backendTLSPolicies", target.Namespace, causes, not changed or not isNil(earlier))
-          if service, serviceChanged := earlierOf(ReferenceKey(target)); serviceChanged and isNil(service) {
-            state = worst(state, confirm("backendTLSPolicies", target.Namespace, []string{ReferenceKey(target)}, true))
+          earlier, changed := EarlierRevision(ObjectKey(attachment.Route))
+          isNewRoute := changed and isNil(earlier)
+          state := confirm("backendTLSPolicies", target.Namespace, causes, not isNewRoute)
+          serviceKey := ReferenceKey(target)
+          if service, serviceChanged := EarlierRevision(serviceKey); serviceChanged and isNil(service) {
+            state = worstState(state, confirm("backendTLSPolicies", target.Namespace, []string{serviceKey}, true))
           }
-          return report(attachment.Route, state, "BackendTLSPolicy")
+          return reportFailure(attachment.Route, state, "BackendTLSPolicy")
         }
 
-        var hasTLSPolicy = func(target Reference, port any) bool {
+        var hasTLSPolicy = func(target Reference, port int) bool {
           service := target.Namespace + "/" + target.Name + "/"
           _, hasWide := shared.Select("gateway-backend-tls", "targets", service)
-          portName := RoutePort(target.Namespace, target.Name, tostring(toint(port))).Name
+          portName := RoutePort(target.Namespace, target.Name, tostring(port)).Name
           _, hasNarrow := shared.Select("gateway-backend-tls", "targets", service + portName)
           return hasWide or hasNarrow
         }
 
         // Confirms the policies of all that is new about a rule on a listener.
         var WaitOf = func(attachment Attachment, rule RouteRule, isChallenge bool) Wait {
-          earlier, changed := earlierOf(ObjectKey(attachment.Route))
+          earlier, changed := EarlierRevision(ObjectKey(attachment.Route))
           attaching := AttachmentCauses(attachment)
           if not changed and not attaching {
             return Wait{State: "confirmed"}
@@ -233,17 +151,19 @@ templateSnippets:
             attachmentState = ConfirmRoutePolicies(attachment, attaching)
             state = ConfirmRoutePolicies(attachment, RuleCauses(attachment, rule))
           }
-          for ref in backendRefsOf(rule) {
+          for ref in BackendRefsOf(rule) {
             target := ReadReference(attachment.Route, ref, "", "Service")
             causes := append(BackendCauses(attachment, target, ref.port), attaching...)
-            if causes and target.Kind == "Service" and target.Group == "" and not hasTLSPolicy(target, ref.port) {
-              state = worst(state, ConfirmTLSPolicies(attachment, target, causes))
+            isService := target.Kind == "Service" and target.Group == ""
+            if causes and isService and not hasTLSPolicy(target, ref.port) {
+              state = worstState(state, ConfirmTLSPolicies(attachment, target, causes))
             }
           }
+          // The earlier revision has served nothing on a listener that is new to the route.
           if attachmentState != "confirmed" or attaching contains ObjectKey(attachment.Route) {
             earlier = nil
           }
-          return Wait{worst(state, attachmentState), earlier}
+          return Wait{worstState(state, attachmentState), earlier}
         }
       %%}
 

@@ -1,4 +1,5 @@
-# Connects routes to base/route/claims.yaml.
+# Tells base/route/claims.yaml which requests each route claims, so that it can report a takeover: one namespace gets
+# requests that another namespace's route would serve.
 requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
   util-gateway-request-claims:
@@ -6,6 +7,7 @@ templateSnippets:
       {%- import "util-gateway-attach" for Attachment -%}
       {%- import "util-gateway-claims" for RouteRank -%}
       {%- import "util-gateway-hostname-precedence" for HostRank -%}
+      {%- import "util-gateway-keys" -%}
       {%- import "util-gateway-matches" for Match -%}
       {%- import "util-gateway-records" -%}
       {%- import "util-publish-claim" for PublishClaims -%}
@@ -13,6 +15,7 @@ templateSnippets:
       {%- import "util-route-claim" for RequestClaim -%}
       {%- import "util-route-filters" for DecodeField, ReadSteps -%}
       {%%
+        // Publishes a claim on the requests of `match` for each hostname, with the guards of the translated rule.
         var ClaimRequests = func(attachment Attachment, match *Match, translated Route) {
           route, gateway, listener := attachment.Route, attachment.Gateway, attachment.Listener
           claim := RequestClaim{
@@ -21,7 +24,9 @@ templateSnippets:
           }
           if not gateway.isShared {
             claim.address = gateway.key
-            if listener.parent != gateway.key and split(listener.parent, "/")[1] != route.metadata.namespace {
+            isForeignListenerSet := listener.parent != gateway.key and
+              NamespaceOf(listener.parent) != route.metadata.namespace
+            if isForeignListenerSet {
               claim.secrets = join(listener.certificates | map(ref => ref.namespace + "/" + ref.name), " ")
             }
           }
@@ -34,10 +39,12 @@ templateSnippets:
           if match.Marker == "=" {
             claim.exactPath = match.Path
           } else if match.Marker == "~" {
+            // The first condition holds the regular expression.
             claim.path, claim.beatsPrefixes = DecodeField(ReadSteps(match.Conditions)[0].Values[1]), true
           }
           claim.isClosed = translated.Backend == "service_unavailable" and translated.Steps == ""
           hosts := attachment.Hostnames
+          // With routeHostnamePrecedence, the listener's own hostname needs a claim with another rank.
           if rank := HostRank(route, listener, listener.hostname); rank != "" and hosts contains listener.hostname {
             ranked, host := merge(claim, map[string]any{"hostRank": rank}), listener.hostname
             PublishClaims(route, ranked, []string{host}, translated.Steps, translated.Flags, rank + RouteRank(route))
@@ -47,6 +54,7 @@ templateSnippets:
         }
       %%}
 
+  # Notes that the guards of ExternalAuth filters come from the route, and not from its Gateway or a default.
   # Inherits: route
   gateway-route-010-guard-origins:
     template: |
@@ -62,18 +70,22 @@ templateSnippets:
     template: |
       {%- import "util-claim-losses" -%}
       {%- import "util-gateway-hostnames" for CoveringHostnames -%}
+      {%- import "util-gateway-keys" -%}
       {%- import "util-gateway-records" -%}
       {%- import "util-route-claim" -%}
       {%%
+        // The cell in which ../listeners/sockets.yaml publishes the listeners of the claim's port.
         var cellOf = func(claim RequestClaim) string {
           return "port-listeners/" + claim.server + " " + claim.port
         }
 
+        // The obstacle that another namespace's listener is to the claim's requests for `host`, or nil.
         var obstacleOf = func(claim RequestClaim, listener Listener, host string) Obstacle {
-          by := split(listener.parent, "/")[1]
+          by := NamespaceOf(listener.parent)
+          // The same match on that listener.
           twin := SelectClaim(ClaimKey(merge(claim, RequestClaim{scope: listener.id, host: host})))
           // An invalid listener hides only those of other namespaces.
-          isInert := listener.keepsClaim and claim.address != "" and by == split(claim.parents[1], "/")[1]
+          isInert := listener.keepsClaim and claim.address != "" and by == NamespaceOf(claim.parents[1])
           if by == claim.namespace or twin.namespace == claim.namespace or isInert {
             return nil
           }
@@ -95,6 +107,7 @@ templateSnippets:
         // All matches of one host and listener have the same one.
         var knownListeners = map[string]Listener{}
 
+        // The obstacle if another namespace's more specific listener gets the claim's requests, or nil.
         var HidingListener = func(claim RequestClaim) Obstacle {
           place := claim.scope + " " + claim.host
           if knownListeners not contains place {
@@ -106,7 +119,7 @@ templateSnippets:
           return nil
         }
 
-        // For a guarded wildcard, which loses single hosts.
+        // Publishes the hosts that a guarded wildcard route loses to other namespaces' listeners.
         var ReportListenersBelow = func(claim RequestClaim) {
           // The routes of every listener inherit these guards.
           if claim.guardOrigin == "" {
@@ -121,6 +134,7 @@ templateSnippets:
         }
       %%}
 
+  # Marks a claim as hidden if a more specific listener gets its requests.
   # Inherits: claim, obstacle
   claim-obstacle-400-listeners:
     template: |

@@ -8,7 +8,8 @@ templateSnippets:
       {%- import "util-gateway" for IsOurs, Problem -%}
       {%%-
         var gateway any = resources.gateways.GetSingle(props.namespace, props.name)
-        subject, class := sprintf("Gateway %s/%s", props.namespace, props.name), tostring(gateway.spec.gatewayClassName)
+        subject := sprintf("Gateway %s/%s", props.namespace, props.name)
+        class := tostring(gateway.spec.gatewayClassName)
         if isNil(gateway) {
           shared.Return(Problem("ParentNotFound", subject + " does not exist. Create it or correct spec.parentRefs."))
         } else if isNil(resources.gatewayClasses.GetSingle(class)) and not IsOurs(gateway) {
@@ -38,6 +39,7 @@ templateSnippets:
           warnOfGateway(object, gateway.metadata.namespace, gateway.metadata.name)
         }
 
+        // Records an Event for each parentRef whose Gateway, or that Gateway's class, does not exist.
         var WarnOfMissingParents = func(route RouteObject) {
           for _, ref := range route.spec.parentRefs {
             target := ReadReference(route, ref, Group, "Gateway")
@@ -71,6 +73,7 @@ templateSnippets:
         }
       %%}
 
+  # Warns a Gateway whose class does not exist.
   routes-519-gateway-class:
     incremental: {source: gateways, group: routes, consumes: [gateway-parents], effects: [recordEvent]}
     template: |

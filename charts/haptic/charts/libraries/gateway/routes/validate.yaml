@@ -1,12 +1,14 @@
-# Checks what the CRD schemas cannot, or what older ones do not.
+# Validates a route's rules. It checks what the CRD schemas cannot, or what older ones do not.
 templateSnippets:
   util-gateway-auth-warnings:
     template: |
+      {%- import "util-gateway-records" -%}
+      {%- import "util-gateway-route-spec" -%}
       {%%
-        // `location` names the rule or listener that has the filters.
-        var WarnOfEmptyHeaderList = func(object any, location string, filters any) {
-          for each in toSlice(filters) {
-            if each.externalAuth.protocol == "HTTP" and not each.externalAuth.http.allowedResponseHeaders {
+        // Warns of ExternalAuth filters that pass nothing to the pods. `location` names their rule or listener.
+        var WarnOfEmptyHeaderList = func(object KubeObject, location string, filters []RouteFilter) {
+          for each in filters {
+            if auth := AuthFilter(each.externalAuth); auth.protocol == "HTTP" and not auth.http.allowedResponseHeaders {
               problem := ": the ExternalAuth filter copies no header of the auth response to the request. "
               advice := "List those that the pods need in http.allowedResponseHeaders."
               recordEvent(object, "NoAuthResponseHeaders", location + problem + advice)
@@ -22,6 +24,7 @@ templateSnippets:
       {%- import "util-gateway-backends" for BackendProblem -%}
       {%- import "util-gateway-records" -%}
       {%- import "util-gateway-retries" for RetryCodes -%}
+      {%- import "util-gateway-route-spec" -%}
       {%- import "util-route-access" for BodySizeWarning -%}
       {%- import "util-route-filters" for IsHeaderValue, IsModifiableHeader -%}
       {%%
@@ -34,6 +37,7 @@ templateSnippets:
           return split(kinds, " ") contains each.extensionRef.group + "/" + each.extensionRef.kind
         }
 
+        // The filters of the rule and of its backendRefs.
         var allFilters = func(rule RouteRule) []RouteFilter {
           filters := rule.filters | reject(each => isMiddleware(each))
           for _, ref := range rule.backendRefs {
@@ -87,28 +91,28 @@ templateSnippets:
           return regex_search(canonical, sprintf(`^(%s|%s|%s)$`, framing, connection, proxy))
         }
 
-        var externalAuthError = func(auth any) string {
-          headers := append(toStringSlice(auth.http.allowedHeaders), toStringSlice(auth.http.allowedResponseHeaders)...)
-          headers = append(headers, toStringSlice(auth.grpc.allowedHeaders)...)
-          control := toStringSlice(auth.http.allowedResponseHeaders) | filter(isControlHeader)
+        var externalAuthError = func(auth AuthFilter) string {
+          headers := append(auth.http.allowedHeaders, auth.http.allowedResponseHeaders...)
+          invalid := append(headers, auth.grpc.allowedHeaders...) | reject(name => regex_search(name, `^[-.\w]+$`))
+          control := auth.http.allowedResponseHeaders | filter(isControlHeader)
           switch {
           case auth.protocol != "HTTP" and auth.protocol != "GRPC":
             return "the protocol of the ExternalAuth filter must be HTTP or GRPC"
           case not regex_search(tostring(fallback(auth.forwardBody.maxSize, 0)), `^\d{1,6}$`):
             return "forwardBody.maxSize of the ExternalAuth filter must be a number of bytes, such as 8192"
-          case not regex_search(tostring(auth.http.path), `^(/[-.~\w/%@:+=!$&'()*,;]*)?$`):
+          case not regex_search(auth.http.path, `^(/[-.~\w/%@:+=!$&'()*,;]*)?$`):
             return "http.path of the ExternalAuth filter must be a plain path that starts with /"
           case len(control) > 0:
             return "http.allowedResponseHeaders of the ExternalAuth filter must not list " + control[0] + ". Remove it"
-          case len(headers | reject(name => regex_search(name, `^[-.\w]+$`))) > 0:
-            invalid := headers | reject(name => regex_search(name, `^[-.\w]+$`))
-            name := toJSON(abbreviate(tostring(invalid[0]), 60))
+          case len(invalid) > 0:
+            name := toJSON(abbreviate(invalid[0], 60))
             return "the ExternalAuth filter has the invalid header name " + name + ". List each one, without wildcards"
           }
           return ""
         }
 
         var filterError = func(each RouteFilter) string {
+          // The filter's values, if they can end up in headers.
           text := ""
           pathType := fallback(each.urlRewrite.path["type"], each.requestRedirect.path["type"])
           if pathType and pathType != "ReplaceFullPath" and pathType != "ReplacePrefixMatch" {
@@ -194,12 +198,13 @@ templateSnippets:
           if rule.sessionPersistence.idleTimeout {
             fields = append(fields, "sessionPersistence.idleTimeout")
           }
-          if rule.retry.backoff {
+          var retry Retry = rule.retry
+          if retry.backoff {
             fields = append(fields, "retry.backoff")
           }
-          for _, code := range rule.retry.codes {
-            if RetryCodes not contains toint(code) {
-              fields = append(fields, "retry.codes " + tostring(code))
+          for _, code := range retry.codes {
+            if RetryCodes not contains code {
+              fields = append(fields, "retry.codes " + code)
             }
           }
           return fields

@@ -1,0 +1,7 @@
+# Snippets of earlier releases, with their successors.
+templatingSettings:
+  extraContext:
+    removedSnippets:
+      gateway-lists: util-gateway-lists
+      gateway-rule-session: util-gateway-rule-session
+      gateway-waiting-rule: util-gateway-waiting-rule
