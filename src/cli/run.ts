@@ -191,7 +191,12 @@ export const command = defineCommand({
     const connection = await findConnection({ kubeconfig: flags.kubeconfig, context: flags.context });
     const namespace = flags.namespace ?? connection.namespace;
     const { "debug-port": debugPort, "metrics-port": metricsPort, "lease-times": leaseTimes } = flags;
-    const haproxy = await locateHaproxy({ wanted: flags.haproxy, environment: env, say: (line) => log.info(line) });
+    const haproxy = await locateHaproxy({
+      wanted: flags.haproxy,
+      environment: env,
+      say: (line) => log.info(line),
+      onUntested: (warning) => log.warn({ event: "haproxy.untested", warning }, "This HAProxy branch is untested"),
+    });
     log.info(
       {
         event: "controller.starting",

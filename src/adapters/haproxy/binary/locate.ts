@@ -25,9 +25,11 @@ export interface LocateOptions {
   readonly signal?: AbortSignal;
   /** Receives progress messages. */
   readonly say: (line: string) => void;
+  /** Receives the warning about a branch that was never tested. Default: `say`. */
+  readonly onUntested?: (warning: string) => void;
 }
 
-/** Versions that can be downloaded; the first is what HAPTIC prefers. */
+/** The branches that the tests run, and that can be downloaded; the first is what HAPTIC prefers. */
 export const installableVersions = ["3.4", "3.2", "3.0"] as const;
 
 const NAME_ONE = "name an HAProxy 3.0 or newer, built with Lua, with --haproxy or HAPTIC_HAPROXY";
@@ -87,11 +89,7 @@ async function download(branch: string, options: LocateOptions): Promise<Located
   }
 }
 
-/**
- * Finds or downloads HAProxy.
- * @throws HaproxyNotFoundError with the cause and the fix.
- */
-export async function locateHaproxy(options: LocateOptions): Promise<LocatedHaproxy> {
+async function findOrDownload(options: LocateOptions): Promise<LocatedHaproxy> {
   const { wanted, environment, needsLua } = options;
   const branch = installableVersions.find((version) => version === wanted);
   if (wanted !== undefined && branch === undefined) return named(wanted, "flag", options);
@@ -122,4 +120,18 @@ export async function locateHaproxy(options: LocateOptions): Promise<LocatedHapr
   }
   reportUnsuitable();
   return download(branches[0], options);
+}
+
+/**
+ * Finds or downloads HAProxy, and warns if its branch was never tested.
+ * @throws HaproxyNotFoundError with the cause and the fix.
+ */
+export async function locateHaproxy(options: LocateOptions): Promise<LocatedHaproxy> {
+  const found = await findOrDownload(options);
+  if (!installableVersions.some((branch) => found.version.startsWith(`${branch}.`))) {
+    const warn = options.onUntested ?? ((warning) => options.say(`warning: ${warning}`));
+    const problem = `${found.path} is HAProxy ${found.version}, a branch that HAPTIC is not tested with`;
+    warn(`${problem}. Use one of ${installableVersions.join(", ")}`);
+  }
+  return found;
 }

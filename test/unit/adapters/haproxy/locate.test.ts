@@ -44,6 +44,19 @@ test("an HAProxy binary given on the command line takes precedence over HAPTIC_H
   assert.equal((await locate(undefined, { PATH: dirname(older) })).slice(0, 2), [older, "path"]);
 });
 
+test("a branch that was never tested is used with one warning, wherever it was found", async () => {
+  for (const version of ["3.1.9", "3.3.21", "3.5.2", "3.6-dev2", "3.40.0", "4.0.0"]) {
+    const path = pretending(version);
+    const warning = `warning: ${path} is HAProxy ${version}, a branch that HAPTIC is not tested with. Use one of 3.4, 3.2, 3.0`;
+    assert.equal(await locate(path, {}), [path, "flag", [warning]]);
+    assert.equal(await locate(undefined, { HAPTIC_HAPROXY: path }), [path, "environment", [warning]]);
+    assert.equal(await locate(undefined, { PATH: dirname(path) }), [path, "path", [warning]]);
+  }
+  for (const version of ["3.0.35", "3.2.26-1~bpo13+1", "3.4.11"]) {
+    assert.equal((await locate(pretending(version), {}))[2], []);
+  }
+});
+
 test("an HAProxy on PATH that is too old is skipped with a message", async () => {
   const old = pretending("2.6.12");
   const good = pretending("3.2.0");
