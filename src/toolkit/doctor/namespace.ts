@@ -20,12 +20,10 @@ async function predictFindings({ outcome }: Subject, settings: JsonMap, namespac
   } as const;
   const { rows } = await buildTable(render, effects, Date.now());
   const rejected = listRejections(outcome).map(fromWarning);
-  return (
-    distinctFindings([...rejected, ...rows.flatMap((row) => assessRow(row, render).findings)])
-      .filter(({ object, code }) => object.includes(` ${namespace}/`) && !needsCluster({ reason: code }))
-      // A fixed 5xx response may be intended.
-      .map((finding) => (finding.code === "ErrorResponse" ? { ...finding, severity: "warning" } : finding))
-  );
+  const all = distinctFindings([...rejected, ...rows.flatMap((row) => assessRow(row, render).findings)]);
+  const own = all.filter(({ object, code }) => object.includes(` ${namespace}/`) && !needsCluster({ reason: code }));
+  // A fixed 5xx response may be intended.
+  return own.map((finding) => (finding.code === "ErrorResponse" ? { ...finding, severity: "warning" } : finding));
 }
 
 export async function diagnoseNamespace(subject: Subject, settings: JsonMap, prediction: Prediction): Promise<Report> {

@@ -161,7 +161,10 @@ cacheSuite("a full cache", objects, { shards: 1, malloc: `${SHARD_SIZE / MB}m` }
       };
       const [[actual, withCache], [expected, without]] = await Promise.all([run("cached"), run("plain")]);
       assert.equal(actual, expected, JSON.stringify(scenario));
-      assert.ok(withCache <= without, `${withCache} requests instead of ${without}: ${JSON.stringify(scenario)}`);
+      assert.ok(
+        Number(withCache) <= Number(without),
+        `${withCache} requests instead of ${without}: ${JSON.stringify(scenario)}`,
+      );
     }
     await fill(fleet, 100_000);
     for (let batch = 0; batch < (hasFullSize(fleet.version) ? 60 : 8); batch++) {

@@ -325,5 +325,5 @@ export function randomChanges(random) {
     ],
     [0.1, () => pick({ isDenied: true }, { isOutside: true })],
   ];
-  return choices.filter(([chance]) => random() < chance).map(([, make]) => make());
+  return choices.filter(([chance]) => random() < Number(chance)).map(([, make]) => make());
 }

@@ -55,15 +55,14 @@ export function createPublisher(deps: PublisherDeps, bus: Bus): Publisher {
     backendFindings: (plan, published = []) => {
       // What this leader does not know yet stays as it was published.
       const kept = Object.groupBy(published, ({ reason }) => (reason === "NoEndpoints" ? "endpoints" : "requests"));
-      return (
-        [
-          ...(serverStates.hasPolled ? serverStates.requests.findings.values() : (kept.requests ?? [])),
-          ...(plan === undefined ? (kept.endpoints ?? []) : listMissingEndpoints(plan)),
-        ]
-          // What anyone can cause must not displace a failure.
-          .sort((a, b) => Number(canAnyoneCause(a)) - Number(canAnyoneCause(b)))
-          .slice(0, MAX_PUBLISHED_BACKENDS)
-      );
+      const findings = [
+        ...(serverStates.hasPolled ? serverStates.requests.findings.values() : (kept.requests ?? [])),
+        ...(plan === undefined ? (kept.endpoints ?? []) : listMissingEndpoints(plan)),
+      ];
+      // What anyone can cause must not displace a failure.
+      return findings
+        .sort((a, b) => Number(canAnyoneCause(a)) - Number(canAnyoneCause(b)))
+        .slice(0, MAX_PUBLISHED_BACKENDS);
     },
     faults: createFaultSummary(deps.faults),
     wallClock: ports.wallClock,

@@ -135,7 +135,7 @@ for (const [what, extra, maxChecks] of [
       results(await world.review(...objects)),
       objects.map((each) => (each === extra[0] ? "denied" : "allowed")),
     );
-    assert.ok(world.checks >= 1 && world.checks <= maxChecks, `${world.checks} checks`);
+    assert.ok(world.checks >= 1 && world.checks <= Number(maxChecks), `${world.checks} checks`);
   });
 }
 

@@ -88,7 +88,7 @@ function replaceMatches(pattern: RE2JS, text: string, by: (match: Match) => stri
 
 /** Creates a Regexp object. `source` is the pattern text, which its String method returns. */
 export function makeRegexp(runtime: Runtime, source: string, pattern: RE2JS): HostObject {
-  const names = pattern.namedGroups() as Readonly<Record<string, number>>;
+  const names: Readonly<Record<string, number>> = pattern.namedGroups();
   const charge = (text: string): void => runtime.charge(8 + 4 * text.length * (1 + (source.length >> 4)));
   const all = (text: string, match: Match): string[] =>
     Array.from({ length: match.length / 2 }, (_, group) => groupText(text, match, group));
