@@ -2,7 +2,7 @@
 values:
   spoaHub:
     agent:
-      image: ghcr.io/corazawaf/coraza-spoa:0.7.3
+      image: ghcr.io/corazawaf/coraza-spoa:0.9.2
       command: [/coraza-spoa, -config, /etc/coraza/config.yaml, -autoreload]
       resources:
         requests: {cpu: 200m, memory: 256Mi}
@@ -31,4 +31,6 @@ defaultDirectives: |
   SecAction "id:100001,phase:1,pass,nolog,setvar:'tx.allowed_methods=GET HEAD POST PUT PATCH DELETE OPTIONS'"
   # The start of a large body is no valid JSON or multipart. Inspect what can be parsed.
   SecRule &REQUEST_HEADERS:X-Haptic-Truncated "@gt 0" "id:100002,phase:1,pass,nolog,ctl:ruleRemoveById=200002-200003"
+  # Pass a body with more values than Coraza reads, like any other large body.
+  SecRuleRemoveById 200005
   Include @owasp_crs/*.conf

@@ -11,11 +11,13 @@ import (
 	"strconv"
 	"strings"
 
-	coreruleset "github.com/corazawaf/coraza-coreruleset/v4"
+	recommended "github.com/corazawaf/coraza-coreruleset/coraza/v3"
+	crs "github.com/corazawaf/coraza-coreruleset/crs/v4"
 	"github.com/corazawaf/coraza/v3"
 	"github.com/corazawaf/coraza/v3/types"
 	"github.com/dropmorepackets/haproxy-go/pkg/encoding"
 	"github.com/dropmorepackets/haproxy-go/spop"
+	"github.com/jcchavezs/mergefs"
 	"gopkg.in/yaml.v3"
 )
 
@@ -35,9 +37,10 @@ func load(path string) agent {
 	text, err := os.ReadFile(path)
 	check(err)
 	check(yaml.Unmarshal(text, &config))
+	base := coraza.NewWAFConfig().WithRootFS(mergefs.Merge(crs.FS, recommended.FS))
 	ruleSets := agent{}
 	for _, each := range config.Applications {
-		ruleSets[each.Name], err = coraza.NewWAF(coraza.NewWAFConfig().WithRootFS(coreruleset.FS).WithDirectives(each.Directives))
+		ruleSets[each.Name], err = coraza.NewWAF(base.WithDirectives(each.Directives))
 		check(err)
 	}
 	return ruleSets
