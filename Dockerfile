@@ -10,9 +10,9 @@ ARG HAPROXY_IMAGE=
 ARG NODE_IMAGE=
 
 # The defaults are stages, because Dependabot updates no ARG.
-FROM docker.io/library/haproxy:3.4.7 AS default-haproxy
-FROM docker.io/haproxytech/haproxy-debian:3.4.7 AS aws-lc
-FROM docker.io/library/node:24.23.0-bookworm-slim AS default-runtime
+FROM docker.io/library/haproxy:3.4.11 AS default-haproxy
+FROM docker.io/haproxytech/haproxy-debian:3.4.11 AS aws-lc
+FROM docker.io/library/node:24.24.0-bookworm-slim AS default-runtime
 
 # These come before any --platform, which buildah before 1.40 keeps for later stages.
 FROM ${HAPROXY_IMAGE:-default-haproxy} AS base
@@ -20,7 +20,7 @@ FROM ${NODE_IMAGE:-default-runtime} AS runtime
 RUN node --version | grep '^v24\.' || { echo "NODE_IMAGE must have Node.js 24" >&2; exit 1; }
 
 # The bundle is the same on every architecture, so it needs no emulation.
-FROM --platform=$BUILDPLATFORM docker.io/library/node:24.23.0-bookworm-slim AS default-builder
+FROM --platform=$BUILDPLATFORM docker.io/library/node:24.24.0-bookworm-slim AS default-builder
 FROM --platform=$BUILDPLATFORM ${NODE_IMAGE:-default-builder} AS packages
 WORKDIR /src
 COPY package.json package-lock.json .npmrc ./
