@@ -22,6 +22,8 @@ const OWN_RULE = `SecRuleEngine On
   SecAuditLog /dev/stdout
   SecRule REQUEST_URI "@beginsWith /admin" \\
     "id:1,phase:1,deny,status:403,msg:\\'no admin\\'"`;
+const OWN_LISTS = `SecRuleEngine On
+  SecAction "id:1,phase:1,pass,nolog,setvar:\\'tx.allowed_methods=GET |PUT|\\',setvar:tx.allowed_http_versions=HTTP/1.1"`;
 const guarded = (name, snippet, more = { "enable-owasp-core-rules": "true" }) =>
   site(name, nginx({ "enable-modsecurity": "true", "modsecurity-snippet": snippet, ...more }));
 const objects = [
@@ -30,6 +32,7 @@ const objects = [
   guarded("tuned", "SecRuleEngine On\nSecRuleRemoveById 942100\n"),
   guarded("retyped", "  SecRuleEngine On\r\n  SecRuleRemoveById 942100\r\n"),
   guarded("detecting", "SecRuleRemoveById 942100"),
+  guarded("lists", OWN_LISTS),
   guarded("own", OWN_RULE, {}),
   guarded("off", OWN_RULE, { "enable-modsecurity": "false" }),
   guarded("reading", 'SecRule REMOTE_ADDR "@ipMatchFromFile /etc/passwd" "id:2,deny"'),
@@ -67,6 +70,9 @@ test("the rules apply once the operator has bound their text, and any other text
       "reading.test/": 503,
       "edited.test/": 503,
     });
+    for (const [method, status] of Object.entries({ GET: 200, PUT: 200, OPTIONS: 403 })) {
+      assert.equal((await proxy.request({ host: "lists.test", method })).status, status, method);
+    }
   });
 });
 

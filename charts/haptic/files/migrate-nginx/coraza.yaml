@@ -28,7 +28,7 @@ defaultDirectives: |
   Include @coraza.conf-recommended
   Include @crs-setup.conf.example
   SecRuleEngine On
-  SecAction "id:100001,phase:1,pass,nolog,setvar:'tx.allowed_methods=GET HEAD POST PUT PATCH DELETE OPTIONS'"
+  SecAction "id:100001,phase:1,pass,nolog,setvar:'tx.allowed_methods=|GET| |HEAD| |POST| |PUT| |PATCH| |DELETE| |OPTIONS|'"
   # The start of a large body is no valid JSON or multipart. Inspect what can be parsed.
   SecRule &REQUEST_HEADERS:X-Haptic-Truncated "@gt 0" "id:100002,phase:1,pass,nolog,ctl:ruleRemoveById=200002-200003"
   # Pass a body with more values than Coraza reads, like any other large body.

@@ -45,6 +45,12 @@ const splitDirectives = (text: string): string[] =>
     .map((line) => line.trim())
     .filter((line) => line !== "" && !line.startsWith("#"));
 
+/** Newer Core Rule Sets read these lists only as `|GET| |POST|`, a form that older ones accept too. */
+const delimitLists = (directive: string): string =>
+  directive.replaceAll(/(?<=setvar:'?tx\.allowed_(methods|http_versions)='?)[^'",]+/gi, (list) =>
+    list.replaceAll(/(?<!\S)[-\w./]+(?!\S)/g, "|$&|"),
+  );
+
 function findProblem(directive: string): string | undefined {
   if (![RULES, DEFAULT_ACTIONS, SETTINGS, EXCLUSIONS].some((pattern) => pattern.test(directive))) {
     return `${directive.split(/\s/, 1)[0]!.slice(0, 40)} is not translated`;
@@ -70,7 +76,7 @@ export function translateRules(ofIngress: string, inherited: string): { directiv
   const lines = [
     ACCEPT_TRUNCATED,
     ...new Set(all.filter((each) => DEFAULT_ACTIONS.test(each))),
-    ...rules.map((each) => INCLUDES[each] ?? each),
+    ...rules.map((each) => INCLUDES[each] ?? delimitLists(each)),
     ...all.filter((each) => EXCLUSIONS.test(each)),
     ...new Map(settings.map((each) => [each.split(/\s/, 1)[0]!.toLowerCase(), each])).values(),
   ];
