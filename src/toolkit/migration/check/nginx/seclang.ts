@@ -16,9 +16,9 @@ const INCLUDES: Readonly<Record<string, string>> = {
 };
 /** What ModSecurity does without a setting, and what its default file sets. Coraza alone would read no body. */
 const DEFAULT_SETTINGS = ["SecRuleEngine DetectionOnly", "SecRequestBodyAccess On"];
-/** The start of a large body is no valid JSON or multipart. The id is unlikely to be taken. */
+/** The start of a large body is no valid JSON, multipart or UTF-8. The id is unlikely to be taken. */
 const ACCEPT_TRUNCATED =
-  'SecRule &REQUEST_HEADERS:X-Haptic-Truncated "@gt 0" "id:87654321,phase:1,pass,nolog,ctl:ruleRemoveById=200002-200003"';
+  'SecRule &REQUEST_HEADERS:X-Haptic-Truncated "@gt 0" "id:87654321,phase:1,pass,nolog,ctl:ruleRemoveById=200002-200003,ctl:ruleRemoveById=920250"';
 const RULES = /^Sec(Rule|Action|Marker)\s/i;
 const DEFAULT_ACTIONS = /^SecDefaultAction\s/i;
 const SETTINGS = /^Sec(RuleEngine|ArgumentsLimit|RequestBody(Access|Limit(Action)?))\s/i;
