@@ -1,3 +1,4 @@
+# The access log: one JSON object on stdout for each request or TCP connection. Each log-fields-* snippet adds fields.
 templateSnippets:
   # The last condition of a rule that answers. It is always true, and names the cause in the access log. HAProxy reaches
   # it only if the other conditions hold, so requests that pass pay nothing. docs/guides/access-log.md lists the names.

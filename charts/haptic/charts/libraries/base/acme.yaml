@@ -11,8 +11,18 @@
 # - An operator cannot restrict challenges with a default or a policy. `spoaHub.routes` and the operator's snippets
 #   still apply.
 templateSnippets:
+  # The parts of an HTTPRoute or an Ingress that tell whether it serves challenges.
+  util-solver-records:
+    template: |
+      {%%
+        type Solver record { spec SolverSpec }
+        type SolverSpec record { rules []SolverRule; defaultBackend, tls any }
+        type SolverRule record { matches, filters, backendRefs, http any }
+      %%}
+
   util-acme:
     template: |
+      {%- import "util-solver-records" for Solver, SolverRule -%}
       {%%
         const AcmeChallengePath = "/.well-known/acme-challenge/"
 
@@ -22,17 +32,20 @@ templateSnippets:
         }
 
         // A rule of an HTTPRoute that matches only challenges. A filter could send them to another path.
-        var IsChallengeRule = func(rule any) bool {
+        var IsChallengeRule = func(rule SolverRule) bool {
           for _, match := range rule.matches {
             if match.path["type"] != "Exact" or not IsChallengePath(tostring(match.path.value)) {
               return false
             }
           }
-          return rule.matches and not rule.filters and not (toSlice(rule.backendRefs) | filter(ref => ref.filters))
+          if not rule.matches or rule.filters {
+            return false
+          }
+          return not (toSlice(rule.backendRefs) | filter(backend => backend.filters))
         }
 
         // An Ingress that serves nothing but challenges.
-        var IsSolverIngress = func(ingress any) bool {
+        var IsSolverIngress = func(ingress Solver) bool {
           for _, rule := range ingress.spec.rules {
             paths := toSlice(rule.http.paths)
             if not paths or paths | reject(path => IsChallengePath(tostring(path.path))) {
@@ -43,7 +56,7 @@ templateSnippets:
         }
 
         // An HTTPRoute that serves nothing but challenges.
-        var IsSolverRoute = func(route any) bool {
-          return route.spec.rules and not (toSlice(route.spec.rules) | reject(rule => IsChallengeRule(rule)))
+        var IsSolverRoute = func(route Solver) bool {
+          return route.spec.rules and not (route.spec.rules | reject(rule => IsChallengeRule(rule)))
         }
       %%}

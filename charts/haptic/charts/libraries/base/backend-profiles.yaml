@@ -25,6 +25,7 @@ templateSnippets:
   util-backend-profiles:
     template: |
       {%- import "util-connection-facts" for WithConnectionFacts -%}
+      {%- import "util-route-records" for BackendSpec, RetrySpec -%}
       {%%
         var runtimeTimeouts = []string{"timeout connect", "timeout queue", "timeout tunnel"}
 
@@ -41,8 +42,8 @@ templateSnippets:
           return sorted
         }
 
-        // The lines for the option `retry`, which has `attempts` and `conditions`. Either may be absent.
-        var retryLines = func(retry any, common string) []string {
+        // The lines for the option `retry`, apart from one that the `common` rules of all profiles already have.
+        var retryLines = func(retry RetrySpec, common string) []string {
           lines, conditions := []string{}, toStringSlice(retry.conditions)
           if conditions contains "none" or tostring(retry.attempts) == "0" {
             return []string{"retries 0"}
@@ -58,7 +59,7 @@ templateSnippets:
         }
 
         // Most backends set nothing but a server timeout, and their requests skip the lookups of the other settings.
-        var isTuned = func(options map[string]any) bool {
+        var isTuned = func(options BackendSpec) bool {
           for name in runtimeTimeouts {
             if not isNil(options.settings[name]) {
               return true
@@ -80,9 +81,12 @@ templateSnippets:
         }
 
         // Declares the defaults section that backends with these options share, and returns its name.
-        var DeclareProfile = func(backend string, options map[string]any) string {
-          mode, common := options | dig_string("http", "mode"), ""
-          lines, settings := toStringSlice(options.profile), map[string]any{"timeout server": ""}
+        var DeclareProfile = func(backend string, options BackendSpec) string {
+          mode := options | dig_string("http", "mode")
+          lines := toStringSlice(options.profile)
+          // The settings that the profile reads from maps. "" stands for no entry.
+          settings := map[string]any{"timeout server": ""}
+          common := ""
           if mode == "http" {
             common = withFacts(render_glob "backend-profile-*")
           } else {
@@ -139,6 +143,7 @@ templateSnippets:
         check("conditions", `^[-a-z\d ]+$`, "a list of retry-on arguments, such as [conn-failure 503]")
       %%}
 
+  # Declares the common profiles, so that their first backend needs no reload.
   features-100-default-profiles:
     template: |
       {%- import "util-backend" for Profile -%}

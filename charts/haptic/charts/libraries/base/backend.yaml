@@ -1,3 +1,4 @@
+# Declares backends, so that the controller can add and change them without a reload.
 templateSnippets:
   # Only requests without side effects are sent again after a server has received them. The option
   # retry.methods names more.
@@ -7,13 +8,21 @@ templateSnippets:
       http-request disable-l7-retry unless { method GET HEAD OPTIONS } || { var(txn.repeatable) -m found }
       http-reuse safe
 
-  util-http2-backends:
+  util-backend-server-record:
     template: |
       {%%
+        // `extra` has further keywords. Users' servers may have the other fields as text, numbers or booleans.
+        type BackendServer record { name, address string; port, weight, guid, extra, disabled any }
+      %%}
+
+  util-http2-backends:
+    template: |
+      {%- import "util-route-records" for BackendSpec -%}
+      {%%
         // Returns the options of a backend that reaches its pods over HTTP/2. Size limits do not count its gRPC calls.
-        var MarkHTTP2 = func(options map[string]any) map[string]any {
+        var MarkHTTP2 = func(options BackendSpec) BackendSpec {
           entry := map[string]any{"http2": map[string]any{"value": "on", "mapOnly": true}}
-          return merge(options, map[string]any{"settings": merge(options.settings, entry)})
+          return merge(options, BackendSpec{settings: merge(options.settings, entry)})
         }
       %%}
 
@@ -22,18 +31,21 @@ templateSnippets:
       {%- import "util-http2-backends" for MarkHTTP2 -%}
       {%- import "util-backend-profiles" for DeclareProfile -%}
       {%- import "util-backend-records" for RecordOptions, RecordServers -%}
+      {%- import "util-backend-server-record" for BackendServer -%}
+      {%- import "util-route-records" for BackendSpec -%}
       {%%
         // Returns the name of the profile for these options. See backend-profiles.yaml.
-        var Profile = func(backend string, options map[string]any) string {
+        var Profile = func(backend string, options BackendSpec) string {
           return DeclareProfile(backend, options)
         }
 
-        var ServerLine = func(server any) string {
-          address := tostring(server.address)
+        // The server's line in haproxy.cfg.
+        var ServerLine = func(server BackendServer) string {
+          address := server.address
           if not isNil(server.port) and address contains ":" {
             address = "[" + address + "]"
           }
-          line := "server " + tostring(server.name) + " " + address
+          line := "server " + server.name + " " + address
           if not isNil(server.port) {
             line += ":" + tostring(server.port)
           }
@@ -53,18 +65,18 @@ templateSnippets:
         }
 
         // Like Backend, with a profile that the caller has declared. options.serverLines can supply the servers' text.
-        var DeclareBackend = func(name string, profile string, servers []any, options map[string]any) string {
+        var DeclareBackend = func(name string, profile string, servers []BackendServer, options BackendSpec) string {
           guid := options | dig_string(make_guid("be", name), "guid")
           body := toStringSlice(options.body)
           lines := append([]string{"backend " + name + " from " + profile, "guid " + guid}, body...)
           if options.serverLines {
             lines = append(lines, toStringSlice(options.serverLines)...)
           } else {
-            for _, server := range servers {
+            for server in servers {
               lines = append(lines, ServerLine(server))
             }
           }
-          section := planRegistry.Backend(map[string]any{
+          return planRegistry.Backend(map[string]any{
             "name": name,
             "guid": guid,
             "profile": profile,
@@ -74,18 +86,17 @@ templateSnippets:
             "forwardsTo": options.forwardsTo,
             "shape": options | dig_string("dynamic", "shape"),
           }, join(lines, "\n    ") + "\n")
-          return section
         }
 
-        var declareWithProfile = func(name string, servers []any, options map[string]any) string {
-          if servers and options.mode != "tcp" and regex_search(tostring(servers[0].extra), `\b(proto|alpn) h2( |$)`) {
+        var declareWithProfile = func(name string, servers []BackendServer, options BackendSpec) string {
+          const speaksHTTP2 = `\b(proto|alpn) h2( |$)`
+          if servers and options.mode != "tcp" and regex_search(tostring(servers[0].extra), speaksHTTP2) {
             options = MarkHTTP2(options)
           }
           return DeclareBackend(name, Profile(name, options), servers, options)
         }
 
         // Declares a backend and returns its section. It takes a name, servers and options, or one record with all.
-        // A server has name, address and port, and optionally weight, guid, disabled and extra.
         var Backend = func(first any, rest ...any) string {
           if len(rest) == 0 {
             options := RecordOptions(first)

@@ -1,3 +1,4 @@
+# Declares the setting clientLists, so that it is an error while its library is off.
 templatingSettings:
   extraContext:
     # Named lists of addresses, for the library client-lists. See docs/guides/client-lists.md.

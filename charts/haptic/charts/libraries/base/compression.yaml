@@ -1,3 +1,4 @@
+# The rules with which a backend compresses its responses.
 templateSnippets:
   util-compression:
     template: |

@@ -1,3 +1,4 @@
+# Optional details about requests: the operator's own fields and the user in the access log, and headers about routing.
 templatingSettings:
   extraContext:
     accessLog:

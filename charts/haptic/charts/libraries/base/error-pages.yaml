@@ -1,3 +1,4 @@
+# The pages of the errors that HAProxy answers itself, and the backends for requests without a usable route.
 files:
   400.http:
     template: |
@@ -83,15 +84,18 @@ templateSnippets:
           503: render "file:503.http",
           504: render "file:504.http",
         }
+        // A user's file replaces these pages.
         pages[401] = render "file:default-401.http" default pages[401]
         pages[405] = render "file:default-405.http" default pages[405]
         pages[413] = render "file:default-413.http" default pages[413]
         pages[421] = render "file:default-421.http" default pages[421]
         pages[429] = render "file:default-429.http" default pages[429]
-        bodies, lookUp := "", "concat(,txn.grpc),map_str(" + pathResolver.GetPath("error-pages.map", "map") + "),b64dec"
+        bodies := ""
+        lookUp := "concat(,txn.grpc),map_str(" + pathResolver.GetPath("error-pages.map", "map") + "),b64dec"
         // HAProxy cuts a line of this map at 16 KiB, even with larger buffers.
         limit := min(12000, toint(extraContext.buffers.size) * 2 / 3)
         for status, page := range pages {
+          // The status, the headers and the body.
           parts := regexp(`(?s)^\s*HTTP/1\.[01] (\d+)[^\n]*\n(.*?)\r?\n\r?\n(.+)$`).FindSubmatch(page)
           text := ""
           if parts and toint(parts[1]) == status and len(page) <= limit {

@@ -1,3 +1,4 @@
+# The request headers that tell a pod about the client, such as X-Forwarded-For. A client cannot forge them.
 templateSnippets:
   frontend-reserved-headers:
     template: |
@@ -6,14 +7,15 @@ templateSnippets:
           {# All these names have "_" or "ssl". One search for those costs less than a test of each name. #}
           http-request del-header {{ reserved }} -m reg if { req.hdr_names -m reg _ ssl }
 
+  # Sets the headers. A forwarded-for-mode-* snippet may set txn.xff_mode to append, ifmissing or ignore.
   frontend-forwarded-headers:
     template: |
       {% modes := render_glob "forwarded-for-mode-*" %}
       {% const noGuard = " # haptic:no-guard" -%}
-      {% proxied := len(extraContext.trustedProxies) > 0 %}
+      {% hasProxies := len(extraContext.trustedProxies) > 0 %}
           # Snippets: forwarded-for-mode-*
-      {% if proxied or strip(modes) != "" %}
-          {% if proxied %}
+      {% if hasProxies or strip(modes) != "" %}
+          {% if hasProxies %}
           http-request set-var(txn.xff_mode) str(append) if via_proxy
           {% end %}
       {{ modes }}
@@ -36,7 +38,7 @@ templateSnippets:
           http-request set-header X-Forwarded-Proto %[var(txn.scheme)]
           {# Behind a node port, only the Host header has the port that the client used. #}
           acl host_has_port req.fhdr(host,1),port_only -m int 1:65535
-      {% if proxied %}
+      {% if hasProxies %}
           acl has_forwarded_host req.fhdr(x-forwarded-host) -m found
           http-request set-header X-Forwarded-Host %[req.fhdr(host,1)] unless via_proxy has_forwarded_host
           # Only the proxy knows which port the client used.

@@ -1,3 +1,5 @@
+# The status and HTTP frontends, and the rules that all client frontends share. A request passes frontend-connection,
+# frontend-request, frontend-routing (routing.yaml) and frontend-dispatch, in this order.
 templateSnippets:
   # HAPTIC_BIND_ADDRESS is [::] in pods with an IPv6 address. An unconditional IPv6 bind fails on kernels without IPv6.
   util-bind:
@@ -11,6 +13,7 @@ templateSnippets:
           {%- end -%}
       {%- end %}
 
+  # Serves probes, metrics and statistics.
   frontends-100-status:
     template: |
       {% import "util-bind" for Bind %}
@@ -50,6 +53,7 @@ templateSnippets:
       {{- on_own_lines(render_glob "frontend-after-routing-*") }}
       {{ render "frontend-dispatch" }}
 
+  # Limits connections, and reads the PROXY header.
   # Binds whose name starts with "quic" or is "internal" are not behind the load balancer's PROXY protocol.
   frontend-connection:
     template: |
@@ -98,6 +102,7 @@ templateSnippets:
           http-request deny deny_status 400 if {{ invalidPort }} {{ Reason("invalid_host") }}
       {{ render "frontend-normalize-path" }}
 
+  # Runs the steps of the matched route, and chooses its backend.
   frontend-dispatch:
     template: |
       {# route/model.yaml has the format of txn.path_match. #}

@@ -1,3 +1,4 @@
+# The outline of haproxy.cfg. Other files and libraries fill it through the patterns of render_glob.
 haproxyConfig:
   template: |
     {% import "util-client-connections" for ConnectionLimit %}

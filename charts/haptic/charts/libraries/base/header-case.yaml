@@ -1,3 +1,4 @@
+# Restores the spelling of header names for HTTP/1 clients and pods that depend on it.
 templatingSettings:
   extraContext:
     # Header names that HTTP/1 clients and pods get in this spelling. HAProxy sends all others in lower case.
@@ -8,13 +9,13 @@ templateSnippets:
     template: |
       {%%-
         seen := map[string]bool{}
-        names, isList := fallback(extraContext.headerCase, []any{}).([]any)
+        names, isValid := fallback(extraContext.headerCase, []any{}).([]any)
         for name in toStringSlice(names) {
-          isList = isList and regex_search(name, `^\w[-.\w]*$`) and not seen[toLower(name)]
+          isValid = isValid and regex_search(name, `^\w[-.\w]*$`) and not seen[toLower(name)]
           seen[toLower(name)] = true
           show "    h1-case-adjust ", toLower(name), " ", name, "\n"
         }
-        if not isList {
+        if not isValid {
           problem := "extraContext.headerCase is " + toJSON(extraContext.headerCase)
           fail(problem + ". Use a list of distinct header names, such as [SOAPAction].")
         }

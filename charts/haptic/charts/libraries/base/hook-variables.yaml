@@ -1,5 +1,6 @@
+# Tells whether users' hooks read a variable. A route depends only on a summary of a shared object, such as a Service,
+# so that fewer edits rerun it. If a user's hook may read that object, the route gets all of it.
 templateSnippets:
-  # Routes depend on summaries of the objects that they share. A user's hook gets the whole object if it may read it.
   util-hook-variables:
     template: |
       {%%

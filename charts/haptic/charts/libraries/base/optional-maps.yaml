@@ -29,6 +29,7 @@ templateSnippets:
         }
       %%}
 
+  # Writes each map that a snippet fills.
   features-900-optional-maps:
     template: |
       {%- import "util-optional-maps" for HasSnippets -%}
@@ -65,6 +66,7 @@ templateSnippets:
           http-request set-var(txn.backend_name) {{ key }},map_str({{ MapPath("weighted-multi-backend") }}) if weighted
       {% end %}
 
+  # Applies the maps whose key is the name of a backend.
   frontend-filters-590-backend-maps:
     template: |
       {% import "util-optional-maps" for HasSnippets, MapPath %}

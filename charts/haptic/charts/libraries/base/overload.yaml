@@ -19,12 +19,14 @@ templateSnippets:
       {% import "util-client-connections" for ClientCounts, ConnectionLimit %}
       {% import "util-stick-counters" for StickCounter %}
       {%%
+        // Requests are counted for the pod from busyLevel connections on, and for each route once the pod is busy.
         var podCounter = StickCounter(8)
         var routeCounter = StickCounter(9)
         var podRequests = sprintf("sc_conn_cur(%d)", podCounter)
         var maxconn = toint(extraContext.maxconn)
         var share = toint(extraContext.budgets.backendShare)
         var busyLevel = maxconn * min(20, share) / 200
+        // The room, in requests, that is kept for routes with few requests.
         var Reserve = maxconn * min(10, 100 - share) / 100
 
         // The condition that the room is below `level`, and the route's requests exceed the room divided by `divisor`.

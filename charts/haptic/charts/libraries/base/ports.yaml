@@ -1,3 +1,4 @@
+# Describes a port for clients, for the libraries that write frontends.
 templateSnippets:
   util-ports:
     template: |

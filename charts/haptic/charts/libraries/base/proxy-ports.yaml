@@ -1,3 +1,4 @@
+# Additional ports that expect a PROXY header, beside the usual ones that then do not.
 templatingSettings:
   extraContext:
     proxyProtocol:

@@ -1,5 +1,5 @@
+# Reads an object of an on-demand store, such as "secrets", so that a failing read affects only its users.
 templateSnippets:
-  # Reads an object of an on-demand store, such as "secrets", so that a failing read affects only its users.
   util-readable:
     template: |
       {%%

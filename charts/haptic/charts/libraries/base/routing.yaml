@@ -1,3 +1,4 @@
+# Finds the route of a request by its host and path, with lookups in these maps.
 # A host map gives the key that the host's paths are stored under: the host itself, or .example.com for *.example.com.
 # A path map's key is that host key followed by the path. Rules without a host have the path alone.
 maps:

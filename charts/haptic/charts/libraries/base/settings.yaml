@@ -1,3 +1,4 @@
+# The settings of the base library with their defaults, and the check of users' values.
 watchedResourcesIgnoreFields:
   - metadata.managedFields
   - metadata.annotations['kubectl.kubernetes.io/last-applied-configuration']
@@ -66,6 +67,7 @@ templatingSettings:
       map-entry: {call: MapEntry, published: true}
 
 templateSnippets:
+  # Fails the render with the name of the first invalid setting.
   features-010-check-settings:
     template: |
       {%- import "util-names" for IsCIDR, IsDuration -%}

@@ -3,6 +3,7 @@ templateSnippets:
   util-stick-counters:
     template: |
       {%%
+        // The numbers that follow the keyword in these lines.
         var numbersAfter = func(keyword string, lines []string) []int {
           numbers := []int{}
           for line in lines {
@@ -23,6 +24,7 @@ templateSnippets:
         //   8, 9        the running requests of the pod and of the route
         //   10          the route's successes
         var StickCounter = func(usual int) int {
+          // Each bundled counter that the user has taken moves to the next free one above 10.
           spare := 10
           for counter := 3; counter <= usual; counter++ {
             if taken contains counter {

@@ -1,3 +1,4 @@
+# Sends request records to the telemetry sidecar, as the structured data (log-format-sd) of syslog messages.
 templatingSettings:
   extraContext:
     # Sends a record of each HTTP request to `haptic telemetry`, on this UDP port of 127.0.0.1.
@@ -8,6 +9,7 @@ templateSnippets:
     template: |
       {%%
         const directive = `(?m)^[ \t]*log-format-sd[ \t]+`
+        // Whether the user's templates set structured data themselves.
         var HasOwnData = len(ownLines("log-format-sd")) > 0
         // Only a log profile, which needs HAProxy 3.2, gives one log target its own structured data.
         var UsesProfile = HasOwnData and extraContext.telemetry.enabled and capabilities.supports_log_profiles

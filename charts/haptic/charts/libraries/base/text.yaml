@@ -87,7 +87,7 @@ templateSnippets:
               count++
             }
           }
-          return len(halves) == 1 and count == 8 or len(halves) == 2 and count < 8
+          return (len(halves) == 1 and count == 8) or (len(halves) == 2 and count < 8)
         }
 
         var IsIP = func(text string) bool {

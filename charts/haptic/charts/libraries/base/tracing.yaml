@@ -1,3 +1,4 @@
+# Distributed tracing: passes W3C trace context to pods, and gives the telemetry sidecar the data for spans.
 templatingSettings:
   extraContext:
     tracing:

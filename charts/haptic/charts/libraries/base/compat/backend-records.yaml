@@ -30,6 +30,7 @@ templateSnippets:
           return servers
         }
 
+        // Checks the record, and returns it as backend options.
         var RecordOptions = func(record any) map[string]any {
           for key, _ := range record {
             if recordKeys not contains tostring(key) {

@@ -42,6 +42,7 @@ templatingSettings:
       map-hostaliasregex-500-annotations: util-other-hosts
       publish-hop-values: util-publish-hop-values
       route-filters.lua: route-core.lua
+      route-native-form: util-route-native
       route-policy-guards: util-route-policy-guards
       route-policy-rule: rule-policies-500-apply
       sign-in-publish-hosts: util-sign-in-hosts

@@ -1,4 +1,5 @@
-# Constructors for guards. Text fields that may contain $variables are marked as templates.
+# Builds the steps that can reject a request: address lists, request checks, client certificates and external auth.
+# A template is a text that may contain $variables.
 templateSnippets:
   util-route-access:
     template: |
@@ -59,8 +60,10 @@ templateSnippets:
           Forward bool
         }
 
-        var ClientCertificateStep = func(c ClientCertificate) string {
-          return Filter("client_certificate", c.CA, c.Mode, c.SubjectPattern, c.ErrorPage, c.Forward)
+        var ClientCertificateStep = func(check ClientCertificate) string {
+          return Filter(
+            "client_certificate", check.CA, check.Mode, check.SubjectPattern, check.ErrorPage, check.Forward,
+          )
         }
 
         type ExternalAuth struct {
@@ -93,9 +96,11 @@ templateSnippets:
             step = "grpc_auth"
             fields = append(fields, auth.MaxBodySize, auth.Authority, auth.SignIn, forwarded, identity)
           case auth.MaxBodySize > 0:
-            step, fields = "body_auth", append(append(fields, auth.MaxBodySize, auth.Strict), http...)
+            step = "body_auth"
+            fields = append(append(fields, auth.MaxBodySize, auth.Strict), http...)
           case auth.Strict:
-            step, fields = "strict_auth", append(fields, http...)
+            step = "strict_auth"
+            fields = append(fields, http...)
           default:
             fields = append(fields, http...)
           }

@@ -1,10 +1,12 @@
-# address-lists.map holds all address lists in one prefix tree:
+# Publishes the lists of client addresses that steps such as allow and deny use. address-lists.map holds them all in one
+# prefix tree:
 #   LIST ID, LENGTH-HEX PREFIX   1 if addresses with this prefix are listed, else 0
 # LENGTH is the number of hex digits in an address, 8 or 32. The id alone is the entry for all other addresses.
 templateSnippets:
   util-address-lists:
     template: |
       {%%
+        // An address as 8 or 32 hex digits.
         var hexDigits = func(address string) string {
           digits := ""
           if address not contains ":" {
@@ -37,9 +39,11 @@ templateSnippets:
             return []string{start}
           }
           digit, _ := parseInt(digits[bits / 4:bits / 4 + 1], 16)
-          count, result := 16 >> (bits % 4), []string{}
+          count := 16 >> (bits % 4)
+          firstDigit := digit / count * count
+          result := []string{}
           for i := 0; i < count; i++ {
-            result = append(result, sprintf("%s%X", start, digit / count * count + i))
+            result = append(result, sprintf("%s%X", start, firstDigit + i))
           }
           return result
         }

@@ -1,3 +1,4 @@
+# Builds the step that serves a route from the shared cache. kubernetes-backends/cache/ has the cache's proxies.
 templatingSettings:
   extraContext:
     # The Helm chart sets these from its `cache` values. `service` is in the controller's namespace, and its port "http"
@@ -33,10 +34,11 @@ templateSnippets:
         }
 
         // The lookup follows all other steps, wherever this one stands. It has no effect while the cache is disabled.
-        var CacheStep = func(c Cache) string {
-          times := []any{c.TTL, c.NegativeTTL, c.StaleWhileRevalidate, c.StaleIfError, c.Revalidate}
-          key, paths, types := join(c.Key, " "), join(c.ExcludedPaths, " "), toLower(join(c.ExcludedTypes, " "))
-          fields := append(times, c.MaxObjectSize, c.StripSetCookie, key, paths, types)
-          return Filter("cache", append(fields, sha256(c.Version)[:12], c.HasDeadline)...)
+        var CacheStep = func(cache Cache) string {
+          return Filter(
+            "cache", cache.TTL, cache.NegativeTTL, cache.StaleWhileRevalidate, cache.StaleIfError, cache.Revalidate,
+            cache.MaxObjectSize, cache.StripSetCookie, join(cache.Key, " "), join(cache.ExcludedPaths, " "),
+            toLower(join(cache.ExcludedTypes, " ")), sha256(cache.Version)[:12], cache.HasDeadline,
+          )
         }
       %%}

@@ -4,8 +4,16 @@
 # A list has the candidates of one key in order of precedence, in groups that the matcher defines. An id comes from the
 # candidate's owner and conditions, so no other entry changes when one comes or goes.
 templateSnippets:
+  util-candidate-member:
+    template: |
+      {%%
+        // A published Candidate. `rank` orders its list.
+        type CandidateMember record { id, rank, age string; details any }
+      %%}
+
   util-route-candidates:
     template: |
+      {%- import "util-candidate-member" for CandidateMember -%}
       {%- import "util-expressions" for LiteralStart, ToPCRE -%}
       {%- import "util-publish" for MapEntry -%}
       {%- import "util-route-filters" for Filter -%}
@@ -22,6 +30,7 @@ templateSnippets:
           return Filter("if_path", ToPCRE(pattern), toLower(LiteralStart(pattern)), length)
         }
 
+        // The pattern must match the whole path.
         var WholePathCondition = func(pattern string) string {
           return Filter("if_path", "(?:" + ToPCRE(pattern) + `\E)\z`, toLower(LiteralStart(pattern)), 0)
         }
@@ -51,12 +60,13 @@ templateSnippets:
           Details any
         }
 
+        // Publishes the candidate's entry, and asks for the list of its key to be built.
         var PublishCandidate = func(candidate Candidate) {
           id := sha256(join([]string{candidate.Key, candidate.Owner, candidate.Conditions}, " "))[:16]
           rank := candidate.Precedence + " " + candidate.Age
           entry := StoreText(candidate.Conditions, 3000) + ":" + candidate.Route
           MapEntry("candidate-entries.map", id, entry, id + rank)
-          member := map[string]any{"id": id, "rank": rank, "age": candidate.Age, "details": candidate.Details}
+          member := CandidateMember{id: id, rank: rank, age: candidate.Age, details: candidate.Details}
           shared.PublishRanked("candidates/" + candidate.Key, id, rank, member)
           shared.PublishRanked("candidate-owners", candidate.Key, candidate.Age, candidate.Owner)
           shared.Publish("candidate-keys/" + candidate.Owner, candidate.Key, candidate.Key)
@@ -64,7 +74,7 @@ templateSnippets:
         }
 
         // For the route-lists stage. The oldest object under a key writes its list.
-        var ListCandidates = func(owner string, encode func(members []any) string) {
+        var ListCandidates = func(owner string, encode func(members []CandidateMember) string) {
           for _, key := range shared.SelectValues("routes", "candidate-keys/" + owner) {
             if oldest, _ := shared.Select("routes", "candidate-owners", key); oldest == owner {
               members := shared.SelectValues("routes", "candidates/" + key) | sort_by([]string{"rank"})

@@ -8,16 +8,30 @@ templateSnippets:
         // A loss with a `variant` includes no other loss. `closedTaker` is the key of a claim with unknown guards.
         type Obstacle record { isHidden, isTLSOnly, isAgreed, isSilent bool; by, event, variant, closedTaker string }
 
+        // The claim that wins this ClaimKey, or nil.
         var SelectClaim = func(key string) RequestClaim {
           claim, _ := shared.Select("routes", "request-claims", key)
           return claim
         }
 
-        // `lost` has the host and match of the requests that `loser` does not get.
+        var reportLoss = func(loser RequestClaim, obstacle Obstacle) {
+          const format = "%s for %q. If that is intended, list %s in the annotation %s."
+          target := loser.host + fallback(loser.exactPath, fallback(trimSuffix(loser.path, "/"), "/"))
+          // A dry run must not reveal other namespaces.
+          taker := "the namespace"
+          if renderMode != "admission" and obstacle.by != "" {
+            taker += " " + obstacle.by
+          }
+          recordEvent(loser.owner, "RouteTakenOver", sprintf(format, obstacle.event, target, taker, ConsentAnnotation))
+        }
+
+        // Publishes that `loser` does not get the requests with the host and match of `lost`.
         var PublishLoss = func(loser RequestClaim, lost RequestClaim, obstacle Obstacle) {
           lost = merge(lost, RequestClaim{scope: loser.scope})
           keyOf := func(claim RequestClaim) string { return loser.namespace + " " + ClaimKey(claim) }
-          wider := Prefixes(lost.path) | map(p => keyOf(RequestClaim{scope: lost.scope, host: lost.host, path: p}))
+          // The keys of the losses that would include this one.
+          wider := Prefixes(lost.path) |
+            map(prefix => keyOf(RequestClaim{scope: lost.scope, host: lost.host, path: prefix}))
           loss := merge(loser, map[string]any{
             "host": lost.host, "path": lost.path, "exactPath": lost.exactPath, "isTLSOnly": obstacle.isTLSOnly,
             "claim": ClaimKey(loser), "within": append(wider, keyOf(loser)), "closedTaker": obstacle.closedTaker,
@@ -30,18 +44,12 @@ templateSnippets:
           shared.Publish("losses", key, loss)
           hasConsent := loser.consents contains "*" or loser.consents contains obstacle.by
           if obstacle.event != "" and not loser.yields and not hasConsent {
-            const format = "%s for %q. If that is intended, list %s in the annotation %s."
-            target := loser.host + fallback(loser.exactPath, fallback(trimSuffix(loser.path, "/"), "/"))
-            // A dry run must not reveal other namespaces.
-            who := "the namespace"
-            if renderMode != "admission" and obstacle.by != "" {
-              who += " " + obstacle.by
-            }
-            recordEvent(loser.owner, "RouteTakenOver", sprintf(format, obstacle.event, target, who, ConsentAnnotation))
+            reportLoss(loser, obstacle)
           }
         }
 
-        // `value` changes whenever the handshake does. `replacesOwn`: the host's own certificate or settings lose.
+        // Publishes what other namespaces contribute to the TLS handshake of the claim's host. `value` changes whenever
+        // the handshake does. `replacesOwn` says that the host's own certificate or settings lose.
         var PublishHandshake = func(claim RequestClaim, value string, replacesOwn bool) {
           shared.Publish("handshakes", claim.namespace + " " + claim.scope + " " + claim.host, map[string]any{
             "namespace": claim.namespace, "host": claim.host, "value": value, "consents": claim.consents,

@@ -32,6 +32,7 @@ templateSnippets:
         // Each route has its own copy of a Gateway's address list. This has a common name for each copy's id.
         var InheritedLists = map[string]string{}
 
+        // Notes the origin of each step in a chain.
         var NoteGuardOrigin = func(steps string, origin string) {
           for step in split(steps, "!") {
             GuardOrigins[step + "!"] = origin
@@ -81,8 +82,10 @@ templateSnippets:
         // Whether the step is no guard by itself, but changes what other guards let through.
         var modifiesGuards = func(step Step) bool {
           entry := extraContext.routeSteps[step.Name]
-          return entry.affectsGuards or step.Name == "path_as_sent" or step.Name == "passthrough" or
-            entry.guard and not nameOf(step) and step.Name != "authorize"
+          if entry.affectsGuards or step.Name == "path_as_sent" or step.Name == "passthrough" {
+            return true
+          }
+          return entry.guard and not nameOf(step) and step.Name != "authorize"
         }
 
         // For the position of each check that is one of several alternatives, the text of them all.
@@ -133,6 +136,7 @@ templateSnippets:
         // Most of an object's matches have the same steps.
         var known = map[string]RouteGuards{}
 
+        // The guards among a route's steps and flags, each with an id that is equal for equal guards.
         var IdentifyGuards = func(steps string, flags []string) RouteGuards {
           key := steps + join(flags, " ")
           if known not contains key {

@@ -1,5 +1,6 @@
-# Who serves which requests. The webhook compares these cells with and without a proposed object, and so finds the
-# requests that it takes from another namespace. src/adapters/admission/takeovers.ts reads them.
+# Publishes who serves which requests. A claim is one host and path match of a route, with the route's guards. The
+# webhook compares these cells of published values with and without a proposed object, and so finds the requests that it
+# takes from another namespace. src/adapters/admission/takeovers.ts reads them.
 #   routes: request-claims  each match, with the route that wins it
 #   takeovers: losses       the requests of a winning match that go elsewhere
 #   takeovers: handshakes   what other namespaces contribute to a host's TLS
@@ -26,6 +27,7 @@ templateSnippets:
 
   util-route-claim:
     template: |
+      {%- import "util-object-records" for KubeObject -%}
       {%%
         const ConsentAnnotation = "hosts.haproxy-haptic.org/allow-takeover"
 
@@ -38,7 +40,7 @@ templateSnippets:
 
         type RequestClaim record {
           // As much of the object as recordEvent needs.
-          owner any
+          owner KubeObject
           namespace string
           // `server` is the key of a Gateway, `scope` the id of its listener, and `address` the key of a Gateway with
           // an address of its own. Ingresses have none of them.
@@ -72,6 +74,7 @@ templateSnippets:
         // Follows the path in the key of a prefix without conditions.
         const PlainKeyEnd = "  "
 
+        // Claims with the same key match the same requests.
         var ClaimKey = func(claim RequestClaim) string {
           return claim.scope + " " + claim.host + claim.path + " " + claim.exactPath + " " + claim.conditions
         }
@@ -79,7 +82,7 @@ templateSnippets:
         // A route repeats its paths for each host and listener.
         var knownPrefixes = map[string][]string{}
 
-        // From the path itself to /.
+        // The prefixes of a path, longest first: /a/b/, /a/ and /.
         var Prefixes = func(path string) []string {
           if knownPrefixes not contains path {
             for prefix := path; prefix != ""; prefix = prefix[:lastIndex(prefix[:len(prefix) - 1], "/") + 1] {
@@ -95,6 +98,7 @@ templateSnippets:
       {%- import "util-acme" for IsChallengePath -%}
       {%- import "util-claimed-guards" for IdentifyGuards -%}
       {%- import "util-guard-origins" for FromRoute -%}
+      {%- import "util-object-records" for KubeObject -%}
       {%- import "util-route-claim" -%}
       {%- import "util-route-owner" for OwnerID -%}
       {%%
@@ -124,8 +128,8 @@ templateSnippets:
           }
         }
 
-        // "" if the object has only the annotations of other tools.
-        var hashAnnotations = func(object any) string {
+        // A hash of the annotations that may affect routes, or "" if the object has only those of other tools.
+        var hashAnnotations = func(object KubeObject) string {
           const ofTools = `^([^/]+\.)?(helm\.sh|argoproj\.io|fluxcd\.io|cattle\.io|cert-manager\.io|` +
             `(kubectl|external-dns(\.alpha)?)\.kubernetes\.io)/`
           const ownCredentials = `^[^=]+/(auth|api-key|jwt|hmac)-secret=[a-z0-9.-]+$`
@@ -146,19 +150,14 @@ templateSnippets:
           return sha256(toJSON(entries) + dig_string(object, "", "spec", "ingressClassName"))[:24]
         }
 
-        // Like PublishClaim, for the same claim on each of these hosts.
-        var PublishClaims = func(
-          object any, claim RequestClaim, hosts []string, steps string, flags []string, rank string,
-        ) {
-          if IsChallengePath(claim.exactPath) {
-            return
-          }
+        // Fills in the fields that come from the object.
+        var setOwner = func(claim RequestClaim, object KubeObject) {
           meta := object.metadata
           claim.owner = map[string]any{
-            "apiVersion": object.apiVersion, "kind": object.kind,
+            "apiVersion": dig(object, "apiVersion"), "kind": object.kind,
             "metadata": map[string]any{"namespace": meta.namespace, "name": meta.name, "uid": meta.uid},
           }
-          claim.namespace, claim.path = meta.namespace, trimSuffix(claim.path, "/") + "/"
+          claim.namespace = meta.namespace
           claim.isProtected = extraContext.denyTakeovers
           if text := meta.annotations[ConsentAnnotation]; text {
             claim.consents = regexp(`[^,\s]+`).FindAll(tostring(text), -1)
@@ -167,23 +166,34 @@ templateSnippets:
             compute := func() any { return hashAnnotations(object) }
             claim.annotationsHash, _ = shared.ComputeIfAbsent("haptic-annotations-hash " + meta.name, compute)
           }
+        }
+
+        // Like PublishClaim, for the same claim on each of these hosts.
+        var PublishClaims = func(
+          object KubeObject, claim RequestClaim, hosts []string, steps string, flags []string, rank string,
+        ) {
+          if IsChallengePath(claim.exactPath) {
+            return
+          }
+          setOwner(claim, object)
+          claim.path = trimSuffix(claim.path, "/") + "/"
           guardIDs := ""
           if steps or flags {
             identified := IdentifyGuards(steps, flags)
             claim.guards, claim.guardOrigin = identified.Guards, identified.Origin
             guardIDs = join(claim.guards | map(guard => guard.id), ",")
           }
-          ownKeys := "claim-keys/" + OwnerID(object.kind, object)
+          owner := OwnerID(object.kind, object)
           alwaysYields := claim.yields
           for host in hosts {
             isWildcard := hasPrefix(host, "*")
             claim.host = host
-            claim.yields = alwaysYields or host == "" or isWildcard and guardIDs == ""
+            claim.yields = alwaysYields or host == "" or (isWildcard and guardIDs == "")
             key := ClaimKey(claim)
             shared.PublishRanked("request-claims", key, rank, claim)
-            shared.Publish(ownKeys, key, key)
+            shared.Publish("claim-keys/" + owner, key, key)
             if claim.passesThrough {
-              shared.PublishRanked("passthrough-claims/" + OwnerID(object.kind, object), host, rank, claim)
+              shared.PublishRanked("passthrough-claims/" + owner, host, rank, claim)
             }
             place := claim.scope + " " + host
             if hostRank := dig(claim, "hostRank"); hostRank {
@@ -208,7 +218,7 @@ templateSnippets:
         }
 
         // Completes and publishes the claim of a route with these steps and flags. The smallest rank wins its match.
-        var PublishClaim = func(object any, claim RequestClaim, steps string, flags []string, rank string) {
+        var PublishClaim = func(object KubeObject, claim RequestClaim, steps string, flags []string, rank string) {
           PublishClaims(object, claim, []string{claim.host}, steps, flags, rank)
         }
       %%}

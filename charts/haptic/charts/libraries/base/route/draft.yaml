@@ -3,6 +3,7 @@
 templateSnippets:
   util-route-draft:
     template: |
+      {%- import "util-route-records" for RouteView -%}
       {%%
         type RouteDraft struct {
           // These become the fields of a Route.
@@ -34,7 +35,8 @@ templateSnippets:
           IsChallenge bool
         }
 
-        var ReadView = func(view map[string]any) RouteDraft {
+        // Reads the route as the hooks have left it.
+        var ReadView = func(view RouteView) RouteDraft {
           return RouteDraft{
             ID: view.id, Backend: view.backend, Steps: view.policy, Flags: toStringSlice(view.flags),
             Closed: not not view.closed,
@@ -48,11 +50,12 @@ templateSnippets:
         }
 
         // Writes the fields of a Gateway API rule.
-        var WriteRuleView = func(view map[string]any, draft RouteDraft) {
-          view["id"], view["policy"], view["flags"], view["closed"] = draft.ID, draft.Steps, draft.Flags, draft.Closed
-          view["firstSteps"], view["lastSteps"], view["documents"] = draft.FirstSteps, draft.LastSteps, draft.Documents
-          view["filterGuards"], view["backendSettings"] = draft.FilterGuards, draft.BackendSettings
-          view["policyName"] = draft.PolicyName
-          view["invalid"], view["unresolved"], view["isChallenge"] = draft.Invalid, draft.Unresolved, draft.IsChallenge
+        var WriteRuleView = func(view RouteView, draft RouteDraft) {
+          view.id, view.policy = draft.ID, draft.Steps
+          view.flags, view.closed = draft.Flags, draft.Closed
+          view.firstSteps, view.filterGuards, view.lastSteps = draft.FirstSteps, draft.FilterGuards, draft.LastSteps
+          view.documents, view.backendSettings = draft.Documents, draft.BackendSettings
+          view.policyName, view.isChallenge = draft.PolicyName, draft.IsChallenge
+          view.invalid, view.unresolved = draft.Invalid, draft.Unresolved
         }
       %%}

@@ -1,4 +1,4 @@
-# Users write RE2 expressions, and route-regex.lua runs them with PCRE2.
+# Checks and converts regular expressions. Users write them for RE2, and route-regex.lua runs them with PCRE2.
 templateSnippets:
   util-expressions:
     template: |
@@ -12,10 +12,13 @@ templateSnippets:
             return "the expression is longer than 4096 bytes"
           }
           // These are valid RE2, but PCRE2 rejects them or reads them differently.
-          structure := regexp(`\\Q.*?(\\E|$)|\\[^x]|\[\^?\]?(\[:\^?\w+:\]|\\.|[^\]])*\]`).ReplaceAll(pattern, "x")
-          unsupported := regexp(`[$^][*+?{]|\{,\d+\}|\)\{(\d+,)?\d{3,}`).Find(structure)
+          const literalsAndClasses = `\\Q.*?(\\E|$)|\\[^x]|\[\^?\]?(\[:\^?\w+:\]|\\.|[^\]])*\]`
+          const oddRepetition = `[$^][*+?{]|\{,\d+\}|\)\{(\d+,)?\d{3,}`
+          const wideCharacterOrBareClass = `\\x\{\w{3,}\}|^\[:\w+:\]|[^\[\]\w^]\[:\w+:\]`
+          structure := regexp(literalsAndClasses).ReplaceAll(pattern, "x")
+          unsupported := regexp(oddRepetition).Find(structure)
           if unsupported == "" {
-            unsupported = regexp(`\\x\{\w{3,}\}|^\[:\w+:\]|[^\[\]\w^]\[:\w+:\]`).Find(pattern)
+            unsupported = regexp(wideCharacterOrBareClass).Find(pattern)
           }
           if unsupported != "" {
             return "the expression contains the unsupported form " + toJSON(unsupported)
@@ -34,6 +37,7 @@ templateSnippets:
           })
         }
 
+        // Whether the pattern has a | outside all groups and classes.
         var hasAlternatives = func(pattern string) bool {
           depth := 0
           for token in regexp(`\\.|\[\^?\]?(?:\[:\^?\w+:\]|\\.|[^\]])*\]|[(|)]`).FindAll(pattern, -1) {
@@ -52,7 +56,7 @@ templateSnippets:
         var findStart = func(pattern string) string {
           parts := regexp(`^(?:\(\?i\))?\^?((?:[-~\w/]|\\[-./~])*)([?*{]?)`).FindSubmatch(pattern)
           text := replace(parts[1], `\`, "")
-          if parts[2] != "" and text != "" {
+          if isLastOptional := parts[2] != ""; isLastOptional and text != "" {
             text = text[:len(text) - 1]
           }
           if not hasPrefix(text, "/") or hasAlternatives(pattern) or pattern contains `\Q` {

@@ -91,7 +91,8 @@ templateSnippets:
             lines = append(lines, "# " + original, replaced)
             facts = append(facts, found...)
             // tcp-request rules run first, so the variables must be set by then.
-            if hasPrefix(original, "tcp-request") or (hasPrefix(original, "acl") and text contains "tcp-request") {
+            mayServeTCPRule := hasPrefix(original, "acl") and text contains "tcp-request"
+            if hasPrefix(original, "tcp-request") or mayServeTCPRule {
               stage = "tcp-request content"
             }
           }
@@ -193,6 +194,7 @@ templateSnippets:
       {%- import "util-connection-facts" for HopValue, VariablesRead, WithConnectionFacts -%}
       {%- import "util-hop" for GuardedVariables, HopVariables -%}
       {%%
+        // The values that the rules of all backends read, apart from those that every hop carries.
         var HopValues = func() []HopValue {
           common := render_glob "backend-profile-*"
           _, facts := WithConnectionFacts(common)
@@ -230,6 +232,7 @@ templateSnippets:
           return join(lines, "\n    ")
         }
 
+        // The rules that set the variables from those headers.
         var RestoreValues = func(values []HopValue) string {
           const restore = "http-request set-var(%s) req.fhdr(%s),b64dec,regsub(.$,)"
           lines := values | map(value => sprintf(restore, value.Name, headerOf(value)))

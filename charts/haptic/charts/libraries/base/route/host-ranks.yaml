@@ -1,3 +1,4 @@
+# Orders the claims (claims.yaml) of one host whose routes name it more or less precisely.
 # A claim with a smaller `hostRank` wins over the others of its host, even over those with a longer path. Either all
 # claims of a host and listener have one, or none. It is no field of RequestClaim, which users may have copied.
 #   routes: ranked-claims/SCOPE HOST/PATH   the key of one claim for each rank, namespace and kind of match
@@ -7,8 +8,8 @@ templateSnippets:
       {%- import "util-claim-losses" for SelectClaim -%}
       {%- import "util-route-claim" -%}
       {%%
-        var HostRankOf = func(claim any) string {
-          return tostring(claim.hostRank)
+        var HostRankOf = func(claim RequestClaim) string {
+          return tostring(dig(claim, "hostRank"))
         }
 
         // The claims of a better rank that match requests of this one, and whose path is no longer than its own.

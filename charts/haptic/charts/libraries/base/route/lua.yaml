@@ -1,3 +1,4 @@
+# Loads the Lua scripts that run the steps of routes (../lua/), and writes their settings and maps.
 templatingSettings:
   extraContext:
     # Makes HAProxy reject the configuration if a step has no handler. A bundled validation test sets it.

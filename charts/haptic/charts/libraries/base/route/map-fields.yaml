@@ -5,6 +5,8 @@ templateSnippets:
   util-route-fields:
     template: |
       {%%
+        // A pattern is an expression whose group captures the field, or a list of expressions, of which each searches
+        // in what the one before it has captured.
         const route = `(?:^|:)BACKEND:`
         const steps = route + `[^:]*:[^:]*:[^:]*:([^:]*)`
 
@@ -18,7 +20,7 @@ templateSnippets:
           for name, step := range extraContext.routeSteps {
             fields, choice := split(tostring(step.fields), " "), split(tostring(step.choice), " ")
             for i, field := range fields {
-              if hasSuffix(field, ":backend") or i == 0 and field == "backend" {
+              if hasSuffix(field, ":backend") or (i == 0 and field == "backend") {
                 namesByPosition[i] = append(namesByPosition[i], name)
               }
             }
@@ -74,6 +76,7 @@ templateSnippets:
         }
       %%}
 
+  # Describes the maps of this library.
   features-010-map-fields:
     template: |
       {%- import "util-key-precedence" for KeyPrecedence -%}

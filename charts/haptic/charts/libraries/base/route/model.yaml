@@ -27,6 +27,7 @@ templateSnippets:
           return value
         }
 
+        // The map value of a route.
         var EncodeRoute = func(route Route) string {
           return encode(route, false)
         }
@@ -47,7 +48,10 @@ templateSnippets:
           if len(id) < 4 {
             id = []string{"", "", "", ""}
           }
-          return RouteParts{fields[1], id[0], id[1], id[2], id[3], fields[3], fields[5]}
+          return RouteParts{
+            Backend: fields[1], Flags: fields[3], Phases: fields[5],
+            Kind: id[0], Namespace: id[1], Name: id[2], Suffix: id[3],
+          }
         }
 
         var isGuarded = func(route RouteParts) bool {
@@ -77,17 +81,18 @@ templateSnippets:
         }
       %%}
 
-  # A separate snippet, so that routes without steps do not pay for its imports.
+  # Prints <steps>:<phases>, and the native form if the steps have one.
   # Inherits: sharesWork, steps
   route-encode-steps:
     template: |
       {%- import "util-route-filters" for NamesIdentity, ReadSteps, StepDefinition -%}
+      {%- import "util-route-native" for NativeForm -%}
       {%- import "util-stored-text" for StoreText -%}
       {%%-
         if not regex_search(steps, `^[-\w.,%!]+!$`) {
           fail("A route's steps contain other text: " + toJSON(abbreviate(steps, 200)) + ". Print only encoded steps.")
         }
-        // route-policy.lua describes the phases.
+        // The phases are p(repare), a(ccess) and f(ilters), which follow the last guard. See route-policy.lua.
         prepare, access, filters := "", "", ""
         for text in split(steps, "!") | filter(each => each != "") {
           definition := StepDefinition(split(text, ",")[0])
@@ -108,7 +113,7 @@ templateSnippets:
         if sharesWork {
           native = tostring(shared.Call("route-shared-native-form", map[string]any{"steps": steps, "phases": phases}))
         } else {
-          native = render "route-native-form" inherit_context
+          native = NativeForm(steps, phases)
         }
         // With its steps, the route must fit into a map entry.
         if native != "" and len(native) <= 4200 {
@@ -116,77 +121,9 @@ templateSnippets:
         }
       -%%}
 
-  # Inherits: phases, steps
-  route-native-form:
-    template: |
-      {%- import "util-route-native" for NativeForm -%}
-      {{- NativeForm(steps, phases) -}}
-
+  # Returns the native form of `steps` and `phases`, once for all routes that have them.
   route-shared-native-form:
     incremental: {mode: function}
     template: |
       {%- import "util-route-native" for NativeForm -%}
       {%- shared.Return(NativeForm(props.steps, props.phases)) -%}
-
-  util-stored-text:
-    template: |
-      {%- import "util-publish" for MapEntry -%}
-      {%%
-        const chunkSize = 7000
-
-        // A map entry is limited to 12 KiB, so a longer text is stored in chunks and referred to as @ID/COUNT.
-        // The chunks are added before the entry that refers to them, because their map's name sorts first.
-        var StoreText = func(text string, limit int) string {
-          if len(text) <= limit {
-            return text
-          }
-          id, count := sha256(text)[:32], 0
-          for ; text != ""; count++ {
-            chunk := text[:min(len(text), chunkSize)]
-            // A chunk ends before a comma if it can, so that the controller finds each backend's name in one piece.
-            if comma := lastIndex(chunk, ","); len(text) > chunkSize and comma > 0 {
-              chunk = chunk[:comma]
-            }
-            MapEntry("annotation-data.map", id + "/" + count, chunk, id)
-            text = text[len(chunk):]
-          }
-          return "@" + id + "/" + count
-        }
-      %%}
-
-  util-route-rules:
-    template: |
-      {%%
-        // Adds lines to a place in rules.yaml. Routes share equal text, so only its first and last use reload.
-        var Rule = func(place string, lines ...string) {
-          text := join(lines, "\n    ") + "\n"
-          if place != "sections" {
-            text = "    " + text
-          }
-          shared.PublishRanked("route-rules/" + place, sha256(text), lines[0], text)
-        }
-      %%}
-
-  # The stage after routes-*. Its snippets see what all objects have published, and build lists across objects.
-  features-000-route-lists:
-    incremental: {bindingsTemplate: "{}", group: route-lists, effects: [publishValue]}
-    template: '{{- "" -}}'
-
-  util-route-owner:
-    template: |
-      {%%
-        // KIND/NAMESPACE/NAME, as at the start of a route id.
-        var OwnerID = func(kind string, object any) string {
-          return toLower(kind) + "/" + object.metadata.namespace + "/" + object.metadata.name
-        }
-
-        // Asks for the owner's route-lists snippet to do its work. It skips all other objects.
-        var RequestLists = func(owner string) {
-          shared.Publish("list-requests", owner, true)
-        }
-
-        var HasListRequest = func(owner string) bool {
-          _, found := shared.Select("routes", "list-requests", owner)
-          return found
-        }
-      %%}

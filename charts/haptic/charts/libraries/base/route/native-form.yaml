@@ -40,6 +40,7 @@ templateSnippets:
           return 0
         }
 
+        // A field applies if `fields` has its name, even with the value "".
         var EncodeNativeForm = func(phases string, fields map[string]string) string {
           head, values := phases + ".", ""
           for i, name := range fieldNames {
@@ -52,7 +53,7 @@ templateSnippets:
           return head + values + "|~"
         }
 
-        // The sample of a field.
+        // The HAProxy sample expression that reads a field.
         var NativeField = func(name string) string {
           number := positionOf(name) + 2
           if name == "origin_edits" {

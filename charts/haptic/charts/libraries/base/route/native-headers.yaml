@@ -54,37 +54,48 @@ templateSnippets:
 
         const allowOrigin = "access-control-allow-origin"
 
+        // The step static_cors replaces only the headers that it has a value for.
+        var staticCORSEdits = func(given map[string]string) []edit {
+          edits := []edit{{"remove", allowOrigin, ""}}
+          for suffix, field := range CORSHeaderFields() {
+            if field != "origins" and given[field] != "" {
+              edits = append(edits, edit{"set", "access-control-" + suffix, given[field]})
+            }
+          }
+          return edits
+        }
+
+        // The step cors removes them all, and adds two. With credentials, * would expose no header.
+        var corsEdits = func(given map[string]string) []edit {
+          edits := []edit{}
+          exposes := given["exposed"] != "*" or given["credentials"] == ""
+          for suffix, field := range CORSHeaderFields() {
+            name := "access-control-" + suffix
+            edits = append(edits, edit{"clear", name, ""})
+            if field == "credentials" or (field == "exposed" and exposes) {
+              edits = append(edits, edit{"add", name, given[field]})
+            }
+          }
+          return edits
+        }
+
         // Follows route-cors.lua for requests other than OPTIONS. A rule sends an allowed origin back as allowOrigin.
         var addCORS = func(edits *HeaderEdits, isStatic bool, given map[string]string) {
           origins := split(given["origins"], " ")
           if given["credentials"] != "true" {
             given["credentials"] = ""
           }
-          ifAllowed := []edit{}
+          var ifAllowed []edit
           if isStatic {
-            // The step static_cors replaces only the headers that it has a value for.
-            ifAllowed = []edit{{"remove", allowOrigin, ""}}
-            for suffix, field := range CORSHeaderFields() {
-              if field != "origins" and given[field] != "" {
-                ifAllowed = append(ifAllowed, edit{"set", "access-control-" + suffix, given[field]})
-              }
-            }
-            if origins contains "*" {
-              ifAllowed[0] = edit{"set", allowOrigin, "*"}
-              edits.Response = append(edits.Response, ifAllowed...)
-              return
-            }
+            ifAllowed = staticCORSEdits(given)
           } else {
-            // The step cors removes them all, and adds two. With credentials, * would expose no header.
             edits.ClearsCORS = true
-            exposes := given["exposed"] != "*" or given["credentials"] == ""
-            for suffix, field := range CORSHeaderFields() {
-              name := "access-control-" + suffix
-              ifAllowed = append(ifAllowed, edit{"clear", name, ""})
-              if field == "credentials" or (field == "exposed" and exposes) {
-                ifAllowed = append(ifAllowed, edit{"add", name, given[field]})
-              }
-            }
+            ifAllowed = corsEdits(given)
+          }
+          if isStatic and origins contains "*" {
+            ifAllowed[0] = edit{"set", allowOrigin, "*"}
+            edits.Response = append(edits.Response, ifAllowed...)
+            return
           }
           vary := edit{"add", "vary", "Origin"}
           edits.Response = append(edits.Response, vary)

@@ -4,20 +4,35 @@
 # host could win. A "?" stands for the end of the path. Each entry is true by itself, so the order of updates does not
 # matter. The candidate also wins over a prefix whose key has at most LENGTH bytes. All else goes to route-match.lua.
 templateSnippets:
+  util-expression-start-records:
+    template: |
+      {%%
+        // Only a path that begins with `start` can match the expression, once it is in lower case and has a final
+        // slash. Every path that begins with one of the `keys` does. The others are the parts of the map's entry.
+        type ExpressionStart record { host, start string; keys []string; length, offset int }
+
+        // A member of a candidate list (candidates.yaml) that is an Ingress's expression.
+        type ExpressionCandidate record { id string; details ExpressionDetails }
+        type ExpressionDetails record { namespace string; literal ExpressionStart }
+      %%}
+
   util-native-match:
     template: |
+      {%- import "util-expression-start-records" for ExpressionCandidate, ExpressionStart -%}
       {%- import "util-expressions" for LiteralStart -%}
       {%%
-        // Describes an expression for ListStarts. `length` is that of PathCondition. Only a path that starts with
-        // "start" can match, once it is in lower case and has a final slash. Every path with one of the "keys" does.
-        var DescribeStart = func(hostKey string, pattern string, length int, conditions string) map[string]any {
+        // Describes an expression for ListStarts. `length` is that of PathCondition.
+        var DescribeStart = func(hostKey string, pattern string, length int, conditions string) ExpressionStart {
           literal := LiteralStart(pattern)
           start, keys := toLower(literal), []string{}
-          const text = `^(?:\(\?i\))?\^?(/(?:[-~\w/]|\\[-./~])*?)`
-          parts := regexp(text + `(\((?:\?:)?/\|\$\)|/\?)?(?:\(\.\*\)\$?|\.\*)?$`)
-          if found := parts.FindSubmatch(pattern); found and hasPrefix(found[2], "(") {
-            start, keys = start + "/", []string{hostKey + literal + "/", hostKey + literal + "?"}
-          } else if found {
+          // Literal text, then optionally (/|$) or /?, and then optionally anything.
+          const text, boundary = `^(?:\(\?i\))?\^?(/(?:[-~\w/]|\\[-./~])*?)`, `(\((?:\?:)?/\|\$\)|/\?)?`
+          const anything = `(?:\(\.\*\)\$?|\.\*)?$`
+          parts := regexp(text + boundary + anything).FindSubmatch(pattern)
+          if endsAtSegment := parts and hasPrefix(parts[2], "("); endsAtSegment {
+            start += "/"
+            keys = []string{hostKey + literal + "/", hostKey + literal + "?"}
+          } else if parts {
             keys = []string{hostKey + literal}
           }
           length = len(hostKey) + min(length, len(trimSuffix(literal, "/")))
@@ -26,12 +41,12 @@ templateSnippets:
           if offset > 3000 {
             keys = []string{}
           }
-          return map[string]any{"host": hostKey, "start": start, "keys": keys, "length": length, "offset": offset}
+          return ExpressionStart{host: hostKey, start: start, keys: keys, length: length, offset: offset}
         }
 
         // The expressions that have one start.
         type rivals struct {
-          // Of the first.
+          // The place in the order of precedence and the namespace of the first.
           Position int
           Namespace string
           // They belong to several namespaces.
@@ -54,18 +69,18 @@ templateSnippets:
             own := byStart[start]
             for shorter in outer {
               other := byStart[shorter]
-              own.IsBeaten, other.IsBeaten = own.IsBeaten or mayLose(own, other), other.IsBeaten or mayLose(other, own)
+              own.IsBeaten = own.IsBeaten or mayLose(own, other)
+              other.IsBeaten = other.IsBeaten or mayLose(other, own)
             }
             outer = append(outer, start)
           }
         }
 
-        // For the route-lists stage. Takes the candidates of a host in order of precedence, whose details have
-        // "namespace" and the result of DescribeStart as "literal".
-        var ListStarts = func(members []any) {
-          byStart, values := map[string]*rivals{}, map[string]string{}
+        // For the route-lists stage. Publishes the map's entries for the candidates of a host, in order of precedence.
+        var ListStarts = func(members []ExpressionCandidate) {
+          byStart := map[string]*rivals{}
           for position, member := range members {
-            start, namespace := tostring(member.details.literal.start), tostring(member.details.namespace)
+            start, namespace := member.details.literal.start, member.details.namespace
             if own, exists := byStart[start]; not exists {
               byStart[start] = &rivals{Position: position, Namespace: namespace}
             } else if own.Namespace != namespace {
@@ -73,14 +88,14 @@ templateSnippets:
             }
           }
           compareStarts(byStart)
-          lines := []string{}
+          lines, values := []string{}, map[string]string{}
           for position, member := range members {
             literal := member.details.literal
-            own, value := byStart[tostring(literal.start)], "-"
+            own, value := byStart[literal.start], "-"
             if own.Position == position and not own.IsMixed and not own.IsBeaten {
               value = join_key("/", tostring(literal.length), tostring(literal.offset), member.id)
             }
-            for key in toStringSlice(literal.keys) {
+            for key in literal.keys {
               if values[key] == "" {
                 values[key] = value
                 lines = append(lines, key + " " + value + "\n")
@@ -88,12 +103,13 @@ templateSnippets:
             }
           }
           if lines and extraContext.nativeSteps {
-            host := tostring(members[0].details.literal.host) + "/"
+            host := members[0].details.literal.host + "/"
             shared.PublishRanked("expression-starts.map", host, host, join(lines, ""))
           }
         }
       %%}
 
+  # Writes expression-starts.map.
   features-990-expression-starts:
     template: |
       {%- import "util-register-map" for RegisterMap -%}

@@ -21,6 +21,7 @@ templateSnippets:
         }
       %%}
 
+  # Passes a request that meets the guards of its route: address lists, body size, and remembered passwords and tokens.
   route-native-access:
     template: |
       {% import "util-native-form" for NativeACLs, NativeField %}
@@ -73,6 +74,7 @@ templateSnippets:
           # If all guards pass, drop "a" (access) from the pending phases. Otherwise lua.route_access decides.
           http-request set-var(txn.route_state,ifnotempty) {{ withoutAccess }} unless {{ needsLua }}
 
+  # Applies the rewrite, redirect, traffic split and header edits of a route.
   route-native-filters:
     template: |
       {% import "util-native-fields" for CORSHeaderFields %}
@@ -143,7 +145,7 @@ templateSnippets:
           http-after-response add-header {{ origin }} if native_echoes_origin native_edits
           .endif
 
-  # For the backend annotation_response.
+  # Sends the redirect that route-native-filters has chosen. It is part of the backend annotation_response.
   route-native-redirects:
     template: |
       {% import "util-native-fields" for NativeRedirectStatuses %}

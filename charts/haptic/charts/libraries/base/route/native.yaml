@@ -14,12 +14,14 @@ templateSnippets:
       {%- import "util-native-split" for MarkOfSplit -%}
       {%- import "util-route-filters" for DecodeField, NamesIdentity, ReadSteps, Step, StepDefinition -%}
       {%%
+        // The form has room for one value of each field.
         var setOnce = func(fields map[string]string, name string, value string) bool {
           _, isTaken := fields[name]
           fields[name] = value
           return not isTaken
         }
 
+        // The lowest limit wins.
         var addLimit = func(fields map[string]string, name string, limit string) bool {
           if not isdigit(limit) or len(limit) > 15 {
             return false
@@ -61,10 +63,10 @@ templateSnippets:
               return nil
             }
             given := NameValues(step.Name, step.Values)
+            followsRedirect := fields["status"] != ""
             var isAdded bool
             switch {
-            case not HasOnlyNativeFields(step.Name, given) or fields["status"] != "":
-              // A status means that a redirect came before this step.
+            case not HasOnlyNativeFields(step.Name, given) or followsRedirect:
               return nil
             case (definition.dataOnly or definition.prepares) and not (definition.guard or definition.choice):
               continue
@@ -108,15 +110,21 @@ templateSnippets:
           return NamesIdentity(step) or StepDefinition(step.Name).choice and step.Text contains "%21"
         }
 
-        // Returns "" if all phases need Lua.
-        var NativeForm = func(chain string, phases string) string {
-          steps := ReadSteps(chain)
-          accessEnd := 0
+        // The phase "access" ends with the last guard.
+        var countAccessSteps = func(steps []Step) int {
+          count := 0
           for i, step := range steps {
             if StepDefinition(step.Name).guard {
-              accessEnd = i + 1
+              count = i + 1
             }
           }
+          return count
+        }
+
+        // Returns the encoded native form of a chain, or "" if all phases need Lua.
+        var NativeForm = func(chain string, phases string) string {
+          steps := ReadSteps(chain)
+          accessEnd := countAccessSteps(steps)
           var access, filters map[string]string
           if accessEnd > 0 and not (steps | filter(step => mayNameIdentity(step))) {
             access = translate("access", steps[:accessEnd])
@@ -154,107 +162,5 @@ templateSnippets:
             phases += "." + fields["mark"]
           }
           return EncodeNativeForm(phases, fields)
-        }
-      %%}
-
-  util-native-paths:
-    template: |
-      {%- import "util-native-fields" for NameValues, NativeRedirectStatuses -%}
-      {%%
-        // Takes an absolute URL whose only variables are $host and a final $request_uri. The values are encoded.
-        var AddRedirect = func(fields map[string]string, name string, values []string) bool {
-          given := NameValues(name, values)
-          location := given["location"]
-          if name == "redirect" {
-            location = given["scheme"] + "%3a%2f%2f%24host%24request_uri"
-          } else if name != "redirect_url" {
-            return false
-          }
-          // The four groups, before encoding: (https://BEFORE_HOST)($host)(AFTER_HOST)($request_uri)
-          const start, host, uri = `^(https?%3a%2f%2f.*?)`, `(?:(%24host)(%(?:2f|3a).*?)??)?`, `(%24request_uri)?$`
-          parts := regexp(start + host + uri).FindSubmatch(location)
-          if not parts or (parts[1] + parts[3]) contains "%24" or NativeRedirectStatuses not contains given["status"] {
-            return false
-          }
-          fields["status"], fields["reason"] = given["status"], name
-          fields["before_host"], fields["after_host"] = parts[1], parts[3]
-          if parts[2] != "" {
-            fields["keeps_host"] = ""
-          }
-          if parts[4] != "" {
-            fields["keeps_uri"] = ""
-          }
-          return true
-        }
-
-        // Segments that need no escaping and cannot become dot segments.
-        const segments = `(?:/[-\w~][-.\w~]*)*`
-        // An offset beyond the end of any path, so that the target replaces all of it.
-        const wholePath = 1 << 21
-
-        // Replaces the first `offset` bytes of a path below the prefix with the target. The prefix has no trailing
-        // slash. With the padding "/", a path that ends at the prefix matches too.
-        var setPrefix = func(fields map[string]string, prefix string, padding string, offset int, target string) bool {
-          fields["prefix"], fields["padding"] = prefix + "/", padding
-          fields["offset"], fields["target"] = tostring(offset), target
-          isPlain := regex_search(prefix, "^" + segments + "$") and regex_search(target, "^" + segments + "/?$")
-          return isPlain and target != "" and len(target) <= 256
-        }
-
-        // Takes a literal prefix, which one of the usual groups for the rest of the path may follow. For example,
-        // ^/api(/|$)(.*) with the target /v1/$2 replaces the five bytes "/api/" with "/v1/".
-        var addExpression = func(fields map[string]string, pattern string, target string, keepsRest bool) bool {
-          if not keepsRest and not hasPrefix(pattern, "^") {
-            return false
-          }
-          if not keepsRest and hasPrefix(pattern, "^(?:") and hasSuffix(pattern, ")") {
-            pattern = pattern[4:len(pattern) - 1]
-          }
-          parts := regexp(`^(?:\(\?i\))?\^?((?:/(?:[-\w~]|\\[-.])+)*)(.*)$`).FindSubmatch(pattern)
-          prefix := replace(parts[1], `\`, "")
-          tail := replace(parts[2], "(.*)$", "(.*)")
-          // `group` is the number of the group that captures the rest, and `offset` is where the rest starts.
-          group, offset, padding := "", len(prefix) + 1, "/"
-          switch {
-          case keepsRest and tail == "":
-            return setPrefix(fields, prefix, padding, len(prefix), target)
-          case keepsRest:
-            return tail == "/?" and setPrefix(fields, prefix, padding, offset, target)
-          case tail == "(/|$)(.*)":
-            group = "2"
-          case tail == "(?:/|$)(.*)" or tail == "/?(.*)":
-            group = "1"
-          case tail == "/(.*)":
-            group, padding = "1", ""
-          case tail == "(.*)":
-            group, offset = "1", len(prefix)
-          case tail != "":
-            return false
-          }
-          for variable in []string{"$" + group, "${" + group + "}"} {
-            if group != "" and hasSuffix(target, variable) {
-              return setPrefix(fields, prefix, padding, offset, trimSuffix(target, variable))
-            }
-          }
-          return setPrefix(fields, prefix, padding, wholePath, target)
-        }
-
-        // The values are decoded.
-        var AddRewrite = func(fields map[string]string, name string, values []string) bool {
-          given := NameValues(name, values)
-          if name == "rewrite" {
-            fields["set_uri"] = ""
-            return addExpression(fields, given["pattern"], given["target"], given["keep_rest"] == "true")
-          }
-          fields["set_path"] = ""
-          switch {
-          case name == "set_path":
-            return setPrefix(fields, "", "/", wholePath, given["path"])
-          case name != "replace_prefix":
-            return false
-          case given["replacement"] == "":
-            return setPrefix(fields, given["matched"], "/", len(given["matched"]) + 1, "/")
-          }
-          return setPrefix(fields, given["matched"], "/", len(given["matched"]), given["replacement"])
         }
       %%}

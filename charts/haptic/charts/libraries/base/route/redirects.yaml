@@ -1,3 +1,4 @@
+# Builds the steps that send a client to another URL or connection. traffic.yaml has the simpler redirects.
 templateSnippets:
   util-route-redirects:
     template: |
@@ -15,8 +16,10 @@ templateSnippets:
 
         var URLRedirectStep = func(to URLRedirect) string {
           prefixes := join(to.Prefixes | map(prefix => trimSuffix(prefix, "/") + "/"), " ")
-          parts := []any{to.Status, to.Scheme, to.Host, to.Port, to.Path, prefixes}
-          return Filter("redirect_parts", append(parts, to.DropsQuery, to.OnlyPlainHTTP)...)
+          return Filter(
+            "redirect_parts", to.Status, to.Scheme, to.Host, to.Port, to.Path, prefixes,
+            to.DropsQuery, to.OnlyPlainHTTP,
+          )
         }
 
         // Answers 421 on a TLS connection whose SNI name is not the request's host.

@@ -1,6 +1,20 @@
 # Runs the steps of the route in txn.path_match. route-policy.lua describes txn.route_state, and native-rules.yaml
 # the rules that run a phase without Lua.
 templateSnippets:
+  util-route-rules:
+    template: |
+      {%%
+        // Adds lines to haproxy.cfg, where a snippet prints "route-rules/PLACE". Routes share equal text, so only its
+        // first and last use reload.
+        var Rule = func(place string, lines ...string) {
+          text := join(lines, "\n    ") + "\n"
+          if place != "sections" {
+            text = "    " + text
+          }
+          shared.PublishRanked("route-rules/" + place, sha256(text), lines[0], text)
+        }
+      %%}
+
   util-route-phases:
     template: |
       {%%
@@ -22,6 +36,7 @@ templateSnippets:
       {%- import "util-error-hop-rules" for PreloadedRules -%}
       {{- PreloadedRules("log") }}{{ incremental_ranked_fragments("routes", "route-rules/log") -}}
 
+  # Loads the steps of the matched route, and runs the phase "prepare".
   frontend-routing-owner-500-routes:
     template: |
       {# A value from a user's map may lack the phases, and then runs all of them. #}
@@ -38,6 +53,7 @@ templateSnippets:
       {{ render "route-track-connections" -}}
       {{ incremental_ranked_fragments("routes", "route-rules/prepared") -}}
 
+  # Runs the phase "access".
   frontend-filters-200-routes:
     template: |
       {% import "util-native-form" for NativeACLs %}
@@ -55,6 +71,7 @@ templateSnippets:
           # A rejection puts its status in txn.route_state, and stage 3 answers. Until then, later rules still run.
           http-request lua.route_access if { var(txn.route_state) -m beg a }
 
+  # Runs the phase "filters", and edits the response.
   frontend-filters-400-route-filters:
     template: |
       {% import "util-error-hop-rules" for PreloadedRules %}

@@ -4,6 +4,7 @@ templateSnippets:
   util-route-sessions:
     template: |
       {%- import "util-route-filters" for Filter -%}
+      {%- import "util-route-records" for BackendSpec -%}
       {%%
         // Names the pod between Lua and the backend. Neither the client nor the pod sees it.
         const PodCookie = "haptic-pod"
@@ -45,15 +46,18 @@ templateSnippets:
         }
 
         // Gives each server a cookie value. A terminating pod keeps its sessions while it serves.
-        var withPersistence = func(options map[string]any, cookie []string, serverCookies any) map[string]any {
+        var withPersistence = func(options BackendSpec, cookie []string, showsPodName bool) BackendSpec {
           profile := append(toStringSlice(options.profile), "cookie " + join(cookie, " "))
-          added := map[string]any{"profile": profile, "serverCookies": serverCookies, "keepTerminating": true}
+          added := BackendSpec{profile: profile, serverCookies: true, keepTerminating: true}
+          if showsPodName {
+            added.serverCookies = "name"
+          }
           return merge(options, added)
         }
 
         // Adds the backend options that a SessionStep needs. All such backends can share a profile.
-        var WithSessions = func(options map[string]any) map[string]any {
-          return withPersistence(options, []string{PodCookie, "insert", "indirect", "nocache"}, "name")
+        var WithSessions = func(options BackendSpec) BackendSpec {
+          return withPersistence(options, []string{PodCookie, "insert", "indirect", "nocache"}, true)
         }
 
         var cookieAttributes = func(affinity Affinity) string {
@@ -77,15 +81,12 @@ templateSnippets:
         }
 
         // Adds the backend options that keep a client on one of its pods.
-        var WithAffinity = func(options map[string]any, affinity Affinity) map[string]any {
-          var serverCookies any = true
-          if affinity.ShowsPodName {
-            serverCookies = "name"
-          }
+        var WithAffinity = func(options BackendSpec, affinity Affinity) BackendSpec {
           if affinity.Strategy != "insert" {
-            return withPersistence(options, []string{affinity.Cookie, affinity.Strategy}, serverCookies)
+            return withPersistence(options, []string{affinity.Cookie, affinity.Strategy}, affinity.ShowsPodName)
           }
-          cookie, onRequest, onResponse := []string{PodCookie, "insert", "indirect"}, "forward", "replace"
+          cookie := []string{PodCookie, "insert", "indirect"}
+          onRequest, onResponse := "forward", "replace"
           for keyword in affinity.Keywords {
             switch keyword {
             case "nocache", "postonly":
@@ -104,7 +105,7 @@ templateSnippets:
             sprintf(resume, affinity.Cookie, onRequest) + noGuard,
             sprintf(start, affinity.Cookie, onResponse, queryEscape(cookieAttributes(affinity))) + noGuard,
           )
-          return withPersistence(merge(options, map[string]any{"body": body}), cookie, serverCookies)
+          return withPersistence(merge(options, BackendSpec{body: body}), cookie, affinity.ShowsPodName)
         }
 
         // Like SplitStep, for requests without a valid session. If all weights are 0, they keep the route's backend.

@@ -46,34 +46,44 @@ templateSnippets:
           ClaimValues []string
         }
 
-        // Returns the client's ID.
-        var publishClient = func(client OIDCClient) string {
-          id := sha256(client.Name)[:16]
-          // A session ends when a setting changes that has decided its content.
-          scope := toJSON([]any{
-            "haptic-sso-1", client.Name, client.Issuer, client.ID, client.GroupsClaim, client.Claims, client.PassToken,
-          })
-          sessionKeys := client.CookieSecrets | map(secret => sha256(hmacSHA256(scope, secret)))
-          tokenHeader := "x-auth-request-access-token"
-          if client.TokenHeader != "" {
-            tokenHeader = client.TokenHeader
-          }
+        var sealingKeys = func(client OIDCClient, scope string) []string {
+          return client.CookieSecrets | map(secret => sha256(hmacSHA256(scope, secret)))
+        }
+
+        // Clients with the same text share their sessions.
+        var sharedScopeOf = func(client OIDCClient, tokenHeader string) string {
           owner, provider := client.Namespace, client.Provider
           if owner == "" {
             owner = client.Name
           }
-          sharedScope := toJSON([]any{
+          scope := toJSON([]any{
             "haptic-sso-2", owner, client.Issuer, client.ID, sort_strings(toSlice(split(client.Scopes, " "))),
             client.GroupsClaim, client.Claims, client.PassToken, tokenHeader, client.IDTokenHeader,
             client.LifetimeSeconds, client.CookieDomain, provider.tenants, provider.trustEmails, provider.parameters,
           })
           if provider.keepsCommaItems {
-            sharedScope += " keep-comma-items"
+            scope += " keep-comma-items"
           }
-          sharedKeys := client.CookieSecrets | map(secret => sha256(hmacSHA256(sharedScope, secret)))
+          return scope
+        }
+
+        // Publishes the client's entries of the map, and returns its ID.
+        var publishClient = func(client OIDCClient) string {
+          id, provider := sha256(client.Name)[:16], client.Provider
+          // A session ends when a setting changes that has decided its content.
+          sessionKeys := sealingKeys(client, toJSON([]any{
+            "haptic-sso-1", client.Name, client.Issuer, client.ID, client.GroupsClaim, client.Claims, client.PassToken,
+          }))
+          tokenHeader := "x-auth-request-access-token"
+          if client.TokenHeader != "" {
+            tokenHeader = client.TokenHeader
+          }
+          sharedKeys := sealingKeys(client, sharedScopeOf(client, tokenHeader))
           for i, key := range sharedKeys {
-            MapEntry("annotation-sign-in.map", "session/" + sha256(key)[:16], id, sprintf("%d %s", i, id))
-            if member := sha256(key)[:16] + " " + id; client.CookieDomain != "" {
+            session := sha256(key)[:16]
+            MapEntry("annotation-sign-in.map", "session/" + session, id, sprintf("%d %s", i, id))
+            if client.CookieDomain != "" {
+              member := session + " " + id
               shared.PublishRanked("domain-sessions", member, member, member)
             }
           }
@@ -91,12 +101,14 @@ templateSnippets:
           return id
         }
 
+        // Publishes the client, and returns the step that requires a session of an allowed user.
         var RestrictedSignInStep = func(client OIDCClient, allowed AllowedUsers) string {
           headers := append(toStringSlice(map_extract(client.Claims, "header")), "x-auth-request-*")
           // A session overwrites Authorization. A client that passes with its own bearer token keeps that.
           tokenHeaders := []string{client.TokenHeader, client.IDTokenHeader}
           headers = append(headers, (tokenHeaders | reject(each => each == "" or each == "authorization"))...)
           fields := append([]any{publishClient(client), join(headers, " ")}, toSlice(allowed.Groups)...)
+          // An empty field separates the lists.
           if allowed.Emails or allowed.ClaimValues {
             fields = append(append(fields, ""), toSlice(allowed.Emails | map(each => toLower(each)))...)
           }
@@ -134,6 +146,7 @@ templateSnippets:
         }
       -%%}
 
+  # Writes annotation-sign-in.map, and loads the script.
   sign-in-script:
     template: |
       {%- import "util-internal-socket" for InternalSocket -%}

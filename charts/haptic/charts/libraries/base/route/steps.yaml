@@ -27,6 +27,7 @@ templateSnippets:
           Values []string
         }
 
+        // Splits a chain into its steps.
         var ReadSteps = func(chain string) []Step {
           steps := []Step{}
           // A regular expression would take much of an object's work budget.
@@ -40,6 +41,7 @@ templateSnippets:
           return steps
         }
 
+        // Undoes the percent-encoding of one field.
         var DecodeField = func(value string) string {
           // Most fields have no other escapes, and working on bytes is slow.
           pieces := split(value | replace("%20", " ") | replace("%2c", ","), "%")
@@ -54,7 +56,7 @@ templateSnippets:
           return string(bytes)
         }
 
-        // A lone "*" removes no header.
+        // Whether the step has a list of identity headers, which clients must not send. A lone "*" removes no header.
         var NamesIdentity = func(step Step) bool {
           for i, field := range split(StepDefinition(step.Name).fields, " ") {
             if field == "identity" and i < len(step.Values) {
@@ -123,66 +125,25 @@ templateSnippets:
             if field not contains ":" {
               continue
             }
-            parts, text := split(field, ":"), ""
+            nameAndType, text := split(field, ":"), ""
             if i < len(fields) {
               text = tostring(fields[i])
             }
             // The value may be a credential, so the message leaves it out.
-            if expected := fieldError(parts[1], text); expected != "" {
-              fail(sprintf("Field %d of the route step %s, %s, must be %s.", i + 1, name, parts[0], expected))
+            if expected := fieldError(nameAndType[1], text); expected != "" {
+              fail(sprintf("Field %d of the route step %s, %s, must be %s.", i + 1, name, nameAndType[0], expected))
             }
           }
-          if (name == "rate_limit" or name == "shared_rate_limit") and not DeclaredTables[tostring(fields[1])] {
+          isRateLimit := name == "rate_limit" or name == "shared_rate_limit"
+          if isRateLimit and not DeclaredTables[tostring(fields[1])] {
             const advice = "Use the setting rate-limit-requests; see PublishCustomRoute in docs/reference/libraries.md."
             fail(sprintf("The route step %s names the unknown stick table %s. %s", name, toJSON(fields[1]), advice))
           }
-          for _, field := range fields {
-            name += "," + queryEscape(tostring(field))
+          encoded := name
+          for field in fields {
+            encoded += "," + queryEscape(tostring(field))
           }
           // Not ";": the runtime API could change such a value only by replacing the whole map.
-          return name + "!"
+          return encoded + "!"
         }
       %%}
-
-  # For route-catalog.lua and `haptic explain`. A line is NAME TRAITS FIELDS |CHOICE|CREDENTIAL|FEATURE.
-  route-step-table:
-    template: |
-      {%%-
-        letters := map[string]string{
-          "c": "condition", "d": "dataOnly", "e": "enforcedByRules", "g": "guard", "k": "check", "p": "prepares",
-          "r": "editsResponse", "s": "callsService",
-        }
-        for name, step := range extraContext.routeSteps {
-          traits := keys(letters) | filter(letter => step[letters[letter]]) | join("")
-          if traits == "" {
-            traits = "-"
-          }
-          details := []string{tostring(step.choice), tostring(step.credential), tostring(step.feature)}
-          show sprintf("\n%s %s %s |%s", name, traits, tostring(step.fields), join(details, "|"))
-        }
-      -%%}
-
-  # A misspelled `guard` or `backend` would silently weaken a step.
-  route-verify-catalog:
-    template: |
-      {%%-
-        const field = `^\w+(:(int|bool|token|line|addresses|credentials|backend|steps|rest))?$`
-        const direction = `^[^:]+:(higher|lower|more|fewer|wider|narrower|empty|never)$`
-        const advice = " See docs/reference/route-steps.md."
-        properties := keys(extraContext.settingRules["routeSteps.*"].fields)
-        for name, step := range extraContext.routeSteps {
-          for property in keys(step) | reject(each => properties contains each) {
-            fail(sprintf("extraContext.routeSteps.%s has the unknown property %s.", name, property) + advice)
-          }
-          declared := regexp(`\S+`).FindAll(tostring(step.fields) + " " + tostring(step.choice), -1)
-          for invalid in declared | reject(each => regex_search(each, field)) {
-            fail(sprintf("extraContext.routeSteps.%s has the invalid field %s.", name, invalid) + advice)
-          }
-          names := append(declared | map(each => split(each, ":")[0]), "*")
-          for each in regexp(`\S+`).FindAll(tostring(step.looser), -1) {
-            if not regex_search(each, direction) or names not contains split(each, ":")[0] {
-              fail(sprintf("extraContext.routeSteps.%s has the invalid entry %s in looser.", name, each) + advice)
-            }
-          }
-        }
-      -%%}

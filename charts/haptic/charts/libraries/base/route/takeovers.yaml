@@ -1,10 +1,13 @@
-# Finds the requests that a winning claim does not get. claims.yaml describes the cells.
+# Finds takeovers: requests that one namespace's claim matches, but that another namespace's route gets. For example,
+# shop.example.com/admin takes requests from shop.example.com/, and shop.example.com from *.example.com. The first claim
+# is the `taker` and the second the `loser`. Start at CheckClaims. claims.yaml describes the claims and their cells.
 templateSnippets:
   util-takeovers:
     template: |
       {%- import "util-claim-losses" -%}
       {%- import "util-guard-origins" for FromRoute -%}
       {%- import "util-host-ranks" for HostRankOf, IsOutranked, OutrankingClaims -%}
+      {%- import "util-object-records" for KubeObject -%}
       {%- import "util-route-claim" -%}
       {%- import "util-route-owner" for OwnerID -%}
       {%%
@@ -15,6 +18,7 @@ templateSnippets:
           return obstacle
         }
 
+        // The claims whose keys are in a cell.
         var listedClaims = func(cell string) []RequestClaim {
           claims := []RequestClaim{}
           for key in shared.SelectValues("routes", cell) {
@@ -28,7 +32,7 @@ templateSnippets:
           return guards | reject(guard => kept contains guard.id)
         }
 
-        // Such a claim loses nothing to a route that has the same guards.
+        // A wildcard without guards of its own loses nothing to a route that has the same inherited guards.
         var isInheritingWildcard = func(claim RequestClaim) bool {
           return hasPrefix(claim.host, "*") and claim.guardOrigin != FromRoute
         }
@@ -48,7 +52,7 @@ templateSnippets:
           return found
         }
 
-        // `lost` has the match of the requests that go to `taker`.
+        // Publishes the loss, unless it is no takeover. `lost` has the match of the requests that go to `taker`.
         var take = func(taker RequestClaim, loser RequestClaim, lost RequestClaim) {
           if loser.namespace == taker.namespace or loser.yields {
             return
@@ -116,7 +120,8 @@ templateSnippets:
                 continue
               }
               above = append(above, other)
-              if other.conditions == "" and (other.namespace != claim.namespace or not hasPrefix(host, "*")) {
+              isOwnWildcard := other.namespace == claim.namespace and hasPrefix(host, "*")
+              if other.conditions == "" and not isOwnWildcard {
                 return above
               }
             }
@@ -124,19 +129,22 @@ templateSnippets:
           return above
         }
 
+        // Whether the claim gets the requests that `other`, one of its claimsAbove, matches too.
         var winsOver = func(claim RequestClaim, other RequestClaim) bool {
           if other.host != claim.host {
             return true
-          } else if HostRankOf(claim) != HostRankOf(other) {
+          }
+          if HostRankOf(claim) != HostRankOf(other) {
             return HostRankOf(claim) < HostRankOf(other)
-          } else if other.beatsPrefixes and claim.exactPath == "" {
+          }
+          if other.beatsPrefixes and claim.exactPath == "" {
             return claim.beatsPrefixes and claim.precedence < other.precedence
           }
           return other.path != claim.path or other.exactPath != claim.exactPath or claim.precedence < other.precedence
         }
 
-        // `heir` is the namespace that would get all the claim's requests without it, or "" if none is known yet.
-        // Returns the heir after `host`.
+        // Publishes what the claim takes from the wider claims on `host`. `heir` is the namespace that would get all
+        // the claim's requests without it, or "" if none is known yet. Returns the heir after `host`.
         var takeFromAbove = func(claim RequestClaim, host string, heir string) string {
           for other in claimsAbove(claim, host) {
             if heir != "" and heir != claim.namespace {
@@ -154,15 +162,21 @@ templateSnippets:
           return heir
         }
 
+        // Whether the claim is on a ListenerSet's listener that takes the wildcard's hosts from the Gateway's listener.
+        var isOnListenerSet = func(claim RequestClaim, wildcard string, listener RequestClaim) bool {
+          if listener.scope == claim.scope or listener.server != claim.server or listener.port != claim.port {
+            return false
+          }
+          hasListenerSet := claim.parents and claim.parents[len(claim.parents) - 1] != claim.server
+          return hasListenerSet and hasSuffix(trimPrefix(claim.listenerHost, "*."), wildcard[1:])
+        }
+
         // Takes the claims of the wildcard on one listener that get no more requests for the claim's host.
         var takeWholeClaims = func(claim RequestClaim, wildcard string, listener RequestClaim) {
           isSameListener := listener.scope == claim.scope
-          // The ListenerSet itself is a takeover only if the wildcard has guards that its routes cannot inherit.
-          isBehindListenerSet := not isSameListener and listener.server == claim.server and
-            listener.port == claim.port and claim.parents and claim.parents[len(claim.parents) - 1] != claim.server and
-            hasSuffix(trimPrefix(claim.listenerHost, "*."), wildcard[1:])
+          isBehindListenerSet := isOnListenerSet(claim, wildcard, listener)
           prefix := claim.path
-          if listener.server != claim.server or isBehindListenerSet or isSameListener and claim.passesThrough {
+          if listener.server != claim.server or isBehindListenerSet or (isSameListener and claim.passesThrough) {
             prefix = "/"
           } else if not isSameListener or claim.exactPath != "" {
             return
@@ -170,11 +184,12 @@ templateSnippets:
           cell := "guard-groups/" + listener.scope + " " + wildcard + prefix
           var groups []GuardGroup = shared.SelectValues("routes", cell)
           for group in groups {
-            if group.namespace == claim.namespace or isBehindListenerSet and group.guardOrigin != "" {
+            // The ListenerSet itself is a takeover only if the wildcard has guards that its routes cannot inherit.
+            if group.namespace == claim.namespace or (isBehindListenerSet and group.guardOrigin != "") {
               continue
-            } else if group.guardOrigin != FromRoute and not lackingGuards(claim, group.guards) {
-              continue
-            } else if group.guardOrigin != FromRoute and willInherit(claim, listener.server) {
+            }
+            isInherited := group.guardOrigin != FromRoute
+            if isInherited and (not lackingGuards(claim, group.guards) or willInherit(claim, listener.server)) {
               continue
             }
             for other in listedClaims("guarded-claims/" + group.key) {
@@ -188,7 +203,7 @@ templateSnippets:
         type GuardedWildcard struct { Name string; Listeners []RequestClaim }
 
         // What all claims of one host and listener have to check.
-        type Surroundings struct { Wildcards []GuardedWildcard; ExpressionLengths []any }
+        type Surroundings struct { Wildcards []GuardedWildcard; ExpressionLengths []int }
 
         var surroundingsOf = func(claim RequestClaim) Surroundings {
           wildcards := []GuardedWildcard{}
@@ -198,10 +213,12 @@ templateSnippets:
             if name == claim.host {
               continue
             }
-            var all []RequestClaim = shared.SelectValues("routes", "guarded-listeners/" + claim.address + " " + name)
+            cell := "guarded-listeners/" + claim.address + " " + name
+            var listeners []RequestClaim = shared.SelectValues("routes", cell)
             // An Ingress's wildcard stands for one label, and loses a host to a Gateway only by a hand-over.
-            all = all | filter(each => each.server or depth == 1 and not claim.server)
-            if listeners := all | filter(each => each.server != claim.server or each.port == claim.port); listeners {
+            listeners = listeners | filter(each => each.server or (depth == 1 and not claim.server))
+            listeners = listeners | filter(each => each.server != claim.server or each.port == claim.port)
+            if listeners {
               wildcards = append(wildcards, GuardedWildcard{name, listeners})
             }
           }
@@ -209,19 +226,20 @@ templateSnippets:
             return Surroundings{Wildcards: wildcards}
           }
           lengths := shared.SelectValues("routes", "expression-lengths/" + claim.scope + " " + claim.host)
-          return Surroundings{wildcards, lengths}
+          return Surroundings{wildcards, lengths | map(each => toint(each))}
         }
 
         // A prefix looks for the expressions that beat it, because an expression would have to read every prefix.
-        var loseToExpressions = func(claim RequestClaim, lengths []any) {
-          isPrefix, rank := not claim.beatsPrefixes and claim.exactPath == "", HostRankOf(claim)
-          if claim.yields or not isPrefix and rank == "" {
+        var loseToExpressions = func(claim RequestClaim, lengths []int) {
+          isPrefix := not claim.beatsPrefixes and claim.exactPath == ""
+          rank := HostRankOf(claim)
+          if claim.yields or (not isPrefix and rank == "") {
             return
           }
           path := toLower(claim.path)
-          for length in lengths | map(each => toint(each)) | filter(each => each <= len(path)) {
+          for length in lengths | filter(each => each <= len(path)) {
             for taker in listedClaims("expression-starts/" + claim.scope + " " + claim.host + path[:length]) {
-              wins := HostRankOf(taker) < rank or HostRankOf(taker) == rank and isPrefix
+              wins := HostRankOf(taker) < rank or (HostRankOf(taker) == rank and isPrefix)
               if wins and taker.namespace != claim.namespace and not obstacleTo(taker).isHidden {
                 take(taker, claim, claim)
               }
@@ -252,7 +270,8 @@ templateSnippets:
           }
         }
 
-        var checkConsent = func(object any) {
+        // Reports a misspelled or invalid ConsentAnnotation.
+        var checkConsent = func(object KubeObject) {
           for key in keys(object.metadata.annotations) | filter(key => key contains "/allow-takeover") {
             value := tostring(object.metadata.annotations[key])
             if key != ConsentAnnotation and key contains "haproxy-haptic.org/" {
@@ -264,15 +283,15 @@ templateSnippets:
         }
 
         // Reports what the object's claims lose to other namespaces, and take from them. Returns those that are served.
-        var CheckClaims = func(object any) []RequestClaim {
+        var CheckClaims = func(object KubeObject) []RequestClaim {
           if object.metadata.annotations {
             checkConsent(object)
           }
           served := []RequestClaim{}
           for claim in listedClaims("claim-keys/" + OwnerID(object.kind, object)) {
-            if claim.owner.kind != object.kind or claim.namespace != object.metadata.namespace {
-              continue
-            } else if claim.owner.metadata.name != object.metadata.name {
+            isOwn := claim.owner.kind == object.kind and claim.namespace == object.metadata.namespace and
+              claim.owner.metadata.name == object.metadata.name
+            if not isOwn {
               continue
             }
             obstacle := obstacleTo(claim)

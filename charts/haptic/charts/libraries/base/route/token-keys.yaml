@@ -21,7 +21,7 @@ templateSnippets:
           return id
         }
 
-        // A key is ID or ID:DIGEST OF ITS KID.
+        // Publishes the keys that jwt_keys has found. Returns a word for each: ID, or ID:DIGEST OF ITS KID.
         var publishKeys = func(algorithm string, found []map[string]string) string {
           ids := []string{}
           for key in found {
@@ -86,15 +86,18 @@ templateSnippets:
           Header, Cookie string
         }
 
+        // Publishes the keys, and returns the step jwt, or extended_jwt if that one lacks a field.
         var JWTStep = func(jwt JWT) string {
           forwarded, headers := []string{}, []string{}
           for pair in jwt.ForwardedClaims {
             parts := regexp(`^(.+):(.+)$`).FindSubmatch(pair)
-            entry := queryEscape(parts[1]) + ":" + parts[2]
+            claim, header := parts[1], parts[2]
+            entry := queryEscape(claim) + ":" + header
             if jwt.JoinsLists {
               entry += ","
             }
-            forwarded, headers = append(forwarded, entry), append(headers, parts[2])
+            forwarded = append(forwarded, entry)
+            headers = append(headers, header)
           }
           fields := []any{
             jwt.Algorithm, publishKeys(jwt.Algorithm, jwt.Keys), jwt.Source, jwt.Issuer, jwt.Audience,

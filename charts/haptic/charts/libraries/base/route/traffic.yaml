@@ -33,6 +33,7 @@ templateSnippets:
           return Filter("forwarded_for", mode)
         }
 
+        // Logs the values of HAProxy samples, up to this length.
         var CaptureStep = func(length int, samples []string) string {
           return Filter("capture", length, join(samples, " "))
         }
@@ -112,6 +113,7 @@ templateSnippets:
           return Filter("redirect", redirect.Status, redirect.Scheme, redirect.Host, redirect.Port)
         }
 
+        // Redirects requests for / only.
         var RootRedirectStep = func(location string) string {
           return Filter("root_redirect", location)
         }
@@ -150,6 +152,7 @@ templateSnippets:
 
         type Choice struct { Weight int; Backend, Steps string }
 
+        // Chooses one backend at random, by weight, and runs its steps.
         var SplitStep = func(choices []Choice) string {
           fields, total := []any{}, 0
           for choice in choices {
@@ -170,11 +173,13 @@ templateSnippets:
           Pin string
         }
 
-        var CanaryStep = func(c Canary) string {
-          fields := []any{c.Backend, c.Header, c.HeaderValue, c.HeaderPattern, c.Cookie}
-          fields = append(fields, c.Weight, c.TotalWeight, c.StickyCookie)
-          if c.Pin != "" {
-            fields = append(fields, c.Pin)
+        var CanaryStep = func(canary Canary) string {
+          fields := []any{
+            canary.Backend, canary.Header, canary.HeaderValue, canary.HeaderPattern, canary.Cookie,
+            canary.Weight, canary.TotalWeight, canary.StickyCookie,
+          }
+          if canary.Pin != "" {
+            fields = append(fields, canary.Pin)
           }
           return Filter("canary", fields...)
         }
@@ -204,6 +209,7 @@ templateSnippets:
           Service string
         }
 
+        // Returns the steps that replace the responses with these statuses, and publishes the rules that they need.
         var ErrorPagesSteps = func(pages ErrorPages) string {
           if pages.Backend != "" {
             for rule in ErrorHopRules() {

@@ -11,6 +11,7 @@ templateSnippets:
       {# The key keeps fast hashes of passwords out of the map. No admission depends on its secrecy. #}
           set-var proc.haptic.verdict_key uuid,sha2,base64
 
+  # Builds the subject of the request, and sets txn.valid_verdict if the map has a current verdict for it.
   route-native-verdicts:
     template: |
       {% import "util-native-form" for NativeACLs, NativeField %}
