@@ -15,10 +15,11 @@ templateSnippets:
   gateway-trust-bundle-500-cluster:
     template: |
       {%%-
-        object := resources.clusterTrustBundles.GetSingle(tostring(found["name"]))
-        found["text"] = object | dig_string("", "spec", "trustBundle")
+        bundle := resources.clusterTrustBundles.GetSingle(tostring(found["name"]))
+        found["text"] = bundle | dig_string("", "spec", "trustBundle")
       -%%}
 
+  # Lists the feature in a GatewayClass's status, if the installed Gateway API knows its name.
   gateway-supported-features-500-trust-bundles:
     requires: [gateways, clusterTrustBundles, httpRoutes, listenerSets]
     template: |

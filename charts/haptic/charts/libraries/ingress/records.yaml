@@ -23,6 +23,8 @@ templateSnippets:
           key, library, setting, status, layer, namespace, text, suggestion string
           isOnlyGuard, defersVariables bool
           problem, ca any
+          // For nginx-ingress, the value is a regular expression.
+          isExpression bool
 
           // Users declare these too.
           type, values, note, accepts, defaults, expands, replace, reject, lenient, optional, yields, service any
@@ -40,7 +42,8 @@ templateSnippets:
           unresolved, unreadGuards, skippedLogin, routeValues any
 
           // nginx-ingress
-          authProgram, authRequestHeaders, emptyVariables, gzipMinLength, pinsClients any
+          authProgram, emptyVariables []string
+          authRequestHeaders, gzipMinLength, pinsClients any
           defersVariables, exemptsFromAuth, hasNoFallback, hasSnippetTarget, readsScope, usesSystemCAs bool
 
           // haproxytech
@@ -71,6 +74,9 @@ templateSnippets:
         type IngressService record { name string; port IngressPort }
         type IngressPort record { name string; number int }
 
+        // The server-snippet of a host in nginx-ingress. `owner` is the name of its Ingress, if it has one.
+        type ServerSnippet record { owner, text string }
+
         type IngressOptions record {
           // `annotations` adds the host's defaults to `ownAnnotations`.
           annotations, ownAnnotations Annotations
@@ -81,7 +87,8 @@ templateSnippets:
           // nginx-ingress
           implicitRootRank string
           hasAccessSnippet, hasImplicitRoot, isNginx bool
-          nginxServer, usesExpressions any
+          nginxServer ServerSnippet
+          usesExpressions any
 
           // haproxytech
           routeACLs any

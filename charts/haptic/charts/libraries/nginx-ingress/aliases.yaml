@@ -1,4 +1,5 @@
-# A server-alias may be a regular expression, or a wildcard for any number of labels. host-alias takes only the names.
+# Translates server-alias, whose items may be regular expressions, or wildcards for any number of labels. The names go
+# to the setting host-alias, and the rest to host-alias-regex.
 templatingSettings:
   extraContext:
     nginxIngress:
@@ -50,53 +51,60 @@ templateSnippets:
         }
       %%}
 
+  # A list of plain names needs no translation.
   # Inherits: a, entry
   annotation-expand-610-nginx-aliases:
     template: |
+      {%- import "util-annotation-records" for Origin -%}
+      {%- import "util-nginx-alias-settings" for ExpandAliases -%}
       {%%-
         if entry.expands == "nginx-aliases" and regex_search(entry.text, `[~*]|(^|[,\s])\.`) {
-          _ = render "nginx-alias-expressions" inherit_context
+          ExpandAliases(a, entry)
         }
       -%%}
 
-  # Inherits: a, entry
-  nginx-alias-expressions:
+  util-nginx-alias-settings:
     template: |
+      {%- import "util-annotation-records" for Annotations, Origin -%}
+      {%- import "util-annotation-values" for ParseValue -%}
       {%- import "util-annotations" for Report -%}
       {%- import "util-nginx-aliases" for ReadAliases -%}
-      {%%-
-        aliases := ReadAliases(entry.text)
-        entry["text"] = join(aliases.Names, ",")
-        if not aliases.Names {
-          // An empty list would be invalid.
-          entry["values"] = map[string]any{"": []any{}}
-        }
-        if aliases.Pattern != "" and isNil(a.settings["host-alias-regex"]) {
-          a.settings["host-alias-regex"], a.sources["host-alias-regex"] = aliases.Pattern, entry
-        }
-        if aliases.Unserved {
-          problem := "the alias " + toJSON(abbreviate(join(aliases.Unserved, ", "), 200))
+      {%%
+        var reportUnserved = func(annotations Annotations, origin Origin, unserved []string) {
+          problem := "the alias " + toJSON(abbreviate(join(unserved, ", "), 200))
           if extraContext.nginxIngress.allowAliasExpressions == true {
             problem += " needs a valid expression without lookbehind or backreferences"
           } else {
             problem += " is an expression, which needs extraContext.nginxIngress.allowAliasExpressions"
           }
-          Report(a, entry, "AnnotationNotAllowed", problem, true)
+          Report(annotations, origin, "AnnotationNotAllowed", problem, true)
         }
-      -%%}
 
-  # Adds the server-alias of the host's oldest Ingress.
-  # Inherits: a, text
-  nginx-inherited-aliases:
-    template: |
-      {%- import "util-annotation-values" for ParseValue -%}
-      {%- import "util-nginx-aliases" for ReadAliases -%}
-      {%%-
-        aliases := ReadAliases(text)
-        hosts, _ := ParseValue(extraContext.annotationSettings["host-alias"], join(aliases.Names, ","))
-        a.settings["host-alias"] = unique(append(toStringSlice(hosts), toStringSlice(a.settings["host-alias"])...))
-        if aliases.Pattern != "" {
-          patterns := toStringSlice([]any{aliases.Pattern, a.settings["host-alias-regex"]}) | reject(each => each == "")
-          a.settings["host-alias-regex"] = join(unique(patterns), "|")
+        // Leaves only the names in the annotation's text, and sets host-alias-regex.
+        var ExpandAliases = func(annotations Annotations, origin Origin) {
+          s, aliases := annotations.settings, ReadAliases(origin.text)
+          origin.text = join(aliases.Names, ",")
+          if not aliases.Names {
+            // An empty list would be invalid.
+            origin.values = map[string]any{"": []any{}}
+          }
+          if aliases.Pattern != "" and isNil(s["host-alias-regex"]) {
+            s["host-alias-regex"] = aliases.Pattern
+            annotations.sources["host-alias-regex"] = origin
+          }
+          if aliases.Unserved {
+            reportUnserved(annotations, origin, aliases.Unserved)
+          }
         }
-      -%%}
+
+        // Adds the server-alias of the host's oldest Ingress to the settings.
+        var InheritAliases = func(annotations Annotations, text string) {
+          s, aliases := annotations.settings, ReadAliases(text)
+          hosts, _ := ParseValue(extraContext.annotationSettings["host-alias"], join(aliases.Names, ","))
+          s["host-alias"] = unique(append(toStringSlice(hosts), toStringSlice(s["host-alias"])...))
+          if aliases.Pattern != "" {
+            patterns := toStringSlice([]any{aliases.Pattern, s["host-alias-regex"]}) | reject(each => each == "")
+            s["host-alias-regex"] = join(unique(patterns), "|")
+          }
+        }
+      %%}

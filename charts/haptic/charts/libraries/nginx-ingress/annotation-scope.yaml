@@ -14,21 +14,25 @@ templatingSettings:
 templateSnippets:
   util-nginx-scope:
     template: |
+      {%- import "util-nginx-records" for ScopeSettings -%}
       {%%
         const NginxPrefix = "nginx.ingress.kubernetes.io/"
 
         // The key with the standard prefix, or "" if the settings turn the annotation off. Other keys are unchanged.
-        var StandardKey = func(settings any, class string, key string) string {
+        var StandardKey = func(settings ScopeSettings, class string, key string) string {
           if toStringSlice(settings.classes) not contains class {
             return key
           }
-          prefix := tostring(settings.annotationsPrefix) + "/"
-          name := trimPrefix(key, prefix)
+          name := trimPrefix(key, tostring(settings.annotationsPrefix) + "/")
+          hasConfiguredPrefix := name != key
           switch {
-          case name == key and not hasPrefix(key, NginxPrefix):
+          case not hasConfiguredPrefix and not hasPrefix(key, NginxPrefix):
             return key
-          case name == key, name == "ssl-passthrough" and not settings.sslPassthrough,
-            hasSuffix(name, "-snippet") and not settings.snippetAnnotations:
+          case not hasConfiguredPrefix:
+            return ""
+          case name == "ssl-passthrough" and not settings.sslPassthrough:
+            return ""
+          case hasSuffix(name, "-snippet") and not settings.snippetAnnotations:
             return ""
           }
           return NginxPrefix + name
@@ -38,20 +42,22 @@ templateSnippets:
   util-nginx-read-as:
     template: |
       {%- import "util-annotation-entries" for AnnotationEntry -%}
+      {%- import "util-nginx-records" for ScopeSettings -%}
       {%- import "util-nginx-scope" for NginxPrefix, StandardKey -%}
       {%%
         // The library has these, but ingress-nginx does not.
         const extensions = `^(hsts.*|custom-(request|response)-headers|session-cookie-hash|use-proxy-protocol)$`
 
         // The key as which an annotation of an Ingress or of its Service is read, or "" if it is ignored.
-        var ReadAs = func(settings any, class string, key string, isService bool) string {
+        var ReadAs = func(settings ScopeSettings, class string, key string, isService bool) string {
           key = StandardKey(settings, class, key)
           if key == "" or toStringSlice(settings.strictClasses) not contains class {
             return key
           }
           if name := trimPrefix(key, NginxPrefix); name != key {
             known := extraContext.annotationDialects["nginx-ingress"].annotations
-            if isService or isNil(known[name]) and keys(known) not contains name or regex_search(name, extensions) {
+            isUnknown := isNil(known[name]) and keys(known) not contains name
+            if isService or isUnknown or regex_search(name, extensions) {
               return ""
             }
           } else if regex_search(tostring(AnnotationEntry(key, nil).library), `^(nginx-ingress|haproxy|traefik)`) {
@@ -61,18 +67,20 @@ templateSnippets:
         }
       %%}
 
+  # Renames or ignores the annotations of an Ingress and its Services. Warns if an ignored one looks like a guard.
   # Inherits: keyContext
   annotation-read-as-700-nginx:
     template: |
+      {%- import "util-annotation-class" for ClassName -%}
       {%- import "util-annotation-contexts" for KeyContext -%}
       {%- import "util-annotation-entries" for AnnotationEntry -%}
       {%- import "util-annotations" for Report -%}
       {%- import "util-nginx-read-as" for ReadAs -%}
-      {%- import "util-annotation-class" for ClassName -%}
       {%%-
         annotations, readAs := keyContext.annotations, keyContext.readAs
         isService := annotations.isService == true
-        if annotations.kind and annotations.kind != "ingress" or isService and isNil(annotations.ingress) {
+        isOtherKind := annotations.kind and annotations.kind != "ingress"
+        if isOtherKind or (isService and isNil(annotations.ingress)) {
           return
         }
         class := ClassName(annotations.ingress | fallback(annotations.object))

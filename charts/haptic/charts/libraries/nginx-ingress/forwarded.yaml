@@ -1,3 +1,4 @@
+# The option use-forwarded-headers of ingress-nginx: a trusted proxy chooses the Host header that pods get.
 templatingSettings:
   extraContext:
     nginxIngress:

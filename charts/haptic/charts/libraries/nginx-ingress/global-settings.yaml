@@ -29,10 +29,10 @@ templateSnippets:
             fail("extraContext.nginxIngress." + name + " has " + toJSON(item) + ". Use " + expected + ".")
           }
         }
-        header := "the name of a header that routes may change"
-        check("hideHeaders", toStringSlice(settings.hideHeaders), IsModifiableHeader, header)
-        check("addHeaders", keys(settings.addHeaders), IsModifiableHeader, header)
-        check("proxySetHeaders", keys(settings.proxySetHeaders), IsModifiableHeader, header)
+        headerName := "the name of a header that routes may change"
+        check("hideHeaders", toStringSlice(settings.hideHeaders), IsModifiableHeader, headerName)
+        check("addHeaders", keys(settings.addHeaders), IsModifiableHeader, headerName)
+        check("proxySetHeaders", keys(settings.proxySetHeaders), IsModifiableHeader, headerName)
         check("blockCidrs", toStringSlice(settings.blockCidrs), IsCIDR, "an IP address or CIDR")
         if settings.forwardedForHeader {
           check("forwardedForHeader", []string{settings.forwardedForHeader}, IsHeaderName, "a header name")
@@ -50,6 +50,7 @@ templateSnippets:
           http-request set-src {{ Quote(address) }} if via_proxy
       {% end %}
 
+  # Answers 403 to the blocked addresses, user agents and referers.
   frontend-extra-020-nginx-blocked-clients:
     template: |
       {% import "util-escape" for Quote %}
@@ -103,6 +104,7 @@ templateSnippets:
   # Inherits: a, s
   annotation-dialect-730-nginx-global-auth:
     template: |
+      {%- import "util-annotation-records" for Annotations -%}
       {%- import "util-annotations" for Unresolved -%}
       {%%-
         origin := a.sources["auth-url"]
@@ -115,6 +117,7 @@ templateSnippets:
         if origin.library != "nginx-ingress" {
           return
         }
+        // A setting that has a source is not read from the layers below.
         const names = "url method forward-body signin signin-redirect-param request-redirect headers-succeed " +
           "path-as-sent"
         for name in split(names, " ") {

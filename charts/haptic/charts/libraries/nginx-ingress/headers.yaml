@@ -13,21 +13,27 @@ templatingSettings:
           nginx-compatible: {status: supported, note: ""}
 
 templateSnippets:
+  # The flag "nginx" turns the rules below on for a route that asks for them.
   # Inherits: options, route, s
   annotation-policy-020-nginx-compatible:
     template: |
+      {%- import "util-ingress-records" for IngressOptions -%}
+      {%- import "util-route-records" for RouteView -%}
       {%%-
         if s["nginx-compatible"] and not options.isNginx {
-          route["flags"] = append(toStringSlice(route.flags), "nginx")
+          route.flags = append(toStringSlice(route.flags), "nginx")
         }
       -%%}
 
+  # Every Ingress of this dialect has that flag.
   # Inherits: options, route
   ingress-route-400-nginx-headers:
     template: |
+      {%- import "util-ingress-records" for IngressOptions -%}
+      {%- import "util-route-records" for RouteView -%}
       {%%-
         if options.isNginx {
-          route["flags"] = append(toStringSlice(route.flags), "nginx")
+          route.flags = append(toStringSlice(route.flags), "nginx")
         }
       -%%}
 
@@ -59,14 +65,16 @@ templateSnippets:
   # Inherits: a, s
   annotation-policy-410-nginx-authorization:
     template: |
+      {%- import "util-annotation-records" for Annotations -%}
       {%- import "util-route-headers" for Header, HeaderStep -%}
       {%%-
         if not s["auth-secret"] or a.sources["auth-secret"].library != "nginx-ingress" {
           return
         }
-        identity := toStringSlice(s["auth-headers-succeed"]) | map(name => toLower(name))
-        isRead := regex_search(tostring(s["configuration-snippet"]), `(?i)proxy_set_header\s+["']?authorization\b`)
-        if identity not contains "authorization" and not isRead {
+        fromAuthService := toStringSlice(s["auth-headers-succeed"]) | map(name => toLower(name))
+        snippet := tostring(s["configuration-snippet"])
+        snippetSetsIt := regex_search(snippet, `(?i)proxy_set_header\s+["']?authorization\b`)
+        if fromAuthService not contains "authorization" and not snippetSetsIt {
           show HeaderStep(Header{Operation: "remove", Side: "request", Name: "Authorization"})
         }
       -%%}

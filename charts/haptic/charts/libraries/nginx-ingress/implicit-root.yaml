@@ -4,21 +4,23 @@ templateSnippets:
   util-nginx-root:
     template: |
       {%- import "util-acme" for IsChallengePath -%}
+      {%- import "util-ingress-records" for IngressRule -%}
       {%- import "util-names" for AgeRank -%}
       {%%
         // Publishes the name of the Ingress that has the implicit root, or "" if a rule has all paths of the host.
-        var PublishRoot = func(ingress resources.ingresses.T, rule any) {
+        var PublishRoot = func(ingress resources.ingresses.T, rule IngressRule) {
           publish := func(precedence string, name string) {
             key := join_key(" ", ingress.metadata.namespace, rule.host, "root")
             shared.PublishRanked("nginx-hosts", key, precedence + AgeRank(ingress), name)
           }
-          paths := toSlice(rule.http.paths)
-          if ingress.spec.defaultBackend or paths | filter(path => path.path == "/" and path.pathType != "Exact") {
+          paths := rule.http.paths
+          rootPaths := paths | filter(path => path.path == "/" and path.pathType != "Exact")
+          if ingress.spec.defaultBackend or rootPaths {
             publish("0", "")
           } else if not paths {
             // Such a rule has no other purpose.
             publish("1", ingress.metadata.name)
-          } else if paths | reject(path => IsChallengePath(tostring(path.path))) {
+          } else if paths | reject(path => IsChallengePath(path.path)) {
             // A solver's temporary Ingress must not take the host from a wildcard.
             publish("2", ingress.metadata.name)
           }
@@ -30,37 +32,49 @@ templateSnippets:
   # Inherits: host, ingress, options
   ingress-host-620-nginx-implicit-root:
     template: |
+      {%- import "util-ingress-records" for IngressOptions -%}
       {%%-
-        options["hasImplicitRoot"] = false
+        options.hasImplicitRoot = false
         s := options.annotations.settings
         if not options.isNginx or host == "" or s["ssl-passthrough"] {
           return
         }
-        name, _ := shared.Select("route-inputs", "nginx-hosts", join_key(" ", ingress.metadata.namespace, host, "root"))
-        options["hasImplicitRoot"], options["implicitRootRank"] = name == ingress.metadata.name, "~~~"
+        key := join_key(" ", ingress.metadata.namespace, host, "root")
+        owner, _ := shared.Select("route-inputs", "nginx-hosts", key)
+        options.hasImplicitRoot = owner == ingress.metadata.name
+        // The smallest rank wins, and "~" sorts last.
+        options.implicitRootRank = "~~~"
         if s["root-redirect"] or options.nginxServer {
-          options["implicitRootRank"] = "~~"
+          options.implicitRootRank = "~~"
         }
       -%%}
 
   # Inherits: path, route
   ingress-route-410-nginx-implicit-root:
     template: |
+      {%- import "util-ingress-records" for IngressPath -%}
+      {%- import "util-nginx-default-backend" for UseDefaultBackend -%}
+      {%- import "util-route-records" for RouteView -%}
       {%%-
         if path.isImplicit {
-          route["flags"] = append(toStringSlice(route.flags), "implicit")
-          _ = render "nginx-default-backend" inherit_context
+          route.flags = append(toStringSlice(route.flags), "implicit")
+          UseDefaultBackend(route)
         }
       -%%}
 
-  # Inherits: route
-  nginx-default-backend:
+  util-nginx-default-backend:
     template: |
       {%- import "util-error-page-steps" for UseServicePort -%}
-      {%%-
-        if id := split(tostring(extraContext.annotations.defaultBackendService), "/"); len(id) == 2 {
+      {%- import "util-route-records" for RouteView -%}
+      {%%
+        // Sends the route to the operator's default Service, if there is a usable one.
+        var UseDefaultBackend = func(route RouteView) {
+          id := split(tostring(extraContext.annotations.defaultBackendService), "/")
+          if len(id) != 2 {
+            return
+          }
           if backend := UseServicePort(id[0], id[1]); backend.Reason == "" {
-            route["backend"], route["serviceBackend"] = backend.Name, backend.Name
+            route.backend, route.serviceBackend = backend.Name, backend.Name
           }
         }
-      -%%}
+      %%}

@@ -1,16 +1,19 @@
 # NGINX sends a buffered body with its length. In HAProxy only a filter can change the framing, so a body of unknown
 # length takes the hop of base/route/body-hop.yaml, whose filter does. The limit 2^52 stands for none.
 templateSnippets:
+  # Flags the routes with proxy-request-buffering.
   # Inherits: route, s
   annotation-policy-206-nginx-buffering:
     template: |
       {%- import "util-annotations" for Flag -%}
+      {%- import "util-route-records" for RouteView -%}
       {%%-
         if s["request-buffering"] and route.flags contains "nginx" {
           Flag(route, "nginx-buffers")
         }
       -%%}
 
+  # Sends their uploads of unknown length to the hop.
   frontend-filters-899-nginx-buffering:
     template: |
       {# The last ACL sets the variables that lead to the hop. #}

@@ -6,6 +6,7 @@ templatingSettings:
       trailingSlashRedirect: false
 
 templateSnippets:
+  # Publishes the paths without a final slash.
   # The redirect is an exact route, which must not win over a prefix /docs of any namespace or dialect.
   route-inputs-710-nginx-written-paths:
     requires: [ingresses, ingressClasses]
@@ -27,9 +28,14 @@ templateSnippets:
         }
       -%%}
 
+  # Adds the redirect for a literal path that ends with a slash.
   # Inherits: ingress, options, path, rank, route
   ingress-finish-910-nginx-trailing-slash:
     template: |
+      {%- import "util-annotation-contexts" for NewRouteContext -%}
+      {%- import "util-ingress-records" for IngressOptions -%}
+      {%- import "util-nginx-slash-redirect" for PublishSlashRedirect -%}
+      {%- import "util-route-records" for RouteView -%}
       {%%-
         if not extraContext.nginxIngress.trailingSlashRedirect or not options.isNginx {
           return
@@ -37,31 +43,33 @@ templateSnippets:
         isServed := not route.skip and not route.closed and not options.passthrough
         isLiteral := route.match != "regex" and not options.usesExpressions
         if isServed and isLiteral and regex_search(route.path, `[^/]/$`) {
-          _ = render "nginx-trailing-slash-route" inherit_context
+          PublishSlashRedirect(NewRouteContext(ingress, options, path, route, rank))
         }
       -%%}
 
-  # Inherits: ingress, options, path, rank, route
-  nginx-trailing-slash-route:
+  util-nginx-slash-redirect:
     template: |
       {%- import "ingress-publish-route" for PublishRoute -%}
-      {%- import "util-annotation-contexts" for NewRouteContext -%}
+      {%- import "util-annotation-contexts" for NewRouteContext, RouteContext -%}
       {%- import "util-other-hosts" for PublishOtherHosts -%}
       {%- import "util-route-paths" for Redirect, RedirectStep -%}
-      {%%-
-        bare := trimSuffix(route.path, "/")
-        if _, found := shared.Select("route-inputs", "nginx-written-paths", join_key(" ", route.host, bare)); found {
-          return
+      {%- import "util-route-records" for RouteView -%}
+      {%%
+        // Publishes a copy of the route for its path without the slash, unless a rule has that path.
+        var PublishSlashRedirect = func(context RouteContext) {
+          route := context.route
+          bare := trimSuffix(route.path, "/")
+          if _, found := shared.Select("route-inputs", "nginx-written-paths", join_key(" ", route.host, bare)); found {
+            return
+          }
+          // `haptic convert` reads this.
+          route.hasSlashRedirect = true
+          // The guards stay behind the redirect, because an ambiguous path such as /docs;a must still pass them.
+          steps := RedirectStep(Redirect{Status: 301, Location: "$scheme://$host$uri/$is_args$args"}) + route.policy
+          redirect := merge(route, RouteView{match: "exact", path: bare, policy: steps, prefixClaim: ""})
+          // Every written rule wins over it.
+          rank := "~" + context.rank
+          _ = PublishRoute(context.ingress, redirect, rank)
+          PublishOtherHosts(NewRouteContext(context.ingress, context.options, context.path, redirect, rank))
         }
-        publish := func(route map[string]any, rank string) {
-          _ = PublishRoute(ingress, route, rank)
-          PublishOtherHosts(NewRouteContext(ingress, options, path, route, rank))
-        }
-        // The guards stay behind the redirect, because an ambiguous path such as /docs;a must still pass them.
-        redirect := RedirectStep(Redirect{Status: 301, Location: "$scheme://$host$uri/$is_args$args"})
-        changes := map[string]any{"match": "exact", "path": bare, "policy": redirect + tostring(route.policy)}
-        changes["prefixClaim"] = ""
-        // `haptic convert` reads this.
-        route["hasSlashRedirect"] = true
-        publish(merge(route, changes), "~" + rank)
-      -%%}
+      %%}

@@ -24,23 +24,27 @@ templateSnippets:
     template: |
       {%%
         types := extraContext.nodeAddresses.types
-        if not regex_search(toJSON(types), `^\[("((Ex|In)ternal(IP|DNS)|Hostname)",?)+\]$`) {
+        known := []string{"ExternalIP", "InternalIP", "ExternalDNS", "InternalDNS", "Hostname"}
+        items, isList := types.([]any)
+        if not isList or not items or items | reject(each => known contains tostring(each)) {
           fail("extraContext.nodeAddresses.types is " + toJSON(types) +
             ". List one or more of ExternalIP, InternalIP, ExternalDNS, InternalDNS and Hostname.")
         }
       %%}
 
+  # Publishes the addresses of the node of each ready HAProxy pod of this release.
   routes-050-node-addresses:
     requires: [loadBalancerPods, loadBalancerNodes]
     incremental: {source: loadBalancerPods, group: routes, effects: [publishValue]}
     template: |
       {%%-
-        isReady := toSlice(item.status.conditions) | filter(each => each["type"] == "Ready" and each.status == "True")
+        conditions := toSlice(item.status.conditions)
+        isReady := len(conditions | filter(each => each["type"] == "Ready" and each.status == "True")) > 0
         isOwn := not isNil(controller.haproxy_pods.GetSingle(item.metadata.namespace, item.metadata.name))
         if not isOwn or not isReady or item.metadata.deletionTimestamp {
           return
         }
-        var node any = resources.loadBalancerNodes.GetSingle(tostring(item.spec.nodeName))
+        node := resources.loadBalancerNodes.GetSingle(tostring(item.spec.nodeName))
         for wanted in toStringSlice(extraContext.nodeAddresses.types) {
           entries := toSlice(node.status.addresses) | filter(each => each["type"] == wanted)
           for entry in entries {

@@ -7,17 +7,25 @@ templateSnippets:
       {%- import "util-nginx-services" for ProxiedService -%}
       {%- import "util-nginx-table" for FindDirective -%}
       {%%
+        // The regular expression among a directive's arguments, or "".
+        var expressionOf = func(name string, args []string) string {
+          if name == "rewrite" and args {
+            return args[0]
+          }
+          text := join(args, " ")
+          if (name != "location" and name != "if") or text not contains "~" {
+            return ""
+          }
+          afterOperator := regexp(`^[^~]*~\*? ?`).ReplaceAll(text, "")
+          if name == "if" {
+            return regexp(` ?\)$`).ReplaceAll(afterOperator, "")
+          }
+          return afterOperator
+        }
+
         // Continues the sentence "the directive NAME". The scope is that of Translate.
         var Advice = func(name string, args []string, scope string) string {
-          pattern := ""
-          if name == "rewrite" and args {
-            pattern = args[0]
-          } else if (name == "location" or name == "if") and regex_search(join(args, " "), `~`) {
-            pattern = regexp(`^[^~]*~\*? ?`).ReplaceAll(join(args, " "), "")
-            if name == "if" {
-              pattern = regexp(` ?\)$`).ReplaceAll(pattern, "")
-            }
-          }
+          pattern := expressionOf(name, args)
           service := ProxiedService(join(args, " "), "")
           switch {
           case hasPrefix(scope, "auth") and (name != "if" or IsRegex(pattern)):

@@ -1,81 +1,6 @@
 # Validates single NGINX directives. A valid one becomes an instruction for lua/nginx-program.lua: its name, the number
 # of its arguments, and the arguments.
 templateSnippets:
-  util-nginx-table:
-    template: |
-      {%%
-        type Directive struct {
-          // An expression for the contexts in which it becomes an instruction: server, location or auth, and each with
-          // "-if". compile.yaml places those that have a block.
-          Places string
-          // The setting that means the same and its type, or else the annotations to use instead.
-          Setting, Type, Instead string
-        }
-
-        const rewritePhase, response, plain = `(server|location)(-if)?`, `server|location(-if)?`, `server|location`
-
-        // A name that ends with * stands for all that start with these words.
-        var table = map[string]Directive{
-          "set": {Places: `.*`}, "return": {Places: `.*`},
-          "break": {Places: rewritePhase}, "rewrite": {Places: rewritePhase},
-          "add_header": {Places: response}, "expires": {Places: response}, "more*": {Places: response},
-          "proxy_set_header": {Places: plain + `|auth`}, "auth_request_set": {Places: plain + `|auth`},
-          "grpc_set_header": {Places: plain}, "proxy_hide_header": {Places: plain}, "default_type": {Places: plain},
-          "allow": {Places: plain}, "deny": {Places: plain},
-          "underscores_in_headers": {Places: `server`}, "internal": {Places: `location`},
-          "client_max_body_size": {Setting: "max-request-body-size", Type: "size", Instead: "proxy-body-size"},
-          "proxy_connect_timeout": {Setting: "timeout-connect", Type: "seconds"},
-          "proxy_read_timeout": {Setting: "proxy-read-timeout", Type: "seconds"},
-          "proxy_send_timeout": {Setting: "proxy-send-timeout", Type: "seconds"},
-          "proxy_ssl_name": {Setting: "proxy-ssl-name", Type: "nginx-ssl-name"},
-          "proxy_ssl_server_name": {Setting: "proxy-ssl-server-name", Type: "bool"},
-          "send_timeout": {Setting: "timeout-client", Type: "seconds"},
-          "auth_basic*": {Instead: "auth-type and auth-secret"},
-          "proxy_ssl_trusted_certificate": {Instead: "proxy-ssl-secret"},
-          "error_page": {Instead: "custom-http-errors and default-backend"},
-          "proxy_intercept_errors": {Instead: "custom-http-errors and default-backend"},
-          "limit_req*": {Instead: "limit-rps"}, "limit_conn*": {Instead: "limit-connections"},
-          "limit_rate*": {Instead: "limit-rate"}, "proxy_next*": {Instead: "proxy-next-upstream"},
-          "mirror*": {Instead: "mirror-target"}, "modsecurity*": {Instead: "a WAF"},
-          "proxy_cookie_domain": {Instead: "proxy-cookie-domain"}, "proxy_cookie_path": {Instead: "proxy-cookie-path"},
-          "ssl_verify*": {Instead: "auth-tls-secret"}, "ssl_client_certificate": {Instead: "auth-tls-secret"},
-          "ssl_ciphers": {Instead: "ssl-ciphers"},
-        }
-
-        var FindDirective = func(name string) Directive {
-          words := split(name + "_", "_")
-          for key in []string{name, words[0] + "_" + words[1] + "*", words[0] + "*"} {
-            if table contains key {
-              return table[key]
-            }
-          }
-          return Directive{}
-        }
-
-        // The route gets a step for the Service's name only if its steps mention that variable.
-        var WithUpstreamName = func(word string) string {
-          if word not contains "proxy_" {
-            return word
-          }
-          variable := regexp(`\$(proxy_(upstream_name|host)\b|\{proxy_(upstream_name|host)\})`)
-          return variable.ReplaceAll(word, "$${namespace}-$${service_name}-$${service_port}")
-        }
-      %%}
-
-  util-nginx-defaults:
-    template: |
-      {%%
-        // Directives with the value that they have anyway. routes.yaml reads proxy_intercept_errors.
-        const DefaultDirectives = `^((auth_(request|basic)|proxy_(ssl_verify|redirect|cache|store|bind|force_ranges)|` +
-          `(proxy|grpc|fastcgi)_intercept_errors|proxy_cookie_(domain|path|flags)|proxy_ignore_client_abort|` +
-          `recursive_error_pages|autoindex|ssi|mirror|userid|gunzip|aio|directio|open_file_cache|disable_symlinks|` +
-          `client_body_in_(file_only|single_buffer)|limit_(req|conn)_dry_run|charset|msie_refresh|` +
-          `(port|server_name)_in_redirect) off|` +
-          `(proxy_pass_request_(body|headers)|mirror_request_body|merge_slashes|etag|absolute_redirect|` +
-          `ignore_invalid_headers|msie_padding) on|` +
-          `((proxy_)?limit_rate|limit_rate_after|proxy_next_upstream_timeout|auth_delay) 0s?|if_modified_since exact)$`
-      %%}
-
   util-nginx-directives:
     template: |
       {%- import "util-address-lists" for AddressList -%}
@@ -115,6 +40,7 @@ templateSnippets:
           return append([]string{name, tostring(len(args))}, args...)
         }
 
+        // Whether a variable of this name exists without any snippet.
         var IsBuiltIn = func(name string) bool {
           return IsTemplate("${" + name + "}") or regex_search(name, ownVariables)
         }
@@ -142,8 +68,8 @@ templateSnippets:
           return ToPCRE(pattern)
         }
 
-        // ingress-nginx chooses the backend and builds its own headers with these.
         var isSettable = func(variable string) bool {
+          // ingress-nginx chooses the backend and builds its own headers with these.
           reserved := `^(proxy_(upstream_name|alternative_upstream_name|host|port)$|pass_|upstream_|ssl_|limit_rate)`
           name := toLower(trimPrefix(variable, "$"))
           return regex_search(variable, `^\$[A-Za-z_]\w*$`) and not regex_search(name, reserved) and
@@ -158,10 +84,12 @@ templateSnippets:
           return IsModifiableHeader(name) and not regex_search(name, `^-|[$*]`)
         }
 
+        // Translates more_set_headers, more_clear_headers and their forms for the request ("input").
         var moreHeaders = func(name string, args []string) []string {
-          statuses, side, result := "", "more_headers", []string{}
+          instruction, statuses := "more_headers", ""
+          result := []string{}
           if name contains "input" {
-            side = "more_input_headers"
+            instruction = "more_input_headers"
           } else if len(args) > 2 and args[0] == "-s" and regex_search(args[1], `^\d{3}( \d{3})*$`) {
             statuses, args = args[1], args[2:]
           }
@@ -172,10 +100,11 @@ templateSnippets:
             if name contains "clear" {
               header, value = strip(split(arg, ":")[0]), ""
             }
+            // Only a removal may end with a wildcard.
             if not isHeader(header) and not (value == "" and isHeader(trimSuffix(header, "*"))) {
               return nil
             }
-            result = append(result, Instruction(side, header, value, statuses)...)
+            result = append(result, Instruction(instruction, header, value, statuses)...)
           }
           return result
         }
@@ -190,7 +119,8 @@ templateSnippets:
           }
           units := map[string]int{"": 1, "s": 1, "m": 60, "h": 3600, "d": 86400, "w": 604800}
           units["M"], units["y"] = 30 * 86400, 365 * 86400
-          return Instruction("expires", parts[1] + tostring(toint(parts[2]) * units[parts[3]]))
+          sign, seconds := parts[1], toint(parts[2]) * units[parts[3]]
+          return Instruction("expires", sign + tostring(seconds))
         }
 
         var rewrite = func(pattern string, target string, flag string) []string {
@@ -205,8 +135,8 @@ templateSnippets:
 
         // The instructions for a directive without a block, or nil. The table lists the contexts.
         var Translate = func(name string, args []string, context string) []string {
-          count, padded := len(args), append([]string{}, args...)
-          padded = append(padded, "", "", "")
+          count := len(args)
+          padded := append(append([]string{}, args...), "", "", "")
           first, second, third := padded[0], padded[1], padded[2]
           switch {
           case not regex_search(context, "^(" + FindDirective(name).Places + ")$"):
@@ -215,7 +145,8 @@ templateSnippets:
             return nil
           case name == "break" and count == 0, name == "internal" and count == 0:
             return Instruction(name)
-          case (name == "set" or name == "auth_request_set" and first != "$args") and count == 2 and isSettable(first):
+          case name == "set" and count == 2 and isSettable(first),
+            name == "auth_request_set" and count == 2 and first != "$args" and isSettable(first):
             return Instruction(name, toLower(first[1:]), second)
           case name == "return" and count == 1 and regex_search(first, `^(https?://|\$scheme)`):
             return Instruction(name, "302", first)
@@ -225,7 +156,7 @@ templateSnippets:
             if []string{"", "last", "break", "redirect", "permanent"} contains third {
               return rewrite(first, second, third)
             }
-          case name == "add_header" and isHeader(first) and (count == 2 or count == 3 and third == "always"):
+          case name == "add_header" and isHeader(first) and (count == 2 or (count == 3 and third == "always")):
             return Instruction(name, first, oneLine(second), third)
           case regex_search(name, `^more_(set|clear)_(input_)?headers$`):
             return moreHeaders(name, args)
@@ -242,30 +173,36 @@ templateSnippets:
             return Instruction("access", name, AddressList("nginx " + first, []string{first}))
           case name == "underscores_in_headers" and count == 1:
             // It cannot turn off what nginxIngress.underscoresInHeaders has turned on.
-            if first == "on" or first == "off" and not extraContext.nginxIngress.underscoresInHeaders {
+            if first == "on" or (first == "off" and not extraContext.nginxIngress.underscoresInHeaders) {
               return Instruction(name + "_" + first)
             }
           }
           return nil
         }
 
-        // The instruction that opens an if block, or nil.
-        var Condition = func(args []string) []string {
-          if not args or not hasPrefix(args[0], "(") or not hasSuffix(args[len(args) - 1], ")") {
-            return nil
-          }
-          words := []string{}
+        // The words of a condition. A parenthesis may be a word of its own, or part of the first or last.
+        var withoutParentheses = func(args []string) []string {
+          words, last := []string{}, len(args) - 1
           for i, word := range args {
             if i == 0 {
               word = word[1:]
             }
-            if i == len(args) - 1 {
+            if i == last {
               word = trimSuffix(word, ")")
             }
-            if word != "" or i > 0 and i < len(args) - 1 {
+            if word != "" or (i > 0 and i < last) {
               words = append(words, word)
             }
           }
+          return words
+        }
+
+        // The instruction that opens an if block, or nil. Its arguments are the variable, the operator and the operand.
+        var Condition = func(args []string) []string {
+          if not args or not hasPrefix(args[0], "(") or not hasSuffix(args[len(args) - 1], ")") {
+            return nil
+          }
+          words := withoutParentheses(args)
           switch {
           case not words or not regex_search(words[0], `^\$[A-Za-z_]\w*$`):
             return nil

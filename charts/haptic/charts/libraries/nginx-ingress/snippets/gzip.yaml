@@ -11,64 +11,78 @@ templateSnippets:
         }
       %%}
 
+  # Hosts differ in their server-snippet, so each gets its own copy of the settings.
   # Inherits: options
   ingress-host-640-nginx-gzip:
     template: |
+      {%- import "util-ingress-records" for IngressOptions -%}
+      {%- import "util-nginx-gzip-settings" for WithGzipSettings -%}
       {%%-
         own, global := options.annotations.settings["configuration-snippet"], extraContext.nginxIngress
-        if not own and not options.nginxServer or renderSubject.rejected {
+        if not (own or options.nginxServer) or renderSubject.rejected {
           return
         }
         // A later one overrides an earlier one.
         texts := toStringSlice([]any{global.serverSnippet, options.nginxServer.text, global.locationSnippet, own})
         if texts | filter(text => text contains "gzip") {
-          _ = render "nginx-gzip-settings" inherit_context
+          options.annotations = WithGzipSettings(options.annotations, texts)
         }
       -%%}
 
-  # The directives override the cluster's defaults, but no annotation. Hosts differ in their server-snippet, so each
-  # gets a copy of the settings.
-  # Inherits: options, texts
-  nginx-gzip-settings:
+  util-nginx-gzip-settings:
     template: |
+      {%- import "util-annotation-records" for Annotations, Origin -%}
       {%- import "util-annotation-values" for ParseValue -%}
+      {%- import "util-nginx-copy-annotations" for CopyAnnotations -%}
       {%- import "util-nginx-gzip" for IsGzipDirective -%}
+      {%- import "util-nginx-records" for NginxDirective -%}
       {%- import "util-nginx-snippet" for ParseSnippet -%}
-      {%%-
-        given := map[string][]string{"gzip": {}, "gzip_types": {}, "gzip_min_length": {}}
-        for text in texts {
-          directives, _ := ParseSnippet(text)
-          for directive in directives | filter(each => IsGzipDirective(each.name, toStringSlice(each.args))) {
-            given[tostring(directive.name)] = toStringSlice(directive.args)
+      {%%
+        // The arguments of each gzip directive, by its name.
+        var readGzipDirectives = func(snippets []string) map[string][]string {
+          given := map[string][]string{"gzip": {}, "gzip_types": {}, "gzip_min_length": {}}
+          for text in snippets {
+            directives, _ := ParseSnippet(text)
+            for directive in directives | filter(each => IsGzipDirective(each.name, each.args)) {
+              given[directive.name] = directive.args
+            }
           }
-        }
-        s, sources := merge(options.annotations.settings, nil), merge(options.annotations.sources, nil)
-        a := merge(options.annotations, map[string]any{"settings": s, "sources": sources, "cache": map[string]any{}})
-        set := func(setting string, value any) {
-          if isNil(s[setting]) or sources[setting].layer == "extraContext.routeDefaults" {
-            s[setting], sources[setting] = value, map[string]any{"key": "gzip in an NGINX snippet"}
-          }
+          return given
         }
 
-        wasEnabled := s["compress-enable"]
-        if given["gzip"] {
-          set("compress-enable", given["gzip"][0] == "on")
-        }
-        types := append([]string{"text/html"}, given["gzip_types"]...)
-        hasOwnTypes := given["gzip_types"] or not wasEnabled
-        if s["compress-enable"] and hasOwnTypes and types not contains "*" {
-          // NGINX takes text/* literally, so it matches nothing.
-          set("compress-types", toSlice(unique(types | reject(each => each contains "*"))))
-        }
-        if length := given["gzip_min_length"]; length {
-          a["gzipMinLength"], _ = ParseValue(map[string]any{"type": "size"}, length[0])
-        }
-        options["annotations"] = a
-      -%%}
+        // Returns a copy with the snippets' settings. They override the cluster's defaults, but no annotation.
+        var WithGzipSettings = func(own Annotations, snippets []string) Annotations {
+          given, annotations := readGzipDirectives(snippets), CopyAnnotations(own)
+          s, sources := annotations.settings, annotations.sources
+          set := func(setting string, value any) {
+            if isNil(s[setting]) or sources[setting].layer == "extraContext.routeDefaults" {
+              s[setting], sources[setting] = value, Origin{key: "gzip in an NGINX snippet"}
+            }
+          }
 
+          wasEnabled := s["compress-enable"]
+          if given["gzip"] {
+            set("compress-enable", given["gzip"][0] == "on")
+          }
+          types := append([]string{"text/html"}, given["gzip_types"]...)
+          hasOwnTypes := given["gzip_types"] or not wasEnabled
+          if s["compress-enable"] and hasOwnTypes and types not contains "*" {
+            // NGINX takes text/* literally, so it matches nothing.
+            set("compress-types", toSlice(unique(types | reject(each => each contains "*"))))
+          }
+          if length := given["gzip_min_length"]; length {
+            annotations.gzipMinLength, _ = ParseValue(map[string]any{"type": "size"}, length[0])
+          }
+          return annotations
+        }
+      %%}
+
+  # Applies gzip_min_length.
   # Inherits: add, options, s, serverOpts
   annotation-backend-610-nginx-gzip:
     template: |
+      {%- import "util-ingress-records" for IngressOptions -%}
+      {%- import "util-route-records" for BackendSpec -%}
       {%%-
         length := toint(options.annotations.gzipMinLength)
         compresses := s["compress-enable"] and serverOpts.mode != "tcp"

@@ -1,4 +1,4 @@
-# The Services that proxy_pass may name.
+# The Services that proxy_pass may name: those of the snippet's own namespace, and those that the operator lists.
 templatingSettings:
   extraContext:
     nginxIngress:
@@ -18,8 +18,9 @@ templateSnippets:
           if not labels or not hasPrefix(text, "http://") or indexAny(text, "$?") >= 0 {
             return Service{}
           }
-          isListed := toStringSlice(extraContext.nginxIngress.allowedServices) contains labels[2] + "/" + labels[1]
-          return Service{labels[2], labels[1], labels[2] == ownNamespace or isListed}
+          name, namespace := labels[1], labels[2]
+          isListed := toStringSlice(extraContext.nginxIngress.allowedServices) contains namespace + "/" + name
+          return Service{Namespace: namespace, Name: name, IsAllowed: namespace == ownNamespace or isListed}
         }
       %%}
 
@@ -27,7 +28,8 @@ templateSnippets:
     template: |
       {%%-
         services := extraContext.nginxIngress.allowedServices
-        if not regex_search(toJSON(services), `^\[("[-a-z\d]+/[-a-z\d]+",?)*\]$`) {
+        items, isList := services.([]any)
+        if not isList or items | reject(each => regex_search(tostring(each), `^[-a-z\d]+/[-a-z\d]+$`)) {
           fail("extraContext.nginxIngress.allowedServices is " + toJSON(services) + ". Use a list of NAMESPACE/NAME.")
         }
       -%%}
